@@ -11,7 +11,8 @@
 
 /* Returns whether the request is for CRDs and comes from Helm. */
 bool placeholder_crd_is_hidden_from(const struct request *r);
-/* If the request is about CRDs and `name` may be that of a built-in one, returns the kind that it defines. */
+/* Returns the kind that the CRD `name` defines if that CRD could be a placeholder, and NULL otherwise. It could be one
+ * if the request is for a CRD itself, not for a subresource, and `name` is a known kind of the Gateway API. */
 const struct kind *placeholder_crd_kind(const struct request *r, struct str name);
 /* Returns whether a fetch of all objects of that kind found none that a user has created. */
 bool placeholder_crd_is_unused(const struct fetch *objects);

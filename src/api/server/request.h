@@ -82,7 +82,8 @@ struct request {
     /* The start time, and the in-flight gauge that counts this request (see request_metrics.h). */
     uint64_t began_us;
     atomic_uint *counted;
-    /* The time that the SLI leaves out, and the start of such a period if one is running, or else 0. */
+    /* The latency SLI does not count the time spent waiting for a seat or for webhooks. `excluded_us` is the sum of
+     * those waits so far. `paused_us` is when the current wait for a seat began, or 0 if the request is not waiting. */
     uint64_t excluded_us, paused_us;
     bool is_dropped;    /* Flow control has rejected the request. */
     struct buf headers; /* Additional header lines for the response, such as warnings. */
