@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <unistd.h>
 
 static int print_version(void)
 {
@@ -76,11 +77,26 @@ static bool is_plugin(const char *path)
     return strcmp(slash ? slash + 1 : path, "kubectl-past") == 0;
 }
 
+static void exit_on_signal(int number)
+{
+    _exit(128 + number);
+}
+
+/* The kernel drops a signal for the first process of a container unless that process handles it, so a command such as
+ * `logship log --follow` could not be stopped there. A command that stops gracefully replaces these handlers. */
+static void handle_signals_as_init(void)
+{
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+    if (getpid() != 1) return;
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) signal(numbers[i], exit_on_signal);
+}
+
 int main(int argc, char **argv)
 {
     /* Without this, a process that was started through /proc/self/exe would appear as "exe" in `ps` and `top`. */
     prctl(PR_SET_NAME, "logship");
     signal(SIGPIPE, SIG_IGN);
+    handle_signals_as_init();
     if (sodium_init() < 0) return 1;
     schema_init();
     time_zone_database = zone_files_read;
