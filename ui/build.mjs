@@ -28,23 +28,32 @@ const types = {
   ".svg": "image/svg+xml",
 };
 
+/** Returns the directories of the npm packages whose files esbuild has read for the bundle. */
+function packagesOf(metafile) {
+  const directories = Object.keys(metafile.inputs).map((path) => path.match(/^.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0]);
+  return [...new Set(directories.filter(Boolean))].sort();
+}
+
 /** The packages that become part of the program ask that their licences go with them. */
-function licences() {
-  const read = (name) => `${name}\n\n${readFileSync(join(here, "node_modules", name, "LICENSE"))}`;
-  return Buffer.from(["preact", "@xterm/xterm", "@xterm/addon-fit"].map(read).join("\n\n"));
+function licences(packages) {
+  const read = (path) => `${path.split("node_modules/").pop()}\n\n${readFileSync(join(here, path, "LICENSE"))}`;
+  return Buffer.from(packages.map(read).join("\n\n"));
 }
 
 function bundle() {
-  const { outputFiles } = buildSync({
+  const { outputFiles, metafile } = buildSync({
     ...common,
     entryPoints: ["src/page.tsx", "src/page.css", "src/shell.ts", "src/shell.css"],
     outdir: "out",
     minify: true,
+    metafile: true,
+    preserveSymlinks: true,
     format: "esm",
   });
   const built = outputFiles.map((f) => [f.path.split("/").pop(), Buffer.from(f.contents)]);
   const plain = ["index.html", "shell.html", "icon.svg"].map((name) => [name, readFileSync(join(here, "src", name))]);
-  return [...plain, ...built, ["licences.txt", licences()]];
+  const packages = packagesOf(metafile);
+  return { files: [...plain, ...built, ["licences.txt", licences(packages)]], packages };
 }
 
 function toC(files) {
@@ -79,4 +88,6 @@ function test() {
 }
 
 if (process.argv[2] === "--test") process.exit(test());
-writeFileSync(process.argv[2], toC(bundle()));
+const { files, packages } = bundle();
+// packaging/release reads the first line, for the notices and the bill of materials.
+writeFileSync(process.argv[2], `/* npm packages: ${packages.join(" ")} */\n${toC(files)}`);
