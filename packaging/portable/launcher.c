@@ -200,10 +200,12 @@ static void launch(uintptr_t *stack)
     path_append(&program, "/logship");
     load(&loader, vector);
 
-    /* The new stack has the loader's arguments in place of the first argument, and is otherwise a copy. */
+    /* The new stack has the loader's arguments in place of the first argument, and is otherwise a copy. Every word
+     * of it is written below. The compiler must not clear it first, because it would call memset. */
     const uintptr_t *rest = count ? arguments + 1 : arguments;
     const uintptr_t *end = auxiliary(vector, AT_NULL) + 1;
-    uintptr_t fresh[1 + LOADER_WORDS + (end - rest)] __attribute__((aligned(16))), *at = fresh;
+    uintptr_t fresh[1 + LOADER_WORDS + (end - rest)] __attribute__((aligned(16), uninitialized));
+    uintptr_t *at = fresh;
     *at++ = LOADER_WORDS + (count ? count - 1 : 0);
     *at++ = (uintptr_t)loader.text;
     *at++ = (uintptr_t) "--library-path";

@@ -1,9 +1,11 @@
 """Packs staged trees as the files of a release."""
-import hashlib
 import pathlib
 import shutil
 
 from common import TOP, Architecture, output
+
+# These options of tar keep the builder's name and umask out of an archive.
+ANONYMOUS = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--mode=u+w,go=rX"]
 
 
 def pack_tarball(prefix: pathlib.Path, archive: pathlib.Path, time: str) -> None:
@@ -12,9 +14,8 @@ def pack_tarball(prefix: pathlib.Path, archive: pathlib.Path, time: str) -> None
     (prefix / "lib/systemd/system").rename(prefix / "systemd")
     (prefix / "lib/systemd").rmdir()
     shutil.copy(TOP / "packaging/portable/install.sh", prefix)
-    # These options keep the builder's name, umask and clock out of the archive.
-    output("tar", "--create", "--gzip", "--file", archive, "--sort=name", "--owner=0", "--group=0", "--numeric-owner",
-           "--mode=u+w,go=rX", f"--mtime={time}", "--directory", prefix.parent, prefix.name)
+    output("tar", "--create", "--gzip", "--file", archive, *ANONYMOUS, f"--mtime={time}", "--directory", prefix.parent,
+           prefix.name)
 
 
 def pack_debian(prefix: pathlib.Path, build: pathlib.Path, architecture: Architecture, package: pathlib.Path) -> None:
@@ -34,7 +35,7 @@ def pack_debian(prefix: pathlib.Path, build: pathlib.Path, architecture: Archite
     shutil.move(made, package)
 
 
-def write_checksums(directory: pathlib.Path) -> None:
-    """Writes SHA256SUMS in the format that `sha256sum --check` reads."""
-    lines = [f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n" for file in sorted(directory.iterdir())]
-    (directory / "SHA256SUMS").write_text("".join(lines))
+def pack_sources(downloads: pathlib.Path, names: list[str], archive: pathlib.Path, time: str) -> None:
+    """Packs the named files, which are compressed already. `downloads` may also have those of other releases."""
+    output("tar", "--create", "--file", archive, *ANONYMOUS, f"--mtime={time}", f"--transform=s|^|{archive.stem}/|",
+           "--directory", downloads, *names)

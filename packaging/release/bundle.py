@@ -32,12 +32,23 @@ def all_needed_by(program: pathlib.Path, root: Root) -> list[str]:
     return sorted(found)
 
 
-def compile_helpers(prefix: pathlib.Path, root: Root) -> None:
+def check_http_parser(libraries: list[str]) -> None:
+    """CMake accepts no llhttp before 9.2.1, but it falls back to the unmaintained http_parser."""
+    stems = {name.partition(".so")[0] for name in libraries}
+    if "libhttp_parser" in stems or "libllhttp" not in stems:
+        raise ReleaseError("A release must parse HTTP with llhttp, and must not need http_parser. Check that the "
+                           f"sysroot has libllhttp-dev 9.2.1 or later. The program needs: {' '.join(libraries)}")
+
+
+def compile_helpers(prefix: pathlib.Path, root: Root, code_options: list[str]) -> None:
+    """`code_options` are those of the program, so that the helpers get the same defenses."""
     compiler = [f"{root.architecture.triplet}-gcc", f"--sysroot={root.path}", "-D_GNU_SOURCE", "-Os", "-s", "-Wall",
-                "-Wextra", "-Werror", "-Wl,-z,noexecstack,-z,relro,-z,now"]
+                "-Wextra", "-Werror", *code_options, "-Wl,-z,noexecstack,-z,relro,-z,now,-z,separate-code"]
     launcher = prefix / "bin/logship"
-    output(*compiler, "-static-pie", "-fPIE", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-o", launcher,
-           PORTABLE / "launcher.c")
+    # The stack protector and the checked functions need the C library. The launcher calls none of those functions, and
+    # its only array on the stack is in a function that never returns, so no canary would ever be checked.
+    output(*compiler, "-static-pie", "-fPIE", "-nostdlib", "-ffreestanding", "-fno-stack-protector",
+           "-U_FORTIFY_SOURCE", "-o", launcher, PORTABLE / "launcher.c")
     if "no relocations" not in elf_report(launcher, "--relocs"):
         raise ReleaseError("launcher.c contains an initialized pointer, which nothing would relocate.")
     output(*compiler, "-shared", "-fPIC", "-o", prefix / LIBRARIES / "libisolate.so", PORTABLE / "isolate.c",
@@ -55,7 +66,7 @@ def check_symbols(prefix: pathlib.Path, root: Root) -> None:
     output("env", "LD_BIND_NOW=1", *root.architecture.emulator, prefix / "bin/logship", "--version")
 
 
-def bundle(prefix: pathlib.Path, root: Root) -> list[str]:
+def bundle(prefix: pathlib.Path, root: Root, code_options: list[str]) -> list[str]:
     """Moves bin/logship next to copies of its libraries, puts the launcher in its place, and returns the libraries."""
     directory = prefix / LIBRARIES
     directory.mkdir(parents=True)
@@ -66,7 +77,7 @@ def bundle(prefix: pathlib.Path, root: Root) -> list[str]:
     loader, = (name for name in libraries if name.startswith("ld-linux"))
     (directory / loader).chmod(0o755)
     (directory / "ld.so").symlink_to(loader)
-    compile_helpers(prefix, root)
+    compile_helpers(prefix, root, code_options)
     for file in prefix / "bin/logship", *directory.iterdir():
         check_alignment(file, root.architecture.largest_page)
     check_symbols(prefix, root)

@@ -2,20 +2,34 @@
 import dataclasses
 import pathlib
 import subprocess
+from typing import BinaryIO
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
+LICENSE = "Apache-2.0"
 
 
 class ReleaseError(Exception):
     """A failure whose message is meant for the user."""
 
 
-def output(*words: object, cwd: pathlib.Path | None = None) -> str:
+def output(*words: object, cwd: pathlib.Path | None = None, stdin: BinaryIO | None = None) -> str:
     """Runs a program and returns its standard output."""
-    done = subprocess.run([*map(str, words)], cwd=cwd, capture_output=True, text=True)
+    done = subprocess.run([*map(str, words)], cwd=cwd, stdin=stdin, capture_output=True, text=True)
     if done.returncode:
         raise ReleaseError(f"{' '.join(map(str, words))} exited with {done.returncode}:\n{done.stdout}{done.stderr}")
     return done.stdout
+
+
+@dataclasses.dataclass(frozen=True)
+class Origin:
+    """The state of the sources that a build was made from."""
+    version: str
+    commit: str
+    time: str  # This is the time of the commit, in the format of RFC 3339.
+
+    @property
+    def sources_name(self) -> str:
+        return f"logship-{self.version}-library-sources.txt"
 
 
 @dataclasses.dataclass(frozen=True)

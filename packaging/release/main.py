@@ -1,19 +1,28 @@
-"""Builds the files of a release: a tarball and a Debian package for each architecture, and their checksums."""
+"""Builds the files of a release: for each architecture a tarball, a Debian package, a container image and a bill of
+materials, and for all of them the list of the libraries' sources and the checksums."""
 import argparse
 import dataclasses
+import functools
+import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
 
 import archives
-from bundle import bundle
-from common import ARCHITECTURES, TOP, Architecture, ReleaseError, output
+from bundle import LIBRARIES, bundle, check_http_parser
+from common import ARCHITECTURES, TOP, Architecture, Origin, ReleaseError, output
+from contents import Contents, find_contents
+from defenses import missing_defenses
+from image import pack_image
 from notices import write_notices
+from sbom import write_sbom
+from signature import CHECKSUMS, Key, write_checksums
 from sysroot import Root, Sysroot
-from version import why_not_a_release
+from version import check_versions, why_not_a_release
 
 WORK = TOP / "build/release"
 DIST = TOP / "build/dist"
@@ -30,36 +39,53 @@ class Build:
         value: str = re.findall(rf'LOGSHIP_{name} "(.*)"', header.read_text())[0]
         return value
 
-    @property
-    def version(self) -> str:
-        return self.definition("BUILD_VERSION")
+    @functools.cached_property
+    def origin(self) -> Origin:
+        """All files carry the version of the Debian package, which also marks a tree with uncommitted changes."""
+        version = output("cmake", f"-DCPACK_LOGSHIP_BUILD={self.directory}", "-DPRINT=ON", "-P",
+                         TOP / "packaging/package_version.cmake").split()[-1]
+        return Origin(version=version, commit=self.definition("COMMIT"), time=self.definition("COMMIT_DATE"))
 
     @property
-    def sources_name(self) -> str:
-        return f"logship-{self.version}-library-sources.txt"
+    def name(self) -> str:
+        return f"logship-{self.origin.version}-linux-{self.root.architecture.name}"
 
-    def stage(self, installed_as: str, prefix: pathlib.Path) -> list[str]:
-        """Writes to `prefix` the files that belong in the directory `installed_as`, and returns the libraries."""
+    @property
+    def code_options(self) -> list[str]:
+        """Returns the options that chose how the program's code was generated, which include its defenses."""
+        commands = json.loads((self.directory / "compile_commands.json").read_text())
+        command, = (entry["command"] for entry in commands if entry["file"].endswith("/src/cli/main.c"))
+        return [word for word in shlex.split(command) if re.match(r"-f|-m|-[DU]_FORTIFY|-Wformat|-Werror=", word)]
+
+    def stage(self, installed_as: str, prefix: pathlib.Path) -> Contents:
+        """Writes to `prefix` the files that belong in the directory `installed_as`."""
         destination = prefix.with_name("destdir")
         output("env", f"DESTDIR={destination}", "cmake", "--install", self.directory, "--strip",
                "--prefix", installed_as)
         (destination / installed_as.lstrip("/")).rename(prefix)
         shutil.rmtree(destination)
-        libraries = bundle(prefix, self.root)
-        write_notices(prefix, self.root, libraries, self.sources_name)
-        return libraries
+        libraries = bundle(prefix, self.root, self.code_options)
+        if missing := missing_defenses(prefix / LIBRARIES / "logship"):
+            raise ReleaseError(f"The program for {self.root.architecture.name} lacks these defenses: "
+                               f"{', '.join(missing)}. See packaging/hardening.cmake.")
+        contents = find_contents(self.directory, self.root, libraries)
+        write_notices(prefix, self.root, contents, self.origin.sources_name)
+        return contents
 
-    def pack_tarball(self, work: pathlib.Path, dist: pathlib.Path) -> list[str]:
-        name = f"logship-{self.version}-linux-{self.root.architecture.name}"
-        libraries = self.stage("/usr/local", work / name)
-        archives.pack_tarball(work / name, dist / f"{name}.tar.gz", self.definition("COMMIT_DATE"))
-        return libraries
+    def pack_portable(self, work: pathlib.Path, dist: pathlib.Path) -> Contents:
+        """Packs one staged tree as the image and as the tarball, and describes it in the bill of materials."""
+        prefix = work / self.name
+        contents = self.stage("/usr/local", prefix)
+        write_sbom(dist / f"{self.name}.cdx.json", prefix, self.root, contents, self.origin)
+        pack_image(dist / f"{self.name}.oci.tar", prefix, self.root, self.origin)
+        archives.pack_tarball(prefix, dist / f"{self.name}.tar.gz", self.origin.time)
+        return contents
 
     def pack_debian(self, work: pathlib.Path, dist: pathlib.Path) -> None:
         architecture = self.root.architecture
         self.stage("/usr", work / "usr")
         archives.pack_debian(work / "usr", self.directory, architecture,
-                             dist / f"logship_{self.version}_{architecture.name}.deb")
+                             dist / f"logship_{self.origin.version}_{architecture.name}.deb")
 
 
 def run(*words: object, **variables: str) -> None:
@@ -75,28 +101,33 @@ def install_tools(architectures: list[Architecture]) -> None:
     run(TOP / "scripts/setup", TOP / "scripts/packages", WORK / "tools")
 
 
-def compile_for(sysroot: Sysroot, is_release: bool) -> Build:
-    architecture = sysroot.architecture
-    directory = WORK / architecture.name / "objects"
-    options = ["-DBUILD_TESTING=OFF", "-DCMAKE_SKIP_RPATH=ON", f"-DLOGSHIP_RELEASE={'ON' if is_release else 'OFF'}"]
-    if not architecture.is_native:
-        options += [f"-DCMAKE_TOOLCHAIN_FILE={TOP}/packaging/cross.cmake", f"-DCMAKE_SYSROOT={sysroot.path}",
-                    f"-DLOGSHIP_PROCESSOR={architecture.processor}"]
-    run(TOP / "scripts/build", directory, *options, TARGET="manual", LOGSHIP_PAGE="required")
-    return Build(directory, sysroot)
-
-
 def empty_directory(path: pathlib.Path) -> pathlib.Path:
     shutil.rmtree(path, ignore_errors=True)
     path.mkdir(parents=True)
     return path
 
 
-def release(architectures: list[Architecture]) -> None:
+def compile_for(sysroot: Sysroot, is_release: bool) -> Build:
+    architecture = sysroot.architecture
+    directory = WORK / architecture.name / "objects"
+    # Ninja would miss an updated header, because Debian's files keep the time at which they were packaged.
+    stamp = directory / "sysroot-archives"
+    if not stamp.exists() or stamp.read_text() != sysroot.stamp.read_text():
+        empty_directory(directory)
+        shutil.copyfile(sysroot.stamp, stamp)
+    run(TOP / "scripts/build", directory, "-DBUILD_TESTING=OFF", "-DCMAKE_SKIP_RPATH=ON",
+        f"-DLOGSHIP_RELEASE={'ON' if is_release else 'OFF'}", f"-DCMAKE_TOOLCHAIN_FILE={TOP}/packaging/cross.cmake",
+        f"-DCMAKE_SYSROOT={sysroot.path}", f"-DLOGSHIP_PROCESSOR={architecture.processor}",
+        TARGET="manual", LOGSHIP_PAGE="required")
+    return Build(directory, sysroot)
+
+
+def release(architectures: list[Architecture], with_sources: bool) -> None:
+    check_versions(TOP)
     objection = why_not_a_release(TOP)
     # The files are collected elsewhere, so that build/dist never holds a part of a release.
     dist = empty_directory(WORK / "dist")
-    sources: set[str] = set()
+    sources: dict[str, str] = {}
     install_tools(architectures)
     for architecture in architectures:
         print(f"== {architecture.name}: downloading libraries, building and packing", flush=True)
@@ -104,25 +135,57 @@ def release(architectures: list[Architecture]) -> None:
         sysroot.update()
         build = compile_for(sysroot, is_release=not objection)
         work = empty_directory(WORK / architecture.name / "stage")
-        libraries = build.pack_tarball(work, dist)
+        contents = build.pack_portable(work, dist)
+        check_http_parser(contents.library_names)
         build.pack_debian(work, dist)
-        sources.update(sysroot.source_urls(libraries))
-    (dist / build.sources_name).write_text("".join(f"{url}\n" for url in sorted(sources)))
-    archives.write_checksums(dist)
+        sources |= sysroot.source_urls(contents.debian_packages)
+        if with_sources:
+            sysroot.download_sources(contents.debian_packages, WORK / "sources")
+    listing = dist / build.origin.sources_name
+    listing.write_text("".join(f"{url}\n" for url in sorted(sources.values())))
+    if with_sources:
+        archives.pack_sources(WORK / "sources", sorted(sources), listing.with_suffix(".tar"), build.origin.time)
+    write_checksums(dist)
     shutil.rmtree(DIST, ignore_errors=True)
     dist.rename(DIST)
     print(*sorted(DIST.iterdir()), sep="\n")
     if objection:
         print(f"These are development builds, because {objection}.")
+    if not with_sources:
+        print("The libraries' sources are not included, but their licenses require that you offer them with the "
+              f"release. Add --with-sources, or download the files in {listing.name}.")
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="scripts/release", description=f"{__doc__} They replace build/dist.")
+    what = parser.add_mutually_exclusive_group()
+    what.add_argument("--architecture", action="append", choices=ARCHITECTURES, help="build only this one")
+    what.add_argument("--sign-only", action="store_true", help="build nothing, and sign the existing build/dist")
+    parser.add_argument("--with-sources", action="store_true", help="also download and pack the libraries' sources")
+    parser.add_argument("--key", type=pathlib.Path, metavar="FILE",
+                        help="sign the checksums with this private SSH key, or with this public key through ssh-agent")
+    arguments = parser.parse_args()
+    if arguments.sign_only and not arguments.key:
+        parser.error("--sign-only requires --key")
+    if arguments.sign_only and arguments.with_sources:
+        parser.error("--with-sources is an option of the build, so it does not go with --sign-only")
+    return arguments
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="scripts/release", description=f"{__doc__} They replace build/dist.")
-    parser.add_argument("--architecture", action="append", choices=ARCHITECTURES, help="build only this one")
-    names = parser.parse_args().architecture or ARCHITECTURES
+    arguments = parse_arguments()
     os.umask(0o022)
     try:
-        release([ARCHITECTURES[name] for name in dict.fromkeys(names)])
+        key = Key(arguments.key) if arguments.key else None
+        if not arguments.sign_only:
+            names = dict.fromkeys(arguments.architecture or ARCHITECTURES)
+            release([ARCHITECTURES[name] for name in names], arguments.with_sources)
+        if key:
+            key.sign(DIST)
+            print(f"Signed {CHECKSUMS}, and verified the signature. Users need this line as their file "
+                  f"allowed_signers; publish it apart from the release:\n{key.allowed_signer}")
+        else:
+            print("This release is NOT SIGNED. To sign it, run: scripts/release --sign-only --key FILE")
     except ReleaseError as error:
         sys.exit(f"scripts/release: {error}")
 

@@ -18,6 +18,12 @@ def manifests(page):
     return [textwrap.dedent(found[0]) for found in MANIFEST.finditer(page.read_text())]
 
 
+def shell_blocks(page: str, heading: str) -> list[str]:
+    """Returns the `sh` blocks of the page's section with this heading."""
+    section = (TOP / page).read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return [textwrap.dedent(block) for _, block in re.findall(r"^( *)```sh\n(.*?)^\1```$", section, re.M | re.S)]
+
+
 @dataclasses.dataclass(frozen=True)
 class Command:
     """A command of a console block, and the lines of output that the page shows for it."""

@@ -79,12 +79,6 @@ class Installed(unittest.TestCase):
             self.assertEqual(self.package_version(source, "-DRELEASE=ON"), "0.2.0")
             run("dpkg", "--compare-versions", "0.2.0", "gt", self.package_version(source))
 
-    def test_unreleased_changes_have_a_version_above_the_last_release(self):
-        titles = [line.split()[1] for line in (TOP / "CHANGELOG.md").read_text().splitlines() if line.startswith("## ")]
-        version = run(self.logship, "--version").split()[1]
-        relation = ("gt", titles[1]) if titles[0] == "Unreleased" else ("eq", titles[0])
-        run("dpkg", "--compare-versions", version, *relation)
-
     def test_manual_and_completion_have_every_command(self):
         manual = (self.prefix / "share/man/man1/logship.1").read_text()
         completion = self.prefix / "share/bash-completion/completions/logship"

@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import shutil
 import unittest
+import urllib.parse
 from unittest import mock
 
 import systemd_hosts
@@ -52,7 +53,8 @@ def bootstrap(suite):
 class Files(unittest.TestCase):
     def test_checksums_cover_every_file(self):
         checked = run("sha256sum", "--check", "SHA256SUMS", cwd=DIST).splitlines()
-        self.assertEqual(len(checked), len(list(DIST.iterdir())) - 1)
+        self.assertEqual({line.removesuffix(": OK") for line in checked},
+                         {file.name for file in DIST.iterdir()} - {"SHA256SUMS", "SHA256SUMS.sig"})
 
     def test_packages_name_their_architecture_and_version(self):
         for architecture in "amd64", "arm64":
@@ -61,10 +63,20 @@ class Files(unittest.TestCase):
             self.assertEqual(name, package.name)
             self.assertIn(" ./usr/bin/logship\n", run("dpkg-deb", "--contents", package))
 
-    def test_sources_of_the_copyleft_libraries_are_listed(self):
-        files = artifact("*-library-sources.txt").read_text()
-        for name in "glibc", "gcc-\\d+", "libmnl", "raft":
-            self.assertRegex(files, rf"/{name}_[^/]*\.orig\.tar")
+    def test_sources_of_the_copyleft_libraries_and_of_llhttp_are_listed(self):
+        urls = artifact("*-library-sources.txt").read_text()
+        for name in "glibc", "gcc-\\d+", "libmnl", "raft", "(node-undici|llhttp)":
+            self.assertRegex(urls, rf"/{name}_[^/]*\.orig\.tar")
+        for archive in DIST.glob("*-library-sources.tar"):
+            self.assertEqual({path.rpartition("/")[2] for path in run("tar", "--list", "--file", archive).split()},
+                             {urllib.parse.unquote(url.rpartition("/")[2]) for url in urls.split()})
+
+    def test_each_architecture_has_an_image_and_lists_llhttp(self):
+        for architecture in "amd64", "arm64":
+            artifact(f"*-{architecture}.oci.tar")
+            bill = artifact(f"*-{architecture}.cdx.json").read_text()
+            self.assertRegex(bill, rf"pkg:deb/debian/libllhttp[^?]*\?arch={architecture}&distro=debian-13")
+            self.assertNotIn("libhttp-parser", bill)
 
 
 class System(unittest.TestCase):
