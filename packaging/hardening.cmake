@@ -22,9 +22,13 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT CMAKE_C_FLAGS MATCHES _FORTIFY_SO
 endif()
 
 # These options depend on the compiler's version or on the architecture.
+set(defenses -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard)
+# A debug build serves Valgrind, which these would blind, and clangd and clang-tidy, whose version 14 rejects them.
+if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+  list(APPEND defenses -ftrivial-auto-var-init=zero -fzero-call-used-regs=used-gpr)
+endif()
 set(CMAKE_REQUIRED_FLAGS -Werror)
-foreach(option -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard
-               -ftrivial-auto-var-init=zero -fzero-call-used-regs=used-gpr)
+foreach(option IN LISTS defenses)
   string(MAKE_C_IDENTIFIER "HAS${option}" is_supported)
   check_c_compiler_flag(${option} ${is_supported})
   if(${is_supported})
