@@ -137,7 +137,9 @@ static bool map_segment(long fd, const Elf64_Phdr *segment, uintptr_t base, uint
     uintptr_t lead = segment->p_vaddr % page, start = base + segment->p_vaddr - lead;
     uintptr_t end_of_file = start + lead + segment->p_filesz;
     int protection = protection_of(segment);
-    if (call(SYS_mprotect, (long)start, (long)(lead + segment->p_memsz), protection, 0, 0, 0) < 0 ||
+    /* The master's sandbox forbids making memory executable. Only data has a part that the file lacks. */
+    if (call(SYS_mprotect, (long)start, (long)(lead + segment->p_memsz), protection & ~PROT_EXEC, 0,
+             0, 0) < 0 ||
         call(SYS_mmap, (long)start, (long)(end_of_file - start), protection,
              MAP_PRIVATE | MAP_FIXED, fd, (long)(segment->p_offset - lead)) < 0)
         return false;
