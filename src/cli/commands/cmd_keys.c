@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <uv.h>
 
-enum { KEYS_TRIES = 50, KEYS_PAUSE_MS = 200, KEYS_SHOWN_DIGITS = 8 };
+enum { KEYS_TRIES = 50, KEYS_TRIES_FOR_KEY = 600, KEYS_PAUSE_MS = 200, KEYS_SHOWN_DIGITS = 8 };
 
 static const char about[] =
     "Rotate the keys of a running cluster that was created with 'logship init'. Nothing is\n"
@@ -88,7 +88,8 @@ static int keys_ask(struct session *s, const struct session_call *call, struct s
                     struct error *err)
 {
     int rc = managed_ask(s, call, out, err);
-    for (unsigned tries = 0; rc == E_BUSY && tries < KEYS_TRIES; tries++) {
+    for (unsigned tries = 0; rc == E_BUSY && tries < KEYS_TRIES_FOR_KEY; tries++) {
+        if (tries >= KEYS_TRIES && !strstr(err->text, KEY_CHANGE_GENERATING)) break;
         uv_sleep(KEYS_PAUSE_MS);
         rc = managed_ask(s, call, out, err);
     }

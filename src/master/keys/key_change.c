@@ -153,6 +153,11 @@ int key_change_use(struct keyring *k, enum key_kind kind, const struct fingerpri
     if (slot)
         return error_set(err, E_BUSY, "%s is down, or does not accept the new key yet",
                          core_member_name(k->core, slot));
+    /* Another CA means a new certificate for the administrator, and the core thread must not wait for its key. */
+    if (kind == KEYS_AUTHORITY && place && k->options->admin_kubeconfig) {
+        spare_key_prepare(&k->spare);
+        if (!spare_key_is_idle(&k->spare)) return error_set(err, E_BUSY, KEY_CHANGE_GENERATING);
+    }
     return key_edit_make(k, kind, &(struct key_edit){.step = STEP_USE, .place = (unsigned)place},
                          err);
 }

@@ -15,6 +15,9 @@
 
 #include "master/keys/keyring.h"
 
+/* This reason for E_BUSY passes by itself, but can last long on a busy machine. */
+#define KEY_CHANGE_GENERATING "this master is still generating a key"
+
 /* The name of each kind of key in the API and on the command line, such as "ca". */
 extern const char *const key_kind_names[KEY_KINDS];
 
