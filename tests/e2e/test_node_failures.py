@@ -2,6 +2,7 @@
 import os
 import shutil
 import subprocess
+import time
 import unittest
 
 from cluster import HERE, Cluster, eventually
@@ -45,7 +46,8 @@ class LastingFailures(unittest.TestCase):
             records.touch()
             self.refresh_pod("app", "broken")
             eventually(lambda: "FailedPublishFiles" in str(c.get("/api/v1/namespaces/default/events")))
-            self.assertEqual(self.conditions(), {"Ready"})  # A single failure is no problem yet.
+            time.sleep(12)  # The node sends its conditions every ten seconds, but a short failure is no problem yet.
+            self.assertEqual(self.conditions(), {"Ready"})
             eventually(self.conditions, 180, every=1, equals=CONDITIONS | {"Ready"})
             status = c.logship("status", "--kubeconfig", c.kubeconfig, check=False)
         finally:

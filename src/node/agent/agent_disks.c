@@ -41,12 +41,12 @@ static bool measure_layers(struct disks_job *j)
     mem_auto struct container_disk *layers = NULL;
     size_t count = 0;
     struct map by_id = {0};
-    if (j->count && runtime_list_disk(j->agent->runtime, &layers, &count, &j->failure) < 0)
+    /* With some runtimes, the agent never gets these figures. Then none are shown, and none can be stale. */
+    struct error *failure = j->had_layers ? &j->failure : NULL;
+    if (j->count && runtime_list_disk(j->agent->runtime, &layers, &count, failure) < 0)
         return false;
     if (!runtime_image_disk(j->agent->runtime, &j->images)) {
-        /* With some runtimes, the agent never gets these figures. Then none are shown, and none can be stale. */
-        if (j->had_layers)
-            (void)error_set(&j->failure, E_IO, "the file system of its images cannot be measured");
+        (void)error_set(failure, E_IO, "the file system of its images cannot be measured");
         return false;
     }
     for (size_t i = 0; i < count; i++)

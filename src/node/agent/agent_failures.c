@@ -40,5 +40,5 @@ void agent_report_failures(struct agent *a)
 {
     bool changed = message_replace(&a->info.unpublished, describe_unpublished(a));
     changed |= message_replace(&a->info.unmeasured, describe_unmeasured(a));
-    if (changed) agent_send_node_status(a);
+    if (changed) agent_send_node_status_unchanged(a);
 }
