@@ -288,6 +288,17 @@ class Preflight(unittest.TestCase):
                                                           **body))
                 self.assertEqual(status, 201, said)
 
+    def create_object_with_transition_rule(self):
+        """The rule fails for an update that changes nothing, although the object is valid."""
+        c, rule = self.cluster, {"rule": "self > oldSelf"}
+        schema = {"type": "object", "properties": {"count": {"type": "integer", "x-kubernetes-validations": [rule]}}}
+        c.create(named("apiextensions.k8s.io/v1", "CustomResourceDefinition", "counters.example.org", spec={
+            "group": "example.org", "scope": "Cluster", "names": {"plural": "counters", "kind": "Counter"},
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}),
+            None)
+        counter = named("example.org/v1", "Counter", "one", count=1)
+        eventually(lambda: c.call("POST", "/apis/example.org/v1/counters", counter)[0], equals=201)
+
     def check_removed_version(self):
         """Only v1beta1 allows a webhook with unknown side effects."""
         c, hooks = self.cluster, "admissionregistration.k8s.io"
@@ -309,6 +320,7 @@ class Preflight(unittest.TestCase):
         c.wait_for_nodes(2)
         self.fill()
         self.create_every_kind()
+        self.create_object_with_transition_rule()
         self.check_removed_version()
 
         c.create(workload("Deployment", "cloned", volumes=[{"name": "v", "gitRepo": {"repository": "r"}}]))
@@ -379,7 +391,12 @@ class Preflight(unittest.TestCase):
             self.assertEqual(done.returncode, status, done)
             self.assertNotIn("hunter2", done.stdout + done.stderr)
             return done
-        preflight(0)
+        # Nobody creates an Event again, and a list goes on after its continue token has expired.
+        event = {"metadata": {"name": "e", "namespace": "kube-system"}, "involvedObject": {"kind": "Namespace"}}
+        answers |= {"/api/v1/events": page(event, more="old"),
+                    "/api/v1/events&continue=old": (410, json.dumps({"metadata": {"continue": "new"}})),
+                    "/api/v1/events&continue=new": page(event)}
+        self.assertIn("0 of 3 objects", preflight(0).stdout)
         for answer in (403, "{}"), (404, "{}"), (200, '{"items": [hunter2'), (200, "{}"), page({}):
             answers["/api/v1/services"] = answer
             self.assertIn("cannot read /api/v1/services: ", preflight(1).stderr)

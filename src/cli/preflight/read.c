@@ -14,6 +14,13 @@ static void report_unread(struct preflight *p, const char *path, const char *why
     p->unread++;
 }
 
+/* The response to an expired continue token has another, which continues the list in the newest state. */
+static bool offers_to_continue(const struct session_answer *answer)
+{
+    return answer->status == 410 &&
+           mp_str(mp_path(mp_read_buf(&answer->packed), "metadata.continue")).n;
+}
+
 int preflight_get(struct preflight *p, const char *path, struct session_answer *out,
                   struct error *err)
 {
@@ -21,7 +28,7 @@ int preflight_get(struct preflight *p, const char *path, struct session_answer *
     /* The text of an invalid response is never shown, because it may be a list of Secrets. */
     struct error why = {.text = "the response is not a JSON object"};
     int rc = session_request(p->session, &call, out, err);
-    if (rc || out->status == 404) return rc;
+    if (rc || out->status == 404 || offers_to_continue(out)) return rc;
     if (out->status == 401) return session_refusal(p->session, out, NULL, err);
     if (out->status == 200 && mp_read_buf(&out->packed).type == MP_MAP) return 0;
     if (out->status != 200) (void)session_refusal(p->session, out, NULL, &why);
@@ -76,7 +83,7 @@ static int list_version(struct preflight *p, const struct kind_version *v, prefl
         if (rc || !answer.status) return rc;
         if (answer.status == 404) return confirm_absence(p, v, path.data, is_absent, err);
         struct mp list = mp_read_buf(&answer.packed), items = mp_get(list, "items");
-        if (!is_list_of_objects(items)) {
+        if (answer.status == 200 && !is_list_of_objects(items)) {
             report_unread(p, path.data, "the response is not a list of objects");
             return 0;
         }

@@ -53,6 +53,7 @@ static bool is_created_by_cluster(const struct kind *kind, struct mp doc)
         if (b->kind == kind && b->restored_part && mp_is(mp_get(metadata, "name"), b->name))
             return true;
     }
+    if (kind == kind_event) return true;
     if (kind == kind_pod)
         return mp_get(mp_get(metadata, "annotations"), "kubernetes.io/config.mirror").type !=
                MP_END;
@@ -140,9 +141,13 @@ static void find_update(const struct stored_object *o, struct mp old, struct cau
 {
     buf_auto struct buf stored = BUF_INIT, next = BUF_INIT;
     struct causes warnings = {0};
-    if (!decode_body(o, &o->pipeline, o->doc, &stored, errors)) return;
-    pipeline_begin_update(&o->pipeline, mp_read_buf(&stored), old, o->ns, o->name, &next);
-    pipeline_finish_update(&o->pipeline, &next, old, errors, &warnings);
+    /* An update excuses a CRD's rules for unchanged values, except for transition rules such as `self > oldSelf`. Those
+     * judge the update, and say nothing about the object. */
+    struct pipeline p = o->pipeline;
+    p.skips_crd_rules = true;
+    if (!decode_body(o, &p, o->doc, &stored, errors)) return;
+    pipeline_begin_update(&p, mp_read_buf(&stored), old, o->ns, o->name, &next);
+    pipeline_finish_update(&p, &next, old, errors, &warnings);
     causes_free(&warnings);
 }
 
