@@ -12,6 +12,9 @@ set(CPACK_DEBIAN_FILE_NAME logship_${VERSION}_${architecture}.deb)
 set(CPACK_DEBIAN_PACKAGE_VERSION ${BUILD_VERSION})
 if(TREE_STATE STREQUAL dirty)
   file(TIMESTAMP ${CPACK_LOGSHIP_BUILD}/logship time "%Y%m%d.%H%M%S" UTC)
+  if(DEFINED ENV{LOGSHIP_BUILD_TIME}) # All architectures of a release share one version.
+    set(time $ENV{LOGSHIP_BUILD_TIME})
+  endif()
   # The time of a commit may be ahead of this machine's clock, and changes to that commit must still sort after it.
   string(REGEX MATCH "~([0-9]+\\.[0-9]+)" ignored ${BUILD_VERSION})
   if(time STRLESS CMAKE_MATCH_1)

@@ -11,6 +11,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import time
 
 import archives
 from bundle import LIBRARIES, bundle, check_http_parser
@@ -125,6 +126,7 @@ def compile_for(sysroot: Sysroot, is_release: bool) -> Build:
 def release(architectures: list[Architecture], with_sources: bool) -> None:
     check_versions(TOP)
     objection = why_not_a_release(TOP)
+    os.environ["LOGSHIP_BUILD_TIME"] = time.strftime("%Y%m%d.%H%M%S", time.gmtime())
     # The files are collected elsewhere, so that build/dist never holds a part of a release.
     dist = empty_directory(WORK / "dist")
     sources: dict[str, str] = {}
@@ -182,6 +184,8 @@ def main() -> None:
             release([ARCHITECTURES[name] for name in names], arguments.with_sources)
         if key:
             key.sign(DIST)
+            if arguments.sign_only:
+                print(f"The signature covers these files:\n{(DIST / CHECKSUMS).read_text()}")
             print(f"Signed {CHECKSUMS}, and verified the signature. Users need this line as their file "
                   f"allowed_signers; publish it apart from the release:\n{key.allowed_signer}")
         else:

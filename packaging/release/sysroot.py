@@ -137,6 +137,7 @@ class Sysroot(Root):
         options = {"Dir::State": self.state, "Dir::State::status": self.state / "status", "Dir::Cache": self.state,
                    "Dir::Etc::sourcelist": self.state / "sources.list", "Dir::Etc::sourceparts": "-",
                    "Dir::Etc::preferences": self.state / "preferences", "Dir::Etc::preferencesparts": "-",
+                   "APT::Default-Release": "",
                    "APT::Architecture": self.architecture.name, "APT::Architectures": self.architecture.name,
                    "APT::Install-Recommends": "false", "APT::Update::Error-Mode": "any", "Acquire::Languages": "none",
                    "Acquire::GzipIndexes": "false", "Dir::Cache::pkgcache": "pkgcache.bin"}
