@@ -86,7 +86,7 @@ static void exit_on_signal(int number)
  * `logship log --follow` could not be stopped there. A command that stops gracefully replaces these handlers. */
 static void handle_signals_as_init(void)
 {
-    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+    static const int numbers[] = {SIGTERM, SIGINT};
     if (getpid() != 1) return;
     for (size_t i = 0; i < COUNT_OF(numbers); i++) signal(numbers[i], exit_on_signal);
 }
