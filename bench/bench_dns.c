@@ -43,10 +43,11 @@ static void *serve(void *arg)
     uv_loop_t loop;
     struct dns *dns;
     struct error err;
-    struct dns_options options = {.loop = &loop, .view = view_new(istr_of("n1")), .port = PORT};
+    struct dns_options options = {.loop = &loop, .view = view_new(istr_of("n1"))};
     uv_loop_init(&loop);
-    ip_parse(STR("127.0.0.1"), &options.addresses[0]);
-    if (dns_open(&dns, &options, &err)) fprintf(stderr, "%s\n", err.text), exit(1);
+    if (dns_sockets_open(&options.sockets, (struct ip[2]){{4, {127, 0, 0, 1}}}, PORT, &err) ||
+        dns_open(&dns, &options, &err))
+        fprintf(stderr, "%s\n", err.text), exit(1);
     for (unsigned i = 0; i < *(unsigned *)arg; i++) put_service(options.view, i);
     view_end_sync(options.view, VIEW_CLUSTER, 1);
     view_settle(options.view);

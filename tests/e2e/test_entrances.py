@@ -1,10 +1,14 @@
 """The ways to a page of two pods on different machines: its name, a cluster IP, a node port, an Ingress with and
 without TLS, and the address of a load balancer; and a network policy that closes them."""
+import contextlib
 import json
+import os
+import pathlib
 import shutil
+import signal
 import unittest
 
-from cluster import eventually
+from cluster import alive, eventually
 from hosts import HostCluster, Hosts, missing, shell
 
 WEB = "hostname >/tmp/index.html; httpd -p 8080 -h /tmp; exec sleep 100000"
@@ -59,6 +63,75 @@ class Entrances(unittest.TestCase):
             eventually(lambda name=name: ip in self.in_pod(f"nslookup {name}"))
         self.assertIn("web.default.svc.cluster.local", self.in_pod(f"nslookup {ip}"))
         self.assert_both_answer(lambda: self.in_pod("wget -qO- http://web.default/"))
+
+    def dns_process(self, node):
+        """The directory in /proc of the node's DNS process, once that process has confined itself."""
+        def find():
+            for children in pathlib.Path(f"/proc/{self.cluster.children[node].pid}/task").glob("*/children"):
+                with contextlib.suppress(OSError):
+                    for pid in children.read_text().split():
+                        status = pathlib.Path(f"/proc/{pid}/status").read_text()
+                        if "Name:\tlogship-dns\n" in status and "Seccomp:\t2\n" in status and alive(int(pid)):
+                            return pathlib.Path(f"/proc/{pid}")
+            return None
+        return eventually(find)
+
+    def test_the_dns_process_has_no_privileges(self):
+        self.assertIn("web.default", eventually(lambda: self.in_pod("nslookup web")))
+        process = self.dns_process("n1")
+        status = {name: value.split() for name, _, value in
+                  (line.partition(":") for line in (process / "status").read_text().splitlines())}
+        expected = {"Uid": ["65529"] * 4, "Gid": ["65529"] * 4, "Groups": [], "NoNewPrivs": ["1"], "Threads": ["1"],
+                    **{f"Cap{name}": ["0" * 16] for name in ("Inh", "Prm", "Eff", "Bnd", "Amb")}}
+        self.assertEqual({name: status[name] for name in expected}, expected)
+        self.assertEqual((process / "mem").stat().st_uid, 0, "only root may trace a process that is not dumpable")
+        self.assertEqual({entry.partition("=")[0] for entry in (process / "environ").read_text().split("\0")}
+                         - {"", "LD_LIBRARY_PATH"}, set())
+        self.assertEqual(os.readlink(process / "root"), f"{process}/fdinfo")
+
+        def descriptors(directory):
+            found = []
+            for fd in (directory / "fd").iterdir():
+                with contextlib.suppress(FileNotFoundError):
+                    found.append(os.readlink(fd))
+            return found
+        own = descriptors(process)
+        self.assertEqual([name for name in own if name.startswith("/")], ["/dev/null"])
+        # The agent shares only the pipe for the output, and the UDP and the TCP socket.
+        shared = set(own) & set(descriptors(pathlib.Path(f"/proc/{self.cluster.children['n1'].pid}")))
+        self.assertEqual(sorted(name.partition(":")[0] for name in shared if name.startswith(("pipe", "socket"))),
+                         ["pipe", "socket", "socket"])
+
+    def test_the_dns_process_is_replaced_and_no_container_restarts(self):
+        def containers():
+            pods = self.cluster.get("/api/v1/namespaces/default/pods")["items"]
+            return [(c["containerID"], c["restartCount"], c["state"])
+                    for pod in pods for c in pod["status"]["containerStatuses"]]
+
+        def restarts():
+            page = self.cluster.kubectl("get", "--raw", "/api/v1/nodes/n1/proxy/metrics").stdout
+            return int(page.partition("\nlogship_node_dns_restarts_total ")[2].split()[0])
+        ip = self.service["spec"]["clusterIP"]
+        eventually(lambda: ip in self.in_pod("nslookup web"))
+        before, restarts_before = containers(), restarts()
+        for _ in range(3):
+            pid = int(self.dns_process("n1").name)
+            os.kill(pid, signal.SIGKILL)
+            eventually(lambda pid=pid: not alive(pid))
+        eventually(lambda: "the DNS process keeps failing" in json.dumps(self.cluster.status()))
+        self.assertIn(ip, self.in_pod("nslookup web"))
+        self.assertEqual(restarts(), restarts_before + 3)
+        self.assertEqual(containers(), before)
+        self.assertIsNone(self.cluster.children["n1"].poll())
+
+    def test_the_dns_process_ends_with_a_killed_agent(self):
+        pid = int(self.dns_process("n2").name)
+        os.kill(pid, signal.SIGSTOP)  # A stopped process cannot notice that its channel has closed.
+        self.cluster.children["n2"].kill()
+        self.cluster.children.pop("n2").wait(30)
+        self.addCleanup(self.cluster.wait_for_nodes, 2)
+        self.addCleanup(self.cluster.start_node, "n2")
+        eventually(lambda: not alive(pid))
 
     def test_outsiders_use_the_node_port_of_any_node(self):
         port = self.service["spec"]["ports"][0]["nodePort"]

@@ -1,6 +1,7 @@
 /* `logship node` runs a node agent, which runs pods. `logship simnodes` runs agents that only simulate their pods. */
 #include "cli/commands/commands.h"
 
+#include "node/network/dns/dns_process.h"
 #include "node/node.h"
 
 #include <limits.h>
@@ -132,6 +133,7 @@ static const struct option_row node_rows[] = {
 static int cmd_node(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "explain") == 0) return cmd_node_explain(argc - 1, argv + 1);
+    if (argc == 2 && strcmp(argv[1], "dns") == 0) dns_process_run();
     int rc = OPTIONS_PARSE("node", about_node, node_rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     if (!node_masters.count && !node.masters_file) {

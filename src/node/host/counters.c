@@ -28,6 +28,15 @@ static const struct counter_family {
                                     .help = "Attempts to start a container."},
     [COUNTER_CONTAINERS_TERMINATED] = {.name = "kubelet_terminated_containers_total",
                                        .help = "Containers that have exited."},
+    [COUNTER_DNS_FORWARD_FAILURES] = {.name = "logship_node_dns_forward_failures_total",
+                                      .help =
+                                          "Forwarded DNS queries that no name server answered."},
+    [COUNTER_DNS_FORWARDED] = {.name = "logship_node_dns_forwarded_total",
+                               .help = "DNS queries for names outside the cluster."},
+    [COUNTER_DNS_QUERIES] = {.name = "logship_node_dns_queries_total", .help = "DNS queries."},
+    [COUNTER_DNS_RESTARTS] =
+        {.name = "logship_node_dns_restarts_total",
+         .help = "Times that the DNS process ended, hung or could not be started."},
     [COUNTER_EVICTIONS] = {.name = "kubelet_evictions", .help = "Pods that the node has evicted."},
     [COUNTER_POD_ERRORS] = {.name = "kubelet_started_pods_errors_total",
                             .help = "Failed attempts to set up a pod's volumes and sandbox."},

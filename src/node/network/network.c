@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/network/announce/announce.h"
-#include "node/network/dns/dns.h"
+#include "node/network/dns/dns_supervisor.h"
 #include "node/network/feed/feed.h"
 #include "node/network/ingress/ingress.h"
 #include "node/network/packet_check/packet_check.h"
@@ -30,7 +30,7 @@ struct network {
     struct view *view;
     struct feed *feed;
     struct reporter *reporter;
-    struct dns *dns;
+    struct dns_supervisor *dns;
     struct services *services;
     struct policies *policies;
     struct pod_gate *gate;
@@ -73,8 +73,7 @@ static bool save_begin(struct network *n)
     return n->bytes.len > 0;
 }
 
-/* The file is written on a worker thread, because the disk may be slow and this thread must keep answering DNS
- * queries. */
+/* The file is written on a worker thread, because the disk may be slow and this thread must keep applying changes. */
 static void save_on_timer(uv_timer_t *timer)
 {
     struct network *n = container_of(timer, struct network, save);
@@ -93,7 +92,7 @@ static void network_close(struct network *n)
     pod_gate_close(n->gate);
     policies_close(n->policies);
     if (n->services) services_close(n->services);
-    if (n->dns) dns_close(n->dns);
+    dns_supervisor_close(n->dns);
     routes_close(n->routes);
     reporter_close(n->reporter);
     uv_close((uv_handle_t *)&n->save, NULL);
@@ -134,20 +133,22 @@ static int network_open_parts(struct network *n, const struct network_options *o
 {
     struct node_api *api = options->api;
     const struct ip_range *ranges = n->self.ranges;
-    struct dns_options dns = {
-        .loop = &n->loop, .view = n->view, .resolv_conf = options->resolv_conf};
+    n->reporter = reporter_open(&n->loop, n->self.node, api);
+    struct dns_supervisor_options dns = {.loop = &n->loop,
+                                         .view = n->view,
+                                         .reporter = n->reporter,
+                                         .resolv_conf = options->resolv_conf};
     for (unsigned i = 0; i < 2; i++)
         if (ranges[i].first.size) dns.addresses[i] = ip_range_at(ranges[i], 1);
-    int rc = dns_open(&n->dns, &dns, err);
+    int rc = dns_supervisor_open(&n->dns, &dns, err);
     if (!rc) rc = services_open(&n->services, &n->loop, n->view, &n->self, err);
     if (rc) return rc;
-    n->reporter = reporter_open(&n->loop, n->self.node, api);
     n->routes = routes_open(&n->loop, n->view, &n->self);
     n->policies = policies_open(&n->loop, n->view, &n->self, n->reporter);
     n->gate = pod_gate_open(&n->loop, n->policies);
     mem_auto char *path = mem_printf("%s/socket", n->self.dir);
     n->socket = view_socket_open(&n->loop, path, n->view);
-    n->packet_check = packet_check_open(&n->loop, n->view, &n->self);
+    n->packet_check = packet_check_open(&n->loop, n->view, &n->self, n->dns);
     n->ingress = ingress_open(&n->loop, n->view, &n->self, api, n->reporter);
     n->announcer = announcer_open(&n->loop, n->view, &n->self);
     return 0;

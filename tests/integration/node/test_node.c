@@ -1,5 +1,6 @@
 /* Tests of a node with real containers, connected to a fake master. Needs root, containerd,
  * runc or crun, umoci and busybox; if one is missing, all tests are skipped with a message. */
+#include "node/network/dns_program.h"
 #include "node/node_fixture.h"
 
 #include "proto/node/usage.h"

@@ -112,6 +112,10 @@
   extra:
   - /metrics kubelet_terminated_containers_total
 
+- reason: A Logship node also serves cluster DNS.
+  extra:
+  - /metrics logship_node_dns_*
+
 - reason: Earlier versions of Logship have these, as did earlier kubelets in the case of scrape_error.
   extra:
   - /metrics logship_node_jobs

@@ -6,7 +6,6 @@
 #include "node/network/dns/dns_zone.h"
 
 enum {
-    PORT = 53,
     ALIASES_MAX = 8,
     TRUNCATED = 2 /* The TC (truncated) bit in byte 2 of the header. */
 };
@@ -15,7 +14,9 @@ struct dns {
     struct dns_zone *zone;
     struct dns_forward *forward;
     struct dns_clients *clients;
-    struct dns_counts counts;
+    void (*before_query)(void *arg);
+    void *arg;
+    struct dns_report counts;
     struct buf out; /* The buffer that is reused for every response that is sent immediately. */
 };
 
@@ -176,7 +177,8 @@ static void dns_on_message(void *arg, struct dns_client *client, struct str mess
     struct dns_name alias;
     int code = dns_question_read(message, &q);
     if (code < 0) return;
-    d->counts.questions++;
+    if (d->before_query) d->before_query(d->arg);
+    d->counts.queries++;
     enum dns_zone_result result = ZONE_ANSWERED;
     if (code)
         dns_answer_empty(&q, message, (enum dns_code)code, &d->out);
@@ -196,19 +198,14 @@ static void dns_on_message(void *arg, struct dns_client *client, struct str mess
 int dns_open(struct dns **out, const struct dns_options *o, struct error *err)
 {
     struct dns *d = mem_new(struct dns);
-    const struct dns_forward_options forward = {
-        .loop = o->loop,
-        .servers = {o->servers[0], o->servers[1], o->servers[2]},
-        .resolv_conf = o->resolv_conf,
-        .own = {o->addresses[0], o->addresses[1]},
-        .port = o->forward_port,
-    };
-    int rc = dns_clients_open(&d->clients, o->loop, o->addresses, o->port ? o->port : PORT,
-                              dns_on_message, d, err);
+    const struct dns_forward_options forward = {.loop = o->loop, .port = o->forward_port};
+    int rc = dns_clients_open(&d->clients, o->loop, &o->sockets, dns_on_message, d, err);
     if (rc) {
         mem_free(d);
         return rc;
     }
+    d->before_query = o->before_query;
+    d->arg = o->arg;
     d->zone = dns_zone_new(o->view);
     d->forward = dns_forward_open(&forward);
     *out = d;
@@ -226,7 +223,15 @@ void dns_close(struct dns *d)
     mem_free(d);
 }
 
-struct dns_counts dns_counts(const struct dns *d)
+void dns_set_servers(struct dns *d, const struct ip servers[DNS_SERVERS_MAX])
 {
-    return d->counts;
+    dns_forward_set_servers(d->forward, servers);
+}
+
+struct dns_report dns_take_report(struct dns *d)
+{
+    struct dns_report report = d->counts;
+    report.flags = dns_forward_take_problems(d->forward);
+    d->counts = (struct dns_report){0};
+    return report;
 }

@@ -1,13 +1,13 @@
 #include "node/network/dns/dns_clients.h"
 
 #include "base/list.h"
-#include "node/host/interface.h"
+#include "base/mem.h"
 #include "node/network/dns/dns_message.h"
 
-#include <errno.h>
+#include <unistd.h>
 #include <uv.h>
 
-enum { STREAMS_MAX = 1000, IDLE_MS = 10 * 1000, BACKLOG = 128, LENGTH_BYTES = 2 };
+enum { STREAMS_MAX = 1000, IDLE_MS = 10 * 1000, LENGTH_BYTES = 2 };
 
 struct dns_socket {
     struct dns_clients *clients;
@@ -205,40 +205,24 @@ static void socket_on_close(uv_handle_t *handle)
     clients_free_if_over(s->clients);
 }
 
-static void socket_share(uv_handle_t *handle)
+static int socket_open(struct dns_clients *c, struct dns_socket *s, struct dns_socket_pair fds)
 {
-    int fd, on = 1;
-    if (uv_fileno(handle, &fd)) return;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
-    /* This option also applies to IPv6. */
-    setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
-}
-
-static int socket_open(struct dns_clients *c, struct dns_socket *s, struct ip ip, unsigned port,
-                       struct error *err)
-{
-    struct sockaddr_storage address = ip_to_socket(ip, (uint16_t)port);
-    const struct sockaddr *to = (const struct sockaddr *)&address;
-    unsigned family = ip.size == 4 ? AF_INET : AF_INET6;
-    uv_udp_init_ex(c->loop, &s->udp, family);
-    uv_tcp_init_ex(c->loop, &s->tcp, family);
+    s->clients = c;
+    uv_udp_init(c->loop, &s->udp);
+    uv_tcp_init(c->loop, &s->tcp);
     s->open = 2;
     s->udp.data = s->tcp.data = s;
-    socket_share((uv_handle_t *)&s->udp);
-    socket_share((uv_handle_t *)&s->tcp);
-    int rc = uv_udp_bind(&s->udp, to, UV_UDP_REUSEADDR);
+    int udp_rc = uv_udp_open(&s->udp, fds.udp), tcp_rc = uv_tcp_open(&s->tcp, fds.tcp);
+    if (udp_rc) close(fds.udp);
+    if (tcp_rc) close(fds.tcp);
+    int rc = udp_rc ? udp_rc : tcp_rc;
     if (!rc) rc = uv_udp_recv_start(&s->udp, socket_alloc, socket_on_packet);
-    if (!rc) rc = uv_tcp_bind(&s->tcp, to, 0);
-    if (!rc) rc = uv_listen((uv_stream_t *)&s->tcp, BACKLOG, socket_on_connection);
-    char text[IP_TEXT];
-    return rc ? error_set(err, E_IO, "DNS: port %u of %s: %s", port, ip_text(ip, text),
-                          uv_strerror(rc))
-              : 0;
+    return rc ? rc : uv_listen((uv_stream_t *)&s->tcp, DNS_BACKLOG, socket_on_connection);
 }
 
-int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop, const struct ip addresses[2],
-                     unsigned port, dns_clients_query_fn *ask, void *arg, struct error *err)
+int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop,
+                     const struct dns_sockets *sockets, dns_clients_query_fn *ask, void *arg,
+                     struct error *err)
 {
     struct dns_clients *c = mem_new(struct dns_clients);
     int rc = 0;
@@ -246,9 +230,9 @@ int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop, const str
     c->ask = ask;
     c->arg = arg;
     list_init(&c->streams);
-    for (int i = 0; i < 2; i++) {
-        c->sockets[i].clients = c;
-        if (!rc && addresses[i].size) rc = socket_open(c, &c->sockets[i], addresses[i], port, err);
+    for (unsigned i = 0; i < sockets->count; i++) {
+        int status = socket_open(c, &c->sockets[i], sockets->pairs[i]);
+        if (status) rc = error_set(err, E_IO, "cannot serve a socket: %s", uv_strerror(status));
     }
     if (rc)
         dns_clients_close(c);

@@ -3,7 +3,7 @@
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_CLIENTS_H
 
 #include "base/error.h"
-#include "proto/scalar/address.h"
+#include "node/network/dns/dns_sockets.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -24,10 +24,10 @@ struct dns_client {
  * dns_client_keep. */
 typedef void dns_clients_query_fn(void *arg, struct dns_client *client, struct str message);
 
-/* Listens for UDP and TCP on the addresses, which need not exist yet. Other processes may listen on the same port,
- * because a new agent starts before the one that it replaces has exited. */
-int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop, const struct ip addresses[2],
-                     unsigned port, dns_clients_query_fn *ask, void *arg, struct error *err);
+/* Serves the sockets, and takes ownership of them. */
+int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop,
+                     const struct dns_sockets *sockets, dns_clients_query_fn *ask, void *arg,
+                     struct error *err);
 void dns_clients_close(struct dns_clients *c);
 
 void dns_client_keep(struct dns_client *client);

@@ -1,26 +1,21 @@
 #include "node/network/dns/dns_forward.h"
 
-#include "base/files.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "base/trace.h"
-#include "node/host/resolv_conf.h"
 #include "node/network/dns/dns_attempt.h"
 #include "node/network/dns/dns_cache.h"
+#include "node/network/dns/dns_channel.h"
+#include "node/network/dns/dns_sockets.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <uv.h>
 
 enum {
     UNDER_WAY_MAX = 1000,
     WAITERS_MAX = 10000, /* The limit on waiting clients, summed over all pending queries. */
     CACHED_MAX = 10000,
-    PORT = 53,
     ROUNDS = 2, /* How many times a query cycles through all servers. */
-    /* How long the server list is used before resolv.conf is read again. */
-    SERVERS_FRESH_MS = 5000,
     LOOPS_SEEN = 3,
     /* After so many timeouts in a row, queries begin with the second server. */
     SILENCES_SEEN = 3,
@@ -32,7 +27,7 @@ struct dns_forward {
     struct dns_forward_options options;
     struct ip servers[DNS_SERVERS_MAX];
     unsigned server_count;
-    uint64_t read_ms;
+    unsigned problems; /* The flags that dns_forward_take_problems returns next. */
     /* How many of our own queries have looped back since a server last answered. */
     unsigned loops;
     unsigned held_back; /* The number of queries that arrived while ours were looping back. */
@@ -63,30 +58,18 @@ struct forward_question {
 
 /* --- the servers --- */
 
-static unsigned servers_from(const struct dns_forward *f, const char *file,
-                             struct ip servers[DNS_SERVERS_MAX], unsigned count)
+void dns_forward_set_servers(struct dns_forward *f, const struct ip servers[DNS_SERVERS_MAX])
 {
-    char text[8192];
-    size_t n = 0;
-    struct error err = {0};
-    if (files_read(file, text, sizeof text, &n, &err)) return count;
-    return dns_servers_read((struct str){text, n}, f->options.own, servers, count);
+    memcpy(f->servers, servers, sizeof f->servers);
+    f->server_count = f->loops = f->silences = 0;
+    while (f->server_count < DNS_SERVERS_MAX && f->servers[f->server_count].size) f->server_count++;
 }
 
-static void forward_read_servers(struct dns_forward *f)
+unsigned dns_forward_take_problems(struct dns_forward *f)
 {
-    struct ip servers[DNS_SERVERS_MAX] = {0};
-    uint64_t now = uv_now(f->options.loop) + 1;
-    if (f->options.servers[0].size || (f->read_ms && now - f->read_ms < SERVERS_FRESH_MS)) return;
-    f->read_ms = now;
-    const char *given = f->options.resolv_conf;
-    unsigned count = servers_from(f, given ? given : RESOLV_CONF, servers, 0);
-    if (!given && dns_servers_are_on_loopback(servers, count))
-        count = servers_from(f, RESOLV_CONF_UPSTREAM, servers, count);
-    if (count == f->server_count && memcmp(servers, f->servers, sizeof servers) == 0) return;
-    memcpy(f->servers, servers, sizeof servers);
-    f->server_count = count;
-    f->loops = f->silences = 0;
+    unsigned problems = f->problems;
+    f->problems = 0;
+    return problems;
 }
 
 /* --- questions --- */
@@ -150,9 +133,7 @@ static bool question_needs_remote_server(const struct forward_question *q, struc
 static void forward_note_first_server(struct dns_forward *f, bool answered)
 {
     f->silences = answered ? 0 : f->silences + 1;
-    if (f->silences == SILENCES_SEEN && f->server_count > 1)
-        trace_warn("dns", "the first name server of this machine does not answer, so the others "
-                          "are asked first until it does");
+    if (f->silences == SILENCES_SEEN && f->server_count > 1) f->problems |= DNS_FIRST_SERVER_SILENT;
 }
 
 static void question_on_answer(void *arg, struct str answer)
@@ -198,10 +179,7 @@ static bool question_came_back(struct dns_forward *f, struct forward_question *q
     if (!q->attempt || q->id != id) return false;
     dns_attempt_drop(q->attempt);
     question_end(q, (struct str){0});
-    if (++f->loops == LOOPS_SEEN)
-        trace_error("dns", "the name servers of this machine send our questions back to us, so "
-                           "names outside of the cluster are not resolved; /etc/resolv.conf or "
-                           "--resolv-conf must name other servers");
+    if (++f->loops == LOOPS_SEEN) f->problems |= DNS_QUERIES_LOOP;
     return true;
 }
 
@@ -230,7 +208,6 @@ void dns_forward_query(struct dns_forward *f, const struct dns_question *asked, 
                        bool over_tcp, dns_forward_done *done, void *arg)
 {
     const struct str none = {0};
-    forward_read_servers(f);
     dns_cache_key(asked, message, over_tcp, &f->key);
     struct str key = {f->key.data, f->key.len};
     buf_clear(&f->answer);
@@ -258,9 +235,8 @@ struct dns_forward *dns_forward_open(const struct dns_forward_options *options)
 {
     struct dns_forward *f = mem_new(struct dns_forward);
     f->options = *options;
-    if (!f->options.port) f->options.port = PORT;
-    memcpy(f->servers, options->servers, sizeof f->servers);
-    while (f->server_count < DNS_SERVERS_MAX && f->servers[f->server_count].size) f->server_count++;
+    if (!f->options.port) f->options.port = DNS_PORT;
+    dns_forward_set_servers(f, options->servers);
     f->cache = dns_cache_new(CACHED_MAX);
     return f;
 }

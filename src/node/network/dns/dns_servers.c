@@ -1,5 +1,8 @@
+#include "node/network/dns/dns_servers.h"
+
+#include "base/files.h"
 #include "node/host/resolv_conf.h"
-#include "node/network/dns/dns_forward.h"
+#include "node/network/dns/dns_message.h"
 
 static bool is_among(struct ip ip, const struct ip *list, unsigned count)
 {
@@ -28,6 +31,25 @@ bool dns_servers_are_on_loopback(const struct ip *servers, unsigned count)
     for (unsigned i = 0; i < count; i++)
         if (!ip_is_loopback(servers[i])) return false;
     return true;
+}
+
+static unsigned servers_from(const char *file, const struct ip own[2],
+                             struct ip servers[DNS_SERVERS_MAX], unsigned count)
+{
+    char text[8192];
+    size_t n = 0;
+    struct error err = {0};
+    if (files_read(file, text, sizeof text, &n, &err)) return count;
+    return dns_servers_read((struct str){text, n}, own, servers, count);
+}
+
+void dns_servers_find(const char *resolv_conf, const struct ip own[2],
+                      struct ip servers[DNS_SERVERS_MAX])
+{
+    memset(servers, 0, DNS_SERVERS_MAX * sizeof *servers);
+    unsigned count = servers_from(resolv_conf ? resolv_conf : RESOLV_CONF, own, servers, 0);
+    if (!resolv_conf && dns_servers_are_on_loopback(servers, count))
+        (void)servers_from(RESOLV_CONF_UPSTREAM, own, servers, count);
 }
 
 bool dns_answer_is_loopback(struct str answer)

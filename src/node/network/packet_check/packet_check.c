@@ -6,6 +6,7 @@
 #include "node/host/exec.h"
 #include "node/host/setting.h"
 #include "node/network/dns/dns_message.h"
+#include "node/network/dns/dns_sockets.h"
 #include "node/network/packet_check/firewall.h"
 #include "node/network/packet_check/packet.h"
 #include "node/network/packet_check/pod_ranges.h"
@@ -30,7 +31,6 @@ enum {
     ANSWER_MS = 1000,
     /* This many consecutive losses count as a problem, because a single one may be chance. */
     LOSSES = 2,
-    DNS_PORT = 53,
     ECHO_PORT = 9, /* The port of the "discard" service. */
     PACKET_MAX = 2048,
     QUEUED_MAX = 500, /* The length of a TUN device's queue. */
@@ -43,11 +43,13 @@ struct packet_check {
     int device;
     const struct network_self *self;
     const struct view *view;
+    const struct dns_supervisor *dns;
     struct ip_range range;
     /* `own` is the last address of the node's pod CIDR, which no pod gets, and `node` is address 1. Address 0 is not
      * suitable, because the VXLAN device has it. */
     struct ip own, node;
-    uint16_t port; /* The source port of the current test's packets. */
+    uint16_t port;    /* The source port of the current test's packets. */
+    uint64_t sent_ms; /* When those packets were sent. */
     struct ip senders[SENDERS];
     unsigned sender_count;
     unsigned forwarded; /* One bit for each sender whose packet has arrived. */
@@ -143,8 +145,11 @@ static void packet_check_judge(struct packet_check *p)
         [WAY_FORWARD] = p->forwarded + 1 == 1u << p->sender_count, [WAY_INPUT] = p->answered};
     bool any = false;
     if (p->explaining.data) return; /* The previous diagnosis is still running. */
+    /* A query that no DNS process was there to answer says nothing about the firewall. */
+    bool counts[WAYS] = {
+        [WAY_FORWARD] = true, [WAY_INPUT] = dns_supervisor_served_at(p->dns, p->sent_ms)};
     for (enum way way = 0; way < WAYS; way++) {
-        p->losses[way] = arrived[way] ? 0 : p->losses[way] + 1;
+        p->losses[way] = arrived[way] ? 0 : p->losses[way] + counts[way];
         any |= p->lost[way] = p->losses[way] >= LOSSES;
     }
     if (!any) {
@@ -212,6 +217,7 @@ static void send_all(struct packet_check *p)
     buf_append(&question, name.bytes, name.size);
     buf_append(&question, (char[]){0, DNS_TXT, 0, 1}, 4);
     p->port = (uint16_t)(32768 + randombytes_uniform(16384));
+    p->sent_ms = uv_now(p->test.loop);
     p->forwarded = 0;
     p->answered = false;
     choose_senders(p);
@@ -257,7 +263,7 @@ static void on_answer_due(uv_timer_t *timer)
     for (unsigned i = 0; i < QUEUED_MAX && receive_packet(p);) i++;
     packet_check_judge(p);
     bool unsure = p->losses[WAY_FORWARD] == 1 || p->losses[WAY_INPUT] == 1;
-    bool losing = p->losses[WAY_FORWARD] || p->losses[WAY_INPUT];
+    bool losing = p->losses[WAY_FORWARD] || !p->answered;
     uv_timer_start(timer, on_test_due, unsure ? 0 : losing ? RETEST_MS : TEST_MS, 0);
 }
 
@@ -285,7 +291,8 @@ static int device_open(const struct network_self *self, struct ip own, struct er
 }
 
 struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
-                                       const struct network_self *self)
+                                       const struct network_self *self,
+                                       const struct dns_supervisor *dns)
 {
     struct error err = {0};
     const struct ip_range *range = &self->ranges[self->ranges[0].first.size != 4];
@@ -299,6 +306,7 @@ struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
     *p = (struct packet_check){.device = device,
                                .self = self,
                                .view = view,
+                               .dns = dns,
                                .range = *range,
                                .own = ip_range_last(*range),
                                .node = ip_range_at(*range, 1),

@@ -13,6 +13,7 @@
 #define LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_CHECK_H
 
 #include "base/buf.h"
+#include "node/network/dns/dns_supervisor.h"
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
 
@@ -22,9 +23,10 @@
 struct packet_check;
 
 /* Starts the periodic test. Call it on the loop's thread; it needs root. Returns NULL if the test cannot run on this
- * node. The node's DNS server must listen on address number 1 of the node's IPv4 pod CIDR. */
+ * node. `dns` must listen on address number 1 of the node's IPv4 pod CIDR, and must not be closed first. */
 struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
-                                       const struct network_self *self);
+                                       const struct network_self *self,
+                                       const struct dns_supervisor *dns);
 /* Stops the test. The memory is freed once the loop has closed the handles. */
 void packet_check_close(struct packet_check *p);
 

@@ -251,9 +251,19 @@ static bool entry_put(struct view *v, struct view_entry *e, const struct network
     }
 }
 
+static void tell_record(struct view *v, const struct view_entry *e, bool removed)
+{
+    list_each(it, &v->listeners)
+    {
+        struct view_listener *l = container_of(it, struct view_listener, link);
+        if (l->record) l->record(l, e, removed);
+    }
+}
+
 /* A Service's entry stays as long as it has slices, because the Service may arrive later than its slices. */
 static void entry_remove(struct view *v, struct view_entry *e)
 {
+    tell_record(v, e, true);
     if (e->type == NETWORK_SERVICE) {
         forget_cluster_ips(v, (struct view_service *)e);
         view_service_clear((struct view_service *)e);
@@ -287,7 +297,10 @@ int view_put(struct view *v, const struct network_record *r, struct error *err)
     e->record = mem_copy(r->raw.p, r->raw.n);
     e->record_len = (uint32_t)r->raw.n;
     if (e->type != NETWORK_SLICE) entry_changed(v, e);
-    if (entry_put(v, e, r)) return 0;
+    if (entry_put(v, e, r)) {
+        tell_record(v, e, false);
+        return 0;
+    }
     entry_remove(v, e);
     return error_set(err, E_INVALID, "the masters' record about %.*s/%.*s is damaged",
                      STR_ARGS(r->ns), STR_ARGS(r->name));

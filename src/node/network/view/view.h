@@ -3,7 +3,8 @@
  * that the masters send (kube/network/network_record.h), and keeps its contents while the masters are down.
  *
  * The components for Services, DNS, Ingresses, policies and routes read the view in place and are notified of changes.
- * Like the view itself, they run on the network thread. The view does no I/O.
+ * Like the view itself, they run on the network thread, except that the DNS process has a view of its own. The view
+ * does no I/O.
  *
  * The view has two parts, because nodes request pods only while policies exist. Each part starts with a full sync
  * (view_begin_sync, view_put for each record, view_end_sync) and then receives incremental changes. */
@@ -156,6 +157,8 @@ struct view_listener {
     void (*ingress)(struct view_listener *l, struct view_ingress *i);
     void (*class)(struct view_listener *l, struct view_class *c);
     void (*gateway)(struct view_listener *l, struct view_gateway *g);
+    /* Unlike the others, this is called as soon as an entry has got a new record or has been removed. */
+    void (*record)(struct view_listener *l, const struct view_entry *e, bool removed);
     /* Called after all changes have been delivered, which is the time to act on them. */
     void (*settled)(struct view_listener *l);
 };
@@ -196,6 +199,7 @@ struct view_service *view_find_service(struct view *v, struct str ns, struct str
 struct view_service *view_find_cluster_ip(const struct view *v, struct ip ip);
 unsigned view_policy_count(const struct view *v);
 /* The view_next_* functions iterate like map_next. view_next_service also returns entries whose `exists` is false. */
+struct view_entry *view_next_entry(const struct view *v, enum network_type type, size_t *i);
 struct view_node *view_next_node(const struct view *v, size_t *i);
 struct view_namespace *view_next_namespace(const struct view *v, size_t *i);
 struct view_service *view_next_service(const struct view *v, size_t *i);

@@ -27,6 +27,11 @@ unsigned view_policy_count(const struct view *v)
     return (unsigned)v->entries[NETWORK_POLICY].count;
 }
 
+struct view_entry *view_next_entry(const struct view *v, enum network_type type, size_t *i)
+{
+    return map_next(&v->entries[type], i);
+}
+
 struct view_node *view_next_node(const struct view *v, size_t *i)
 {
     return map_next(&v->entries[NETWORK_NODE], i);

@@ -1,4 +1,5 @@
 /* The network's thread, and what it knows after a restart. */
+#include "node/network/dns_program.h"
 #include "node/network/namespaces.h"
 #include "node/network/view_helper.h"
 

@@ -1,7 +1,7 @@
 /* Rules of other programs that drop pods' packets are found, and named with a cure that works. */
+#include "node/network/dns_program.h"
 #include "node/network/namespaces.h"
 
-#include "node/network/dns/dns.h"
 #include "node/network/packet_check/firewall.h"
 #include "node/network/packet_check/packet.h"
 #include "node/network/packet_check/packet_check.h"
@@ -144,7 +144,7 @@ static void a_closed_machine_is_noticed(void **state)
                                              .dir = "/nowhere",
                                              .device = "lstest"};
     struct machine m = {0};
-    struct dns *dns;
+    struct dns_supervisor *dns;
     struct error err = {0};
     uv_loop_t loop;
     (void)state;
@@ -157,10 +157,10 @@ static void a_closed_machine_is_noticed(void **state)
     uv_loop_init(&loop);
     struct view *v = view_new(istr_of("n1"));
     node_put(v, "n2", "10.244.2.0/24", "192.0.2.2");
-    const struct dns_options options = {
-        .loop = &loop, .view = v, .addresses = {{4, {10, 244, 1, 1}}}};
-    if (dns_open(&dns, &options, &err)) fail_msg("%s", err.text);
-    struct packet_check *p = packet_check_open(&loop, v, &self);
+    const struct dns_supervisor_options options = {
+        .loop = &loop, .view = v, .resolv_conf = "", .addresses = {{4, {10, 244, 1, 1}}}};
+    if (dns_supervisor_open(&dns, &options, &err)) fail_msg("%s", err.text);
+    struct packet_check *p = packet_check_open(&loop, v, &self, dns);
     if (p) wait_for(&loop, p, "dropped by packet rules of Docker", "DNS questions");
     packet_check_close(p);
     for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT); /* the device goes */
@@ -168,7 +168,7 @@ static void a_closed_machine_is_noticed(void **state)
         "nft", "-f",
         "insert rule ip filter FORWARD ip saddr 10.244.0.0/22 accept\n"
         "table inet mine { chain in { type filter hook input priority 1; policy drop; }\n}\n");
-    p = packet_check_open(&loop, v, &self);
+    p = packet_check_open(&loop, v, &self, dns);
     if (p) wait_for(&loop, p, "DNS questions", "between pods");
     packet_check_close(p);
     for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT);
@@ -178,15 +178,15 @@ static void a_closed_machine_is_noticed(void **state)
     commands_run("nft", "-f",
                  "flush ruleset\ntable inet mine { chain in { type filter hook input priority 1; "
                  "udp dport 53 drop; }\n}\n");
-    p = packet_check_open(&loop, v, &self);
+    p = packet_check_open(&loop, v, &self, dns);
     if (p) wait_for(&loop, p, "DNS questions, are dropped for an unknown reason", "between pods");
     packet_check_close(p);
     for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT);
     setting_write("/proc/sys/net/ipv4/ip_forward", "0");
-    p = packet_check_open(&loop, v, &self);
+    p = packet_check_open(&loop, v, &self, dns);
     if (p) wait_for(&loop, p, "IP forwarding is off", "unknown");
     packet_check_close(p);
-    dns_close(dns);
+    dns_supervisor_close(dns);
     while (uv_run(&loop, UV_RUN_DEFAULT)) {
     }
     uv_loop_close(&loop);

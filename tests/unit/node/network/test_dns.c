@@ -136,11 +136,11 @@ static int fixture_open(void **state)
     assert_int_equal(uv_tcp_bind(&s->streams, (void *)&at, 0), 0);
     assert_int_equal(uv_listen((uv_stream_t *)&s->streams, 8, stream_on_client), 0);
     s->view = view_new(istr_of("n1"));
-    struct dns_options options = {
-        .loop = &s->loop, .view = s->view, .port = OURS, .forward_port = THEIRS};
-    assert_true(ip_parse(STR("127.0.0.1"), &options.addresses[0]));
-    assert_true(ip_parse(STR("127.0.0.2"), &options.servers[0]));
-    if (dns_open(&s->dns, &options, &err)) fail_msg("%s", err.text);
+    struct dns_options options = {.loop = &s->loop, .view = s->view, .forward_port = THEIRS};
+    if (dns_sockets_open(&options.sockets, (struct ip[2]){{4, {127, 0, 0, 1}}}, OURS, &err) ||
+        dns_open(&s->dns, &options, &err))
+        fail_msg("%s", err.text);
+    dns_set_servers(s->dns, (struct ip[DNS_SERVERS_MAX]){{4, {127, 0, 0, 2}}});
     view_put_object(s->view, "services", "shop", "web",
                     "{'metadata':{},'spec':{'clusterIPs':['10.96.0.9']}}");
     view_put_object(s->view, "services", "shop", "out",
@@ -361,6 +361,8 @@ static void questions_that_come_back_are_not_asked_again(void **state)
     unsigned asked = s->asked;
     assert_int_equal(code_of(ask(s, "more.example", DNS_A, 110)), DNS_FAILED);
     assert_int_equal(s->asked, asked);
+    assert_int_equal(dns_take_report(s->dns).flags, DNS_QUERIES_LOOP);
+    assert_int_equal(dns_take_report(s->dns).flags, 0);
     /* When the server does better, names are resolved again. */
     s->echoes = false;
     int code = DNS_FAILED;
@@ -448,6 +450,7 @@ static void a_silent_first_server_is_only_probed(void **state)
     struct dns_forward *f = dns_forward_open(&options);
     forward_names(s, f, "abc");
     assert_int_equal(queries_take(silent), 3);
+    assert_int_equal(dns_forward_take_problems(f), DNS_FIRST_SERVER_SILENT);
     forward_names(s, f, "defghijklm");
     assert_int_equal(queries_take(silent), 1);
     assert_int_equal(s->asked, 13);
