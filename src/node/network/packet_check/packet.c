@@ -32,23 +32,10 @@ void packet_write(const struct packet *p, struct buf *out)
     buf_append(out, p->data.p, p->data.n);
 }
 
-bool packet_read(struct str bytes, struct packet *out)
+bool packet_matches(const char head[PACKET_HEAD], const struct packet *p)
 {
-    struct iphdr ip;
-    struct udphdr udp;
-    if (bytes.n < sizeof ip + sizeof udp) return false;
-    memcpy(&ip, bytes.p, sizeof ip);
-    size_t head = ip.ihl * 4u;
-    if (ip.version != 4 || ip.protocol != IPPROTO_UDP || head < sizeof ip ||
-        bytes.n < head + sizeof udp)
-        return false;
-    memcpy(&udp, bytes.p + head, sizeof udp);
-    *out = (struct packet){.from.size = 4,
-                           .to.size = 4,
-                           .from_port = ntohs(udp.source),
-                           .to_port = ntohs(udp.dest),
-                           .data = {bytes.p + head + sizeof udp, bytes.n - head - sizeof udp}};
-    memcpy(out->from.bytes, &ip.saddr, 4);
-    memcpy(out->to.bytes, &ip.daddr, 4);
-    return true;
+    const size_t from = offsetof(struct iphdr, saddr);
+    buf_auto struct buf expected = BUF_INIT;
+    packet_write(p, &expected);
+    return memcmp(head + from, expected.data + from, PACKET_HEAD - from) == 0;
 }

@@ -1,4 +1,5 @@
-/* Builds and parses raw IPv4 UDP packets. It does no I/O. */
+/* Builds raw IPv4 UDP packets, and recognizes them without parsing, because pods can send packets to the same device.
+ * It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_H
 #define LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_H
 
@@ -11,7 +12,9 @@ struct packet {
     struct str data;
 };
 void packet_write(const struct packet *p, struct buf *out);
-/* Parses a packet. Returns false if it is not an IPv4 UDP packet. */
-bool packet_read(struct str bytes, struct packet *out);
+/* The number of bytes at the start of a packet that packet_matches needs. */
+enum { PACKET_HEAD = 24 };
+/* Returns whether the bytes have the addresses and ports of `p`, at the positions where packet_write puts them. */
+bool packet_matches(const char head[PACKET_HEAD], const struct packet *p);
 
 #endif

@@ -31,8 +31,7 @@ enum {
     ANSWER_MS = 1000,
     /* This many consecutive losses count as a problem, because a single one may be chance. */
     LOSSES = 2,
-    ECHO_PORT = 9, /* The port of the "discard" service. */
-    PACKET_MAX = 2048,
+    ECHO_PORT = 9,    /* The port of the "discard" service. */
     QUEUED_MAX = 500, /* The length of a TUN device's queue. */
     /* The number of source addresses for the forwarding test: one on this node, and the others in other nodes' pod
      * CIDRs. */
@@ -227,17 +226,20 @@ static void send_all(struct packet_check *p)
     send_packet(p, p->own, p->node, DNS_PORT, buf_str(&question));
 }
 
-/* Reads one packet from the device. Returns false if there is none. */
+/* Reads the start of one packet from the device, and the kernel discards the rest. Returns false if there is none. */
 static bool receive_packet(struct packet_check *p)
 {
-    struct packet packet;
-    char bytes[PACKET_MAX];
-    ssize_t n = read(p->device, bytes, sizeof bytes);
-    if (n <= 0 || !packet_read((struct str){bytes, (size_t)n}, &packet)) return n > 0;
-    bool echoed = packet.to_port == ECHO_PORT && packet.from_port == p->port;
-    for (unsigned i = 0; echoed && i < p->sender_count; i++)
-        if (ip_equal(packet.from, p->senders[i])) p->forwarded |= 1u << i;
-    if (packet.from_port == DNS_PORT && packet.to_port == p->port) p->answered = true;
+    char head[PACKET_HEAD];
+    ssize_t n = read(p->device, head, sizeof head);
+    if (n < PACKET_HEAD) return n > 0;
+    for (unsigned i = 0; i < p->sender_count; i++) {
+        const struct packet echo = {
+            .from = p->senders[i], .to = p->own, .from_port = p->port, .to_port = ECHO_PORT};
+        if (packet_matches(head, &echo)) p->forwarded |= 1u << i;
+    }
+    const struct packet response = {
+        .from = p->node, .to = p->own, .from_port = DNS_PORT, .to_port = p->port};
+    if (packet_matches(head, &response)) p->answered = true;
     return true;
 }
 

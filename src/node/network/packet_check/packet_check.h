@@ -4,7 +4,7 @@
  * The result comes from a real test, not from reading the rules. The node sends packets through a dedicated TUN device
  * as a pod would, and checks whether they arrive.
  *
- *   packet.c            builds and parses the packets, without I/O
+ *   packet.c            builds and recognizes the packets, without I/O
  *   pod_ranges.c        finds the addresses of other nodes' pods, without I/O
  *   dropping_program.c  names the program that drops the packets and suggests a fix, without I/O
  *   firewall.c          reads the machine's rules for it

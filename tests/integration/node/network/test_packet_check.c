@@ -75,17 +75,20 @@ static void dropping_programs_are_named(void **state)
     }
 }
 
-static void packets_are_read_back(void **state)
+static void packets_are_recognized_by_addresses_and_ports(void **state)
 {
     const struct packet sent = {{4, {10, 0, 0, 1}}, {4, {10, 0, 0, 2}}, 1234, 53, STR("hello")};
     struct buf buf_auto bytes = BUF_INIT;
-    struct packet p;
     (void)state;
     packet_write(&sent, &bytes);
-    assert_true(packet_read((struct str){bytes.data, bytes.len}, &p));
-    assert_true(ip_equal(p.from, sent.from) && ip_equal(p.to, sent.to));
-    assert_true(p.from_port == 1234 && p.to_port == 53 && str_is(p.data, "hello"));
-    for (size_t n = 0; n < 28; n++) assert_false(packet_read((struct str){bytes.data, n}, &p));
+    assert_memory_equal(bytes.data + 12, "\12\0\0\1\12\0\0\2\4\xd2\0\x35\0\15\0\0hello", 21);
+    assert_true(packet_matches(bytes.data, &sent));
+    /* Forwarding changes the first 12 bytes, which have the time to live and the checksum. */
+    for (size_t i = 0; i < PACKET_HEAD; i++) {
+        bytes.data[i] ^= 1;
+        assert_int_equal(packet_matches(bytes.data, &sent), i < 12);
+        bytes.data[i] ^= 1;
+    }
 }
 
 static struct ip_range range_of(const char *text)
@@ -198,7 +201,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(dropping_programs_are_named),
-        cmocka_unit_test(packets_are_read_back),
+        cmocka_unit_test(packets_are_recognized_by_addresses_and_ports),
         cmocka_unit_test(the_cure_is_for_the_pods_of_all_nodes),
         cmocka_unit_test(a_closed_machine_is_noticed),
     };
