@@ -308,7 +308,7 @@ int services_open(struct services **out, uv_loop_t *loop, struct view *view,
     x->listener =
         (struct view_listener){.node = on_node, .service = on_service, .settled = on_settled};
     x->own_node_touched = x->nodes_touched = true;
-    x->health = (struct health){.loop = loop, .view = view};
+    health_init(&x->health, loop, view);
     table_prefix(self->device, x->prefix);
     frontends_init(&x->frontends, view, self);
     view_listen(view, &x->listener);

@@ -290,6 +290,52 @@ static void health_ask(struct fixture *s, const char *ip, char out[16])
     close(fd);
 }
 
+/* Sends the request one byte at a time, and reads until the server has closed its side. */
+static void health_exchange(struct fixture *s, const char *request, struct buf *response)
+{
+    int fd = client_open(&s->machine, OUTSIDER, SOCK_STREAM, "192.0.2.1", 31000);
+    char piece[512];
+    assert_true(fd >= 0);
+    for (const char *c = request; *c; c++) {
+        assert_int_equal(send(fd, c, 1, MSG_NOSIGNAL), 1);
+        uv_run(&s->loop, UV_RUN_NOWAIT);
+    }
+    buf_clear(response);
+    for (ssize_t n; (n = recv(fd, piece, sizeof piece, MSG_DONTWAIT));) {
+        assert_true(n > 0 || errno == EAGAIN);
+        if (n > 0) buf_append(response, piece, (size_t)n);
+        uv_run(&s->loop, UV_RUN_NOWAIT);
+    }
+    close(fd);
+}
+
+static void health_checks_get_one_response_whatever_they_send(void **state)
+{
+    FIXTURE(state);
+#define HEALTH_HEAD                                                                                \
+    "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"                                        \
+    "X-Load-Balancing-Endpoint-Weight: 2\r\nContent-Length: 91\r\nConnection: close\r\n\r\n"
+    static const char whole[] =
+        HEALTH_HEAD "{\"service\":{\"namespace\":\"shop\",\"name\":\"web\"},"
+                    "\"localEndpoints\":2,\"serviceProxyHealthy\":true}";
+    buf_auto struct buf response = BUF_INIT;
+    service_put(s, "LoadBalancer", "'externalTrafficPolicy':'Local','healthCheckNodePort':31000",
+                "");
+    endpoints_put(s, "a");
+    fixture_settle(s);
+    int idle = client_open(&s->machine, OUTSIDER, SOCK_STREAM, "192.0.2.1", 31000);
+    health_exchange(s, "GET /healthz HTTP/1.1\r\nHost: n1\r\n\r\n", &response);
+    assert_string_equal(response.data, whole);
+    health_exchange(s, "\xff\1 not HTTP", &response);
+    assert_string_equal(response.data, whole);
+    health_exchange(s, "HEAD / HTTP/1.0\r\n\r\n", &response);
+    assert_string_equal(response.data, HEALTH_HEAD);
+    service_put(s, "ClusterIP", "", "");
+    fixture_settle(s);
+    assert_int_equal(recv(idle, response.data, 1, 0), 0);
+    close(idle);
+}
+
 /* Another node of the same machine may have answered until now. */
 static void a_health_check_port_in_use_is_tried_again(void **state)
 {
@@ -651,6 +697,7 @@ int main(void)
         TEST(udp_clients_leave_an_endpoint_that_goes),
         TEST(load_balancers_admit_their_source_ranges),
         TEST(health_checks_tell_whether_endpoints_are_here),
+        TEST(health_checks_get_one_response_whatever_they_send),
         TEST(a_health_check_port_in_use_is_tried_again),
         TEST(rules_return_after_another_program_removed_them),
         TEST(a_removed_node_leaves_no_rules),
