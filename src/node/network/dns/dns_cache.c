@@ -4,7 +4,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 
-enum { KEPT_MAX_S = 30 };
+enum { KEPT_MAX_S = 30, CACHED_BYTES_MAX = 16 * 1024 * 1024 };
 
 struct cached_answer {
     struct list by_age;
@@ -16,6 +16,7 @@ struct dns_cache {
     struct map by_key;
     struct list by_age;
     unsigned most;
+    size_t bytes; /* The size of all keys and responses. */
 };
 
 struct dns_cache *dns_cache_new(unsigned most)
@@ -30,6 +31,7 @@ static void cached_drop(struct dns_cache *c, struct cached_answer *e)
 {
     map_del(&c->by_key, e->key, e->key_len);
     list_remove(&e->by_age);
+    c->bytes -= e->key_len + e->answer_len;
     mem_free(e->key);
     mem_free(e->answer);
     mem_free(e);
@@ -83,7 +85,8 @@ void dns_cache_put(struct dns_cache *c, struct str key, struct str answer, uint6
     struct cached_answer *old = map_get(&c->by_key, key.p, key.n);
     if (old) cached_drop(c, old);
     if (!life) return;
-    if (c->by_key.count >= c->most)
+    c->bytes += key.n + answer.n;
+    while (c->by_key.count >= c->most || c->bytes > CACHED_BYTES_MAX)
         cached_drop(c, container_of(c->by_age.next, struct cached_answer, by_age));
     struct cached_answer *e = mem_new(struct cached_answer);
     *e = (struct cached_answer){.key = mem_copy(key.p, key.n),

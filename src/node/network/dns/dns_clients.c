@@ -8,6 +8,8 @@
 #include <uv.h>
 
 enum { STREAMS_MAX = 1000, IDLE_MS = 10 * 1000, LENGTH_BYTES = 2 };
+/* While unsent responses use more memory than this, a client that does not read its own is disconnected. */
+enum { UNSENT_MAX = 16 * 1024 * 1024 };
 
 struct dns_socket {
     struct dns_clients *clients;
@@ -21,6 +23,7 @@ struct dns_clients {
     struct dns_socket sockets[2];
     struct list streams;
     unsigned stream_count;
+    size_t unsent; /* The sum of `unsent` over the open streams. */
     dns_clients_query_fn *ask;
     void *arg;
     bool closing;
@@ -33,6 +36,7 @@ struct dns_stream {
     uv_tcp_t tcp;
     uv_timer_t idle;
     unsigned refs; /* One reference for each open handle and each pending response. */
+    size_t unsent; /* The memory of the responses that are being written. */
     bool closed;
     struct buf in;
 };
@@ -77,6 +81,7 @@ static void stream_close(struct dns_stream *s)
     if (s->closed) return;
     s->closed = true;
     s->clients->stream_count--;
+    s->clients->unsent -= s->unsent;
     s->clients = NULL;
     list_remove(&s->link);
     uv_close((uv_handle_t *)&s->tcp, stream_on_close);
@@ -157,9 +162,16 @@ struct stream_write {
     struct buf bytes;
 };
 
+static size_t write_cost(const struct stream_write *w)
+{
+    return sizeof *w + w->bytes.cap;
+}
+
 static void stream_on_written(uv_write_t *write, int status)
 {
     struct stream_write *w = container_of(write, struct stream_write, write);
+    w->stream->unsent -= write_cost(w);
+    if (!w->stream->closed) w->stream->clients->unsent -= write_cost(w);
     if (status) stream_close(w->stream);
     stream_unref(w->stream);
     buf_free(&w->bytes);
@@ -169,12 +181,18 @@ static void stream_on_written(uv_write_t *write, int status)
 static void stream_send(struct dns_stream *s, struct str message)
 {
     if (s->closed) return;
+    if (s->clients->unsent > UNSENT_MAX && uv_stream_get_write_queue_size((uv_stream_t *)&s->tcp)) {
+        stream_close(s);
+        return;
+    }
     struct stream_write *w = mem_new(struct stream_write);
     w->stream = s;
     s->refs++;
     buf_putc(&w->bytes, (char)(message.n >> 8));
     buf_putc(&w->bytes, (char)message.n);
     buf_append(&w->bytes, message.p, message.n);
+    s->unsent += write_cost(w);
+    s->clients->unsent += write_cost(w);
     uv_buf_t buf = uv_buf_init(w->bytes.data, (unsigned)w->bytes.len);
     int rc = uv_write(&w->write, (uv_stream_t *)&s->tcp, &buf, 1, stream_on_written);
     if (rc) stream_on_written(&w->write, rc);

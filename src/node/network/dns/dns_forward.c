@@ -13,7 +13,9 @@
 
 enum {
     UNDER_WAY_MAX = 1000,
-    WAITERS_MAX = 10000, /* The limit on waiting clients, summed over all pending queries. */
+    /* The limit on waiting clients, summed over all pending queries. A large query counts once per WAITER_BYTES. */
+    WAITERS_MAX = 10000,
+    WAITER_BYTES = 1024,
     CACHED_MAX = 10000,
     ROUNDS = 2, /* How many times a query cycles through all servers. */
     LOOPS_SEEN = 3,
@@ -44,6 +46,7 @@ struct forward_waiter {
     struct list link;
     dns_forward_done *done;
     void *arg;
+    unsigned weight;
 };
 struct forward_question {
     struct dns_forward *forward;
@@ -91,7 +94,7 @@ static void question_end(struct forward_question *q, struct str answer)
     question_free(q);
     for (struct list *w; (w = list_shift(&waiters));) {
         struct forward_waiter *waiter = container_of(w, struct forward_waiter, link);
-        f->waiters--;
+        f->waiters -= waiter->weight;
         waiter->done(waiter->arg, answer);
         mem_free(waiter);
     }
@@ -223,11 +226,12 @@ void dns_forward_query(struct dns_forward *f, const struct dns_question *asked, 
         return;
     }
     struct forward_waiter *w = mem_new(struct forward_waiter);
-    *w = (struct forward_waiter){.done = done, .arg = arg};
+    *w = (struct forward_waiter){
+        .done = done, .arg = arg, .weight = 1 + (unsigned)(message.n / WAITER_BYTES)};
     bool first = !q;
     if (first) q = question_new(f, message, asked->end, over_tcp);
     list_push(&q->waiters, &w->link);
-    f->waiters++;
+    f->waiters += w->weight;
     if (first) question_try(q);
 }
 

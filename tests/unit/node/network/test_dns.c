@@ -391,7 +391,7 @@ static void count_answer(void *arg, struct str answer)
     ++*(unsigned *)arg;
 }
 
-/* A pod that repeats one question for ever must not fill the agent's memory. */
+/* A pod that repeats one question for ever must not fill the machine's memory. */
 static void a_bounded_number_of_clients_waits(void **state)
 {
     struct fixture *s = *state;
@@ -411,6 +411,55 @@ static void a_bounded_number_of_clients_waits(void **state)
     assert_in_range(answered, FLOOD / 2, FLOOD - 1);
     dns_forward_close(f);
     assert_int_equal(answered, FLOOD);
+}
+
+static void large_queries_count_for_more(void **state)
+{
+    struct fixture *s = *state;
+    enum { FLOOD = 1000 };
+    static const char message[60000] = "\0\7\1\0\0\1\0\0\0\0\0\0\1a\0\0\1\0\1";
+    const struct dns_forward_options options = {
+        .loop = &s->loop, .servers = {{4, {127, 0, 0, 2}}}, .port = THEIRS};
+    struct str text = {message, sizeof message};
+    struct dns_question q;
+    unsigned answered = 0;
+    assert_int_equal(dns_question_read(text, &q), DNS_OK);
+    struct dns_forward *f = dns_forward_open(&options);
+    s->silent = true;
+    for (unsigned i = 0; i < FLOOD; i++)
+        dns_forward_query(f, &q, text, false, count_answer, &answered);
+    assert_in_range(answered, FLOOD / 2, FLOOD - 1);
+    dns_forward_close(f);
+}
+
+/* Each query of 50 bytes has a response of 16 KB, so the responses would need 160 MB. */
+static void a_client_that_never_reads_is_disconnected(void **state)
+{
+    struct fixture *s = *state;
+    enum { ENDPOINTS = 1000, QUERIES = 10000 };
+    buf_auto struct buf endpoints = BUF_INIT, query = BUF_INIT;
+    struct sockaddr_in at;
+    for (unsigned i = 0; i < ENDPOINTS; i++)
+        buf_printf(&endpoints, "%c{'addresses':['10.1.%u.%u']}", i ? ',' : '[', i / 256, i % 256);
+    buf_putc(&endpoints, ']');
+    view_put_object(s->view, "services", "shop", "db",
+                    "{'metadata':{},'spec':{'clusterIP':'None'}}");
+    view_put_slice(s->view, "shop", "db", "db-1", "[]", endpoints.data);
+    view_tell_revision(s->view, 2);
+    question_make("db.shop.svc.cluster.local", DNS_A, 1, &query);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    uv_ip4_addr("127.0.0.1", OURS, &at);
+    assert_int_equal(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
+    unsigned sent = 0;
+    while (sent < QUERIES &&
+           send(fd, (char[]){0, (char)query.len}, 2, MSG_NOSIGNAL | MSG_MORE) > 0 &&
+           send(fd, query.data, query.len, MSG_NOSIGNAL) > 0) {
+        sent++;
+        uv_run(&s->loop, UV_RUN_NOWAIT);
+    }
+    close(fd);
+    assert_in_range(sent, 100, QUERIES - 1);
+    assert_int_equal(dns_u16(ask_over_tcp(s, "db.shop.svc.cluster.local", DNS_A), 6), ENDPOINTS);
 }
 
 /* Returns the number of queries that the socket has received since the last call. */
@@ -475,6 +524,23 @@ static void a_cached_answer_grows_old(void **state)
     dns_cache_put(c, STR("three"), bytes, 1000);
     assert_false(dns_cache_get(c, STR("one"), 1000, &out));
     assert_true(dns_cache_get(c, STR("three"), 1000, &out));
+    dns_cache_free(c);
+}
+
+static void large_answers_displace_older_ones(void **state)
+{
+    (void)state;
+    static const char answer[60000] = "\1\2\x81\x80\0\1\0\1\0\0\0\0\1a\0\0\1\0\1"
+                                      "\xc0\x0c\0\1\0\1\0\0\0\x14\0\4\1\2\3\4\xff";
+    struct dns_cache *c = dns_cache_new(10000);
+    buf_auto struct buf out = BUF_INIT;
+    unsigned i;
+    const struct str key = {(const char *)&i, sizeof i};
+    for (i = 0; i < 400; i++) dns_cache_put(c, key, (struct str){answer, sizeof answer}, 1000);
+    i = 0;
+    assert_false(dns_cache_get(c, key, 1000, &out));
+    i = 200;
+    assert_true(dns_cache_get(c, key, 1000, &out));
     dns_cache_free(c);
 }
 
@@ -557,7 +623,11 @@ int main(void)
                                         fixture_close),
         cmocka_unit_test_setup_teardown(a_silent_first_server_is_only_probed, fixture_open,
                                         fixture_close),
+        cmocka_unit_test_setup_teardown(large_queries_count_for_more, fixture_open, fixture_close),
+        cmocka_unit_test_setup_teardown(a_client_that_never_reads_is_disconnected, fixture_open,
+                                        fixture_close),
         cmocka_unit_test(a_cached_answer_grows_old),
+        cmocka_unit_test(large_answers_displace_older_ones),
         cmocka_unit_test(a_negative_answer_is_kept_as_its_zone_says),
         cmocka_unit_test(servers_of_two_files_are_listed_once),
         cmocka_unit_test(answers_with_loopback_addresses_are_recognized),
