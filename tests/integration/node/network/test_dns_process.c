@@ -42,11 +42,11 @@ static void service_put(struct fixture *s, const char *name, unsigned number)
     view_put_object(s->view, "services", "shop", name, number ? json : NULL);
 }
 
-static int udp_open(const char *ip, bool is_server)
+static int socket_open(int type, const char *ip, bool is_server)
 {
     struct sockaddr_storage at;
     socklen_t size = socket_address(ip, DNS_PORT, &at);
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int fd = socket(at.ss_family, type | SOCK_CLOEXEC, 0);
     struct sockaddr *address = (struct sockaddr *)&at;
     assert_int_equal(is_server ? bind(fd, address, size) : connect(fd, address, size), 0);
     return fd;
@@ -73,7 +73,7 @@ static int begin(void **state)
     if (dns_supervisor_open(&s->dns, &options, &err)) fail_msg("%s", err.text);
     service_put(s, "web", 9);
     view_tell_revision(s->view, 1);
-    s->client = udp_open("127.0.0.1", false);
+    s->client = socket_open(SOCK_DGRAM, "127.0.0.1", false);
     return 0;
 }
 
@@ -210,7 +210,7 @@ static void the_process_follows_resolv_conf(void **state)
     static const char text[] = "nameserver 127.0.0.1\nnameserver 127.0.0.53\n";
     static const char record[] = "\xc0\x0c\0\1\0\1\0\0\0\x3c\0\4\xcb\0\x71\5";
     unsigned long failures = counter_of("forward_failures");
-    int upstream = udp_open("127.0.0.53", true);
+    int upstream = socket_open(SOCK_DGRAM, "127.0.0.53", true);
     assert_int_equal(resolve(s, "www.example"), -DNS_FAILED);
     assert_int_equal(files_replace(s->resolv_conf, text, strlen(text), 0600, false, NULL), 0);
     RUN_UNTIL(s, counter_of("forward_failures") == failures + 1);
@@ -230,6 +230,32 @@ static void the_process_follows_resolv_conf(void **state)
                        (struct sockaddr *)&from, size) > 0);
     assert_int_equal(response_take(s), 5);
     close(upstream);
+}
+
+/* TCP and IPv6 need further system calls, which the filter must allow. */
+static void the_process_forwards_over_tcp(void **state)
+{
+    FIXTURE(state);
+    static const char text[] = "nameserver ::1\n";
+    static const char query[] = "\0\23\x12\x34\1\0\0\1\0\0\0\0\0\0\1a\0\0\1\0\1";
+    enum { SIZE = sizeof query - 1, FLAGS = 4, CODE = 5 };
+    char message[SIZE];
+    assert_int_equal(files_replace(s->resolv_conf, text, strlen(text), 0600, false, NULL), 0);
+    int listener = socket_open(SOCK_STREAM, "::1", true);
+    assert_int_equal(listen(listener, 1), 0);
+    int client = socket_open(SOCK_STREAM, "127.0.0.1", false);
+    assert_int_equal(send(client, query, SIZE, 0), SIZE);
+    RUN_UNTIL(s, is_readable(listener, 0));
+    int upstream = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    assert_int_equal(recv(upstream, message, SIZE, MSG_WAITALL), SIZE);
+    message[FLAGS] |= (char)0x80;
+    message[CODE] = DNS_NO_SUCH_NAME;
+    assert_int_equal(send(upstream, message, SIZE, 0), SIZE);
+    assert_int_equal(recv(client, message, SIZE, MSG_WAITALL), SIZE);
+    assert_int_equal(message[CODE], DNS_NO_SUCH_NAME);
+    close(upstream);
+    close(client);
+    close(listener);
 }
 
 /* Each query is sent only once, while there is no process. */
@@ -323,6 +349,7 @@ int main(void)
         TEST(a_change_precedes_every_later_query),
         TEST(endpoints_and_full_syncs_reach_the_process),
         TEST(the_process_follows_resolv_conf),
+        TEST(the_process_forwards_over_tcp),
         TEST(queries_wait_for_the_next_process_and_failures_are_reported),
         TEST(a_process_that_hangs_is_replaced),
     };

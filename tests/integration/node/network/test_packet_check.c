@@ -2,6 +2,7 @@
 #include "node/network/dns_program.h"
 #include "node/network/namespaces.h"
 
+#include "base/files.h"
 #include "node/network/packet_check/firewall.h"
 #include "node/network/packet_check/packet.h"
 #include "node/network/packet_check/packet_check.h"
@@ -197,6 +198,41 @@ static void a_closed_machine_is_noticed(void **state)
     machine_close(&m);
 }
 
+/* Two lost queries, which take three seconds, would otherwise be blamed on the firewall. */
+static void a_hung_dns_process_is_no_packet_loss(void **state)
+{
+    static const struct network_self self = {.node = "n1",
+                                             .ranges = {{{4, {10, 244, 1, 0}}, 24}},
+                                             .dir = "/nowhere",
+                                             .device = "lstest"};
+    buf_auto struct buf children = BUF_INIT, problem = BUF_INIT;
+    struct machine m = {0};
+    struct dns_supervisor *dns;
+    uv_loop_t loop;
+    (void)state;
+    if (!machine_open(&m)) skip();
+    uv_loop_init(&loop);
+    struct view *v = view_new(istr_of("n1"));
+    const struct dns_supervisor_options options = {
+        .loop = &loop, .view = v, .resolv_conf = "", .addresses = {{4, {10, 244, 1, 1}}}};
+    assert_int_equal(dns_supervisor_open(&dns, &options, NULL), 0);
+    uv_run(&loop, UV_RUN_NOWAIT);
+    assert_int_equal(files_read_all("/proc/thread-self/children", &children, NULL), 0);
+    assert_true(children.len > 0);
+    assert_int_equal(kill((pid_t)strtol(children.data, NULL, 10), SIGSTOP), 0);
+    struct packet_check *p = packet_check_open(&loop, v, &self, dns);
+    for (uint64_t end_ms = uv_now(&loop) + 4000; uv_now(&loop) < end_ms;)
+        uv_run(&loop, UV_RUN_ONCE);
+    packet_check_put_problem(p, &problem);
+    if (problem.len) fail_msg("%s", problem.data);
+    packet_check_close(p);
+    dns_supervisor_close(dns);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    uv_loop_close(&loop);
+    view_free(v);
+    machine_close(&m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -204,6 +240,7 @@ int main(void)
         cmocka_unit_test(packets_are_recognized_by_addresses_and_ports),
         cmocka_unit_test(the_cure_is_for_the_pods_of_all_nodes),
         cmocka_unit_test(a_closed_machine_is_noticed),
+        cmocka_unit_test(a_hung_dns_process_is_no_packet_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
