@@ -200,6 +200,17 @@ static void a_successor_is_refused_before_the_replacement(void **state)
     cluster_close(&c);
 }
 
+/* A real leader has no connection to a master whose hello it refused. This network would deliver its probe, which with
+ * libraft 0.22 carries the replacement, and the master would end before the test has seen its campaigns. */
+static bool drop_appends_to_the_replaced(void *arg, unsigned from, unsigned to, const void *bytes,
+                                         size_t n)
+{
+    struct cluster *c = arg;
+    struct wire w;
+    return quorum_member(c->masters[from].q, to + 1) != c->masters[to].q->member &&
+           wire_read((struct str){bytes, n}, &w, NULL) == 0 && w.type == WIRE_APPEND;
+}
+
 static void a_replaced_master_is_refused_and_ends(void **state)
 {
     struct cluster c;
@@ -211,6 +222,7 @@ static void a_replaced_master_is_refused_and_ends(void **state)
     master_crash(m); /* its disk is not stale */
     assert_int_equal(replacement_complete(&c, lost), lost + 3);
     master_start(m);
+    c.net.drop = drop_appends_to_the_replaced;
     uint64_t term = libraft_current_term(leader->q->raft);
     assert_int_equal(hello_exchange(m, leader, &err), E_DENIED);
     assert_non_null(strstr(err.text, "was replaced by"));
