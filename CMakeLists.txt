@@ -214,11 +214,13 @@ add_dependencies(module_kube schema_tables)
 # The messages of the Container Runtime Interface and the Container Storage Interface, which the node agent speaks.
 foreach(interface cri csi)
   set(generated ${CMAKE_BINARY_DIR}/gen/${interface}.pb-c.c ${CMAKE_BINARY_DIR}/gen/${interface}.pb-c.h)
-  add_custom_command(
-    OUTPUT ${generated}
-    COMMAND ${PROTOC_C} --proto_path=${CMAKE_SOURCE_DIR}/src/node/${interface} --c_out=${CMAKE_BINARY_DIR}/gen
-            ${interface}.proto
-    DEPENDS src/node/${interface}/${interface}.proto)
+  set(messages ${CMAKE_SOURCE_DIR}/src/node/${interface}/${interface}.proto)
+  set(generate ${PROTOC_C} --proto_path=${CMAKE_SOURCE_DIR}/src/node/${interface} --c_out=${CMAKE_BINARY_DIR}/gen
+      ${interface}.proto)
+  if(${messages} IS_NEWER_THAN ${CMAKE_BINARY_DIR}/gen/${interface}.pb-c.h) # for tools that only read the code
+    execute_process(COMMAND ${generate} COMMAND_ERROR_IS_FATAL ANY)
+  endif()
+  add_custom_command(OUTPUT ${generated} COMMAND ${generate} DEPENDS ${messages})
   target_sources(module_node PRIVATE ${generated})
 endforeach()
 
@@ -254,6 +256,7 @@ file(CREATE_LINK logship ${CMAKE_BINARY_DIR}/kubectl-past SYMBOLIC)
 add_subdirectory(packaging)
 
 if(BUILD_TESTING)
+  enable_testing()
   add_subdirectory(tests)
   add_subdirectory(bench)
 endif()

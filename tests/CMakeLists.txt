@@ -28,6 +28,15 @@ function(add_test_program target module)
   add_dependencies(unit_tests ${target})
 endfunction()
 
+# ctest runs the unit tests. The integration tests need root or real time, and with that the namespaces of scripts/test.
+function(add_ctest source name)
+  cmake_path(RELATIVE_PATH source)
+  if(source MATCHES "^unit/")
+    add_test(NAME unit/${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+    set_tests_properties(unit/${name} PROPERTIES TIMEOUT 1200)
+  endif()
+endfunction()
+
 # The tests of a module share one program, `MODULE_tests TOPIC`, because linking hundreds of programs takes minutes.
 # A test with the trait own-program in traits.tsv is the program MODULE_TOPIC.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS traits.tsv)
@@ -41,8 +50,10 @@ function(add_unit_tests module)
       add_test_program(${module}_${topic} ${module} ${source})
       # A group of sources also brings the functions that the test replaces.
       target_link_options(${module}_${topic} PRIVATE $<$<BOOL:${LOGSHIP_GROUP_SOURCES}>:-Wl,--allow-multiple-definition>)
+      add_ctest(${source} ${module}/${topic} ${module}_${topic})
       continue()
     endif()
+    add_ctest(${source} ${module}/${topic} ${module}_tests ${topic})
     list(APPEND joined ${source})
     set_source_files_properties(${source} PROPERTIES COMPILE_DEFINITIONS main=${name}_main)
     string(APPEND declarations "int ${name}_main(void);\n")
@@ -77,6 +88,7 @@ add_executable(cel_table ${cel_table_sources})
 target_link_libraries(cel_table PRIVATE module_kube)
 set_target_properties(cel_table PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(unit_tests cel_table)
+add_ctest(${CMAKE_CURRENT_SOURCE_DIR}/unit/kube/cel kube/cel_table cel_table tests/unit/kube/cel/cases.tsv)
 
 # One executable per tests/fuzz/fuzz_*.c: libFuzzer under LOGSHIP_FUZZ, else a driver that runs the
 # inputs of a folder once.
@@ -113,3 +125,9 @@ foreach(call accept check_init check_start close fileno hrtime idle_init idle_st
   target_link_options(logship-sim PRIVATE -Wl,--wrap=uv_${call})
 endforeach()
 set_target_properties(logship-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
+# Scripts compile these files. This target is never built, and only gives them entries in compile_commands.json.
+file(GLOB_RECURSE standalone CONFIGURE_DEPENDS ../packaging/*.c ../tools/*.c release/*.c)
+add_library(standalone_sources OBJECT EXCLUDE_FROM_ALL ${standalone})
+
+include(cmake/other_libraries.cmake)

@@ -87,6 +87,21 @@ def other_unit_jobs() -> Iterator[Job]:
                       needs=("setup/packages",), quick=True)
 
 
+def cmake_jobs() -> Iterator[Job]:
+    for name, needs in {"ctest": ("release:base_tests", "release:cel_table"), "editor": ("setup/editor",)}.items():
+        yield Job(f"cmake/{name}", (*PYTHON_TESTS, "tests/cmake", f"test_{name}"), needs=needs, quick=name == "ctest")
+
+
+def other_library_jobs() -> Iterator[Job]:
+    """The unit tests that reach libraft or the HTTP/1.1 parser, with the versions that this machine lacks."""
+    for level, module, topic in c_tests():
+        if level == "unit" and (module == "raft" or module == "net" and topic.startswith("http")):
+            yield Job(f"other-libraries/{module}/{topic}", (f"{TOP}/build/tests/{module}_tests-other", topic),
+                      needs=(f"release:{module}_tests-other",))
+    yield Job("other-libraries/versions", (*PYTHON_TESTS, "tests/cmake", "test_other_libraries"),
+              needs=("release:raft_tests-other", "release:net_tests-other"))
+
+
 def seed_job(profile: str, seed: int, build: str = "release") -> Job:
     command = f"{BUILD_FOLDERS[build]}/logship-sim", "--profile", profile, "--seed", str(seed)
     return Job(f"{'' if build == 'release' else build + '/'}sim/{profile}/{seed}", command,
@@ -122,6 +137,11 @@ def fuzzers() -> list[str]:
     return sorted(map(topic_of, (TOP / "tests/fuzz").glob("fuzz_*.c")))
 
 
+def other_fuzzers() -> list[str]:
+    """Copies of the fuzzers that reach the HTTP/1.1 parser, with the one that this machine lacks."""
+    return [f"{name}-other" for name in fuzzers() if "http1" in traits(f"fuzz/{name}")]
+
+
 def e2e_jobs() -> Iterator[Job]:
     for file in sorted((TOP / "tests/e2e").glob("test_*.py")):
         name = f"e2e/{file.stem}"
@@ -155,13 +175,15 @@ def tidy_jobs(*options: str) -> Iterator[Job]:
     for file in sorted((TOP / "src").rglob("*.c")):
         files.setdefault(file.parent.relative_to(TOP / "src"), []).append(str(file.relative_to(TOP)))
     for folder, names in files.items():
-        yield Job(f"tidy/{folder}", ("scripts/tidy", *options, *names), needs=("setup/tidy",),
+        yield Job(f"tidy/{folder}", ("scripts/tidy", *options, *names), needs=("setup/clang", "setup/editor"),
                   seconds=len(names) / 4, cpu_seconds=len(names) / 4)
 
 
 def all_jobs() -> list[Job]:
     jobs = [*style_jobs(), *c_unit_jobs("release"), *other_unit_jobs(), *c_unit_jobs("sanitized"), *sim_jobs(),
             *(fuzz_job(name, 1, FIXED_SEED) for name in fuzzers()), *e2e_jobs(),
+            *(dataclasses.replace(fuzz_job(name, 1, FIXED_SEED), full=False) for name in other_fuzzers()),
+            *cmake_jobs(), *other_library_jobs(),
             *(fault_job(name, FIXED_SEED) for name in faults()), *tidy_jobs()]
     times = {name: (float(wall), float(cpu)) for name, wall, cpu in read_table("tests/times.tsv")}
     return [dataclasses.replace(job, seconds=times[job.name][0], cpu_seconds=times[job.name][1])

@@ -40,7 +40,8 @@ def simulation(chance: random.Random) -> Iterator[Job]:
 
 def fuzzing(chance: random.Random) -> Iterator[Job]:
     """Without a seed, each run continues from the inputs that earlier ones have found."""
-    jobs = shuffled((catalog.fuzz_job(name, FUZZ_SECONDS, "0") for name in catalog.fuzzers()), chance)
+    names = catalog.fuzzers() + catalog.other_fuzzers()
+    jobs = shuffled((catalog.fuzz_job(name, FUZZ_SECONDS, "0") for name in names), chance)
     for turn in itertools.count(1):
         yield from (dataclasses.replace(job, name=f"{job.name}@{turn}") for job in jobs)
 

@@ -1,9 +1,14 @@
 """The steps that prepare for tests: installations and builds. Only what the chosen tests need is done."""
 import dataclasses
+import fnmatch
+import platform
 import sys
 
 from job import Job, Kind
 
+# The Debian release that has the versions of libraft and of the HTTP/1.1 parser that this machine lacks.
+OTHER_RELEASE = "trixie" if platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm" else "bookworm"
+OTHER_LIBRARIES = "libraft-dev", {"trixie": "libllhttp-dev", "bookworm": "libhttp-parser-dev"}[OTHER_RELEASE]
 SETUPS = [
     Job("setup/packages", ("scripts/setup", "scripts/packages", "scripts/packages-test")),
     Job("setup/clang", ("scripts/setup", "scripts/packages-clang"), needs=("setup/packages",)),
@@ -13,7 +18,9 @@ SETUPS = [
     Job("setup/kubectl-1.20", ("tests/e2e/get-kubectl", "1.20"), needs=("setup/packages",)),
     Job("setup/ui", ("ui/install-packages",), needs=("setup/packages",)),
     Job("setup/node-client", (sys.executable, "tests/e2e/npm_client.py"), needs=("setup/packages",)),
-    Job("setup/tidy", ("scripts/tidy", "--configure"), needs=("setup/clang",)),
+    Job("setup/editor", ("cmake", "--preset", "editor"), needs=("setup/packages",)),
+    Job("setup/other-libraries", ("scripts/unpack-debian", OTHER_RELEASE, "build/other-libraries", *OTHER_LIBRARIES),
+        needs=("setup/packages",)),
 ]
 
 
@@ -22,7 +29,8 @@ class Stage:
     """Targets of one build folder that are built together. The tests of a stage run while the next one is built."""
     name: str
     folder: str
-    targets: tuple[str, ...] = ()  # if none are named, all that no earlier stage has
+    targets: tuple[str, ...] = ("*",)  # patterns; a target belongs to the first stage that matches
+    needs: tuple[str, ...] = ()  # steps, besides those of the folder
 
 
 FOLDERS = {  # the command that builds into each, and the steps that it needs
@@ -34,9 +42,11 @@ FOLDERS = {  # the command that builds into each, and the steps that it needs
 }
 STAGES = [
     Stage("build/release", "release", ("logship", "logship-sim", "csi-test-driver", "manual")),
+    Stage("build/other-libraries", "release", ("*-other",), ("setup/other-libraries",)),
     Stage("build/unit-tests", "release"),
     Stage("build/earlier", "earlier"),
     Stage("build/oldest", "oldest"),
+    Stage("build/other-fuzzers", "sanitized", ("*-other",), ("setup/other-libraries",)),
     Stage("build/sanitized", "sanitized"),
     Stage("build/threads", "threads"),
 ]
@@ -46,7 +56,8 @@ RELEASE_FOLDER_IDLE = "release-folder-idle"
 
 def stage_of(need: str) -> Stage | None:
     folder, _, target = need.partition(":")
-    return next((s for s in STAGES if s.folder == folder and (target in s.targets or not s.targets)), None)
+    return next((stage for stage in STAGES
+                 if stage.folder == folder and any(fnmatch.fnmatch(target, each) for each in stage.targets)), None)
 
 
 def builds_for(needs: set[str]) -> list[Job]:
@@ -55,7 +66,7 @@ def builds_for(needs: set[str]) -> list[Job]:
         if targets := sorted(need.partition(":")[2] for need in needs if stage_of(need) == stage):
             command, steps = FOLDERS[stage.folder]
             env = ("TARGET", " ".join(targets)),
-            builds.append(Job(stage.name, command, Kind.BUILD, steps, env, seconds=200))
+            builds.append(Job(stage.name, command, Kind.BUILD, steps + stage.needs, env, seconds=200))
     return builds
 
 
