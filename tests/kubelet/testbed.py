@@ -11,7 +11,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parent.parent
-sys.path += [str(TOP / "tests" / folder) for folder in ("e2e", "kubernetes_programs")]
+sys.path += [str(TOP / "tests" / folder) for folder in ("e2e", "system")]
 
 import old_cluster  # noqa: E402
 import systemd_hosts  # noqa: E402
