@@ -14,7 +14,7 @@ FUNCTION_MAX = 80
 COLUMNS_MAX = 120
 
 FILE_NAME = re.compile(r"(?<![\w./<*$-])(?:[a-z_]\w*/)*[a-z_]\w*\.(?:c|h|cpp|tsv|py|md)(?![\w*])")
-INVENTED_NAMES = ("tests/fuzz/corpus/", "tests/style/test_style.py")
+INVENTED_NAMES = ("tests/fuzz/corpus/", "tests/style/test_style.py", "tests/runner/test_system.py")
 
 BANNED = {
     r"\bstrcpy\(": "snprintf or buf_puts",

@@ -1,5 +1,5 @@
 """A small S3 server on loopback, with one bucket in memory. It checks signatures and lists three names per page.
-tests/s3/run repeats the test that uses it with real servers."""
+system/s3 repeats the test that uses it with real servers."""
 import hashlib
 import hmac
 import http.server

@@ -1,4 +1,4 @@
-"""The API's floating address and certificate names. The manual test tests/address/run measures the failover, and covers
+"""The API's floating address and certificate names. The suite system/address measures the failover, and covers
 HAProxy, restores and masters behind NAT."""
 import http.client
 import json

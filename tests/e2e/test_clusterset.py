@@ -1,4 +1,4 @@
-"""Two clusters form a cluster set and exchange Services. They have no real nodes: tests/multicluster/run sends packets.
+"""Two clusters form a cluster set and exchange Services. They have no real nodes: system/multicluster sends packets.
 
 A comment that starts with "Conformance" names the required case of the standard's suite that the next lines cover."""
 import base64

@@ -1,4 +1,4 @@
-"""`logship import` from one cluster into another. tests/kubernetes_programs/import has Kubernetes as the source."""
+"""`logship import` from one cluster into another. The suite system/import has Kubernetes as the source."""
 import base64
 import gzip
 import json

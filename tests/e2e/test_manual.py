@@ -17,7 +17,7 @@ from cluster import LOGSHIP, eventually, kubectl_120, kubectl_current, seed
 from doc_examples import TOP, Command, commands, first_missing_line, typed_values
 
 TUTORIAL = TOP / "docs/tutorial.md"
-# The guide to Argo CD needs its programs, so tests/argocd/run follows it.
+# The guide to Argo CD needs its programs, so system/argocd follows it.
 GUIDES = sorted(set(TOP.glob("docs/guides/*.md")) - {TOP / "docs/guides/deploy-with-argo-cd.md"})
 # The pages use fixed ports, and no process may outlive the test.
 SANDBOX = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]

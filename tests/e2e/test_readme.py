@@ -12,7 +12,7 @@ from doc_examples import PAGES, TOP, manifests
 FOLDERS = ("/tmp/logship-demo",)  # of the cluster that these commands start
 # These examples are configuration files of the masters, not objects of the API.
 MASTER_FILES = ("apiVersion: audit.k8s.io/", "apiVersion: apiserver.config.k8s.io/")
-# These examples need the CRDs of Argo CD, so tests/argocd/run applies them.
+# These examples need the CRDs of Argo CD, so system/argocd applies them.
 ARGO_CD = "apiVersion: argoproj.io/"
 # A namespace of its own for everything: the ports are free, and nothing outlives the test.
 SANDBOX = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]

@@ -1,4 +1,4 @@
-"""Followers at other sites, switches and promotions. The simulation has the races, and the manual test tests/sites/run
+"""Followers at other sites, switches and promotions. The simulation has the races, and the suite system/sites
 has real distances."""
 import base64
 import http.client

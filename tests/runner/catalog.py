@@ -21,6 +21,7 @@ NEEDS = {  # by the trait that asks for them
     "needs-sanitized": ("sanitized:logship",),
     "needs-csi-driver": ("release:csi-test-driver",),
     "needs-npm": ("setup/ui", "setup/node-client"),
+    "needs-other-libraries": ("release:logship-other",),
     "needs-extras": ("setup/e2e",),
 }
 
@@ -46,6 +47,8 @@ def style_jobs() -> Iterator[Job]:
     packages, ui = ("setup/packages",), ("setup/ui",)
     yield Job("style/c-format", ("scripts/lint-c",), needs=packages, quick=True)
     yield Job("style/python", ("scripts/lint-python",), needs=packages, quick=True)
+    yield Job("style/shell", ("scripts/lint-shell",), needs=packages, quick=True)
+    yield Job("style/catalog", (sys.executable, "tests/runner/uncataloged.py"), quick=True)
     yield Job("style/source", (sys.executable, "tests/tidy.py"), quick=True)
     for check in "words", "manual":
         yield Job(f"style/{check}", (sys.executable, f"tests/style/{check}.py"), quick=True)
@@ -151,6 +154,24 @@ def e2e_jobs() -> Iterator[Job]:
                   in_memory="in-memory" in traits(name), quick="quick" in traits(name), seconds=30, cpu_seconds=15)
 
 
+def system_job(name: str, file: pathlib.Path, *needs: str) -> Job:
+    suite = name.split("/")[1]
+    command = sys.executable, "tests/runner/system_tests.py", suite, str(file.parent.relative_to(TOP)), file.stem
+    return Job(name, command, Kind.REAL_TIME, (f"setup/system/{suite}", "setup/kubectl", *needs, *needs_of(name)),
+               full=False, system=True, seconds=600, cpu_seconds=300)
+
+
+def system_jobs() -> Iterator[Job]:
+    for file in sorted((TOP / "tests/system").glob("test_*.py")):
+        old_kubectl = ["setup/kubectl-1.20"] if "kubectl_120" in file.read_text() else []
+        yield system_job(f"system/{topic_of(file)}", file, "release:logship", *old_kubectl)
+    # These test the files in build/dist. They download Debian systems, so they keep the machine's network.
+    for file in sorted((TOP / "tests/release").glob("test_*.py")):
+        job = system_job(f"system/release/{topic_of(file)}", file)
+        wrapper = ["tests/system/with-arm64"] if file.stem == "test_arm64" else []
+        yield dataclasses.replace(job, command=(*wrapper, *job.command), isolated=False)
+
+
 def combined_job(seed: int) -> Job:
     """Ten actions that the seed chooses, instead of the fixed sequence of test_combined."""
     fixed = next(job for job in e2e_jobs() if job.name == "e2e/test_combined")
@@ -183,7 +204,7 @@ def all_jobs() -> list[Job]:
     jobs = [*style_jobs(), *c_unit_jobs("release"), *other_unit_jobs(), *c_unit_jobs("sanitized"), *sim_jobs(),
             *(fuzz_job(name, 1, FIXED_SEED) for name in fuzzers()), *e2e_jobs(),
             *(dataclasses.replace(fuzz_job(name, 1, FIXED_SEED), full=False) for name in other_fuzzers()),
-            *cmake_jobs(), *other_library_jobs(),
+            *cmake_jobs(), *other_library_jobs(), *system_jobs(),
             *(fault_job(name, FIXED_SEED) for name in faults()), *tidy_jobs()]
     times = {name: (float(wall), float(cpu)) for name, wall, cpu in read_table("tests/times.tsv")}
     return [dataclasses.replace(job, seconds=times[job.name][0], cpu_seconds=times[job.name][1])

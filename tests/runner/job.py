@@ -26,6 +26,7 @@ class Job:
     in_memory: bool = False  # its temporary directory is a tmpfs, if it is isolated
     quick: bool = False  # part of scripts/test without options
     full: bool = True  # part of scripts/test --full
+    system: bool = False  # part of scripts/test --system
     seconds: float = 1.0  # the expected wall time
     cpu_seconds: float = 1.0
 

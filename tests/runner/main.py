@@ -6,8 +6,10 @@ import random
 import signal
 import sys
 import time
+from collections.abc import Callable
 
 import catalog
+import complete_soak
 import execute
 import names
 import report
@@ -27,6 +29,7 @@ NAME_EXAMPLES = """examples of names:
   combined/1..30           these seeds of the test with every feature, side by side
   fuzz/json                a fuzzer
   faults/leader-alone      a fault on a real cluster
+  system/nat               a system suite; system/s3:Load is one of its classes
   unit, e2e, tidy/base     all tests whose names begin so
 """
 SOAK_PLAN_FACTOR = 4  # the expected times are rough, so more is planned than can run
@@ -38,11 +41,17 @@ def arguments() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help="build and run only these tests")
     suite = parser.add_mutually_exclusive_group()
-    suite.add_argument("--full", action="store_true", help="run every test, with fixed seeds; some need root")
+    suite.add_argument("--full", action="store_true", help="run every test of CI, with fixed seeds; some need root")
+    suite.add_argument("--system", action="store_true",
+                       help="run the suites with outside programs or whole machines. It installs what it can, and "
+                            "names what else a skipped test needs")
     suite.add_argument("--soak", type=float, metavar="HOURS",
                        help="run what needs time or chance for so long after the builds. A NAME is then one of the "
                             "parts sim, fuzz, faults, combined, oldest, random, tidy, threads and changed, or a test "
                             "to repeat")
+    parser.add_argument("--complete", action="store_true",
+                        help="with --soak, run every job of the parts once, continuing where the last such run ended. "
+                             "The exit status is 3 if time ran out first")
     parser.add_argument("--skip-quick", action="store_true",
                         help="with --full, leave out the tests of the quick suite, because they have just run")
     parser.add_argument("--list", action="store_true", help="print the names of the tests instead of running them")
@@ -54,6 +63,8 @@ def arguments() -> argparse.Namespace:
     args = parser.parse_intermixed_args()
     if args.jobs < 1 or (args.soak is not None and not 0 < args.soak <= 1000):
         parser.error("--jobs must be at least 1, and --soak between 0 and 1000 hours")
+    if args.complete and not args.soak:
+        parser.error("--complete needs --soak HOURS, which limits this run")
     return args
 
 
@@ -70,12 +81,14 @@ def chosen_tests(args: argparse.Namespace) -> list[Job]:
         return soak_tests(args, jobs)
     if args.names:
         return schedule.longest_first({job.name: job for name in args.names for job in names.find(name, jobs)}.values())
+    if args.system:
+        return schedule.longest_first(job for job in jobs if job.system)
     if args.full:
         return schedule.longest_first(job for job in jobs if job.full and not (args.skip_quick and job.quick))
     return schedule.longest_first(job for job in jobs if job.quick)
 
 
-def run(args: argparse.Namespace, tests: list[Job], results: list[Result]) -> None:
+def run(args: argparse.Namespace, tests: list[Job], results: list[Result], on_result: Callable[[Result], None]) -> None:
     jobs = steps.with_steps(tests, build=not args.no_build)
     allowed_skips = [row[0] for row in read_table("tests/skips.tsv")]
     began = last_line = last_step = time.monotonic()
@@ -87,6 +100,7 @@ def run(args: argparse.Namespace, tests: list[Job], results: list[Result]) -> No
         if os.environ.get("CI"):
             result = report.with_skips_failed(result, allowed_skips)
         results.append(result)
+        on_result(result)
         now, failed = time.monotonic(), bool(result.counts.failed)
         if not result.job.is_test:
             last_step = now
@@ -100,13 +114,8 @@ def run(args: argparse.Namespace, tests: list[Job], results: list[Result]) -> No
             print(report.failure(result, f"{LOGS}/{result.job.name}.log"), flush=True)
 
 
-def main() -> int:
-    args = arguments()
-    try:
-        tests = chosen_tests(args)
-    except names.UnknownName as error:
-        print(f"scripts/test: {error}", file=sys.stderr)
-        return 2
+def run_and_report(args: argparse.Namespace, tests: list[Job],
+                   on_result: Callable[[Result], None] = lambda result: None) -> int:
     if args.list:
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
         print("\n".join(sorted(test.name for test in tests)))
@@ -117,13 +126,35 @@ def main() -> int:
     results: list[Result] = []
     began, interrupted = time.monotonic(), False
     try:
-        run(args, tests, results)
+        run(args, tests, results, on_result)
     except KeyboardInterrupt:
         interrupted = True
     if args.record_times:
         (TOP / "tests/times.tsv").write_text(report.times_table(results, read_table("tests/times.tsv")))
     print(report.summary(results, time.monotonic() - began) + ("; interrupted" if interrupted else ""))
     return 130 if interrupted else int(any(result.counts.failed for result in results))
+
+
+def continue_complete_soak(args: argparse.Namespace) -> int:
+    record = complete_soak.Record.read(complete_soak.RECORD)
+    parts = complete_soak.plan(catalog.all_jobs(), record.seed)
+    chosen = dict.fromkeys(args.names or parts)
+    if unknown := [name for name in chosen if name not in parts]:
+        raise names.UnknownName(f"the complete soak has no part {unknown[0]}. Its parts are {', '.join(parts)}.")
+    status = run_and_report(args, record.remaining(parts, chosen), record.add)
+    if args.list:
+        return status
+    print("", *record.report(parts), f"To start over, delete {record.file.relative_to(TOP)}.", sep="\n")
+    return status or (3 if record.remaining(parts, chosen) else 0)
+
+
+def main() -> int:
+    args = arguments()
+    try:
+        return continue_complete_soak(args) if args.complete else run_and_report(args, chosen_tests(args))
+    except names.UnknownName as error:
+        print(f"scripts/test: {error}", file=sys.stderr)
+        return 2
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import catalog
 from job import TOP, Job
 
 # A name without its group means the first of these that has it.
-GROUPS = "", "unit/", "integration/", "sanitized/", "e2e/", "faults/", "style/", "sim/"
+GROUPS = "", "unit/", "integration/", "sanitized/", "e2e/", "faults/", "style/", "sim/", "system/"
 
 
 class UnknownName(Exception):
@@ -22,6 +22,7 @@ def name_of_file(name: str) -> str:
         return name
     parts = path.relative_to(TOP / "tests").parts
     folder = parts[1] if parts[0] in catalog.LEVELS else parts[0]
+    folder = "system/release" if folder == "release" else folder
     return f"e2e/{path.stem}" if folder == "e2e" else f"{folder}/{catalog.topic_of(path)}"
 
 
@@ -33,7 +34,7 @@ def matching(name: str, jobs: list[Job]) -> list[Job]:
 
 
 def only_case(job: Job, case: str) -> Job:
-    if job.command[:2] == catalog.PYTHON_TESTS:
+    if job.command[:2] == catalog.PYTHON_TESTS or job.system:
         command = *job.command[:-1], f"{job.command[-1]}.{case}"
         return dataclasses.replace(job, command=command, name=f"{job.name}:{case}")
     return dataclasses.replace(job, env=(*job.env, ("TEST_CASE", case)), name=f"{job.name}:{case}")
@@ -55,7 +56,7 @@ def find(given: str, jobs: list[Job]) -> list[Job]:
     if not found:
         endings = {job.name.partition("/")[2]: job.name for job in reversed(jobs)}
         close = [endings[ending] for ending in difflib.get_close_matches(name, endings)]
-        hint = f"Similar names: {', '.join(close)}." if close else "--list shows the names, also with --full."
+        hint = f"Similar names: {', '.join(close)}." if close else "--list shows the names of any suite."
         raise UnknownName(f"no test is named {name}. {hint}")
     if case and len(found) > 1:
         raise UnknownName(f"{name} names {len(found)} tests, but a case belongs to one file.")

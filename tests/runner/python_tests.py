@@ -8,7 +8,7 @@ import re
 import sys
 import time
 import unittest
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 
 def cases_of(suite: unittest.TestSuite) -> Iterator[unittest.TestCase]:
@@ -75,19 +75,21 @@ class Verdicts(unittest.TestResult):
         self.expectedFailures, self.unexpectedSuccesses = [], []
 
 
-def main(folder: str, name: str) -> int:
+def main(folder: str, name: str, why_skipped: Callable[[unittest.TestCase], str] = lambda test: "") -> int:
     os.chdir(folder)
     sys.path[0] = os.getcwd()
-    suite = unittest.defaultTestLoader.loadTestsFromName(name)
-    test_ids = [test.id() for test in cases_of(suite)]
-    if not test_ids:
+    cases = list(cases_of(unittest.defaultTestLoader.loadTestsFromName(name)))
+    if not cases:
         print(f"{name} has no tests")
         return 1
-    verdicts = Verdicts(test_ids)
-    suite.run(verdicts)
+    for test in filter(why_skipped, cases):
+        print_verdict("SKIPPED", test.id(), why_skipped(test))
+    cases = [test for test in cases if not why_skipped(test)]
+    verdicts = Verdicts([test.id() for test in cases])
+    unittest.TestSuite(cases).run(verdicts)
     verdicts.report_fixtures()
     return int(verdicts.any_failed)
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(main(sys.argv[1], sys.argv[2]))

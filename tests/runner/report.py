@@ -52,6 +52,15 @@ def verdicts(result: Result) -> list[str]:
             *(f"    {cause[:CAUSE_WIDTH]}" for cause in causes)]
 
 
+def skips(result: Result) -> list[str]:
+    """One line for each reason, because a missing program skips every case of a suite."""
+    cases = collections.defaultdict(list)
+    for case, why in result.counts.skipped.items():
+        cases[why].append(case)
+    return [f"skipped {result.job.name}:{names[0]}{f' and {len(names) - 1} more' * (len(names) > 1)}: {why}"
+            for why, names in cases.items()]
+
+
 def times(results: list[Result]) -> list[str]:
     tests = sorted((result for result in results if result.job.is_test), key=lambda result: -result.seconds)
     lines = [f"{f'The {SLOWEST} slowest tests':<50} wall s   CPU s"]
@@ -69,7 +78,7 @@ def times(results: list[Result]) -> list[str]:
 
 def summary(results: list[Result], seconds: float) -> str:
     lines = ["", *times(results)] if sum(result.job.is_test for result in results) > SLOWEST else []
-    lines += [f"skipped {r.job.name}:{case}: {why}" for r in results for case, why in r.counts.skipped.items()]
+    lines += [text for result in results for text in skips(result)]
     not_run = collections.Counter(r.counts.failed[0] for r in results if r.counts.failed and not r.seconds)
     lines += [text for r in results if r.seconds for text in verdicts(r)]
     lines += [f"FAILED {number} jobs: {reason}" for reason, number in not_run.items()]

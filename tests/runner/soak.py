@@ -65,11 +65,13 @@ def oldest_upgrade(jobs: list[Job]) -> Iterator[Job]:
                               env=(("LOGSHIP_OLD", f"{TOP}/build/oldest/logship"),))
 
 
+def is_seeded(job: Job) -> bool:
+    """Whether this is a sanitized C test or an end-to-end test that draws its inputs from SEED."""
+    names = [job.name.replace("sanitized/", f"{level}/") for level in catalog.LEVELS]
+    return not job.name.startswith(catalog.LEVELS) and any("seeded" in catalog.traits(name) for name in names)
+
+
 def random_tests(jobs: list[Job], chance: random.Random) -> Iterator[Job]:
-    """The unit and end-to-end tests that draw their inputs from SEED."""
-    def is_seeded(job: Job) -> bool:
-        names = [job.name.replace("sanitized/", f"{level}/") for level in catalog.LEVELS]
-        return not job.name.startswith(catalog.LEVELS) and any("seeded" in catalog.traits(name) for name in names)
     for job in itertools.cycle(shuffled(filter(is_seeded, jobs), chance)):
         yield with_seed(job, new_seed(chance))
 

@@ -4,6 +4,7 @@ import fnmatch
 import platform
 import sys
 
+import system_needs
 from job import Job, Kind
 
 # The Debian release that has the versions of libraft and of the HTTP/1.1 parser that this machine lacks.
@@ -21,6 +22,8 @@ SETUPS = [
     Job("setup/editor", ("cmake", "--preset", "editor"), needs=("setup/packages",)),
     Job("setup/other-libraries", ("scripts/unpack-debian", OTHER_RELEASE, "build/other-libraries", *OTHER_LIBRARIES),
         needs=("setup/packages",)),
+    *(Job(f"setup/system/{suite}", (sys.executable, "tests/runner/system_needs.py", suite), needs=("setup/packages",),
+          seconds=200) for suite in system_needs.suites()),
 ]
 
 

@@ -1,30 +1,27 @@
-#!/usr/bin/env python3
-"""Measures how long clients wait when the master behind the API's address fails, with a floating address and with the
+"""Clients wait only briefly when the master behind the API's address fails, with a floating address and with the
 HAProxy recipe of docs/operations/api-address.md. It also tests masters behind NAT and the address of a restored
-cluster. It needs root and `haproxy`. RUNS sets the number of failures of each kind."""
+cluster. RUNS sets the number of failures of each kind, for the figures in the manual."""
 import http.client
 import json
 import os
-import pathlib
 import re
 import shutil
 import statistics
 import subprocess
-import sys
 import textwrap
 import threading
 import time
 import unittest
 
-TOP = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path.insert(0, str(TOP / "tests/e2e"))
-from advice import run, until_well  # noqa: E402
-from cluster import config_map, eventually  # noqa: E402
-from hosts import ROUTER  # noqa: E402
-from lan_machines import Lan, LanMachine, responder  # noqa: E402
-from machines import join_lines  # noqa: E402
+from advice import run, until_well
+from cluster import config_map, eventually
+from hosts import ROUTER
+from lan_machines import Lan, LanMachine, responder
+from machines import join_lines
+from packages import TOP
 
-RUNS = int(os.environ.get("RUNS", "5"))
+RUNS = int(os.environ.get("RUNS", "1"))
+LONGEST_WAIT_S = 15  # This is about four times the longest wait in the manual, to leave room for a busy machine.
 WRITERS, WRITE_TIMEOUT_S, WRITE_PAUSE_S = 4, 1, 0.02
 MAPS = "/api/v1/namespaces/default/configmaps"
 
@@ -128,6 +125,7 @@ class Failover(unittest.TestCase):
                 until_well(self.first)
                 time.sleep(2)  # A master that has just started takes no part in a takeover.
             print(f"{self.host} {fault.__name__}: median {statistics.median(waits):.1f} s, longest {max(waits):.1f} s")
+            self.assertLess(max(waits), LONGEST_WAIT_S, fault.__name__)
         acknowledged = load.stop()
         for machine in self.masters.values():
             self.assertEqual(acknowledged - {item["metadata"]["name"] for item in machine.get(MAPS)["items"]}, set())
@@ -212,7 +210,3 @@ class Setups(unittest.TestCase):
         self.assertIn("logship address set 192.0.2.100:6443", printed)
         self.assertNotIn("192.0.2.100", copy.kubeconfig.read_text())
         self.assertIn("which m1 holds", until_well(original))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,23 +1,17 @@
-#!/usr/bin/env python3
 """Follows docs/guides/deploy-with-argo-cd.md with a real Argo CD and two clusters, and then takes one cluster down.
-
-Usage: tests/argocd/run INSTALL_YAML. `argocd`, `redis-server` and `git` must be on PATH, and INSTALL_YAML is the
-install.yaml of the same release of Argo CD. The test needs root, because it runs in a network that has only loopback.
 
 The nodes are simulated, so Argo CD's pods do nothing. In their place, the test starts the same programs as processes,
 each with the ServiceAccount of its pod."""
 import os
-import pathlib
 import re
 import shutil
 import socket
 import subprocess
-import sys
 import unittest
+from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-import test_manual  # noqa: E402
-from cluster import Cluster, eventually, kubectl_current  # noqa: E402
+import test_manual
+from cluster import Cluster, eventually
 
 GUIDE = test_manual.TOP / "docs/guides/deploy-with-argo-cd.md"
 APPLICATIONS = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applications"
@@ -75,12 +69,13 @@ def section(title):
 
 class TwoClusters(unittest.TestCase):
     def setUp(self):
+        self.enterContext(mock.patch.object(test_manual, "SANDBOX", []))  # The reader's shell must share this network.
         self.east, self.west = self.cluster(1), self.cluster(3)
         self.terminal = test_manual.Terminal()
         self.addCleanup(self.terminal.close)
         self.terminal.choose_kubectl(1)
         self.home = self.terminal.home
-        shutil.copy(INSTALL_YAML, self.home / "install.yaml")
+        shutil.copy(os.environ["ARGOCD_INSTALL_YAML"], self.home / "install.yaml")
         (self.home / "east.conf").symlink_to(self.east.kubeconfig)
         (self.home / "west.conf").symlink_to(self.west.kubeconfig)
         self.shell("export PATH=$PWD/build:$PATH EAST=$PWD/east.conf WEST=$PWD/west.conf REPO=file://$PWD/shop.git "
@@ -185,15 +180,3 @@ class TwoClusters(unittest.TestCase):
         self.shell("argocd cluster set west --label env=retired")
         eventually(lambda: self.east.call("GET", f"{APPLICATIONS}/shop-west")[0], equals=404)
         self.assertNotIn("deletionTimestamp", self.west.get(WEB)["metadata"])
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    if os.getpid() != 1:
-        kubectl_current()  # The first call may have to download it.
-        os.execvp("unshare", [*test_manual.SANDBOX, sys.executable, *sys.argv])
-    test_manual.SANDBOX.clear()  # The reader's shell must share this network.
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    INSTALL_YAML = sys.argv.pop()
-    unittest.main()

@@ -1,26 +1,21 @@
-#!/usr/bin/env python3
-"""Imports a namespace in use and several Helm releases from a real Kubernetes control plane, with interruptions, and
-then deploys to the copy. tests/README.md says what it needs.
-
-tests/kubernetes_programs/import CHART...: each CHART is a directory whose chart needs no values."""
+"""Imports a namespace in use and Helm releases from a real Kubernetes control plane, with interruptions, and then
+deploys to the copy. HELM_CHARTS may name further charts that need no values: absolute directories, separated by colons.
+"""
 import http.client
 import json
 import os
 import pathlib
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-TOP = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path.append(str(TOP / "tests/e2e"))
+import import_shop as shop
+import manifests
+from cluster import LOGSHIP, Cluster, eventually, exchange, kubectl_current
 
-import import_shop as shop  # noqa: E402
-from cluster import LOGSHIP, Cluster, eventually, exchange, kubectl_current  # noqa: E402
-
-CHARTS = [pathlib.Path(chart).resolve() for chart in sys.argv[1:]]
+CHARTS = [pathlib.Path(chart) for chart in os.environ.get("HELM_CHARTS", "").split(":") if chart]
 PALLET = shop.make("example.org/v1", "Pallet", "one", spec={"boxes": 3})
 
 
@@ -109,7 +104,8 @@ def released_objects(cluster, chart, manifest):
 def changed(chart, revision):
     """The arguments that deploy a chart with another label on its pods. No node runs the hooks."""
     keys = "podLabels", "podAnnotations", "server.extraLabels", "commonLabels"
-    return [chart.name, chart, "--no-hooks", *(f"--set-string={key}.revision={revision}" for key in keys)]
+    release = [f"--set-string=release={revision}"] if chart.name == "own-chart" else []
+    return [chart.name, chart, "--no-hooks", *release, *(f"--set-string={key}.revision={revision}" for key in keys)]
 
 
 class Import(unittest.TestCase):
@@ -120,6 +116,8 @@ class Import(unittest.TestCase):
         cls.old = Kubernetes(cls)
         cls.new = Cluster("--nodes", "0", "--sim-nodes", "3", "--runtime", "sim", masters=1)
         cls.addClassCleanup(cls.new.close)
+        CHARTS.append(cls.old.dir / "own-chart")
+        manifests.write_chart(CHARTS[-1])
         shop.populate(cls.old, finish_job)
         for chart in CHARTS:
             helm(cls.old, chart, "install", "--create-namespace", *changed(chart, 1))
@@ -194,14 +192,3 @@ class Import(unittest.TestCase):
         print(run(LOGSHIP, "import", "--from-server", "http://127.0.0.1:8001", "--kubeconfig", self.new.kubeconfig,
                   "--all-namespaces", "--keep-existing", "--yes").rpartition("\nWrote")[2])
         self.new.get(shop.path_of(shop.make("v1", "ConfigMap", "elsewhere", "default")))
-
-
-if __name__ == "__main__":
-    if not CHARTS:
-        sys.exit(__doc__)
-    # The programs use their default ports, so they get their own network.
-    if not os.environ.get("HAS_OWN_NETWORK"):
-        kubectl_current()  # It may have to be downloaded.
-        os.execvp("unshare", ["unshare", "--net", "env", "HAS_OWN_NETWORK=1", *sys.argv])
-    run("ip", "link", "set", "lo", "up")
-    unittest.main(argv=sys.argv[:1])

@@ -1,10 +1,7 @@
-#!/usr/bin/env python3
 """Monitors a cluster with the real rules and scrape settings of kube-prometheus and of its chart, while it is healthy
 and while it is sick. This checks docs/operations/monitoring.md and examples/monitoring.
 
-Usage: tests/kube_prometheus/run MANIFESTS [CHART]. MANIFESTS is the directory `manifests` of kube-prometheus. CHART is
-the unpacked chart kube-prometheus-stack, and needs `helm` on PATH. `prometheus` must be on PATH, and
-`prometheus-node-exporter` is used if it is. The test needs root, for real containers in a network of their own.
+`prometheus-node-exporter` is scraped too, if it is on PATH.
 
 Prometheus runs as a process, with the ServiceAccount of its pod. The test does the operator's work: it publishes the
 nodes' endpoints, turns ServiceMonitors into scrape jobs, and finds their targets. It shortens all intervals, and counts
@@ -12,11 +9,11 @@ a pending alert like a firing one, so that it takes minutes instead of hours."""
 import contextlib
 import http.client
 import json
+import os
 import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import threading
 import time
 import unittest
@@ -25,11 +22,9 @@ import urllib.request
 
 import yaml
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TOP / "tests/e2e"), str(TOP / "tests/runner")]
-import sandbox  # noqa: E402
-from cluster import QUICK_ELECTIONS, Cluster, config_map, eventually, kubectl_current, replica_set  # noqa: E402
-from extension_server import api_service  # noqa: E402
+from cluster import QUICK_ELECTIONS, Cluster, config_map, eventually, kubectl_current, replica_set
+from extension_server import api_service
+from packages import TOP
 
 EXAMPLES = TOP / "examples/monitoring"
 INTERVAL = "3s"
@@ -160,13 +155,12 @@ class Monitoring(unittest.TestCase):
         self.publish_nodes()
         if shutil.which("prometheus-node-exporter"):
             self.start("node-exporter", "prometheus-node-exporter", "--web.listen-address=127.0.0.1:9100")
-        files = [*MANIFESTS.glob("*.yaml"), EXAMPLES / "kube-prometheus.yaml"]
+        manifests, chart = pathlib.Path(os.environ["KUBE_PROMETHEUS_MANIFESTS"]), os.environ["KUBE_PROMETHEUS_CHART"]
+        files = [*manifests.glob("*.yaml"), EXAMPLES / "kube-prometheus.yaml"]
         objects = [o for file in files for o in objects_in(file.read_text())]
-        self.servers = [Prometheus(self, "manifests", 9090, objects)]
-        if CHART:
-            text = subprocess.check_output(["helm", "template", "stack", CHART, "-n", "monitoring", "--kube-version",
-                                            "1.36.0", "-f", EXAMPLES / "kube-prometheus-stack.yaml"], text=True)
-            self.servers.append(Prometheus(self, "chart", 9091, objects_in(text)))
+        text = subprocess.check_output(["helm", "template", "stack", chart, "-n", "monitoring", "--kube-version",
+                                        "1.36.0", "-f", EXAMPLES / "kube-prometheus-stack.yaml"], text=True)
+        self.servers = [Prometheus(self, "manifests", 9090, objects), Prometheus(self, "chart", 9091, objects_in(text))]
         self.paths = [MAPS, "/api/v1/nodes", f"{MAPS}/busy"]
         c.create(config_map("busy"))
         self.repeat_every_second(self.discover)
@@ -281,12 +275,3 @@ class Monitoring(unittest.TestCase):
         for server in self.servers:
             eventually(lambda: server.query('logship_serves{job="apiserver"} and on () ALERTS{alertname=~".*Burn"}'))
         c.up()
-
-
-if __name__ == "__main__":
-    if len(sys.argv) not in (2, 3):
-        sys.exit(__doc__)
-    kubectl_current()  # The first call may have to download it.
-    sandbox.enter_namespaces()
-    MANIFESTS, CHART = pathlib.Path(sys.argv[1]), sys.argv[2] if len(sys.argv) == 3 else None
-    unittest.main(argv=sys.argv[:1])

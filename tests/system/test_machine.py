@@ -1,21 +1,17 @@
-#!/usr/bin/env python3
 """Tests the end of a machine's life on hosts with a real systemd and real containers: `logship reset`, a poweroff
-under requests, reserved memory, and the checks of `logship join`. It needs root and a built program."""
+under requests, reserved memory, and the checks of `logship join`."""
 import collections
 import contextlib
 import http.client
-import pathlib
 import re
-import sys
 import threading
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-import hosts  # noqa: E402
-import systemd_hosts  # noqa: E402
-from cluster import HERE, LOGSHIP, eventually  # noqa: E402
-from machines import join_lines  # noqa: E402
+import hosts
+import systemd_hosts
+from cluster import HERE, LOGSHIP, eventually
+from machines import join_lines
 
 DEFAULT = "/api/v1/namespaces/default"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
@@ -24,7 +20,8 @@ STATE = """
 ip -br link | cut -d" " -f1; ip -br address; ip neigh show proxy; nft list ruleset
 ip route show table all | grep -v "^local fe80:.* dev eth0"  # which the kernel adds a moment after the boot
 cut -d' ' -f4,5 /proc/self/mountinfo; ps -eo comm= | grep -vx -e ps -e sh -e grep
-find /sys/fs/cgroup/ -type d ! -name system.slice; systemctl list-units --all --plain --no-legend 'logship*' | grep -v inactive
+find /sys/fs/cgroup/ -type d ! -name system.slice
+systemctl list-units --all --plain --no-legend 'logship*' | grep -v inactive
 find /etc/logship /etc/systemd/system /var/lib/logship /var/lib/kubelet /var/lib/cni /var/log/pods /var/log/containers \
   /run $HOME -path /run/systemd -prune -o -print
 """
@@ -175,7 +172,8 @@ class Shutdown(HostsTest):
             node.stop_units()
             node.power_off()
             took = time.monotonic() - began
-            eventually(lambda: {a["nodeName"] for a in first.get(f"{DEFAULT}/endpoints/web")["subsets"][0]["addresses"]},
+            endpoints = f"{DEFAULT}/endpoints/web"
+            eventually(lambda: {a["nodeName"] for a in first.get(endpoints)["subsets"][0]["addresses"]},
                        120, equals={"h1"})
             enough = results["h1"] + 100
             eventually(lambda: results["h1"] > enough)
@@ -272,7 +270,3 @@ class Checks(HostsTest):
         self.network.hosts.run(hosts.ROUTER, "ip", "link", "set", first.name, "mtu", 1500)
         other.run(LOGSHIP, "join", for_nodes)
         self.assertIn('"mtu":1450', (other.data / "node/containerd/cni/logship.conflist").read_text())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,32 +1,24 @@
-#!/usr/bin/env python3
 """Moves a real Kubernetes cluster to Logship by the commands of migration.md and kubelets.md in docs/operations, and
-checks its kubelet, kube-proxy and kube-scheduler there. tests/README.md says what it needs.
-
-With --wait the hosts stay after a failure, until the check is interrupted."""
+checks its kubelet, kube-proxy and kube-scheduler there."""
 import json
 import os
 import pathlib
 import re
 import shutil
-import signal
-import sys
 import textwrap
-import traceback
+import unittest
 
-TOP = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path.append(str(TOP / "tests/e2e"))
+import manifests
+import old_cluster
+import systemd_hosts
+import test_extension_pods
+from cluster import LOGSHIP, eventually, kubectl_current
+from extension_server import DEMO, GROUP, api_service, make_certificate
+from manifests import make
+from old_cluster import log_of, write
+from packages import TOP
+from webhook_server import configuration
 
-import manifests  # noqa: E402
-import old_cluster  # noqa: E402
-import systemd_hosts  # noqa: E402
-import test_extension_pods  # noqa: E402
-from cluster import LOGSHIP, eventually, kubectl_current  # noqa: E402
-from extension_server import DEMO, GROUP, api_service, make_certificate  # noqa: E402
-from manifests import make  # noqa: E402
-from old_cluster import log_of, write  # noqa: E402
-from webhook_server import configuration  # noqa: E402
-
-PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "helm")
 SECONDS = 120
 CODE_BLOCK = re.compile(r"^ *```sh\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 # Lines of Kubernetes' programs about a request that the masters have not served.
@@ -284,34 +276,23 @@ AFTERWARDS = [Check.helm_upgrades_the_release, Check.pods_of_both_kinds_of_nodes
               Check.a_lost_kubelet_comes_back_and_gets_a_range]
 
 
-def passes(step, check):
-    try:
-        step(check)
-    except Exception:
-        traceback.print_exc()
-        print("FAILED", step.__name__.replace("_", " "), flush=True)
-        return False
-    print("ok    ", step.__name__.replace("_", " "), flush=True)
-    return True
+class Migration(unittest.TestCase):
+    """Each step is a case. The steps share their hosts and build on each other, so they cannot run alone."""
+    failed_move = None
+
+    @classmethod
+    def setUpClass(cls):
+        network = systemd_hosts.Network(3)
+        cls.addClassCleanup(network.close)
+        cls.check = Check(network)
+
+    def take(self, step):
+        if self.failed_move:
+            self.fail(f"not run, because {self.failed_move} failed")
+        Migration.failed_move = step.__name__ if step in MOVE else None
+        step(self.check)
+        Migration.failed_move = None
 
 
-def main():
-    absent = [name for name in (*PROGRAMS, "faketime") if not shutil.which(name)]
-    if absent or systemd_hosts.missing():
-        sys.exit(systemd_hosts.missing() or f"not on PATH: {', '.join(absent)}")
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    network = systemd_hosts.Network(3)
-    try:
-        check = Check(network)
-        good = all(passes(step, check) for step in MOVE) and all([passes(step, check) for step in AFTERWARDS])
-        if not good and "--wait" in sys.argv:
-            for host in network.all:
-                print(f"{host.name}: nsenter --target {host.pid} --all; its logs are in {host.data}", flush=True)
-            signal.pause()
-    finally:
-        network.close()
-    sys.exit(not good)
-
-
-if __name__ == "__main__":
-    main()
+for number, each in enumerate(MOVE + AFTERWARDS, 1):
+    setattr(Migration, f"test_{number:02}_{each.__name__}", lambda self, step=each: self.take(step))

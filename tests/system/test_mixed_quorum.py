@@ -1,16 +1,14 @@
-#!/usr/bin/env python3
-"""Tests that two builds, such as those for two versions of libraft, form one quorum and open each other's data:
-tests/platforms/mixed_quorum OTHER_LOGSHIP. The first build is build/logship. Both must run on this machine, for example
-with the other system's libraries in LD_LIBRARY_PATH."""
-import pathlib
-import sys
+"""The builds for the two versions of libraft form one quorum and open each other's data. OTHER_LOGSHIP names another
+second build, by its absolute path."""
+import os
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-from cluster import LOGSHIP, Cluster  # noqa: E402
-from writers import Writers  # noqa: E402
+from cluster import LOGSHIP, Cluster
+from packages import TOP
+from writers import Writers
 
 MASTERS = 1, 2, 3
+OTHER = os.environ.get("OTHER_LOGSHIP", str(TOP / "build/logship-other"))
 
 
 class MixedQuorum(unittest.TestCase):
@@ -48,10 +46,3 @@ class MixedQuorum(unittest.TestCase):
         c.wait_for_agreement()
         for c.program in LOGSHIP, OTHER:
             c.logship("verify", "--dir", c.dir)
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    OTHER = str(pathlib.Path(sys.argv.pop()).resolve())
-    unittest.main()

@@ -1,10 +1,7 @@
-#!/usr/bin/env python3
-"""Sends packets between two dual-stack clusters that form a cluster set. All hosts are network namespaces, and it needs
-root and the prerequisites of test_network.
+"""Sends packets between two dual-stack clusters that form a cluster set. All hosts are network namespaces.
 
-If CONFORMANCE names the test program of the Multi-Cluster Services conformance suite (conformance/ in the project
-kubernetes-sigs/mcs-api), that suite runs too. Its images are then replaced by ones with this machine's `socat`,
-`nslookup` and `nc.openbsd`."""
+The class Conformance runs the Multi-Cluster Services conformance suite, with the options in MCS_CONFORMANCE_OPTIONS.
+Its images are replaced by ones with this machine's `socat`, `nslookup` and `nc.openbsd`."""
 import copy
 import json
 import os
@@ -12,14 +9,12 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-from cluster import HERE, LOGSHIP, eventually  # noqa: E402
-from hosts import ROUTER, HostCluster, Hosts, shell  # noqa: E402
+from cluster import HERE, LOGSHIP, eventually
+from hosts import ROUTER, HostCluster, Hosts, shell
 
 WEB = "hostname >/tmp/index.html; httpd -p 8080 -h /tmp; exec sleep 100000"
 SUITE_IMAGES = {"alpine/socat:1.7.4.4": {"socat": "socat"},
@@ -61,7 +56,8 @@ class TwoClusters(unittest.TestCase):
                          for n, c in clusters.items()],
             "users": [{"name": n, "user": {"client-certificate": f"{c.dir}/pki/admin.crt",
                                            "client-key": f"{c.dir}/pki/admin.key"}} for n, c in clusters.items()]}))
-        print(cls.hosts.run(ROUTER, LOGSHIP, "clusterset", "join", "east", "west", "--kubeconfig", cls.kubeconfig).stdout)
+        join = LOGSHIP, "clusterset", "join", "east", "west", "--kubeconfig", cls.kubeconfig
+        print(cls.hosts.run(ROUTER, *join).stdout)
 
     @classmethod
     def start(cls, network, number, nodes):
@@ -82,6 +78,8 @@ class TwoClusters(unittest.TestCase):
             cls.hosts.run(ROUTER, "ip", "route", "add", cidr, "via", address)
         return cluster
 
+
+class Packets(TwoClusters):
     def serve(self, cluster, host, pod):
         cluster.run_pod(pod, host, WEB, hostname=pod, subdomain="peers")
         cluster.kubectl("label", "pod", pod, "role=web")
@@ -127,15 +125,12 @@ class TwoClusters(unittest.TestCase):
         self.hosts.run(ROUTER, "nft", "delete", "table", "inet", "cut")
         self.expect("they return when it answers", east, name, "w")
 
-    @unittest.skipUnless(os.environ.get("CONFORMANCE"), "CONFORMANCE is not set")
+
+class Conformance(TwoClusters):
     def test_the_conformance_suite(self):
         for cluster in self.east, self.west:
             for name, programs in SUITE_IMAGES.items():
                 add_image(cluster.dir / "images", name, programs)
-        program, *options = os.environ["CONFORMANCE"].split()
+        program, options = os.environ["MCS_CONFORMANCE"], os.environ.get("MCS_CONFORMANCE_OPTIONS", "").split()
         command = [program, "--kubeconfig", self.kubeconfig, "--contexts", "east,west", "--ginkgo.no-color", *options]
         self.assertEqual(subprocess.run(self.hosts.command(ROUTER, command), cwd=self.east.dir).returncode, 0)
-
-
-if __name__ == "__main__":
-    unittest.main()

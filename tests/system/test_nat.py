@@ -1,26 +1,22 @@
-#!/usr/bin/env python3
 """Tests a node behind NAT that reaches nothing but a real HAProxy in front of three masters, and prints how long each
-step takes. It needs root, `haproxy`, `conntrack` and the prerequisites of test_machines. All hosts are namespaces."""
+step takes. All hosts are namespaces."""
 import contextlib
 import json
 import os
-import pathlib
 import re
 import socket
 import subprocess
-import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-import systemd_hosts  # noqa: E402
-from cluster import LOGSHIP, eventually, kubectl_current  # noqa: E402
-from extension_server import DEMO, GROUP, api_service, make_certificate  # noqa: E402
-from hosts import ROUTER, inside  # noqa: E402
-from machines import join_lines  # noqa: E402
-from system import die_with_parent  # noqa: E402
-from test_extension_pods import SYSTEM, deployment  # noqa: E402
-from webhook_server import configuration  # noqa: E402
+import systemd_hosts
+from cluster import LOGSHIP, eventually, kubectl_current
+from extension_server import DEMO, GROUP, api_service, make_certificate
+from hosts import ROUTER, inside
+from machines import join_lines
+from system import die_with_parent
+from test_extension_pods import SYSTEM, deployment
+from webhook_server import configuration
 
 PRIVATE, GATEWAY = "198.51.100.77", "198.51.100.254"
 NAT = """table inet nat {{
@@ -250,7 +246,3 @@ class BehindNat(unittest.TestCase):
             message = self.kubectl(self.masters[0], "logs", "web", check=False)
         print(message)
         self.assertIn("start the agent", message)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,23 +1,16 @@
-#!/usr/bin/env python3
 """Follows docs/operations/restricted-networks.md on a host with systemd. A second host runs tinyproxy, a registry whose
-name only that host can resolve, and a mirror with a password. Both hosts are in isolated namespaces.
-
-It needs root, the prerequisites of test_machines, and tinyproxy, docker-registry, skopeo, htpasswd and zstd."""
+name only that host can resolve, and a mirror with a password. Both hosts are in isolated namespaces."""
 import json
-import pathlib
 import re
-import sys
 import textwrap
 import unittest
 
-TOP = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path += [str(TOP / "tests/e2e"), str(TOP / "tests/kubernetes_programs")]
-
-import manifests  # noqa: E402
-import old_cluster  # noqa: E402
-import systemd_hosts  # noqa: E402
-from cluster import LOGSHIP, eventually  # noqa: E402
-from old_cluster import log_of, start, write  # noqa: E402
+import manifests
+import old_cluster
+import systemd_hosts
+from cluster import LOGSHIP, eventually
+from old_cluster import log_of, start, write
+from packages import TOP
 
 BLOCKS = re.findall(r"^ *```\w+\n(.*?)^ *```$", (TOP / "docs/operations/restricted-networks.md").read_text(),
                     re.MULTILINE | re.DOTALL)
@@ -179,7 +172,3 @@ class Guide(unittest.TestCase):
         self.shell(self.node, "umoci config --image images:busybox --tag pause --config.cmd sleep --config.cmd 99999\n"
                               f"skopeo copy oci:images:pause docker-archive:{NODE}/images/pause.tar:{pause}")
         self.assertEqual("4", self.outcome(f"{APP}:4"))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,24 +1,18 @@
-#!/usr/bin/env python3
-"""Tests scheduled backups with real S3 servers on loopback. `minio`, `weed` (SeaweedFS), `tinyproxy` and `curl` must
-be on PATH."""
+"""Tests scheduled backups with real S3 servers on loopback: MinIO and SeaweedFS."""
 import base64
 import json
 import os
-import pathlib
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-import test_scheduled_backups as scheduled  # noqa: E402
-from advice import advised, until_well  # noqa: E402
-from cluster import Cluster, config_map, eventually  # noqa: E402
-from s3_server import ACCESS_KEY, BUCKET, SECRET_KEY  # noqa: E402
-from writers import Writers  # noqa: E402
+import test_scheduled_backups as scheduled
+from advice import advised, until_well
+from cluster import Cluster, config_map, eventually
+from s3_server import ACCESS_KEY, BUCKET, SECRET_KEY
+from writers import Writers
 
 
 def free_port():
@@ -41,9 +35,10 @@ class RealServer:
         eventually(lambda: self.curl("-X", "PUT", *self.bucket_options), every=0.5)
 
     def curl(self, *options):
-        done = subprocess.run(["curl", "-sSfk", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{ACCESS_KEY}:{SECRET_KEY}",
-                               "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *options,
-                               f"{self.scheme}://127.0.0.1:{self.port}/{BUCKET}"], capture_output=True, text=True)
+        done = subprocess.run(["curl", "-sSfk", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                               "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                               *options, f"{self.scheme}://127.0.0.1:{self.port}/{BUCKET}"],
+                              capture_output=True, text=True, timeout=60)
         assert done.returncode == 0, done.stderr
         return True
 
@@ -94,8 +89,8 @@ class RealServer:
 class MinIO(RealServer):
     def start(self):
         self.launch("minio", "server", "--address", f"127.0.0.1:{self.port}", "--certs-dir", self.folder / "certs",
-                    self.folder / "data", MINIO_ROOT_USER=ACCESS_KEY, MINIO_ROOT_PASSWORD=SECRET_KEY, MINIO_UPDATE="off",
-                    MINIO_BROWSER="off", MINIO_CALLHOME_ENABLE="off")
+                    self.folder / "data", MINIO_ROOT_USER=ACCESS_KEY, MINIO_ROOT_PASSWORD=SECRET_KEY,
+                    MINIO_UPDATE="off", MINIO_BROWSER="off", MINIO_CALLHOME_ENABLE="off")
 
 
 class LockedMinIO(MinIO):
@@ -106,8 +101,8 @@ class LockedMinIO(MinIO):
         certs = folder / "s3/certs"
         certs.mkdir(parents=True)
         subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=s3 -addext "
-                       "subjectAltName=DNS:localhost -keyout private.key -out public.crt".split(), cwd=certs, check=True,
-                       capture_output=True)
+                       "subjectAltName=DNS:localhost -keyout private.key -out public.crt".split(), cwd=certs,
+                       check=True, capture_output=True)
         super().__init__(test, folder)
         self.options += ["--s3-ca", certs / "public.crt"]
 
@@ -162,6 +157,7 @@ class Load(scheduled.Story):
             writers.wait_for_writes(1500)
             print(f"{state}: {1500 / (time.monotonic() - began):.0f} writes/s, longest gap "
                   f"{writers.longest_gap(began) * 1000:.0f} ms")
+            self.assertLess(writers.longest_gap(began), 10)  # A write that waited for S3 would take its timeout, 20 s.
         writers = Writers(c)
         self.addCleanup(writers.stop)
         measure("S3 works")
@@ -180,7 +176,3 @@ class Load(scheduled.Story):
         print(c.logship("restore", "--from", *location, "--dir", c.dir).stdout)
         c.up()
         writers.check(self, 1)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,28 +1,24 @@
-#!/usr/bin/env python3
-"""Tests two sites of three masters each in network namespaces, with 50 ms of delay in each direction between them. It
-measures switches under load, a promotion after the loss of a site, and the lag at 1,000 writes a second. It needs root
-and Debian's vde-switch and vde-wirefilter."""
+"""Tests two sites of three masters each in network namespaces, with 50 ms of delay in each direction between them:
+switches under load, a promotion after the loss of a site, and followers at 1,000 writes a second. It prints the figures
+of the manual."""
 import http.client
 import json
 import os
-import pathlib
 import re
 import select
 import signal
 import socket
 import statistics
 import subprocess
-import sys
 import threading
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-from advice import run, until_well  # noqa: E402
-from cluster import config_map, eventually  # noqa: E402
-from hosts import ROUTER, die_with_parent, inside  # noqa: E402
-from lan_machines import Lan, responder  # noqa: E402
-from site_machines import (CONFIG_MAPS, SiteWriters, add_site, await_equal_digests, create_leading_site,  # noqa: E402
+from advice import run, until_well
+from cluster import config_map, eventually
+from hosts import ROUTER, die_with_parent, inside
+from lan_machines import Lan, responder
+from site_machines import (CONFIG_MAPS, SiteWriters, add_site, await_equal_digests, create_leading_site,
                            names_at, run_pod)
 
 DELAY_MS, SWITCHES = 50, 10
@@ -145,7 +141,8 @@ class Sites(unittest.TestCase):
         self.assertLessEqual(missing, set(lost))
         self.assertFalse(set(lost) & set(names_at(self.west[0])))
         for name in missing:
-            self.assertEqual((lost[name]["revision"], lost[name]["who"]), (old.acknowledged[name][0], "kubernetes-admin"))
+            self.assertEqual((lost[name]["revision"], lost[name]["who"]),
+                             (old.acknowledged[name][0], "kubernetes-admin"))
         print(f"{len(missing)} acknowledged writes were lost, and are all among the {len(lost)} that are listed")
         done = self.west[0].admin("log", "--lost")
         print(*done.stdout.splitlines()[:4], done.stderr, lines.splitlines()[0], sep="\n")
@@ -174,6 +171,7 @@ class Sites(unittest.TestCase):
                 durations.append(acknowledged[name] - sent)
                 idle.append(connection)
         print(f"{prefix}: {count / (time.monotonic() - began):.0f} writes a second, {percentiles(durations)}")
+        self.assertLess(min(durations), 2 * DELAY_MS / 1000, "every write waited for the other site")
         for connection in idle:
             connection.close()
         return acknowledged
@@ -188,7 +186,9 @@ class Sites(unittest.TestCase):
 
         def watch():
             while len(seen) < RATE * RATE_SECONDS:
-                for name in re.findall(rb'"name":"(three-followers-\d+)"', response.readline()):
+                line = response.readline()
+                assert line, "the watch has ended"
+                for name in re.findall(rb'"name":"(three-followers-\d+)"', line):
                     seen[name.decode()] = time.monotonic()
             connection.close()
         thread = threading.Thread(target=watch)
@@ -205,6 +205,7 @@ class Sites(unittest.TestCase):
         watcher = self.watch_in_the_west(seen)
         acknowledged = self.write_at_the_rate("three-followers")
         watcher.join()
+        self.assertEqual(set(seen), set(acknowledged))
         print("lag:", percentiles([seen[name] - at for name, at in acknowledged.items()]))
         for machine in self.west:
             os.kill(machine.pid("master"), signal.SIGSTOP)
@@ -261,7 +262,3 @@ class Sites(unittest.TestCase):
         eventually(lambda: responder("192.0.2.100", a.tls()))
         write_and_fetch(a, "after-the-promotion")
         show(a.run("backup", "verify", *source))
-
-
-if __name__ == "__main__":
-    unittest.main()

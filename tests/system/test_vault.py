@@ -1,6 +1,5 @@
-#!/usr/bin/env python3
-"""Tests logins in both directions with a real Vault on loopback: people log in to Logship with Vault's ID tokens, through
-a key rotation and an expiry, and pods log in to Vault with Logship's tokens. `vault` must be on PATH."""
+"""Tests logins in both directions with a real Vault on loopback: people log in to Logship with Vault's ID tokens,
+through a key rotation and an expiry, and pods log in to Vault with Logship's tokens."""
 import hashlib
 import json
 import os
@@ -8,15 +7,13 @@ import pathlib
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.parse
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-from cluster import Cluster, eventually  # noqa: E402
-from identity_provider import encode  # noqa: E402
+from cluster import Cluster, eventually
+from identity_provider import encode
 
 
 class Vault:
@@ -25,9 +22,9 @@ class Vault:
             address = f"127.0.0.1:{free.getsockname()[1]}"
         self.url, self.ca_file = f"https://{address}", folder / "vault-ca.pem"
         self.env = {**os.environ, "HOME": str(folder), "VAULT_ADDR": self.url, "VAULT_CACERT": str(self.ca_file)}
-        server = subprocess.Popen(["vault", "server", "-dev-tls", f"-dev-tls-cert-dir={folder}", "-dev-root-token-id=root",
-                                   f"-dev-listen-address={address}"], env=self.env, stdout=subprocess.DEVNULL,
-                                  stderr=subprocess.DEVNULL)
+        server = subprocess.Popen(["vault", "server", "-dev-tls", f"-dev-tls-cert-dir={folder}",
+                                   "-dev-root-token-id=root", f"-dev-listen-address={address}"],
+                                  env=self.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         test.addCleanup(lambda: (server.kill(), server.wait()))
         eventually(lambda: self.run("auth", "enable", "userpass") is None, every=0.5)
 
@@ -103,8 +100,8 @@ class Logins(unittest.TestCase):
         client = vault.run("read", "identity/oidc/client/ui")["data"]["client_id"]
         issuer = f"{vault.url}/v1/identity/oidc/provider/corp"
         c = self.cluster("--oidc-issuer-url", issuer, "--oidc-client-id", client, "--oidc-ca-file", vault.ca_file,
-                         "--oidc-username-claim", "name", "--oidc-username-prefix", "vault:", "--web-ui-client-id", client,
-                         "--web-ui-scopes", "name")
+                         "--oidc-username-claim", "name", "--oidc-username-prefix", "vault:",
+                         "--web-ui-client-id", client, "--web-ui-scopes", "name")
         login = eventually(lambda: c.get("/logship/login"))
         query = urllib.parse.urlencode({
             "response_type": "code", "client_id": login["clientId"], "scope": login["scope"], "redirect_uri": redirect,
@@ -125,7 +122,8 @@ class Logins(unittest.TestCase):
         c.stop_processes()
         c.up("--service-account-issuer", issuer)
         self.vault.run("auth", "enable", "jwt")
-        discover = "write", "auth/jwt/config", f"oidc_discovery_url={issuer}", f"oidc_discovery_ca_pem=@{c.dir}/pki/ca.crt"
+        discover = ("write", "auth/jwt/config", f"oidc_discovery_url={issuer}",
+                    f"oidc_discovery_ca_pem=@{c.dir}/pki/ca.crt")
         self.assertRaises(AssertionError, self.vault.run, *discover)
         c.kubectl("create", "clusterrolebinding", "issuer-discovery", "--group=system:unauthenticated",
                   "--clusterrole=system:service-account-issuer-discovery")
@@ -138,7 +136,3 @@ class Logins(unittest.TestCase):
             return self.vault.run("write", "auth/jwt/login", "role=pod", f"jwt={token}")
         self.assertEqual(login("--audience", "vault")["auth"]["metadata"]["role"], "pod")
         self.assertRaises(AssertionError, login)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,4 +1,4 @@
-/* Which proxy applies to a server. test_logins and tests/s3/run make connections through proxies. */
+/* Which proxy applies to a server. test_logins and system/s3 make connections through proxies. */
 #include "net/http_client/http_proxy.h"
 
 #include <setjmp.h>
