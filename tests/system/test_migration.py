@@ -24,6 +24,8 @@ CODE_BLOCK = re.compile(r"^ *```sh\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 # Lines of Kubernetes' programs about a request that the masters have not served.
 REFUSAL = re.compile(r"forbidden|Unauthorized|is invalid:|Failed to (watch|patch)|could not find the requested"
                      r"|rejected", re.IGNORECASE)
+# A kubelet closes its own connections when it gets its certificate, which fails the requests that are under way.
+CLOSED_BY_CLIENT = "use of closed network connection"
 
 
 def documented(page, word):
@@ -237,7 +239,8 @@ class Check:
         logs = {"kubelet": log_of(self.node, "kubelet")[self.log_begins:],
                 "kube-proxy": self.shell("kubectl -n kube-system logs ds/kube-proxy"),
                 "kube-scheduler": log_of(self.master, "kube-scheduler")}
-        lines = [(name, line) for name, log in logs.items() for line in log.splitlines()]
+        lines = [(name, line) for name, log in logs.items() for line in log.splitlines()
+                 if name != "kubelet" or CLOSED_BY_CLIENT not in line]
         expect([line for name, line in lines if REFUSAL.search(line) or name != "kubelet" and line[:1] == "E"], [])
         metrics = self.shell("kubectl get --raw /metrics")
         expect(re.findall(r'apiserver_request_total.*code="(?:403|422|500)".*', metrics), [])
