@@ -1,6 +1,7 @@
 #include "node/network/services/health.h"
 
 #include "base/mem.h"
+#include "base/open_files.h"
 #include "base/trace.h"
 #include "net/http1/http1_status.h"
 #include "node/host/interface.h"
@@ -103,7 +104,8 @@ static void client_on_timer(uv_timer_t *timer)
     client_close(timer->data);
 }
 
-/* At the limit, the oldest connection is closed, so that idle ones cannot keep a load balancer out. */
+/* At the limit of clients or of open files, the oldest connection is closed, so that idle ones can neither keep a load
+ * balancer out nor take the agent's descriptors. */
 static void port_on_connection(uv_stream_t *server, int status)
 {
     struct health_port *p = server->data;
@@ -120,9 +122,12 @@ static void port_on_connection(uv_stream_t *server, int status)
     list_push(&h->clients, &c->link);
     h->client_count++;
     uv_timer_start(&c->timer, client_on_timer, CLIENT_MS, 0);
-    if (uv_accept(server, (uv_stream_t *)&c->tcp) ||
+    int fd;
+    if (uv_accept(server, (uv_stream_t *)&c->tcp) || uv_fileno((uv_handle_t *)&c->tcp, &fd) ||
         uv_read_start((uv_stream_t *)&c->tcp, client_alloc, client_on_bytes))
         client_close(c);
+    else if (!open_files_allow_connection(fd))
+        client_close(container_of(h->clients.next, struct health_client, link));
 }
 
 /* --- ports --- */
