@@ -37,7 +37,8 @@ static struct waiting *waiting_new(struct dns *d, struct dns_client *client,
     w->dns = d;
     w->client = *client;
     w->question = *q;
-    buf_append(&w->message, message.p, message.n);
+    /* A response needs only the question, and a client may pad its query to 64 KiB. */
+    buf_append(&w->message, message.p, q->end);
     dns_client_keep(&w->client);
     return w;
 }

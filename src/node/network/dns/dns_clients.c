@@ -115,7 +115,8 @@ static void stream_on_bytes(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     while (!s->closed && s->in.len >= LENGTH_BYTES) {
         struct str in = {s->in.data, s->in.len};
         size_t size = dns_u16(in, 0);
-        if (in.n < LENGTH_BYTES + size) break;
+        if (size < DNS_HEADER) stream_close(s);
+        if (s->closed || in.n < LENGTH_BYTES + size) break;
         struct dns_client client = {.stream = s};
         s->clients->ask(s->clients->arg, &client, (struct str){in.p + LENGTH_BYTES, size});
         buf_consume(&s->in, LENGTH_BYTES + size);
