@@ -157,6 +157,12 @@ static bool privileges_drop(void)
 
 int confine_process(struct confinement *out, struct error *err)
 {
+    /* The agent is protected from the OOM killer, but a child that grows must not have pods killed in its place. */
+    int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    if (score >= 0) {
+        (void)!write(score, "0", 1);
+        close(score);
+    }
     /* This directory only describes the process's own descriptors. It exists on a full or read-only disk too, and
      * nobody can add a file to it. */
     out->hides_files = !chdir("/proc/self/fdinfo") && !chroot(".");

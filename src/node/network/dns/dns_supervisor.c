@@ -14,8 +14,9 @@ enum {
     TICK_MS = 500,
     SILENT_TICKS_MAX = 10,
     STARTING_TICKS_MAX = 60, /* A new process must first be loaded and take in the whole view. */
-    STABLE_REPORTS =
-        20, /* After so many reports from one process, earlier failures are forgotten. */
+    /* After so many reports from one process, the problem ends; after the second number, failures are forgotten. */
+    STABLE_REPORTS = 20,
+    FORGETTING_REPORTS = 600,
     FAILURES_REPORTED = 3,
     REAP_MS = 2,
     RESTART_MS = 100, /* The delay after the second failure, which doubles with each further one. */
@@ -51,6 +52,8 @@ struct dns_supervisor {
     uv_prepare_t flush;
     unsigned handles;  /* The number of libuv handles that are not closed yet. */
     unsigned failures; /* The number of processes that have failed since one was stable. */
+    unsigned
+        recent_failures; /* The same for a period of minutes, so that failures at intervals are reported too. */
     const char *fault; /* Why the supervisor killed the process, or NULL if it ended by itself. */
 };
 
@@ -80,7 +83,8 @@ static void supervisor_restart_later(struct dns_supervisor *s, const char *cause
     trace_error("dns", "the DNS process %s, and the next one starts in %u ms%s%.*s", cause,
                 delay_ms, output.n ? ". It wrote: " : "", (int)output.n, str_not_null(output.p));
     counter_add_plain(COUNTER_DNS_RESTARTS, 1);
-    if (++s->failures >= FAILURES_REPORTED) supervisor_set_condition(s, cause);
+    s->failures++;
+    if (++s->recent_failures >= FAILURES_REPORTED) supervisor_set_condition(s, cause);
     uv_timer_start(&s->timer, supervisor_start, delay_ms, 0);
 }
 
@@ -225,8 +229,10 @@ static void link_take_report(struct dns_link *link)
     link->served_until_ms = link->pinged_ms;
     if (!link->reports++) link->serves_from_ms = uv_now(s->options.loop);
     report_publish(&link->report);
+    if (link->reports == FORGETTING_REPORTS) s->recent_failures = 0;
     if (link->reports != STABLE_REPORTS) return;
-    if (s->failures >= FAILURES_REPORTED) trace_info("dns", "the DNS process is stable again");
+    if (s->recent_failures >= FAILURES_REPORTED)
+        trace_info("dns", "the DNS process is stable again");
     s->failures = 0;
     supervisor_set_condition(s, NULL);
 }
@@ -258,16 +264,23 @@ static void link_on_bytes(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 static void supervisor_tick(uv_timer_t *timer)
 {
     struct dns_link *link = container_of(timer, struct dns_supervisor, timer)->link;
-    if (!link->awaits_report)
+    if (!link->awaits_report) {
         link_ping(link);
-    else if (++link->silent_ticks >= (link->reports ? SILENT_TICKS_MAX : STARTING_TICKS_MAX))
+    } else if (++link->silent_ticks >= (link->reports ? SILENT_TICKS_MAX : STARTING_TICKS_MAX)) {
+        /* A start that hangs is a long outage by itself. */
+        if (!link->reports) link->supervisor->recent_failures = FAILURES_REPORTED;
         link_fail(link, "stopped responding");
+    }
 }
 
 static void supervisor_start(uv_timer_t *timer)
 {
     struct dns_supervisor *s = timer->data;
     struct error err = {0};
+    /* An earlier process may have connected a socket, which would then ignore the pods. */
+    for (unsigned i = 0; i < s->sockets.count; i++)
+        (void)connect(s->sockets.pairs[i].udp, &(struct sockaddr){.sa_family = AF_UNSPEC},
+                      sizeof(struct sockaddr));
     int channel = dns_child_start(&s->child, &s->sockets, &err);
     if (channel < 0) {
         supervisor_restart_later(s, err.text, STR(""));

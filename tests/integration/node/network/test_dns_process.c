@@ -188,6 +188,8 @@ static void endpoints_and_full_syncs_reach_the_process(void **state)
 {
     FIXTURE(state);
     assert_int_equal(resolve(s, "web.shop.svc.cluster.local"), 9);
+    const pid_t first =
+        process_find(); /* A replacement would get the whole view, and hide a crash. */
     view_begin_sync(s->view, VIEW_CLUSTER);
     view_put_object(s->view, "namespaces", "", "shop", "{'metadata':{}}");
     view_put_object(s->view, "services", "shop", "db",
@@ -202,6 +204,7 @@ static void endpoints_and_full_syncs_reach_the_process(void **state)
     view_put_object(s->view, "endpointslices.discovery.k8s.io", "shop", "db-1", NULL);
     view_tell_revision(s->view, 3);
     assert_int_equal(resolve(s, "db.shop.svc.cluster.local"), -DNS_NO_SUCH_NAME);
+    assert_int_equal(process_find(), first);
 }
 
 static void the_process_follows_resolv_conf(void **state)
