@@ -162,6 +162,8 @@ class Installation(OneHost):
             systemctl daemon-reload; systemctl restart logship-master || true""")
         eventually(lambda: self.host.get(CONFIGMAPS))
         self.host.get(f"{CONFIGMAPS}/first")
+        self.sh(f"{prefix}/moved/logship reset --yes --force")
+        self.assertEqual(self.sh("find /run -name 'logship*'"), "")
 
 
 class Upgrade(OneHost):

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "cli/cluster/processes.h"
+#include "cli/confinement/confinement.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/reset/reset_cluster.h"
 #include "cli/machine/reset/reset_files.h"
@@ -205,6 +206,7 @@ static int reset_stop_services(const struct machine *m, const struct reset_files
     for (unsigned i = 0; rc == E_TIMEOUT && i < MINUTES_MAX; i++)
         rc = service_remove(m, &m->node, err);
     if (!rc) rc = service_remove(m, &m->master, err);
+    if (!rc && strcmp(m->config_dir, MACHINE_CONFIG_DIR) == 0) confinement_remove();
     if (!rc) processes_each_command(search_process, &search);
     if (!search.found) return rc;
     return error_set(err, E_BUSY,

@@ -14,6 +14,8 @@
 /* Runs as root before each start of the master. It gives the data directory to the master's user, makes it visible in
  * the sandbox, and starts the file broker for the other files. */
 int confinement_prepare(const struct master_options *o, struct error *err);
+/* Removes what confinement_prepare has left in /run. The master must have been stopped. */
+void confinement_remove(void);
 /* Runs the file broker on the socket that systemd has passed. Returns only if that fails. */
 int confinement_run_broker(struct error *err);
 /* Makes the master use the file broker, if its unit has one. Call it before the master opens any file. */

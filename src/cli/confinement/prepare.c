@@ -229,3 +229,20 @@ int confinement_prepare(const struct master_options *o, struct error *err)
               : exec_run(EXEC("systemctl", "start", SANDBOX_BROKER_NAME ".socket"), NULL, NULL,
                          err);
 }
+
+/* systemd stops the broker after the master, but perhaps not yet. */
+void confinement_remove(void)
+{
+    static const char *const files[] = {SANDBOX_DROP_IN,
+                                        SANDBOX_UNIT_DIR "/" SANDBOX_BROKER_NAME ".socket",
+                                        SANDBOX_UNIT_DIR "/" SANDBOX_BROKER_NAME ".service",
+                                        SANDBOX_BROKER_DIR "/" CONFINEMENT_GRANTS};
+    if (!files_exists(SANDBOX_BROKER_DIR)) return;
+    exec_run(
+        EXEC("systemctl", "stop", SANDBOX_BROKER_NAME ".socket", SANDBOX_BROKER_NAME ".service"),
+        NULL, NULL, NULL);
+    for (size_t i = 0; i < COUNT_OF(files); i++) (void)files_remove(files[i], NULL);
+    (void)rmdir(SANDBOX_DROP_IN_DIR);
+    (void)rmdir(SANDBOX_BROKER_DIR);
+    exec_run(EXEC("systemctl", "daemon-reload"), NULL, NULL, NULL);
+}

@@ -9,6 +9,7 @@
 
 #define SANDBOX_MASTER_UNIT "logship-master.service"
 #define SANDBOX_BROKER_NAME "logship-file-broker"
+#define SANDBOX_BROKER_DIR  "/run/" SANDBOX_BROKER_NAME /* The master's unit names it too. */
 #define SANDBOX_UNIT_DIR    "/run/systemd/system"
 #define SANDBOX_DROP_IN_DIR SANDBOX_UNIT_DIR "/" SANDBOX_MASTER_UNIT ".d"
 #define SANDBOX_DROP_IN     SANDBOX_DROP_IN_DIR "/50-paths.conf"
