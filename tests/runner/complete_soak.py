@@ -10,7 +10,8 @@ from collections.abc import Collection, Iterator
 
 import catalog
 import soak
-from job import TOP, Job, Result
+from job import TOP, Job, Result, read_table
+from report import with_skips_failed
 
 RECORD = TOP / "build/complete-soak.tsv"
 FUZZ_SECONDS = 120
@@ -40,6 +41,10 @@ def plan(jobs: list[Job], seed: str) -> dict[str, list[Job]]:
     }
 
 
+def current_commit() -> str:
+    return subprocess.check_output(["git", "describe", "--always", "--dirty"], cwd=TOP, text=True).strip()
+
+
 @dataclasses.dataclass
 class Record:
     file: pathlib.Path
@@ -55,9 +60,10 @@ class Record:
         """A job that could not start, because its build failed, counts as not reached."""
         if not result.job.is_test or not result.seconds:
             return
-        verdict = "failed" if result.counts.failed else "passed" if result.counts.passed else "skipped"
-        commit = subprocess.check_output(["git", "describe", "--always", "--dirty"], cwd=TOP, text=True).strip()
-        self.rows.append([verdict, result.job.name, commit])
+        allowed = [row[0] for row in read_table("tests/skips.tsv")]
+        is_whole = result.counts.passed and not with_skips_failed(result, allowed).counts.failed
+        verdict = "failed" if result.counts.failed else "passed" if is_whole else "skipped"
+        self.rows.append([verdict, result.job.name, current_commit()])
         new = self.file.with_suffix(".new")
         new.write_text("".join(f"{line}\n" for line in [self.seed, *map("\t".join, self.rows)]))
         new.replace(self.file)
@@ -85,4 +91,7 @@ class Record:
         commits = ", ".join(dict.fromkeys(commit for _, _, commit in self.rows)) or "no commit"
         left = len(self.remaining(parts, parts))
         state = f"not complete: {left} jobs have not passed" if left else "complete"
+        now = current_commit()
+        if earlier := {name for verdict, name, commit in self.rows if verdict == "passed" and commit != now}:
+            yield f"{len(earlier)} jobs passed at another commit than {now}; delete {self.file.name} to repeat them."
         yield f"The soak is {state}. It ran at {commits}."
