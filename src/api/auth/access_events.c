@@ -147,14 +147,18 @@ static struct pending_event *pending_event_add(struct request *r, const struct b
     return f;
 }
 
-/* Appends a string from the client, truncated because it may be long. Such strings never contain a NUL byte. */
+/* Appends a string from the client, truncated because it may be long. A NUL becomes '?', and so do all non-ASCII bytes
+ * if the text is not UTF-8, because the log may hold only UTF-8. */
 static void put_name(struct buf *out, struct str text)
 {
     enum { SHOWN_MAX = 256 };
     size_t n = text.n < SHOWN_MAX ? text.n : SHOWN_MAX;
     /* Never cut a UTF-8 character in two. */
     while (n && n < text.n && ((unsigned char)text.p[n] & 0xc0) == 0x80) n--;
+    bool is_utf8 = str_is_utf8((struct str){text.p, n});
     buf_append(out, text.p, n);
+    for (size_t i = out->len - n; i < out->len; i++)
+        if (!out->data[i] || (out->data[i] & 0x80 && !is_utf8)) out->data[i] = '?';
 }
 
 static bool verb_reads(struct str verb)

@@ -2,6 +2,7 @@
 #include "api/auth/signing_request.h"
 #include "api/local_roles.h"
 
+#include "api/auth/access_events.h"
 #include "api/auth/viewer.h"
 #include "api/server/request.h"
 #include "net/http_server/http_server.h"
@@ -486,6 +487,24 @@ static void reading_everything_is_no_permission_to_run_commands(void **state)
     assert_false(stream_needs_create(c, "exec", "v5.channel.k8s.io"));
 }
 
+/* The key of an extra is percent-decoded, so it is the one name in a request that can hold any bytes. */
+static void a_refusal_is_recorded_whatever_bytes_it_names(void **state)
+{
+    struct local_cluster *c = *state;
+    local_create(c, kind_namespace, NULL, "kube-system", doc_empty(), NULL);
+    c->api->access_events = access_events_new(c->api, AUDIT_DEFAULT);
+    request_with(c, "GET", PODS,
+                 "Authorization: Bearer none\r\nImpersonate-Extra-a%9f%00b: c\r\n"
+                 "Impersonate-User: vera\r\n",
+                 STR(""));
+    assert_int_equal(last_response->status, 403);
+    access_events_tick(c->api->access_events, uv_now(&c->loop));
+    ask(c, "root", "GET", PODS, NULL); /* The Event is committed meanwhile. */
+    ask(c, "root", "GET", "/api/v1/namespaces/kube-system/events", NULL);
+    assert_non_null(
+        strstr(last_response->body.data, "nora may not impersonate userextras/a??b of"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, local_teardown)
 
 int main(void)
@@ -496,6 +515,7 @@ int main(void)
         TEST(changes_of_roles_count_at_once),
         cmocka_unit_test(only_administrators_get_in_before_the_roles_are_read),
         TEST(acting_as_another_user_needs_the_right_to_it),
+        TEST(a_refusal_is_recorded_whatever_bytes_it_names),
         TEST(users_cannot_grant_rights_that_they_lack),
         TEST(a_role_with_paths_can_be_bound_again_in_its_namespace),
         TEST(a_right_to_the_empty_name_is_no_right_to_all),
