@@ -130,6 +130,30 @@ static void decision_check_size(struct decision *d)
              DOCUMENTS_MAX / MIB);
 }
 
+/* A split document is a pod's body, which comes from the API or from a stored template. The document that the open
+ * batch got last is not checked again either, because the pods of a workload share it. */
+static bool document_is_readable(const struct system *s, const struct doc *d)
+{
+    struct doc *const *batch = (struct doc *const *)s->open.docs.data;
+    return !d || d->part_count || (s->open.doc_count && batch[s->open.doc_count - 1] == d) ||
+           mp_valid(doc_bytes(d).p, d->len);
+}
+
+/* Rejects a command with a document that the fold would refuse, such as one with text that is not UTF-8. Once
+ * committed, it would stop every master, and again at each start. The API has checked its clients' documents. */
+static void decision_check_documents(struct system *s, const struct command *c, struct decision *d)
+{
+    for (unsigned i = 0; i < d->count && !c->api_version; i++) {
+        if (document_is_readable(s, d->events[i].body) &&
+            document_is_readable(s, d->events[i].status))
+            continue;
+        trace_error("system", "%s has tried to store a damaged %s, which is a bug", c->who,
+                    c->kind->kind);
+        result_refuse(&d->result, 500, "InternalError", "the object to be stored is damaged");
+        return;
+    }
+}
+
 const char system_erasure_unknown[] =
     "not all masters are known to be of a build that can erase: upgrade them all, see that all are "
     "connected, and try again";
@@ -194,6 +218,7 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
     if (!command_admit(s, c)) return;
     decide_command(s->world, a, command_as_admitted(c), batch_time(s), &d);
     decision_check_size(&d);
+    decision_check_documents(s, c, &d);
     if (c->review && !command_stays_admitted(s, c, &d)) {
         /* The command's admission has been restarted, so this decision is discarded. */
     } else if (d.result.http < 400 && d.count && !c->dry_run) {

@@ -204,8 +204,26 @@ static void hostile_documents_crash_nothing(void **state)
     }
 }
 
+/* A committed entry that cannot be folded would stop every master, also after a restart. */
+static void a_document_that_cannot_be_folded_is_not_proposed(void **state)
+{
+    static const char not_utf8[] = "\x81\xa7message\xa1\x9f";
+    struct fixture *s = fixture_open(NULL);
+    (void)state;
+    for (int in_status = 0; in_status < 2; in_status++) {
+        struct command *c = command_new(COMMAND_CREATE, kind_node, NULL, STR("n"), istr_of("test"));
+        struct doc *damaged = doc_new(not_utf8, sizeof not_utf8 - 1);
+        c->body = in_status ? doc_empty() : damaged;
+        c->status = in_status ? damaged : NULL;
+        assert_int_equal(fixture_send(s, c).http, 500);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(hostile_documents_crash_nothing)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(hostile_documents_crash_nothing),
+        cmocka_unit_test(a_document_that_cannot_be_folded_is_not_proposed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
