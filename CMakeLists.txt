@@ -174,10 +174,10 @@ if(LOGSHIP_SANITIZE AND LOGSHIP_GROUP_SOURCES AND CMAKE_C_COMPILER_ID STREQUAL C
                               COMPILE_FLAGS "-mllvm -fast-isel -mllvm -regalloc=fast -mllvm -optimize-regalloc=0")
 endif()
 
-# The counters that guide libFuzzer cost time to compile and to run, so large folders that no fuzzer reaches go without
-# them. Remove a folder from this list when it gets a fuzzer.
+# The counters that guide libFuzzer cost time to compile and to run, so large folders that parse no input go without
+# them. The fuzzers of a master's ports run some of these, but their periodic work would only mislead libFuzzer.
 if(LOGSHIP_FUZZ AND LOGSHIP_GROUP_SOURCES)
-  set(unfuzzed actors-admission actors-controllers actors-remote_nodes actors-scheduler actors-system
+  set(unfuzzed actors-admission actors-controllers actors-scheduler actors-system
       cli-commands history-diagnosis master-core master-process raft-io raft-quorum raft-snapshot)
   list(JOIN unfuzzed "|" unfuzzed)
   file(STRINGS ${CMAKE_BINARY_DIR}/groups.txt groups REGEX "^(${unfuzzed})-")

@@ -93,12 +93,28 @@ add_ctest(${CMAKE_CURRENT_SOURCE_DIR}/unit/kube/cel kube/cel_table cel_table tes
 # One executable per tests/fuzz/fuzz_*.c: libFuzzer under LOGSHIP_FUZZ, else a driver that runs the
 # inputs of a folder once.
 add_custom_target(fuzzers)
+# The fuzzers in this list run a whole server, on a machine whose clock, threads and network are replaced.
+set(port_fuzzers fuzz_agent_port fuzz_api_port fuzz_node_port fuzz_peer_port fuzz_ui_port)
+file(GLOB port_sources CONFIGURE_DEPENDS fuzz/ports/*.c)
+add_library(fuzzed_ports OBJECT ${port_sources})
+target_link_libraries(fuzzed_ports PUBLIC module_cli ${CMAKE_DL_LIBS})
+foreach(call audit_trail_add committer_start conn_listen conn_speaks_http2 past_thread_post past_thread_start)
+  target_link_options(fuzzed_ports INTERFACE -Wl,--wrap=${call})
+endforeach()
+
+function(add_fuzzer_program target fuzzer)
+  add_executable(${target} ${ARGN} fuzz/${fuzzer}.c)
+  target_link_libraries(${target} PRIVATE module_cli)
+  if(fuzzer IN_LIST port_fuzzers)
+    target_link_libraries(${target} PRIVATE fuzzed_ports)
+  endif()
+  set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+endfunction()
+
 file(GLOB fuzzers CONFIGURE_DEPENDS fuzz/fuzz_*.c)
 foreach(source ${fuzzers})
   get_filename_component(name ${source} NAME_WE)
-  add_executable(${name} ${source})
-  target_link_libraries(${name} PRIVATE module_cli)
-  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+  add_fuzzer_program(${name} ${name})
   add_dependencies(fuzzers ${name})
   if(LOGSHIP_FUZZ)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
