@@ -49,17 +49,24 @@ def this_build():
     return package
 
 
+def packaging_file(program, name):
+    """Returns a file of packaging/ in the version of this program, as it is installed under /usr."""
+    if pathlib.Path(program).resolve() == pathlib.Path(LOGSHIP).resolve():
+        text = (TOP / "packaging" / name).read_text()
+    else:
+        text = run("git", "-C", TOP, "show", f"{run(program, '--version').split('commit ')[1][:8]}:packaging/{name}")
+    return text.replace("@CMAKE_INSTALL_FULL_BINDIR@", "/usr/bin")
+
+
 def earlier_release(folder):
     """Its program and units in today's package, with a lower version and without the master's user."""
     tree, package = folder / "earlier", folder / "earlier.deb"
     run("dpkg-deb", "--raw-extract", this_build(), tree)
     shutil.copy(earlier_program(), tree / "usr/bin/logship")
-    commit = run(tree / "usr/bin/logship", "--version").split("commit ")[1][:8]
     for name, source in (("usr/lib/systemd/system/logship-master.service", "logship-master.service.in"),
                          ("usr/lib/systemd/system/logship-node.service", "logship-node.service.in"),
                          ("DEBIAN/postinst", "debian/postinst")):
-        text = run("git", "-C", TOP, "show", f"{commit}:packaging/{source}")
-        (tree / name).write_text(text.replace("@CMAKE_INSTALL_FULL_BINDIR@", "/usr/bin"))
+        (tree / name).write_text(packaging_file(earlier_program(), source))
     (tree / "usr/lib/sysusers.d/logship.conf").unlink()
     (tree / "DEBIAN/md5sums").unlink()
     run("sed", "-i", "s/^Version: .*/Version: 0.1.0/", tree / "DEBIAN/control")

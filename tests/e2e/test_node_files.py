@@ -4,12 +4,11 @@ On the first machine, all of /var is one file system, so files can move. On the 
 the node's directory are on three. tests/kubelet compares the layout itself with that of a real kubelet."""
 import json
 import pathlib
-import re
 import unittest
 
 import packages
 import systemd_hosts
-from cluster import HERE, LOGSHIP, eventually
+from cluster import LOGSHIP, eventually
 from machines import join_lines
 
 DEFAULT = "/api/v1/namespaces/default"
@@ -54,14 +53,14 @@ class NodeFiles(unittest.TestCase):
     def install(self, program):
         for host in self.hosts:
             host.run("ln", "-sf", pathlib.Path(program).resolve(), "/usr/bin/logship")
+            for unit in "logship-master.service", "logship-node.service":
+                (host.dir / "units" / unit).write_text(packages.packaging_file(program, f"{unit}.in"))
+            host.run("systemctl", "daemon-reload")
 
     def set_up_cluster(self):
         self.install(packages.earlier_program())
         for host in self.hosts:
             self.mount_disks(host)
-            for unit in (HERE.parent.parent / "packaging").glob("*.service.in"):
-                (host.dir / "units" / unit.stem).write_text(re.sub(r"@\w*BINDIR@", "/usr/bin", unit.read_text()))
-            host.run("systemctl", "daemon-reload")
         images = f"--node-arg=--images={self.network.images}"
         line, = join_lines(self.joined.run("logship", "init", images).stdout)
         self.split.run("logship", "join", line, images)
