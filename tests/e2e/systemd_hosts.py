@@ -90,7 +90,7 @@ class Host:
             for cgroup in self.cgroups:
                 (cgroup / "cgroup.procs").write_text("0")
         if not self.dir.exists():
-            shutil.copytree(self.network.units, self.dir / "units")
+            shutil.copytree(self.network.units, self.dir / "units", symlinks=True)
         for path in (self.config, self.data, self.dir / "home", self.dir / "enabled"):
             path.mkdir(parents=True, exist_ok=True)
         script = BOOT.format(name=self.name, dir=self.dir, systemd=SYSTEMD, cgroups="\n".join(mount_cgroups()))
@@ -183,6 +183,12 @@ class Network:
             (self.units / f"{target}.target").write_text("[Unit]\nDescription=Nothing\nDefaultDependencies=no\n")
         (self.units / "poweroff.target").write_text(
             "[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n")
+        # A real machine has units with a device policy, such as logind. With cgroup v1, systemd empties the whole
+        # hierarchy of devices when the first such unit appears or the last one goes.
+        (self.units / "devices.service").write_text(
+            "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nDevicePolicy=closed\n")
+        (self.units / "multi-user.target.wants").mkdir()
+        (self.units / "multi-user.target.wants/devices.service").symlink_to("../devices.service")
         for verb in ("master", "node"):
             additions = self.units / f"logship-{verb}.service.d"
             additions.mkdir()
