@@ -1,5 +1,7 @@
 #include "base/error.h"
 
+#include "base/utf8_cut.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +12,8 @@ int(error_set)(struct error *err, int code, const char *format, ...)
     err->code = code;
     va_list args;
     va_start(args, format);
-    vsnprintf(err->text, sizeof err->text, format, args);
+    if (vsnprintf(err->text, sizeof err->text, format, args) >= (int)sizeof err->text)
+        utf8_mend_end(err->text);
     va_end(args);
     return code;
 }
@@ -18,7 +21,7 @@ int(error_set)(struct error *err, int code, const char *format, ...)
 static void error_append(struct error *err, const char *text)
 {
     size_t used = strlen(err->text), space = sizeof err->text - 1 - used, n = strlen(text);
-    if (n > space) n = space;
+    if (n > space) n = utf8_whole_length(text, space);
     memcpy(err->text + used, text, n);
     err->text[used + n] = '\0';
 }
@@ -32,6 +35,7 @@ int(error_wrap)(struct error *err, int code, const char *format, ...)
     va_list args;
     va_start(args, format);
     vsnprintf(context, sizeof context, format, args);
+    utf8_mend_end(context);
     va_end(args);
     err->code = code;
     err->text[0] = '\0';

@@ -174,6 +174,13 @@ class Curl(ClusterTest):
         self.assertEqual(self.curl("/api/v1/namespaces/%64efault")[0], 200)
         self.assertEqual(self.curl("/api/v1/namespaces/default/")[0], 200)
 
+    def test_a_generated_name_is_not_cut_within_a_character(self):
+        """No keyframe with such a name could be loaded."""
+        event = {"metadata": {"generateName": "a" * 57 + "\u00e9"}, "involvedObject": {"namespace": "default"}}
+        status, created = self.cluster.call("POST", "/api/v1/namespaces/default/events", event)
+        self.assertEqual(status, 201, created)
+        self.assertRegex(created["metadata"]["name"], "^a{57}[a-z0-9]{5}$")
+
     def test_invalid_utf8_does_not_reach_the_log(self):
         """The name of a field manager comes from the query and is stored with the object."""
         apply = ("-X", "PATCH", "-H", "Content-Type: application/apply-patch+yaml", "-d",

@@ -139,13 +139,23 @@ static bool document_is_readable(const struct system *s, const struct doc *d)
            mp_valid(doc_bytes(d).p, d->len);
 }
 
+/* The fold takes any bytes here, but no keyframe with the object could be loaded. */
+static bool event_texts_are_utf8(const struct event *e)
+{
+    for (size_t i = 0; i < COUNT_OF(e->condition.all); i++)
+        if (!str_is_utf8(e->condition.all[i])) return false;
+    /* An object to which an earlier version has given such a name must still be deletable. */
+    return (e->type != EVENT_CREATED || str_is_utf8(e->name)) && str_is_utf8(e->node);
+}
+
 /* Rejects a command with a document that the fold would refuse, such as one with text that is not UTF-8. Once
  * committed, it would stop every master, and again at each start. The API has checked its clients' documents. */
 static void decision_check_documents(struct system *s, const struct command *c, struct decision *d)
 {
-    for (unsigned i = 0; i < d->count && !c->api_version; i++) {
-        if (document_is_readable(s, d->events[i].body) &&
-            document_is_readable(s, d->events[i].status))
+    for (unsigned i = 0; i < d->count; i++) {
+        const struct event *e = &d->events[i];
+        if (event_texts_are_utf8(e) && (c->api_version || (document_is_readable(s, e->body) &&
+                                                           document_is_readable(s, e->status))))
             continue;
         trace_error("system", "%s has tried to store a damaged %s, which is a bug", c->who,
                     c->kind->kind);

@@ -21,6 +21,7 @@
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
+#include "base/utf8_cut.h"
 #include "proto/object/edit.h"
 #include "proto/scalar/names.h"
 
@@ -70,7 +71,7 @@ static void create_choose_name(struct creation *c, struct str name, struct str b
     char suffix[6];
     randombytes_buf(random, sizeof random);
     name_suffix(random, suffix);
-    size_t n = base.n < GENERATED_BASE_MAX ? base.n : GENERATED_BASE_MAX;
+    size_t n = base.n < GENERATED_BASE_MAX ? base.n : utf8_whole_length(base.p, GENERATED_BASE_MAX);
     memcpy(c->name, base.p, n);
     memcpy(c->name + n, suffix, sizeof suffix);
 }

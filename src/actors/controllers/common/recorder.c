@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/rate_limit.h"
+#include "base/utf8_cut.h"
 #include "proto/object/object_fields.h"
 
 #include <stdio.h>
@@ -116,7 +117,8 @@ static struct recent_event *recent_slot(struct recorder *r, const struct object 
     *e = (struct recent_event){.key = key, .first_s = controller_wall_s(r->system)};
     /* This is the maximum name length minus a dot and sixteen hex digits. */
     enum { BASE_MAX = 253 - 17 };
-    int keep = about->id->name_len < BASE_MAX ? (int)about->id->name_len : BASE_MAX;
+    int keep = about->id->name_len < BASE_MAX ? (int)about->id->name_len
+                                              : (int)utf8_whole_length(about->id->name, BASE_MAX);
     e->name = mem_printf("%.*s.%016llx", keep, about->id->name, (unsigned long long)tag);
     e->ns = about->id->ns ? about->id->ns : istr_of("default");
     return e;
@@ -131,6 +133,7 @@ void recorder_event(struct recorder *r, const struct object *about, const char *
     va_list args;
     va_start(args, format);
     vsnprintf(message, sizeof message, format, args);
+    utf8_mend_end(message);
     va_end(args);
     struct recent_event *e = recent_slot(r, about, reason, message, now_ms);
     e->count++;

@@ -217,6 +217,10 @@ static void a_document_that_cannot_be_folded_is_not_proposed(void **state)
         c->status = in_status ? damaged : NULL;
         assert_int_equal(fixture_send(s, c).http, 500);
     }
+    struct command *cut =
+        command_new(COMMAND_CREATE, kind_node, NULL, STR("n\xc3"), istr_of("test"));
+    cut->body = doc_empty();
+    assert_int_equal(fixture_send(s, cut).http, 500);
     fixture_close(s);
 }
 
