@@ -9,19 +9,23 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-static bool word_names_a_path(struct str word)
+/* A master sends each value as a word of its own. "--name=value" would be split later, and the value could then be
+ * another option. */
+static bool word_may_name_a_path(const char *word)
 {
-    struct str name = {0};
-    if (!str_starts(word, "--")) return false;
-    str_split(&(struct str){word.p + 2, word.n - 2}, '=', &name);
-    const struct option_row *row = options_find(master_rows, name);
+    if (!str_starts(str_of(word), "--")) return false;
+    if (strchr(word, '=')) return true;
+    const struct option_row *row = options_find(master_rows, str_of(word + 2));
     return row && (str_starts(str_of(row->help), "FILE ") || str_starts(str_of(row->help), "DIR "));
 }
 
 static bool log_path_is_harmless(const char *path)
 {
     if (strcmp(path, "-") == 0 || strcmp(path, "/dev/stdout") == 0) return true;
-    if (*path != '/' || strstr(path, "//") || broker_check_new_place(path)) return false;
+    mem_auto char *real = audit_path_resolve(path);
+    if (*path != '/' || strstr(path, "//") || broker_check_new_place(path) ||
+        broker_check_new_place(real))
+        return false;
     int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) return errno == ENOENT;
     struct stat st;
@@ -34,7 +38,7 @@ void received_args_add(struct mp words, struct option_list *out)
 {
     for (struct mp_iter it = mp_items(words); mp_iter_next(&it);) {
         istr word = istr_get(mp_str(it.value));
-        if (!word_names_a_path(str_of(word))) {
+        if (!word_may_name_a_path(word)) {
             option_list_add(out, word);
             continue;
         }

@@ -9,8 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Returns the path with the symbolic links in its existing directories resolved. */
-static char *resolve_directories(const char *path)
+char *audit_path_resolve(const char *path)
 {
     for (const char *end = strrchr(path, '/'); end && end > path;
          end = memrchr(path, '/', (size_t)(end - path))) {
@@ -23,7 +22,7 @@ static char *resolve_directories(const char *path)
 
 static int check_log_place(const char *path, const char *data_dir, struct error *err)
 {
-    mem_auto char *data = realpath(data_dir, NULL), *real = resolve_directories(path);
+    mem_auto char *data = realpath(data_dir, NULL), *real = audit_path_resolve(path);
     if (!data) return files_errno(err, "open", data_dir);
     size_t n = strlen(data);
     if (strncmp(real, data, n) != 0 || real[n] != '/' || settings_log_fits_data_dir(real + n + 1))

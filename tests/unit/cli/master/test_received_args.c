@@ -27,6 +27,7 @@ static void test_paths_are_left_out(void **state)
           "--keep-past 30d --peer a:1 ");
     check("[\"--dir=/etc\",\"--seal-key=/etc/shadow\",\"--join\",\"--ca\"]", "--join ");
     check("[\"--audit-log-path=/etc/cron.d/x\"]", "");
+    check("[\"--debug=--audit-log-path\",\"/etc/cron.d/x\"]", "/etc/cron.d/x ");
 }
 
 static void test_only_a_harmless_audit_log_is_kept(void **state)
@@ -37,6 +38,7 @@ static void test_only_a_harmless_audit_log_is_kept(void **state)
     check("[\"--audit-log-path\",\"/etc/absent\"]", "--audit-log-path - ");
     check("[\"--audit-log-path\",\"/var/../etc/absent\"]", "--audit-log-path - ");
     check("[\"--audit-log-path\",\"//etc/absent\"]", "--audit-log-path - ");
+    check("[\"--audit-log-path\",\"/var/run/absent/x\"]", "--audit-log-path - ");
     check("[\"--audit-log-path\",\"/dev/null\"]", "--audit-log-path - ");
 }
 
