@@ -3,11 +3,13 @@
 #include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/trace.h"
 #include "cli/machine/reset/reset_files.h"
 #include "node/host/tree_walk.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <unistd.h>
 
 struct owner_change {
@@ -41,14 +43,28 @@ static int owner_set_tree(struct owner_change *c, const char *path, const struct
     return rc;
 }
 
-/* The master could have made or renamed the link, so only root's link to data of the directory's owner counts. */
+static void note_other_name(void *has_other, const char *name)
+{
+    if (fnmatch("@(+([0-9]).*|*.tmp|lost+found)", name, FNM_EXTMATCH) != 0)
+        *(bool *)has_other = true;
+}
+
+/* The master could have made or renamed the link, and a copy of its data makes the link root's. So the target must also
+ * have the directory's owner, and hold nothing but files of a store. */
 static int owner_follow_link(struct owner_change *c, const char *path, const struct statx *link)
 {
     mem_auto char *target = realpath(path, NULL);
     struct statx st;
+    bool has_other = false;
     if (link->stx_uid || !target || statx(AT_FDCWD, target, 0, STATX_BASIC_STATS, &st) ||
-        !S_ISDIR(st.stx_mode) || (st.stx_uid != c->earlier_user && st.stx_uid != c->user))
+        (st.stx_uid != c->earlier_user && st.stx_uid != c->user) ||
+        file_list(target, note_other_name, &has_other) || has_other) {
+        trace_warn("prepare",
+                   "the master cannot use the link %s. Make it root's, and give it a directory of "
+                   "the master's user that holds nothing else",
+                   path);
         return 0;
+    }
     option_list_add(&c->entries->linked, istr_of(target));
     return owner_set_tree(c, target, &st);
 }

@@ -6,6 +6,7 @@
 #include "cli/confinement/data_owner.h"
 #include "cli/confinement/sandbox_units.h"
 #include "cli/master/setting_args.h"
+#include "master/broker/broker_place.h"
 #include "master/broker/broker_rules.h"
 #include "node/host/exec.h"
 
@@ -59,6 +60,23 @@ static int find_user(struct preparation *p, struct error *err)
     return 0;
 }
 
+/* If the master owns a parent, as after a change of --dir, it could put a link to any directory in this one's place. */
+static int find_data_dir(struct preparation *p, struct error *err)
+{
+    const char *dir = p->o->dir;
+    struct broker_place place;
+    int number = broker_place_open(
+        dir, &(struct broker_lookup){.master = p->user, .follows_last = true}, &place);
+    if (!number) close(place.dir);
+    if (number == BROKER_REFUSED)
+        return error_set(
+            err, E_DENIED,
+            "--dir %s has a symbolic link that the master could have made; name its target", dir);
+    int rc = files_make_dir(dir, err);
+    p->data_dir = rc ? NULL : real_path(dir);
+    return rc || p->data_dir ? rc : files_errno(err, "open", dir);
+}
+
 /* --- grants --- */
 
 static bool is_below(const char *dir, const char *path)
@@ -68,16 +86,14 @@ static bool is_below(const char *dir, const char *path)
     return path && strncmp(path, dir, n) == 0 && path[n] == '/';
 }
 
-/* Returns whether some directory on the path, as it is written or as it resolves, is the data directory. */
-static bool passes_data_dir(const struct preparation *p, const char *path)
+static bool master_could_replace(const struct preparation *p, const char *path)
 {
-    if (is_below(p->data_dir, real_path(path))) return true;
-    for (const char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
-        mem_auto char *parent = mem_strndup(path, (size_t)(slash - path) + 1);
-        istr real = real_path(parent);
-        if (real == p->data_dir || is_below(p->data_dir, real)) return true;
-    }
-    return false;
+    struct broker_place place;
+    if (broker_place_open(path, &(struct broker_lookup){.master = p->user, .follows_last = true},
+                          &place))
+        return true;
+    close(place.dir);
+    return place.is_below_master;
 }
 
 static bool stays_in_data_dir(const struct preparation *p, const char *path)
@@ -95,7 +111,7 @@ static void grant_webhook_files(const struct preparation *p, struct buf *grants)
     if (path && !access_find(&(struct access_options){.kubeconfig = path}, files, &a, NULL)) {
         const char *const named[] = {a.ca.file, a.cert.file, a.key.file, a.token.file};
         for (size_t i = 0; i < COUNT_OF(named); i++)
-            if (named[i] && (!passes_data_dir(p, path) || stays_in_data_dir(p, named[i])))
+            if (named[i] && (!master_could_replace(p, path) || stays_in_data_dir(p, named[i])))
                 broker_grant_file(grants, BROKER_INPUT, named[i]);
     }
     kubeconfig_free(files);
@@ -218,8 +234,7 @@ int confinement_prepare(const struct master_options *o, struct error *err)
     umask(0022);
     int rc = find_user(&p, err);
     if (!rc) rc = enter_machine(&p, err);
-    if (!rc) rc = files_make_dir(o->dir, err);
-    if (!rc && !(p.data_dir = real_path(o->dir))) rc = files_errno(err, "open", o->dir);
+    if (!rc) rc = find_data_dir(&p, err);
     if (!rc) rc = data_owner_set(p.data_dir, p.user, p.group, &p.entries, err);
     if (!rc) rc = write_grants(&p, err);
     if (!rc) rc = write_units(&p, err);

@@ -53,6 +53,7 @@ static int place_walk(const char *path, const struct broker_lookup *lookup, stru
         if (n > NAME_MAX) return ENAMETOOLONG;
         snprintf(p->name, sizeof p->name, "%.*s", n ? (int)n : 1, n ? rest : ".");
         rest += n;
+        p->is_below_master |= is_of_master(p->dir, lookup);
         bool is_last = !rest[strspn(rest, "/")];
         if (is_last && !lookup->follows_last) return 0;
         rc = is_last ? ENOTDIR : place_enter(p, p->name);
@@ -71,7 +72,7 @@ static int place_walk(const char *path, const struct broker_lookup *lookup, stru
 int broker_place_open(const char *path, const struct broker_lookup *lookup,
                       struct broker_place *out)
 {
-    out->dir = AT_FDCWD;
+    *out = (struct broker_place){.dir = AT_FDCWD};
     int rc = place_walk(path, lookup, out);
     if (rc && out->dir != AT_FDCWD) close(out->dir);
     return rc;

@@ -19,6 +19,7 @@ struct broker_lookup {
 struct broker_place {
     int dir;
     char name[NAME_MAX + 1];
+    bool is_below_master; /* Some directory on the way belongs to the master. */
 };
 
 /* Returns 0 or an errno, which is BROKER_REFUSED for a link that may not be followed. After success, the caller closes
