@@ -31,7 +31,7 @@ def observe(node):
         for kind in ("containers", "volume"):
             found |= {f"pod {name_of(pod)}: {kind} {name_of(item)}": sections(item) for item in pod.get(kind, [])}
     brief = node.endpoint("/stats/summary?only_cpu_and_memory=true")
-    pod = brief["pods"][0]
+    pod, = (pod for pod in brief["pods"] if name_of(pod) == "app")  # A pod that waits has no containers.
     for kind, item in ("node", brief["node"]), ("pod", pod), ("container", pod["containers"][0]):
         found[f"only_cpu_and_memory: {kind}"] = sections(item)
     return found
