@@ -124,7 +124,7 @@ def sim_jobs() -> Iterator[Job]:
         job = dataclasses.replace(seed_job(profile, seed), quick=quick)
         with_marks = "tests/sim/marks", "build/logship-sim", "--seed", profile, str(seed)
         yield dataclasses.replace(job, command=with_marks) if (profile, seed) in marked else job
-    for script, *options in ["replay"], ["guards"], ["checkers"], ["marks", "--table"]:
+    for script, *options in ["replacements"], ["replay"], ["guards"], ["checkers"], ["marks", "--table"]:
         yield Job(f"sim/{script}", (f"tests/sim/{script}", "build/logship-sim", *options),
                   needs=("release:logship-sim",))
     for profile in "mixed", "workloads", "sites":

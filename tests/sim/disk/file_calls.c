@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -272,4 +273,28 @@ int statvfs(const char *path, struct statvfs *out)
     *out = (struct statvfs){.f_bsize = 4096, .f_frsize = 4096, .f_blocks = 4 << 20};
     out->f_bfree = out->f_bavail = md->free_bytes / 4096;
     return 0;
+}
+
+/* With _FORTIFY_SOURCE, the compiler calls these instead of open, read and pread. The versions in libc would go
+ * directly to the kernel, and no fault would reach the file. */
+int __open_2(const char *path, int flags);
+ssize_t __read_chk(int fd, void *bytes, size_t n, size_t capacity);
+ssize_t __pread_chk(int fd, void *bytes, size_t n, off_t offset, size_t capacity);
+
+int __open_2(const char *path, int flags)
+{
+    if (flags & O_CREAT) abort(); /* The caller has given no mode. */
+    return open(path, flags, 0);
+}
+
+ssize_t __read_chk(int fd, void *bytes, size_t n, size_t capacity)
+{
+    if (n > capacity) abort();
+    return read(fd, bytes, n);
+}
+
+ssize_t __pread_chk(int fd, void *bytes, size_t n, off_t offset, size_t capacity)
+{
+    if (n > capacity) abort();
+    return pread(fd, bytes, n, offset);
 }
