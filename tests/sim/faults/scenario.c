@@ -154,6 +154,7 @@ static void scenario_do(struct scenario_run *p, const struct scenario_act *a)
     static const enum fault kinds[] = {[DO_ISOLATE] = FAULT_ISOLATE,
                                        [DO_CUT] = FAULT_BRIDGE,
                                        [DO_CRASH_IN_WRITE] = FAULT_DISK_CRASH,
+                                       [DO_CRASH_IN_NEXT_WRITE] = FAULT_DISK_CRASH,
                                        [DO_SCRATCH_LOG] = FAULT_DISK_ROTS,
                                        [DO_LOSE_SEGMENT] = FAULT_DISK_ROTS,
                                        [DO_SCRATCH_KEYFRAMES] = FAULT_DISK_ROTS,
@@ -212,6 +213,9 @@ static void scenario_do(struct scenario_run *p, const struct scenario_act *a)
         break;
     case DO_CRASH_IN_WRITE:
         if (m->process) medium_freeze(m->medium, random_below(s, 25));
+        break;
+    case DO_CRASH_IN_NEXT_WRITE:
+        if (m->process) medium_freeze(m->medium, random_below(s, 4));
         break;
     case DO_SCRATCH_LOG:
         disk_scratch_log(s, m);

@@ -49,6 +49,7 @@ enum action {
     DO_STALL_DISK,              /* the disk of X completes no writes */
     DO_RESUME_DISK,             /* ends the stall */
     DO_CRASH_IN_WRITE,          /* crashes X in the middle of a write */
+    DO_CRASH_IN_NEXT_WRITE,     /* does so within as many calls as storing a term takes */
     DO_SCRATCH_LOG,             /* makes the old entries of X unreadable */
     DO_LOSE_SEGMENT,            /* deletes the newest segment of X, which is stopped */
     DO_SCRATCH_NEWEST_KEYFRAME, /* damages the newest keyframe of X */

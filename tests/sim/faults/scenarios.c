@@ -139,6 +139,19 @@ const struct scenario scenarios[] = {
            0,
            {{DO_CRASH, 'A', 0}, {DO_START, 'A', 0}, {DO_REJOIN, 'A', 0}}},
           {WHEN_LEADS, 'A', 0, 0, {{DO_ISOLATE, 'A', 0}, {DO_DEMOTE, 'A', 'C'}}}}},
+    /* Both followers lose their leader, and crash while they write the two copies of the next term
+     * and vote. */
+    {.name = "vote-crash",
+     .masters = 3,
+     .clients = 2,
+     .seconds = 30,
+     .steps =
+         {{WHEN_READY, 'A', 0, 60, {{DO_ASSIGN, 'B', 0}, {DO_ASSIGN, 'C', 0}, {DO_CRASH, 'A', 0}}},
+          {WHEN_NOW,
+           0,
+           0,
+           60,
+           {{DO_CRASH_IN_NEXT_WRITE, 'B', 0}, {DO_CRASH_IN_NEXT_WRITE, 'C', 0}}}}},
     /* A follower is far behind, and crashes while it fetches the entries that its log lacks. */
     {.name = "lag-crash",
      .masters = 3,
