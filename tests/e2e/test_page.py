@@ -148,8 +148,7 @@ class Page(ClusterTest):
                  "viewer": self.viewer, "markup": MARKUP,
                  "now": "3 problems", "before": f"· {pods} pods",
                  "pictures": pictures and str(UI.parent / pictures)}
-        done = subprocess.run(["node", UI / "tests/browser.mjs", json.dumps(facts)], capture_output=True, text=True,
-                              timeout=300)
+        done = subprocess.run(["node", UI / "tests/browser.mjs", json.dumps(facts)], capture_output=True, text=True)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         notes = self.cluster.get("/api/v1/namespaces/shop/configmaps/notes")
         self.assertEqual("the old text", notes["data"]["text"])

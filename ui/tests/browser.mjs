@@ -8,6 +8,19 @@ import { button, drag, launch, open, shows } from "./tabs.mjs";
 const facts = JSON.parse(process.argv[2]);
 const browser = await launch(facts.chromium);
 
+const STEP_SECONDS = 150;
+let watchdog;
+
+/** Each step has its own deadline, because the time for all of them depends on how busy the machine is. */
+function begin(name) {
+  console.log(name);
+  clearTimeout(watchdog);
+  watchdog = setTimeout(() => {
+    console.log(`This step did not end within ${STEP_SECONDS} s.`);
+    process.exit(1);
+  }, STEP_SECONDS * 1000).unref();
+}
+
 const lacks = (page, text) => page.getByText(text).first().waitFor({ state: "detached" });
 
 async function filter(page, text) {
@@ -236,6 +249,7 @@ const firstEvent = (token) =>
   });
 
 try {
+  begin("the page opens");
   for (const scheme of facts.pictures ? ["light", "dark"] : []) {
     const picture = await open(browser, facts.page, scheme);
     await shows(picture.page, facts.now);
@@ -260,25 +274,25 @@ try {
 
   const { page, close } = await open(browser, facts.page);
   for (const [name, step] of Object.entries(steps)) {
-    console.log(name);
+    begin(name);
     await step(page).catch(async (error) => {
       console.log(`The page shows:\n${await page.locator("body").innerText()}`);
       throw error;
     });
   }
 
-  console.log("a master asks for a token");
+  begin("a master asks for a token");
   const login = await open(browser, facts.link);
   await login.page.getByLabel("Token").fill(facts.token);
   await login.page.keyboard.press("Enter");
   await shows(login.page, facts.now);
   await login.page.locator(".outage").first().waitFor();
-  console.log("a watch comes over a WebSocket");
+  begin("a watch comes over a WebSocket");
   const { protocol, event } = await login.page.evaluate(firstEvent, facts.token);
   assert.deepEqual([protocol, event.type, event.object.kind], ["base64.binary.k8s.io", "ADDED", "Namespace"]);
   await login.close();
 
-  console.log("who may read a part is told so, and offered nothing more");
+  begin("who may read a part is told so, and offered nothing more");
   const viewer = await open(browser, `${facts.master}#token=${facts.viewer}&filter=ledger-`);
   await shows(viewer.page, /Your permissions hide 12 nodes, 8 workloads, \d+ Services, \d+ pods/);
   await viewer.page.getByLabel("Filter").click();
@@ -295,7 +309,7 @@ try {
   await viewer.page.getByRole("table").getByRole("button", { name: "ledger" }).waitFor();
   await viewer.close();
 
-  console.log("on a phone, Undo previews the plan, applies it, and reports the end of the incident");
+  begin("on a phone, Undo previews the plan, applies it, and reports the end of the incident");
   await page.setViewportSize({ width: 390, height: 800 });
   await button(page.locator(".incident").filter({ hasText: "Deployment web" }), "Undo…").click();
   const dialog = page.getByRole("dialog");
