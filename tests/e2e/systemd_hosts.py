@@ -25,6 +25,11 @@ HIERARCHIES = [CGROUPS] if UNIFIED else [p for p in (CGROUPS / "systemd", CGROUP
 BOOT = """
 set -e
 mount --bind -o ro /proc/sys/fs /proc/sys/fs  # systemd would raise limits of the whole machine
+# Nodes of other tests write to these directories meanwhile. A device 0:0 hides a path of an overlay's lower layer.
+mkdir -p {dir}/upper/var/lib {dir}/upper/var/log
+for path in lib/cni lib/kubelet log/containers log/pods; do
+  [ -e {dir}/upper/var/$path ] || mknod {dir}/upper/var/$path c 0 0
+done
 for dir in etc usr var/lib var/log; do
   mkdir -p {dir}/upper/$dir {dir}/work/$dir
   mount -t overlay overlay -o lowerdir=/$dir,upperdir={dir}/upper/$dir,workdir={dir}/work/$dir /$dir
