@@ -92,7 +92,7 @@ def times_table(results: list[Result], earlier: list[list[str]]) -> str:
     """The contents of tests/times.tsv. Tests that did not run or pass keep their earlier rows."""
     rows = {name: (wall, cpu) for name, wall, cpu in earlier}
     for result in results:
-        if result.job.is_test and not result.counts.failed:
+        if result.job.is_test and result.counts.passed and not result.counts.failed:
             rows.pop(result.job.name, None)
             # A computing job waits only for a core, which says nothing about the job.
             wall = result.seconds if result.job.kind is Kind.REAL_TIME else result.cpu_seconds
