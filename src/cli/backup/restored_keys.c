@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/access/kubeconfig.h"
 #include "cli/master/received_args.h"
 #include "history/archive/key_bundle.h"
 #include "master/backups/bundled_seal_keys.h"
@@ -41,10 +42,49 @@ static int restored_install_file(const char *path, struct str content, unsigned 
     return rc;
 }
 
+static bool kubeconfig_names_files(struct str text, const char *path)
+{
+    struct kubeconfig *k = kubeconfig_new();
+    struct kube_access a;
+    bool names = !kubeconfig_add(k, text, path, NULL) &&
+                 !kubeconfig_choose(k, &(struct kube_choice){0}, &a, NULL) &&
+                 (a.ca.file || a.cert.file || a.key.file || a.token.file);
+    kubeconfig_free(k);
+    return names;
+}
+
+/* The file broker gives a master the files that root's kubeconfig names, so a backup must not choose them. */
+static bool needs_check_by_root(const char *option, const char *path, struct str content)
+{
+    return strcmp(option, "--audit-webhook-config-file") == 0 && !files_exists(path) &&
+           kubeconfig_names_files(content, path);
+}
+
+static int restored_set_aside(const char *path, struct str content, struct error *err)
+{
+    mem_auto char *aside = mem_printf("%s.unchecked", path);
+    fprintf(stderr,
+            "warning: the audit webhook is not used, because its kubeconfig names files of this "
+            "machine. Check %s, rename it to %s, and add --audit-webhook-config-file to the "
+            "master's options\n",
+            aside, path);
+    return files_update(aside, content, 0600, err);
+}
+
+/* A master with an audit policy needs some place for the log. */
+static void keep_audit_destination(struct option_list *options)
+{
+    for (size_t i = 0; i < options->count; i++)
+        if (strcmp(options->items[i], "--audit-log-path") == 0) return;
+    option_list_add(options, "--audit-log-path");
+    option_list_add(options, "-");
+}
+
 int restored_keys_install(struct mp bundles, const struct restored_keys *where,
                           struct option_list *options, struct error *err)
 {
     const struct mp newest = mp_at(bundles, 0);
+    bool lacks_webhook = false;
     int rc = 0;
     for (const struct bundled_file *f = bundled_files; !rc && f->option; f++) {
         const struct str content = key_bundle_file(newest, f->option);
@@ -52,6 +92,11 @@ int restored_keys_install(struct mp bundles, const struct restored_keys *where,
         const char *path = where->existing ? where->existing(where->ctx, f->option) : NULL;
         mem_auto char *usual = mem_printf("%s/%s", where->dir, f->name);
         if (!path) path = usual;
+        if (needs_check_by_root(f->option, path, content)) {
+            rc = restored_set_aside(path, content, err);
+            lacks_webhook = true;
+            continue;
+        }
         /* The seal key is the first file, so nothing has been written if it is another cluster's. */
         if (f == bundled_files)
             rc = restored_install_seal_key(bundles, path, where->is_member, err);
@@ -61,6 +106,7 @@ int restored_keys_install(struct mp bundles, const struct restored_keys *where,
         option_list_add(options, istr_of(path));
     }
     received_args_add(mp_get(newest, "options"), options);
+    if (lacks_webhook) keep_audit_destination(options);
     return rc;
 }
 

@@ -26,6 +26,8 @@ static bool log_path_is_harmless(const char *path)
     if (*path != '/' || strstr(path, "//") || broker_check_new_place(path) ||
         broker_check_new_place(real))
         return false;
+    /* With any other name, the file could be one that root runs, such as a package's script. */
+    if (broker_classify((struct str){0}, path) != BROKER_AUDIT_LOG) return false;
     int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) return errno == ENOENT;
     struct stat st;

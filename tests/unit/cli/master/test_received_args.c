@@ -33,12 +33,13 @@ static void test_paths_are_left_out(void **state)
 static void test_only_a_harmless_audit_log_is_kept(void **state)
 {
     (void)state;
-    check("[\"--audit-log-path\",\"/var/log/absent/audit\"]",
-          "--audit-log-path /var/log/absent/audit ");
-    check("[\"--audit-log-path\",\"/etc/absent\"]", "--audit-log-path - ");
-    check("[\"--audit-log-path\",\"/var/../etc/absent\"]", "--audit-log-path - ");
-    check("[\"--audit-log-path\",\"//etc/absent\"]", "--audit-log-path - ");
-    check("[\"--audit-log-path\",\"/var/run/absent/x\"]", "--audit-log-path - ");
+    check("[\"--audit-log-path\",\"/var/log/absent/audit.log\"]",
+          "--audit-log-path /var/log/absent/audit.log ");
+    check("[\"--audit-log-path\",\"/var/lib/dpkg/info/absent.postrm\"]", "--audit-log-path - ");
+    check("[\"--audit-log-path\",\"/etc/absent.log\"]", "--audit-log-path - ");
+    check("[\"--audit-log-path\",\"/var/../etc/absent.log\"]", "--audit-log-path - ");
+    check("[\"--audit-log-path\",\"//etc/absent.log\"]", "--audit-log-path - ");
+    check("[\"--audit-log-path\",\"/var/run/absent/x.log\"]", "--audit-log-path - ");
     check("[\"--audit-log-path\",\"/dev/null\"]", "--audit-log-path - ");
 }
 
