@@ -49,8 +49,8 @@ static void note_other_name(void *has_other, const char *name)
         *(bool *)has_other = true;
 }
 
-/* The master could have made or renamed the link, and a copy of its data makes the link root's. So the target must also
- * have the directory's owner, and hold nothing but files of a store. */
+/* A link that belongs to root proves little: the master can rename one, and its own links become root's when an
+ * administrator copies its data. So the target must also have the directory's owner, and hold only files of a store. */
 static int owner_follow_link(struct owner_change *c, const char *path, const struct statx *link)
 {
     mem_auto char *target = realpath(path, NULL);
@@ -69,7 +69,8 @@ static int owner_follow_link(struct owner_change *c, const char *path, const str
     return owner_set_tree(c, target, &st);
 }
 
-/* The master reaches what stays root's through the file broker, as it does files elsewhere. */
+/* The master reaches what stays root's through the file broker, as it does files elsewhere. It does not ask the broker
+ * within a directory of its own, so it gets the files that root has written there, as happens during a rollback. */
 static void owner_consider(void *change, const char *name)
 {
     struct owner_change *c = change;
@@ -78,7 +79,7 @@ static void owner_consider(void *change, const char *name)
     if (c->rc) return;
     if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &st))
         c->rc = errno == ENOENT ? 0 : files_errno(c->err, "look at", path);
-    else if (reset_files_is_masters(name))
+    else if (reset_files_is_masters(name) || (S_ISDIR(st.stx_mode) && st.stx_uid == c->user))
         c->rc =
             S_ISLNK(st.stx_mode) ? owner_follow_link(c, path, &st) : owner_set_tree(c, path, &st);
     else if (st.stx_uid != c->user && st.stx_mode & S_IXUSR && !S_ISLNK(st.stx_mode) &&
