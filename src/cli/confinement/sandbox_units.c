@@ -49,6 +49,8 @@ void sandbox_put_broker_service(struct buf *out, const char *broker_dir, const c
     put_path(out, working_dir, 0);
     buf_printf(out,
                "\nEnvironment=" CONFINEMENT_VARIABLE "=%s\n"
+               "# After a rollback, the older program rejects this command with status 2.\n"
+               "SuccessExitStatus=2\n"
                "OOMScoreAdjust=-999\n"
                "CapabilityBoundingSet=CAP_DAC_OVERRIDE\n"
                "NoNewPrivileges=yes\n"
@@ -81,25 +83,23 @@ bool sandbox_may_write(const char *path)
 
 static void put_setting(struct buf *drop_in, const char *name)
 {
+    /* clang-format off */
     static const char head[] = GENERATED
         "[Service]\n"
-        "# The file removes itself after a rollback to a unit without a sandbox, whose keys it "
-        "would\n"
-        "# hide, and after a failed preparation, which it may have caused by hiding the program.\n"
-        "ExecStartPre=" REMOVE_UNLESS_SET(
-            CONFINEMENT_VARIABLE) "\n"
-                                  "ExecStopPost=" REMOVE_UNLESS_SET(
-                                      "EXIT_CODE") "\n"
-                                                   "# Some versions of systemd apply the umask to "
-                                                   "the parents that they create for a mount.\n"
-                                                   "UMask=0022\n";
+        "# These mounts would hide the keys from an older master, so the file removes itself after a rollback.\n"
+        "ExecStartPre=" REMOVE_UNLESS_SET(CONFINEMENT_VARIABLE) "\n"
+        "# A preparation may have failed because the mounts hide the program, so the file is then removed too.\n"
+        "ExecStopPost=" REMOVE_UNLESS_SET("EXIT_CODE") "\n"
+        "# Some versions of systemd apply the umask to the parents that they create for a mount.\n"
+        "UMask=0022\n";
+    /* clang-format on */
     if (!drop_in->len) buf_puts(drop_in, head);
     buf_printf(drop_in, "%s=", name);
 }
 
 void sandbox_put_cover(struct buf *drop_in, const char *dir)
 {
-    /* Of two settings for one directory, systemd would keep the unit's. */
+    /* The unit's ReadWritePaths would override TemporaryFileSystem for the same directory. */
     if (strcmp(dir, MACHINE_DATA_DIR) == 0) {
         put_setting(drop_in, "ReadWritePaths");
         buf_putc(drop_in, '\n');
