@@ -137,7 +137,7 @@ static bool map_segment(long fd, const Elf64_Phdr *segment, uintptr_t base, uint
     uintptr_t lead = segment->p_vaddr % page, start = base + segment->p_vaddr - lead;
     uintptr_t end_of_file = start + lead + segment->p_filesz;
     int protection = protection_of(segment);
-    /* The master's sandbox forbids making memory executable. Only data has a part that the file lacks. */
+    /* The master's sandbox forbids making memory executable. Only .bss needs this call, and it holds no code. */
     if (call(SYS_mprotect, (long)start, (long)(lead + segment->p_memsz), protection & ~PROT_EXEC, 0,
              0, 0) < 0 ||
         call(SYS_mmap, (long)start, (long)(end_of_file - start), protection,

@@ -14,7 +14,7 @@ enum {
     TICK_MS = 500,
     SILENT_TICKS_MAX = 10,
     STARTING_TICKS_MAX = 60, /* A new process must first be loaded and take in the whole view. */
-    /* After so many reports from one process, the problem ends; after the second number, failures are forgotten. */
+    /* The problem ends after STABLE_REPORTS from one process, and failures are forgotten after FORGETTING_REPORTS. */
     STABLE_REPORTS = 20,
     FORGETTING_REPORTS = 600,
     FAILURES_REPORTED = 3,
