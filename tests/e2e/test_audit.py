@@ -30,8 +30,10 @@ rules:
 class Webhook(http.server.ThreadingHTTPServer):
     """Keeps the events that it gets; refuses them while `works` is false."""
 
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
+    def __init__(self, address="127.0.0.1", tls=None):
+        super().__init__((address, 0), Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.events, self.refused, self.works = [], 0, False
         self.refusal = 503
         threading.Thread(target=self.serve_forever, daemon=True).start()

@@ -3,7 +3,6 @@ import base64
 import json
 import pathlib
 import re
-import shutil
 import socket
 import ssl
 import subprocess
@@ -15,6 +14,7 @@ import systemd_hosts
 from advice import TEXTS
 from cluster import eventually
 from machines import make_keys
+from test_audit import Webhook
 from test_machines import KUBECONFIG
 
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
@@ -186,13 +186,15 @@ class Upgrade(OneHost):
             return base64.b64encode((folder / name).read_bytes()).decode()
         (host.config / "admin.conf").write_text(KUBECONFIG.format(
             address=host.address, ca=data("ca.crt"), certificate=data("m1.crt"), key=data("m1.key")))
-        self.options = (
+        self.webhook = self.start_webhook()
+        options = (
             f"--dir '{self.DATA}' --id 1 --cluster 5b0c1a52-7d1e-4c63-9a55-0d4f6f0e2a11 --peer {host.address}:7000 "
             f"--node-port-of {host.address}:7100 --api {host.address}:6443 --node {host.address}:7100 "
             f"--ca {keys}/ca.crt --cert {keys}/m1.crt --key {keys}/m1.key --join-tokens {keys}/join-tokens "
             f"--seal-key {keys}/seal.key --account-key {keys}/accounts.key --tokens /home/admin/tokens "
-            f"--audit-policy-file /home/admin/policy.yaml --audit-log-path {self.AUDIT} --audit-log-maxsize 1")
-        (host.config / "master").write_text(f'MASTER_OPTIONS="{self.options}"\n')
+            f"--audit-policy-file /home/admin/policy.yaml --audit-log-path {self.AUDIT} --audit-log-maxsize 1 "
+            "--audit-webhook-config-file /home/admin/webhook.conf --audit-webhook-batch-max-wait 10ms")
+        (host.config / "master").write_text(f'MASTER_OPTIONS="{options}"\nSSL_CERT_FILE=/home/admin/trusted.crt\n')
         self.sh("systemctl enable logship-master")
         self.restart()
 
@@ -201,6 +203,7 @@ class Upgrade(OneHost):
         self.names.add(name)
         self.assertLessEqual(self.names, {item["metadata"]["name"] for item in self.host.get(CONFIGMAPS)["items"]})
         eventually(lambda: name in self.file(self.AUDIT).read_text())
+        eventually(lambda: name in json.dumps(self.webhook.events))
 
     def served_certificate(self):
         with hosts.inside(self.network.hosts.namespace(self.host.name)):
@@ -217,14 +220,21 @@ class Upgrade(OneHost):
         self.sh(f"cp {folder}/new.crt {self.KEYS}/archive; ln -sf archive/new.crt {self.KEYS}/m1.crt")
         eventually(lambda: self.served_certificate() != before)
 
-    def add_webhook_that_names_a_file(self):
-        shutil.copy(self.network.dir / "ca.crt", self.file("/home/admin/receiver.crt"))
+    def start_webhook(self):
+        """Its kubeconfig names a file, and its CA is trusted only through SSL_CERT_FILE. Only root may read both."""
+        folder, context = self.network.dir, ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(folder / "m1.crt", folder / "m1.key")
+        with hosts.inside(self.network.hosts.namespace(self.host.name)):
+            webhook = self.enterContext(Webhook(self.host.address, context))
+        self.addCleanup(webhook.shutdown)
+        webhook.works = True
+        self.sh(f"cat {folder}/ca.crt >/home/admin/trusted.crt; echo secret >/home/admin/webhook.token")
         self.file("/home/admin/webhook.conf").write_text(json.dumps({
-            "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a"}}],
-            "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1:9",
-                                                   "certificate-authority": "receiver.crt"}}]}))
-        (self.host.config / "master").write_text(
-            f'MASTER_OPTIONS="{self.options} --audit-webhook-config-file /home/admin/webhook.conf"\n')
+            "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+            "clusters": [{"name": "a", "cluster": {
+                "server": f"https://{self.host.address}:{webhook.server_port}/audit"}}],
+            "users": [{"name": "a", "user": {"tokenFile": "webhook.token"}}]}))
+        return webhook
 
     def test_with_files_in_other_places(self):
         self.names, earlier = set(), packages.earlier_release(self.network.dir)
@@ -253,9 +263,11 @@ class Upgrade(OneHost):
         self.restart()
         self.assertEqual(self.status_of("logship-master")["Uid"][0], "0")
         self.assert_works("rolled-back")
+        self.assertEqual(self.sh("systemctl list-units --failed --plain --no-legend 'logship*'"), "")
+        self.sh(f"cd '{self.DATA}'; install -d -o logship audit; touch audit/rotated-by-root.log")
 
         self.host.install(packages.this_build())
-        self.add_webhook_that_names_a_file()
         self.restart()
         self.assert_confined()
         self.assert_works("upgraded-again")
+        self.assertEqual(self.as_master(f"touch '{self.DATA}/audit/rotated-by-root.log'").returncode, 0)

@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/trace.h"
 #include "cli/access/access.h"
 #include "cli/confinement/data_owner.h"
 #include "cli/confinement/sandbox_units.h"
@@ -135,6 +136,7 @@ static int write_grants(const struct preparation *p, struct error *err)
     broker_grant_user(&grants, p->user);
     grant_keys(p->o, &grants);
     broker_grant_file(&grants, BROKER_INPUT, p->o->join_token_file);
+    broker_grant_file(&grants, BROKER_INPUT, getenv("SSL_CERT_FILE"));
     for (enum setting which = 0; which < SETTING_COUNT; which++)
         broker_grant_file(&grants,
                           which == SETTING_AUDIT_LOG_PATH ? BROKER_NAMED_AUDIT_LOG : BROKER_INPUT,
@@ -175,9 +177,23 @@ static void expose(const struct preparation *p, const char *path, bool may_write
         sandbox_put_mount(drop_in, real, given, may_write);
 }
 
+/* OpenSSL opens these paths by itself, without the broker, and says nothing if it may not. */
+static void expose_to_openssl(const struct preparation *p, const char *variable,
+                              struct buf *drop_in)
+{
+    const char *path = getenv(variable);
+    struct stat st;
+    if (!path || stat(path, &st)) return;
+    if (!(st.st_mode & S_IROTH) && st.st_uid != p->user &&
+        !(st.st_gid == p->group && st.st_mode & S_IRGRP))
+        trace_warn("prepare",
+                   "the master's user may not read %s, which %s names. Run: chmod -R a+rX %s", path,
+                   variable, path);
+    expose(p, path, false, drop_in);
+}
+
 static void put_drop_in(const struct preparation *p, struct buf *out)
 {
-    static const char *const read_by_openssl[] = {"SSL_CERT_FILE", "SSL_CERT_DIR", "OPENSSL_CONF"};
     mem_auto char *bin = mem_strndup(p->program, (size_t)(strrchr(p->program, '/') - p->program)),
                   *libraries = mem_printf("%s/../lib/logship", bin);
     expose(p, p->o->dir, true, out);
@@ -188,8 +204,8 @@ static void put_drop_in(const struct preparation *p, struct buf *out)
         sandbox_put_mount(out, p->entries.foreign.items[i], p->entries.foreign.items[i], false);
     expose(p, p->program, false, out);
     expose(p, real_path(libraries), false, out);
-    for (size_t i = 0; i < COUNT_OF(read_by_openssl); i++)
-        expose(p, getenv(read_by_openssl[i]), false, out);
+    expose_to_openssl(p, "SSL_CERT_DIR", out);
+    expose_to_openssl(p, "OPENSSL_CONF", out);
 }
 
 /* An empty text removes the file. systemd finds a new unit by itself, but not a new drop-in for one that it has

@@ -1,7 +1,9 @@
 /* Builds a client's TLS configuration from PEM texts in memory. */
 #include "net/tls/tls_internal.h"
 
+#include "base/file_calls.h"
 #include "base/mem.h"
+#include "net/tls/pem.h"
 
 #include <limits.h>
 #include <openssl/err.h>
@@ -63,6 +65,16 @@ static int texts_use_key(SSL_CTX *ctx, struct str text, struct error *err)
                 : error_set(err, E_INVALID, "the client key does not belong to the certificate");
 }
 
+/* OpenSSL cannot open a file that a confined master gets from its broker. */
+static void texts_use_brokered_cas(SSL_CTX *ctx, const char *path)
+{
+    struct pem_file file;
+    if (!path || !*path || !file_is_brokered(path) || pem_file_open(&file, path, NULL)) return;
+    SSL_CTX_load_verify_file(ctx, file.path);
+    pem_file_close(&file);
+    ERR_clear_error();
+}
+
 /* Trusts the machine's CAs. OpenSSL looks for them where the distribution that built it keeps them, but a release also
  * runs on other distributions. SSL_CERT_FILE and SSL_CERT_DIR override the search. */
 static void texts_use_system_cas(SSL_CTX *ctx)
@@ -75,6 +87,7 @@ static void texts_use_system_cas(SSL_CTX *ctx)
         "/etc/ssl/cert.pem",
     };
     SSL_CTX_set_default_verify_paths(ctx);
+    texts_use_brokered_cas(ctx, getenv(X509_get_default_cert_file_env()));
     if (getenv(X509_get_default_cert_file_env()) || getenv(X509_get_default_cert_dir_env()) ||
         access(X509_get_default_cert_file(), R_OK) == 0 ||
         access(X509_get_default_cert_dir(), X_OK) == 0)
