@@ -41,6 +41,7 @@ mount --bind {dir}/lib /var/lib/logship
 mount --bind {dir}/enabled /etc/systemd/system
 mount --bind {dir}/units /lib/systemd/system
 mount -t tmpfs none /run
+mkdir /run/user  # A real machine has this directory, and the sandbox of a unit would create it.
 {cgroups}
 units=/run/systemd/system.control:/run/systemd/transient:/etc/systemd/system:/run/systemd/system:/lib/systemd/system
 exec env -i container=test SYSTEMD_UNIT_PATH=$units {systemd} --system \
