@@ -116,7 +116,8 @@ class System(unittest.TestCase):
 
 class Debian13(System):
     def setUp(self):
-        units = "/run/systemd/transient:/etc/systemd/system:/usr/local/lib/systemd/system:/lib/systemd/system"
+        units = ("/run/systemd/transient:/etc/systemd/system:/run/systemd/system:/usr/local/lib/systemd/system:"
+                 "/lib/systemd/system")
         # The last argument lets this version of systemd run on a machine with cgroup v1.
         self.boot("trixie", f"exec env -i container=test SYSTEMD_UNIT_PATH={units} {{systemd}} --system "
                   "--unit=multi-user.target --log-target=null --show-status=no SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1")
