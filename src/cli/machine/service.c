@@ -176,7 +176,7 @@ int service_start(const struct machine *m, struct service *s, bool again, struct
     const char *unit = unit_to_enable(m, s);
     if (!unit) return background_start(m, s, err);
     exec_run(EXEC("systemctl", "reset-failed", unit_name(s)), NULL, NULL, NULL);
-    return exec_run(EXEC("systemctl", "enable", "--now", unit), NULL, NULL, err);
+    return exec_run(EXEC("systemctl", "enable", "--quiet", "--now", unit), NULL, NULL, err);
 }
 
 static void show_log(const struct machine *m, const struct service *s)
