@@ -66,10 +66,13 @@ class StockDebian(unittest.TestCase):
         (cls.folder / "admin.conf").write_text(shell("cat /etc/logship/admin.conf"))
         service = manifests.service("web", None)
         service["spec"]["type"], service["spec"]["ports"][0]["nodePort"] = "NodePort", NODE_PORT
-        web = manifests.pod("web", container={"ports": [{"containerPort": 8080, "hostPort": HOST_PORT}]})
+        # A graceful shutdown ends pods for good, so only those of a workload return after the reboot.
+        ports = [{"containerPort": 8080, "hostPort": HOST_PORT}]
+        specs = {"web": manifests.pod_spec(container={"ports": ports}, hostname="web"), "client": manifests.pod_spec()}
+        workloads = [manifests.workload("Deployment", name, None, spec) for name, spec in specs.items()]
         until(lambda: cls.kubectl("get", "serviceaccount", "default"))
-        cls.kubectl("create", "-f", "-", stdin="\n".join(map(json.dumps, (service, web, manifests.pod("client")))))
-        until(lambda: cls.kubectl("wait", "--for=condition=Ready", "pod/web", "pod/client"))
+        cls.kubectl("create", "-f", "-", stdin="\n".join(map(json.dumps, (service, *workloads))))
+        until(lambda: cls.kubectl("wait", "--for=condition=Available", "deployment/web", "deployment/client"))
 
     @classmethod
     def print_journal(cls):
@@ -82,7 +85,7 @@ class StockDebian(unittest.TestCase):
                   f"https://{ADDRESS}:6443", "--cache-dir", cls.folder / "cache", *words, stdin=stdin)
 
     def fetch_in_pod(self, host):
-        return self.kubectl("exec", "client", "--", "timeout", "10", "wget", "-qO-", f"http://{host}/name")
+        return self.kubectl("exec", "deployment/client", "--", "timeout", "10", "wget", "-qO-", f"http://{host}/name")
 
     def check_the_pod_is_reached(self):
         until(lambda: self.fetch_in_pod("web.default.svc.cluster.local"), equals="web")
@@ -120,7 +123,7 @@ class StockDebian(unittest.TestCase):
         container = shell("docker inspect --format '{{.NetworkSettings.Networks.bridge.IPAddress}}' neighbor")
         until(lambda: self.fetch_in_pod(f"{ADDRESS}:{PUBLISHED_PORT}"), equals="docker")
         self.assertEqual(shell(f"curl -sS -m 30 http://{container}:81/name"), "docker")
-        self.assertEqual(self.kubectl("exec", "client", "--", "sh", "-c",
+        self.assertEqual(self.kubectl("exec", "deployment/client", "--", "sh", "-c",
                                       f"timeout 5 wget -qO- http://{container}:81/name || echo blocked"), "blocked")
         shell("docker rm --force neighbor")
 
