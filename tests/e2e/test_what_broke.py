@@ -172,6 +172,23 @@ class WhatBroke(unittest.TestCase):
             self.assertIn(said, done.stderr)
 
 
+class OddStatus(unittest.TestCase):
+    def test_a_deleted_pod_with_a_negative_restart_count(self):
+        """As in Kubernetes, nothing validates this count."""
+        c = Cluster("--nodes", "0", *PATIENT_QUERIES, masters=1)
+        self.addCleanup(c.close)
+        pod = "/api/v1/namespaces/default/pods/odd"
+        eventually(lambda: c.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "odd"},
+                                     "spec": {"containers": [{"name": "main", "image": "busybox"}]}}))
+        steps = ("Running", True, {"running": {}}), ("Failed", False, {"terminated": {"exitCode": 1}})
+        for phase, ready, state in steps:
+            status = {"phase": phase, "conditions": [{"type": "Ready", "status": str(ready)}],
+                      "containerStatuses": [{"name": "main", "ready": ready, "restartCount": -5, "state": state}]}
+            self.assertEqual(c.call("PUT", f"{pod}/status", c.get(pod) | {"status": status})[0], 200)
+        self.assertEqual(c.call("DELETE", pod)[0], 200)
+        self.assertTrue(c.get("/logship/past/what-broke?namespace=default")["items"])
+
+
 class BusyCluster(unittest.TestCase):
     def test_workloads_on_other_nodes_do_not_crowd_out_the_cause(self):
         c = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim", *PATIENT_QUERIES, masters=1)

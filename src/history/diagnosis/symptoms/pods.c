@@ -148,7 +148,7 @@ static const struct pod_run *pod_runs(struct window *w, struct timeline *t)
     }
     for (const struct object_change *c = t->changes; c < t->changes + t->count; c++) {
         const struct object *pod = unless_deleted(c->after);
-        bool starts = pod_starts(pod) > pod_starts(c->before),
+        bool starts = pod && pod_starts(pod) > pod_starts(c->before),
              succeeded = pod && str_is(pod_phase(pod), "Succeeded");
         if (open && (!pod || starts || !pod_is_ready(pod))) {
             open->ms = c->event->time_ms - open->ready.ms;
