@@ -138,6 +138,10 @@ class StockDebian(unittest.TestCase):
         self.check_the_master_is_not_root()
 
     def test_8_a_reset_leaves_no_firewall_rule(self):
-        self.assertIn("logship", shell("nft list ruleset").lower())
+        """Docker sets this policy only if it is the first to turn forwarding on, which it need not be at a boot."""
+        def rules():
+            return set(re.findall(r"chain LOGSHIP|table inet ls|chain CNI-DN", shell("nft list ruleset")))
+        shell("iptables -P FORWARD DROP")
+        until(lambda: len(rules()), equals=3)
         shell("logship reset --yes")
-        self.assertNotIn("logship", shell("nft list ruleset").lower())
+        self.assertEqual(rules(), set())
