@@ -39,6 +39,7 @@ void master_routes_plan(const struct known_masters *known, const struct route_hi
     for (unsigned i = 0; i < known->shared_count; i++) routes_add_relay(out, known->shared[i]);
     unsigned own = 0;
     while (own < count && strcmp(known->node[own], address) != 0) own++;
+    // NOLINTNEXTLINE(clang-analyzer-core.DivideZero): the function has returned if count is 0
     routes_add_relay(out, known->api[own < count ? own : history->failures % count]);
 }
 

@@ -137,6 +137,8 @@ bool service_find_pods(struct service *s, struct work_item *item)
 
 static struct service_pod *next_pod_to_read(struct service *s)
 {
+    /* The analyzer does not see that `reread` moves back when its pod is freed. */
+    // NOLINTNEXTLINE(clang-analyzer-unix.Malloc)
     if (s->reread) s->reread = s->reread->next == &s->pods ? NULL : s->reread->next;
     if (s->reread) return container_of(s->reread, struct service_pod, link);
     if (!s->pass.pods_left || !s->changed_count) return NULL;

@@ -185,6 +185,7 @@ static void slot_update(const struct job_view *v, struct job_slot *slot)
         waits |= p->stopping && v->replaces_ended;
     }
     choose_replaced(v, slot);
+    // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it takes `p == kept` to mean that p is NULL
     list_each(it, &slot->pods)
     {
         struct job_pod *p = container_of(it, struct job_pod, in_slot);

@@ -279,15 +279,16 @@ static void peer_poll(struct peer_cluster *p)
     mem_auto char *name = mem_printf(CLUSTERSET_SECRET_PREFIX "%s", p->member->id->name);
     struct object *secret =
         world_get(r->world, kind_secret, istr_of(CLUSTERSET_NAMESPACE), str_of(name));
+    int rc = 0;
     if (addresses.type != MP_ARRAY || !addresses.count || !secret)
-        error_set(&err, E_NOTFOUND,
-                  "spec.addresses or the Secret " CLUSTERSET_NAMESPACE
-                  "/%s is missing; run 'logship clusterset join' again",
-                  name);
+        rc = error_set(&err, E_NOTFOUND,
+                       "spec.addresses or the Secret " CLUSTERSET_NAMESPACE
+                       "/%s is missing; run 'logship clusterset join' again",
+                       name);
     else if (!api_calls_possible(r->system))
-        error_set(&err, E_UNSUPPORTED,
-                  "this cluster cannot call others until all masters are upgraded");
-    if (err.code) {
+        rc = error_set(&err, E_UNSUPPORTED,
+                       "this cluster cannot call others until all masters are upgraded");
+    if (rc) {
         peer_fail(p, &err);
         p->next_poll_ms = r->queue.now_ms + POLL_EVERY_MS;
         return;

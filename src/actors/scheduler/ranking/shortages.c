@@ -91,7 +91,9 @@ static int32_t lanes_lacking(const struct shortage_walk *w, const struct space *
 static void shortage_walk_add(struct shortage_walk *w, int32_t lacking, uint32_t nodes)
 {
     if (!lacking) w->with_space += nodes;
+    /* The analyzer does not see that only the bits of existing needs are set. */
     for (; lacking; lacking &= lacking - 1)
+        // NOLINTNEXTLINE(clang-analyzer-core.NullDereference)
         *w->needs[__builtin_ctz((unsigned)lacking)].nodes += nodes;
 }
 

@@ -93,7 +93,7 @@ void text_add_services(struct window *w, struct str text, struct str ns, bool lo
                        struct timelines *out)
 {
     bool has_address = false;
-    for (struct str rest = text, word; text_next_word(&rest, "-._", &word);) {
+    for (struct str rest = text, word; text.p && text_next_word(&rest, "-._", &word);) {
         bool in_path =
             word.p > text.p && word.p[-1] == '/' && (word.p == text.p + 1 || word.p[-2] != '/');
         if (!in_path && word.p[0] != '.') host_add_service(w, word, ns, loads, out);

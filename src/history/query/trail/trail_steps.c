@@ -174,6 +174,7 @@ static void take_token(struct trail_steps *t, const struct user_action *d, struc
                        struct str name, struct str id, bool known)
 {
     mem_auto char *user = account_user(ns, name);
+    // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a trail always has its first step
     bool lent = !d->tie.step && known && strcmp(user, t->items[0]->user) == 0;
     if (!d->tie.step && !lent) return;
     const struct trail_step s = {
