@@ -236,6 +236,12 @@ class Upgrade(OneHost):
             "users": [{"name": "a", "user": {"tokenFile": "webhook.token"}}]}))
         return webhook
 
+    def assert_webhook_is_set_aside(self):
+        fetched = self.host.run("logship", "backup", "fetch", "--from", self.BACKUPS, "--passphrase-file",
+                                "/srv/passphrase", "--to", "/srv/fetched", "--keys-to", "/srv/keys")
+        self.assertIn("check /srv/keys/audit-webhook.conf.unchecked", fetched.stderr)
+        self.assertNotIn("--audit-webhook-config-file", self.sh("cat /srv/keys/options"))
+
     def test_with_files_in_other_places(self):
         self.names, earlier = set(), packages.earlier_release(self.network.dir)
         self.host.install(earlier)
@@ -249,6 +255,7 @@ class Upgrade(OneHost):
         self.assert_confined()
         self.assert_works("upgraded")
         self.assert_backups_work(self.BACKUPS)
+        self.assert_webhook_is_set_aside()
         self.replace_certificate()
         for number in range(4):
             self.create(f"large-{number}", 400_000)

@@ -208,6 +208,14 @@ int kubeconfig_choose(struct kubeconfig *k, const struct kube_choice *choice,
     return rc;
 }
 
+const char *kube_access_file(const struct kube_access *a, size_t i)
+{
+    const char *const files[] = {a->ca.file, a->cert.file, a->key.file, a->token.file};
+    for (size_t f = 0; f < COUNT_OF(files); f++)
+        if (files[f] && i-- == 0) return files[f];
+    return NULL;
+}
+
 const char *kubeconfig_context(struct kubeconfig *k, size_t i)
 {
     for (size_t f = 0; f < k->count; f++)

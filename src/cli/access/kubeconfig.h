@@ -40,6 +40,9 @@ struct kube_access {
     const char *exec_dir;
 };
 
+/* Returns the i-th file of credentials or certificates that `a` names, or NULL if there are no more. */
+const char *kube_access_file(const struct kube_access *a, size_t i);
+
 /* Overrides for the context, cluster and user. A NULL field keeps the kubeconfig's choice. */
 struct kube_choice {
     const char *context, *cluster, *user;

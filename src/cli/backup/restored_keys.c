@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "cli/access/kubeconfig.h"
 #include "cli/master/received_args.h"
 #include "history/archive/key_bundle.h"
@@ -42,31 +43,37 @@ static int restored_install_file(const char *path, struct str content, unsigned 
     return rc;
 }
 
-static bool kubeconfig_names_files(struct str text, const char *path)
+/* An invalid kubeconfig counts as one that names files, because nobody can tell what it says. */
+static bool kubeconfig_may_name_files(struct str content, const char *path)
 {
+    buf_auto struct buf text = BUF_INIT;
     struct kubeconfig *k = kubeconfig_new();
     struct kube_access a;
-    bool names = !kubeconfig_add(k, text, path, NULL) &&
-                 !kubeconfig_choose(k, &(struct kube_choice){0}, &a, NULL) &&
-                 (a.ca.file || a.cert.file || a.key.file || a.token.file);
+    buf_append(&text, content.p, content.n);
+    text_decode(&text);
+    bool may = kubeconfig_add(k, buf_str(&text), path, NULL) ||
+               kubeconfig_choose(k, &(struct kube_choice){0}, &a, NULL) || kube_access_file(&a, 0);
     kubeconfig_free(k);
-    return names;
+    return may;
 }
 
-/* The file broker gives a master the files that root's kubeconfig names, so a backup must not choose them. */
+/* The file broker lets a master read every file that the audit webhook's kubeconfig names. A compromised master could
+ * have put any path into its backup, so root must check such a kubeconfig before it is installed. One that is already
+ * on this machine is root's own. */
 static bool needs_check_by_root(const char *option, const char *path, struct str content)
 {
     return strcmp(option, "--audit-webhook-config-file") == 0 && !files_exists(path) &&
-           kubeconfig_names_files(content, path);
+           kubeconfig_may_name_files(content, path);
 }
 
 static int restored_set_aside(const char *path, struct str content, struct error *err)
 {
     mem_auto char *aside = mem_printf("%s.unchecked", path);
     fprintf(stderr,
-            "warning: the audit webhook is not used, because its kubeconfig names files of this "
-            "machine. Check %s, rename it to %s, and add --audit-webhook-config-file to the "
-            "master's options\n",
+            "warning: the kubeconfig of the audit webhook is not installed, because it is invalid "
+            "or names files of this machine. Unless the cluster's settings include the webhook, "
+            "check %s, rename it to %s, and add --audit-webhook-config-file to the master's "
+            "options\n",
             aside, path);
     return files_update(aside, content, 0600, err);
 }

@@ -110,10 +110,10 @@ static void grant_webhook_files(const struct preparation *p, struct buf *grants)
     struct kubeconfig *files = kubeconfig_new();
     struct kube_access a;
     if (path && !access_find(&(struct access_options){.kubeconfig = path}, files, &a, NULL)) {
-        const char *const named[] = {a.ca.file, a.cert.file, a.key.file, a.token.file};
-        for (size_t i = 0; i < COUNT_OF(named); i++)
-            if (named[i] && (!master_could_replace(p, path) || stays_in_data_dir(p, named[i])))
-                broker_grant_file(grants, BROKER_INPUT, named[i]);
+        const char *named;
+        for (size_t i = 0; (named = kube_access_file(&a, i)); i++)
+            if (!master_could_replace(p, path) || stays_in_data_dir(p, named))
+                broker_grant_file(grants, BROKER_INPUT, named);
     }
     kubeconfig_free(files);
 }
