@@ -141,6 +141,10 @@ class Installation(OneHost):
             self.sh("systemctl stop logship-file-broker.socket logship-file-broker")
             eventually(lambda: TEXTS["RESTART_BROKER"] in self.logship("status", check=False).stdout)
             self.restart()
+        with self.subTest("the start warns about a directory of CAs that OpenSSL cannot read"):
+            self.sh("mkdir /srv/cas; echo SSL_CERT_DIR=/srv/cas >>/etc/logship/master")
+            self.restart()
+            self.assertIn("may not read /srv/cas, which SSL_CERT_DIR names", self.sh("cat /var/lib/logship/master.log"))
         eventually(lambda: not self.concerns())
         with self.subTest("root's commands leave nothing that the master cannot open"):
             data = "/var/lib/logship/m1"

@@ -177,7 +177,8 @@ static void expose(const struct preparation *p, const char *path, bool may_write
         sandbox_put_mount(drop_in, real, given, may_write);
 }
 
-/* OpenSSL opens these paths by itself, without the broker, and says nothing if it may not. */
+/* OpenSSL opens the path in this variable without the broker, and silently ignores a path that it cannot read. The
+ * path must therefore be visible in the sandbox, and readable by the master's user. */
 static void expose_to_openssl(const struct preparation *p, const char *variable,
                               struct buf *drop_in)
 {
@@ -187,8 +188,9 @@ static void expose_to_openssl(const struct preparation *p, const char *variable,
     if (!(st.st_mode & S_IROTH) && st.st_uid != p->user &&
         !(st.st_gid == p->group && st.st_mode & S_IRGRP))
         trace_warn("prepare",
-                   "the master's user may not read %s, which %s names. Run: chmod -R a+rX %s", path,
-                   variable, path);
+                   "the master's user may not read %s, which %s names, so OpenSSL ignores it. "
+                   "Set %s to a copy without private keys that the user logship may read",
+                   path, variable, variable);
     expose(p, path, false, drop_in);
 }
 
