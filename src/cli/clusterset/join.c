@@ -77,7 +77,8 @@ static int check_pair(const struct member_cluster *a, const struct member_cluste
 /* Returns the HOST:PORT of an --address option if it is meant for this cluster, and NULL otherwise. */
 static const char *address_for(const struct member_cluster *m, const char *option)
 {
-    size_t n = strlen(m->id); // NOLINT(clang-analyzer-core.NonNullParamChecker): an array
+    // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): `id` is an array, so it is never NULL
+    size_t n = strlen(m->id);
     return strncmp(option, m->id, n) == 0 && option[n] == '=' ? option + n + 1 : NULL;
 }
 

@@ -157,7 +157,7 @@ static bool is_added_by_us(const struct sequences *q, struct str item)
 {
     struct str identity = q->of_text ? (struct str){0} : identity_of(mp_whole(item.p, item.n));
     for (size_t i = 0; i < q->ours.count; i++)
-        // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): there are `count` hunks
+        // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): `hunks` is NULL only if `count` is 0
         for (size_t k = q->ours.hunks[i].at; k < q->ours.hunks[i].end; k++)
             if (str_eq(q->ours.items.items[k], item) ||
                 (identity.n && str_eq(identity, identity_of(element_at(&q->ours, k)))))

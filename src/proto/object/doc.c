@@ -285,7 +285,7 @@ static void docs_forget_last(struct docs *table)
 struct doc *docs_recall(struct docs *table, const struct doc *given)
 {
     for (int i = 0; i < 2; i++)
-        // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table holds a reference
+        // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): `known` is not freed while the table holds its reference
         if (given == table->last[i].given) return doc_ref(table->last[i].known);
     return NULL;
 }

@@ -185,7 +185,8 @@ static void slot_update(const struct job_view *v, struct job_slot *slot)
         waits |= p->stopping && v->replaces_ended;
     }
     choose_replaced(v, slot);
-    // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it takes `p == kept` to mean that p is NULL
+    /* `kept` may be NULL, so the analyzer wrongly concludes from `p == kept` that p may be too. */
+    // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): see above
     list_each(it, &slot->pods)
     {
         struct job_pod *p = container_of(it, struct job_pod, in_slot);
