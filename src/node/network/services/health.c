@@ -104,15 +104,20 @@ static void client_on_timer(uv_timer_t *timer)
     client_close(timer->data);
 }
 
-/* At the limit of clients or of open files, the oldest connection is closed, so that idle ones can neither keep a load
- * balancer out nor take the agent's descriptors. */
+/* Clients get about a quarter of the descriptors that the agent has for connections. The first one always has room,
+ * so that there is one to close otherwise. */
+static bool has_room(const struct health *h)
+{
+    return h->client_count < CLIENTS_MAX && h->client_count <= open_files_for_connections() / 4;
+}
+
+/* At the limit, the oldest connection is closed, so that idle ones cannot keep a load balancer out. */
 static void port_on_connection(uv_stream_t *server, int status)
 {
     struct health_port *p = server->data;
     struct health *h = p->health;
     if (status) return;
-    if (h->client_count == CLIENTS_MAX)
-        client_close(container_of(h->clients.next, struct health_client, link));
+    if (!has_room(h)) client_close(container_of(h->clients.next, struct health_client, link));
     struct health_client *c = mem_new(struct health_client);
     c->port = p;
     c->handles = 2;
@@ -122,12 +127,9 @@ static void port_on_connection(uv_stream_t *server, int status)
     list_push(&h->clients, &c->link);
     h->client_count++;
     uv_timer_start(&c->timer, client_on_timer, CLIENT_MS, 0);
-    int fd;
-    if (uv_accept(server, (uv_stream_t *)&c->tcp) || uv_fileno((uv_handle_t *)&c->tcp, &fd) ||
+    if (uv_accept(server, (uv_stream_t *)&c->tcp) ||
         uv_read_start((uv_stream_t *)&c->tcp, client_alloc, client_on_bytes))
         client_close(c);
-    else if (!open_files_allow_connection(fd))
-        client_close(container_of(h->clients.next, struct health_client, link));
 }
 
 /* --- ports --- */
