@@ -1,5 +1,6 @@
 """A master under systemd is not root, and still does all that it did as root (docs/operations/confinement.md)."""
 import base64
+import contextlib
 import json
 import pathlib
 import re
@@ -23,6 +24,12 @@ kind: Policy
 rules: [{level: Request, resources: [{resources: [configmaps]}]}]
 """
 NET_BIND_SERVICE, NET_ADMIN, NET_RAW, DAC_OVERRIDE = (1 << number for number in (10, 12, 13, 1))
+
+
+def webhook_config(address, token_file):
+    return {"current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+            "clusters": [{"name": "a", "cluster": {"server": f"https://{address}/audit"}}],
+            "users": [{"name": "a", "user": {"tokenFile": token_file}}]}
 
 
 @unittest.skipIf(systemd_hosts.missing(), systemd_hosts.missing())
@@ -152,6 +159,38 @@ class Installation(OneHost):
             self.sh(f"logship verify --dir {data}; logship backup --dir {data} --to /srv/copy")
             self.assertEqual(self.sh(f"find {data} -user root"), "")
 
+    @contextlib.contextmanager
+    def started_with(self, options):
+        """Restarts the master with further options, and yields whether that succeeded."""
+        file = self.host.config / "master"
+        usual = file.read_text()
+        file.write_text(re.sub(r'"\s*$', f' {options}"\n', usual))
+        try:
+            yield self.host.run("systemctl", "restart", "logship-master", check=False).returncode == 0
+        finally:
+            file.write_text(usual)
+
+    def test_what_the_master_could_have_changed_gains_it_no_file(self):
+        data = "/var/lib/logship/m1"
+        self.host.run("logship", "init", "--no-node")
+        self.sh("mkdir /srv/roots; echo secret >/srv/roots/file; install -d -o logship /srv/own")
+        with self.subTest("a kubeconfig in a directory of the master's"):
+            self.file("/srv/own/webhook.conf").write_text(json.dumps(webhook_config("127.0.0.1:1", "/srv/roots/file")))
+            with self.started_with("--audit-webhook-config-file /srv/own/webhook.conf"):
+                grants = self.sh("cat /run/logship-file-broker/grants")
+            self.assertIn("/srv/own/webhook.conf", grants)
+            self.assertNotIn("/srv/roots/file", grants)
+        with self.subTest("a link in a copy of the data, where everything is root's"):
+            self.sh(f"systemctl stop logship-master; ln -s /srv/roots {data}/lost-1; chown -hR root {data}")
+            self.restart()
+            self.assertEqual(self.sh("find /srv/roots ! -user root"), "")
+        with self.subTest("a link in place of the data directory"):
+            self.sh("ln -s /srv/roots /srv/own/data; chown -h logship /srv/own/data")
+            with self.started_with("--dir /srv/own/data") as has_started:
+                self.assertFalse(has_started)
+            self.assertIn("a symbolic link that the master could have made", self.sh("cat /var/lib/logship/master.log"))
+            self.assertEqual(self.sh("find /srv/roots ! -user root"), "")
+
     def test_a_program_and_no_user_installed_by_hand(self):
         """systemd then provides a user, and the unit is only linked from a directory that the user cannot pass."""
         prefix = "/srv/closed/logship"
@@ -233,11 +272,8 @@ class Upgrade(OneHost):
         self.addCleanup(webhook.shutdown)
         webhook.works = True
         self.sh(f"cat {folder}/ca.crt >/home/admin/trusted.crt; echo secret >/home/admin/webhook.token")
-        self.file("/home/admin/webhook.conf").write_text(json.dumps({
-            "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
-            "clusters": [{"name": "a", "cluster": {
-                "server": f"https://{self.host.address}:{webhook.server_port}/audit"}}],
-            "users": [{"name": "a", "user": {"tokenFile": "webhook.token"}}]}))
+        config = webhook_config(f"{self.host.address}:{webhook.server_port}", "webhook.token")
+        self.file("/home/admin/webhook.conf").write_text(json.dumps(config))
         return webhook
 
     def assert_webhook_is_set_aside(self):

@@ -5,6 +5,8 @@
 #include "node/network/view_helper.h"
 
 #include <arpa/inet.h>
+#include <malloc.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include <uv.h>
@@ -432,6 +434,46 @@ static void large_queries_count_for_more(void **state)
     dns_forward_close(f);
 }
 
+/* Sanitizers replace the allocator, so mallinfo2 sees the memory only in builds without them. */
+static void a_waiting_query_for_an_alias_does_not_keep_its_padding(void **state)
+{
+    struct fixture *s = *state;
+    enum { QUERIES = 200, SIZE = 60000 };
+    buf_auto struct buf query = BUF_INIT;
+    struct sockaddr_in at;
+    question_make("out.shop.svc.cluster.local", DNS_A, 1, &query);
+    while (query.len < SIZE) buf_putc(&query, 0);
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    uv_ip4_addr("127.0.0.1", OURS, &at);
+    s->silent = true;
+    const size_t before = mallinfo2().uordblks;
+    for (unsigned i = 0; i < QUERIES; i++) {
+        assert_int_equal(sendto(fd, query.data, SIZE, 0, (void *)&at, sizeof at), SIZE);
+        uv_run(&s->loop, UV_RUN_NOWAIT);
+    }
+    while (!s->asked) uv_run(&s->loop, UV_RUN_ONCE);
+    assert_true(mallinfo2().uordblks < before + QUERIES * SIZE / 10);
+    close(fd);
+}
+
+/* The query after the empty message would get a response if the connection stayed open. */
+static void an_empty_message_ends_the_connection(void **state)
+{
+    struct fixture *s = *state;
+    buf_auto struct buf query = BUF_INIT;
+    struct sockaddr_in at;
+    char byte;
+    question_make("web.shop.svc.cluster.local", DNS_A, 1, &query);
+    struct pollfd client = {socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), POLLIN, 0};
+    uv_ip4_addr("127.0.0.1", OURS, &at);
+    assert_int_equal(connect(client.fd, (struct sockaddr *)&at, sizeof at), 0);
+    assert_int_equal(send(client.fd, (char[]){0, 0, 0, (char)query.len}, 4, 0), 4);
+    assert_int_equal(send(client.fd, query.data, query.len, 0), query.len);
+    while (!poll(&client, 1, 0)) uv_run(&s->loop, UV_RUN_NOWAIT);
+    assert_true(recv(client.fd, &byte, 1, 0) <= 0);
+    close(client.fd);
+}
+
 /* Each query of 50 bytes has a response of 16 KB, so the responses would need 160 MB. */
 static void a_client_that_never_reads_is_disconnected(void **state)
 {
@@ -625,6 +667,10 @@ int main(void)
                                         fixture_close),
         cmocka_unit_test_setup_teardown(large_queries_count_for_more, fixture_open, fixture_close),
         cmocka_unit_test_setup_teardown(a_client_that_never_reads_is_disconnected, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(a_waiting_query_for_an_alias_does_not_keep_its_padding,
+                                        fixture_open, fixture_close),
+        cmocka_unit_test_setup_teardown(an_empty_message_ends_the_connection, fixture_open,
                                         fixture_close),
         cmocka_unit_test(a_cached_answer_grows_old),
         cmocka_unit_test(large_answers_displace_older_ones),
