@@ -43,8 +43,8 @@ static int restored_install_file(const char *path, struct str content, unsigned 
     return rc;
 }
 
-/* An invalid kubeconfig counts as one that names files, because nobody can tell what it says. */
-static bool kubeconfig_may_name_files(struct str content, const char *path)
+/* Returns whether the kubeconfig names a file or a program, or is invalid, so that nobody can tell. */
+static bool kubeconfig_may_use_machine(struct str content, const char *path)
 {
     buf_auto struct buf text = BUF_INIT;
     struct kubeconfig *k = kubeconfig_new();
@@ -52,18 +52,19 @@ static bool kubeconfig_may_name_files(struct str content, const char *path)
     buf_append(&text, content.p, content.n);
     text_decode(&text);
     bool may = kubeconfig_add(k, buf_str(&text), path, NULL) ||
-               kubeconfig_choose(k, &(struct kube_choice){0}, &a, NULL) || kube_access_file(&a, 0);
+               kubeconfig_choose(k, &(struct kube_choice){0}, &a, NULL) ||
+               kube_access_file(&a, 0) || a.exec.type == MP_MAP;
     kubeconfig_free(k);
     return may;
 }
 
-/* The file broker lets a master read every file that the audit webhook's kubeconfig names. A compromised master could
- * have put any path into its backup, so root must check such a kubeconfig before it is installed. One that is already
- * on this machine is root's own. */
+/* The file broker lets a master read every file that the audit webhook's kubeconfig names, and `logship init` runs its
+ * credential plugin as root. A compromised master could have put anything into its backup, so root must check such a
+ * kubeconfig before it is installed. One that is already on this machine is root's own. */
 static bool needs_check_by_root(const char *option, const char *path, struct str content)
 {
     return strcmp(option, "--audit-webhook-config-file") == 0 && !files_exists(path) &&
-           kubeconfig_may_name_files(content, path);
+           kubeconfig_may_use_machine(content, path);
 }
 
 static int restored_set_aside(const char *path, struct str content, struct error *err)
@@ -71,7 +72,7 @@ static int restored_set_aside(const char *path, struct str content, struct error
     mem_auto char *aside = mem_printf("%s.unchecked", path);
     fprintf(stderr,
             "warning: the kubeconfig of the audit webhook is not installed, because it is invalid "
-            "or names files of this machine. Unless the cluster's settings include the webhook, "
+            "or names a file or a program. Unless the cluster's settings include the webhook, "
             "check %s, rename it to %s, and add --audit-webhook-config-file to the master's "
             "options\n",
             aside, path);

@@ -78,6 +78,13 @@ static void test_a_kubeconfig_is_decoded_as_at_the_start_of_a_master(void **stat
                         "--audit-webhook-config-file /audit-webhook.conf ");
 }
 
+static void test_a_kubeconfig_with_a_credential_plugin_waits_for_root(void **state)
+{
+    dir = ((struct scratch *)*state)->dir;
+    assert_string_equal(restore(STR(KUBECONFIG("\"exec\": {\"command\": \"true\"}")), NULL),
+                        "--audit-log-path - ");
+}
+
 static void test_an_invalid_kubeconfig_waits_for_root(void **state)
 {
     dir = ((struct scratch *)*state)->dir;
@@ -93,6 +100,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_kubeconfig_that_names_a_file_waits_for_root,
                                         scratch_setup, scratch_teardown),
         cmocka_unit_test_setup_teardown(test_a_kubeconfig_is_decoded_as_at_the_start_of_a_master,
+                                        scratch_setup, scratch_teardown),
+        cmocka_unit_test_setup_teardown(test_a_kubeconfig_with_a_credential_plugin_waits_for_root,
                                         scratch_setup, scratch_teardown),
         cmocka_unit_test_setup_teardown(test_an_invalid_kubeconfig_waits_for_root, scratch_setup,
                                         scratch_teardown),
