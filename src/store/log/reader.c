@@ -57,6 +57,40 @@ static int reader_guard(int (*read)(void *arg), struct map_read *m)
                      reader_name(m->r));
 }
 
+/* Moves the cursor, and makes the entry there the last one. The key 0 stands for the entry before the first. */
+static int map_seek_last(const struct map_read *m, MDB_cursor_op move)
+{
+    MDB_val key, value;
+    size_t number;
+    int rc = mdb_cursor_get(m->cursor, &key, &value, move);
+    if (!rc && key.mv_size != sizeof number) rc = MDB_CORRUPTED;
+    if (rc) return reader_lmdb(m->r, rc, m->err, "cannot find its last entry");
+    memcpy(&number, key.mv_data, sizeof number);
+    m->r->last = number ? number : m->r->base.index;
+    if (m->r->last >= m->r->base.index) return 0;
+    return error_set(m->err, E_CORRUPT, "%s: its last entry %zu comes before its first one",
+                     reader_name(m->r), number);
+}
+
+static bool entries_fit_file(const struct reader *r)
+{
+    return r->last - r->base.index <= r->limit / sizeof(struct record_header);
+}
+
+/* Keys have no checksum, and a damaged last one would make a check look for billions of entries. The key before it then
+ * tells which entry is the last, and only that entry is reported as missing. */
+static int map_read_last(const struct map_read *m)
+{
+    struct reader *r = m->r;
+    int rc = map_seek_last(m, MDB_LAST);
+    if (rc || entries_fit_file(r)) return rc;
+    if ((rc = map_seek_last(m, MDB_PREV))) return rc;
+    if (!entries_fit_file(r))
+        return error_set(m->err, E_CORRUPT, "%s: its last page is damaged", reader_name(r));
+    r->last++;
+    return 0;
+}
+
 static int map_read_ends(void *arg)
 {
     const struct map_read *m = arg;
@@ -69,17 +103,7 @@ static int map_read_ends(void *arg)
         record_base_decode(value.mv_data, value.mv_size, &r->base))
         return error_set(m->err, E_CORRUPT, "%s: its first page is damaged", reader_name(r));
     r->base_in_map = value.mv_data;
-    rc = mdb_cursor_get(m->cursor, &key, &value, MDB_LAST);
-    if (!rc && key.mv_size == sizeof number)
-        memcpy(&number, key.mv_data, sizeof number);
-    else if (!rc)
-        rc = MDB_CORRUPTED;
-    if (rc) return reader_lmdb(r, rc, m->err, "cannot find its last entry");
-    r->last = number ? number : r->base.index;
-    if (r->last < r->base.index)
-        return error_set(m->err, E_CORRUPT, "%s: its last entry %zu comes before its first one",
-                         reader_name(r), number);
-    return 0;
+    return map_read_last(m);
 }
 
 static int map_read_begin(void *arg)

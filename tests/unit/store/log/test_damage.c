@@ -39,8 +39,8 @@ static char *segment_path(struct scratch *t, unsigned n)
     return mem_strdup(path);
 }
 
-/* Flips a bit in the payload of an entry, in every version of its page in the file. */
-static void entry_spoil(const char *path, uint64_t index)
+/* Flips a bit at this distance from the index in an entry's header, in every version of its page in the file. */
+static void entry_spoil_at(const char *path, uint64_t index, ptrdiff_t distance)
 {
     struct entry e;
     entry_make(&e, index, 1);
@@ -50,11 +50,16 @@ static void entry_spoil(const char *path, uint64_t index)
     char *bytes = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0), *at = bytes;
     int copies = 0;
     for (; (at = memmem(at, n - (size_t)(at - bytes), fields, sizeof fields)); at++, copies++)
-        at[sizeof fields + 8 + sizeof(struct digest)] ^=
-            1; /* the payload follows the length and the previous digest */
+        at[distance] ^= 1;
     assert_true(copies > 0);
     munmap(bytes, n);
     close(fd);
+}
+
+/* The payload follows five numbers and the previous digest. */
+static void entry_spoil(const char *path, uint64_t index)
+{
+    entry_spoil_at(path, index, 5 * sizeof(uint64_t) + sizeof(struct digest));
 }
 
 static void damage_in_the_newest_segment_is_an_error_at_open(void **state)
@@ -147,6 +152,29 @@ static void each_damaged_entry_costs_only_itself(void **state)
     assert_int_equal(store_verify(t->store, findings_add, &found, &t->err), E_CORRUPT);
     assert_int_equal(found.count, 2);
     assert_non_null(strstr(found.line, "but the segment before it ends with"));
+}
+
+/* LMDB's key comes directly before the header, so the damage adds 2^40 to it. */
+static void a_damaged_last_key_costs_only_its_entry(void **state)
+{
+    enum { SIXTH_BYTE_OF_KEY = -16 + 5 };
+    struct scratch *t = *state;
+    log_make(t);
+    mem_auto char *path = segment_path(t, 1), *second = segment_path(t, 2);
+    const uint64_t last = strtoull(strrchr(second, '/') + 1, NULL, 10) - 1;
+    mem_auto char *line =
+        mem_printf("log/00000000000000000001.mdb: entry %llu: missing", (unsigned long long)last);
+    entry_spoil_at(path, last, SIXTH_BYTE_OF_KEY);
+    assert_int_equal(store_open(&t->store, &t->options, &t->err), E_CORRUPT);
+    assert_says(t, line);
+    t->options.check_only = true;
+    scratch_open(t);
+    struct findings found = {0};
+    assert_int_equal(store_verify(t->store, findings_add, &found, &t->err), E_CORRUPT);
+    assert_int_equal(found.count, 1);
+    assert_string_equal(found.line, line);
+    scratch_expect(t, 1, last - 1, 1);
+    scratch_expect(t, last + 1, ENTRIES, 1);
 }
 
 static void a_missing_segment_is_noticed(void **state)
@@ -408,6 +436,7 @@ int main(void)
         story(the_pages_of_a_segment_that_was_just_filled_are_checked_before_reading),
         story(a_reader_beside_a_running_master_checks_old_segments_too),
         story(each_damaged_entry_costs_only_itself),
+        story(a_damaged_last_key_costs_only_its_entry),
         story(a_missing_segment_is_noticed),
         story(a_missing_end_is_noticed),
         story(a_segment_of_another_log_is_noticed),
