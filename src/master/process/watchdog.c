@@ -31,7 +31,6 @@ struct watched_loop {
 
 struct watchdog {
     struct quorum *quorum;
-    uv_thread_t thread;
     uv_loop_t loop;
     uv_timer_t timer;
     struct stall_watch watch;
@@ -116,7 +115,9 @@ struct watchdog *watchdog_start(struct quorum *quorum, struct tls_config *peer_t
     uv_timer_init(&w->loop, &w->timer);
     uv_timer_start(&w->timer, watchdog_look, LOOK_MS, 0);
     watchdog_tick(w);
-    if (uv_thread_create(&w->thread, watchdog_main, w))
+    /* Nothing waits for the thread, so that it cannot delay the master's exit. */
+    uv_thread_t thread;
+    if (uv_thread_create(&thread, watchdog_main, w) || pthread_detach(thread))
         trace_fatal("watchdog", "cannot start its thread");
     return w;
 }

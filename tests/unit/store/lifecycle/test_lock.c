@@ -7,7 +7,7 @@
 static void *close_soon(void *fd)
 {
     usleep(20000);
-    close(*(int *)fd);
+    close((int)(intptr_t)fd);
     return NULL;
 }
 
@@ -21,10 +21,10 @@ static void a_reader_that_tries_the_lock_keeps_no_master_out(void **state)
     mem_auto char *path = mem_printf("%s/lock", t->dir);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_SH), 0);
-    assert_int_equal(pthread_create(&thread, NULL, close_soon, &fd), 0);
-    int rc = store_open(&t->store, &t->options, &t->err);
-    pthread_join(thread, NULL);
-    assert_ok(t, rc);
+    assert_int_equal(pthread_create(&thread, NULL, close_soon, (void *)(intptr_t)fd), 0);
+    /* store_open forks, and ThreadSanitizer would report a finished thread in the child as leaked. */
+    pthread_detach(thread);
+    scratch_open(t);
     assert_true(store_is_in_use(t->dir));
 }
 
