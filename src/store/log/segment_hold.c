@@ -123,8 +123,11 @@ static int segment_prepare(struct store *s, struct segment *seg, struct error *e
     pthread_cond_broadcast(&s->pages_checked);
     if (rc) seg->unchecked = true;
     seg->checked = !rc && !newest && !blocks;
-    seg->blocks = blocks;
-    if (blocks) return segment_opened(s, seg, err);
+    /* Readers of a mapped segment look at `blocks` without the lock, so it is written only if it changes. */
+    if (blocks) {
+        seg->blocks = blocks;
+        return segment_opened(s, seg, err);
+    }
     if (rc && (seg->removed || (s->read_only && segment_is_replaced(seg))))
         return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
     if (!rc && !seg->env) rc = segment_open(s, seg, err);
