@@ -6,6 +6,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
 enum { RETRY_MS = 1000, STOP_S = 3, SPARE_BYTES = 1 << 20, LOSS_SHOWN_MS = 10 * 1000 };
 enum { HUNG_MS = 10 * 1000 };
@@ -130,11 +131,22 @@ void audit_worker_start(struct audit_worker *w, size_t bytes_max, size_t events_
     pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
+/* Returns whether the thread has ended in time. It polls, because pthread_timedjoin_np follows steps of the system's
+ * clock, and ThreadSanitizer does not know pthread_clockjoin_np. */
+static bool worker_join(struct audit_worker *w)
+{
+    const uint64_t end_ms = clock_now_ms() + STOP_S * UINT64_C(1000);
+    while (pthread_tryjoin_np(w->thread, NULL)) {
+        if (clock_now_ms() >= end_ms) return false;
+        usleep(1000);
+    }
+    return true;
+}
+
 void audit_worker_stop(struct audit_worker *w)
 {
     audit_queue_close(&w->queue);
-    struct timespec end = clock_deadline(STOP_S * UINT64_C(1000));
-    if (!pthread_clockjoin_np(w->thread, NULL, CLOCK_MONOTONIC, &end))
+    if (worker_join(w))
         buf_free(&w->queue.lines);
     else
         trace_error("audit", "the last events for the back end '%s' are lost: it does not finish",
