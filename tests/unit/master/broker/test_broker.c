@@ -173,7 +173,7 @@ static void test_a_missing_broker_is_no_missing_file(void **state)
 
 static bool loses_the_first_call(const char *path)
 {
-    static unsigned calls;
+    static _Atomic unsigned calls; /* The broker's threads call this too. */
     (void)path;
     return calls++ == 0;
 }

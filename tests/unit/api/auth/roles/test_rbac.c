@@ -429,7 +429,7 @@ static void a_refusal_names_only_some_of_many_missing_roles(void **state)
     rbac_free(table);
 }
 
-/* A search through the user's other bindings for each would take 20 seconds. */
+/* A search through the user's other bindings for each would take dozens of times as long as adding them. */
 static void many_bindings_of_one_user_are_dropped_quickly(void **state)
 {
     struct rbac *table = rbac_new();
@@ -437,16 +437,17 @@ static void many_bindings_of_one_user_are_dropped_quickly(void **state)
     char name[16];
     (void)state;
     put_role(table, "r", 0);
+    const clock_t start = clock();
     for (unsigned i = 0; i < 150 * 1000; i++) {
         snprintf(name, sizeof name, "%u", i);
         bind(table, NULL, name, "r", "User", "ann");
     }
-    clock_t start = clock();
+    const clock_t added = clock();
     for (unsigned i = 0; i < 150 * 1000; i++) {
         snprintf(name, sizeof name, "%u", i);
         unbind(table, NULL, name);
     }
-    assert_true(clock() - start < 5 * CLOCKS_PER_SEC);
+    assert_true(clock() - added < 5 * (added - start));
     assert_false(ann_gets(table, "x", &why));
     bind(table, NULL, "1", "r", "User", "ann");
     assert_true(ann_gets(table, "x", &why));
