@@ -144,6 +144,11 @@ add_module(history module_api module_node module_raft)
 add_module(master module_history)
 add_module(cli module_master module_node)
 
+if(LOGSHIP_SANITIZE_THREADS)
+  add_library(visible_close OBJECT tests/support/visible_close.c)
+  target_link_libraries(module_net INTERFACE $<TARGET_OBJECTS:visible_close>)
+  add_dependencies(module_net visible_close)
+endif()
 # With sanitizers, optimizing takes three times as long as compiling. It pays only where tests spend most of their time.
 if(LOGSHIP_SANITIZE OR LOGSHIP_SANITIZE_THREADS)
   foreach(module base proto kube store)
