@@ -149,6 +149,7 @@ if(LOGSHIP_SANITIZE_THREADS)
   target_link_libraries(module_net INTERFACE $<TARGET_OBJECTS:visible_close>)
   add_dependencies(module_net visible_close)
 endif()
+
 # With sanitizers, optimizing takes three times as long as compiling. It pays only where tests spend most of their time.
 if(LOGSHIP_SANITIZE OR LOGSHIP_SANITIZE_THREADS)
   foreach(module base proto kube store)
