@@ -144,7 +144,7 @@ add_module(history module_api module_node module_raft)
 add_module(master module_history)
 add_module(cli module_master module_node)
 
-# Every configuration has this target, so that editors know its file.
+# Every configuration has this target, so that compile_commands.json lists its source file.
 add_library(visible_close OBJECT EXCLUDE_FROM_ALL tests/support/visible_close.c)
 if(LOGSHIP_SANITIZE_THREADS)
   target_link_libraries(module_net INTERFACE $<TARGET_OBJECTS:visible_close>)

@@ -57,7 +57,7 @@ static int reader_guard(int (*read)(void *arg), struct map_read *m)
                      reader_name(m->r));
 }
 
-/* Moves the cursor, and makes the entry there the last one. The key 0 stands for the entry before the first. */
+/* Moves the cursor, and sets the reader's `last` from the key there. Key 0 holds the segment's base, not an entry. */
 static int map_seek_last(const struct map_read *m, MDB_cursor_op move)
 {
     MDB_val key, value;

@@ -123,7 +123,7 @@ static int segment_prepare(struct store *s, struct segment *seg, struct error *e
     pthread_cond_broadcast(&s->pages_checked);
     if (rc) seg->unchecked = true;
     seg->checked = !rc && !newest && !blocks;
-    /* Readers of a mapped segment look at `blocks` without the lock, so it is written only if it changes. */
+    /* Readers of an uncompressed segment read `blocks` without the lock, so storing NULL would be a data race. */
     if (blocks) {
         seg->blocks = blocks;
         return segment_opened(s, seg, err);

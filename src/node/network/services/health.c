@@ -104,8 +104,8 @@ static void client_on_timer(uv_timer_t *timer)
     client_close(timer->data);
 }
 
-/* Clients get about a quarter of the descriptors that the agent has for connections. The first one always has room,
- * so that there is one to close otherwise. */
+/* Health check clients may use about a quarter of the agent's descriptors for connections. The result is always true
+ * when there is no client, so after false the caller has one to close. */
 static bool has_room(const struct health *h)
 {
     return h->client_count < CLIENTS_MAX && h->client_count <= open_files_for_connections() / 4;

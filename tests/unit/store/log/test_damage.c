@@ -56,7 +56,7 @@ static void entry_spoil_at(const char *path, uint64_t index, ptrdiff_t distance)
     close(fd);
 }
 
-/* The payload follows five numbers and the previous digest. */
+/* Damages an entry's payload. From its index on, the header has five 64-bit fields and the previous entry's digest. */
 static void entry_spoil(const char *path, uint64_t index)
 {
     entry_spoil_at(path, index, 5 * sizeof(uint64_t) + sizeof(struct digest));
