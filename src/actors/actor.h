@@ -27,8 +27,7 @@
  *
  * Objects and subscribers run on the master's core thread, without locks and without I/O. The actor system
  * (actors/system/system.h) delivers their commands and batches the resulting events into log entries. */
-#ifndef LOGSHIP_ACTORS_ACTOR_H
-#define LOGSHIP_ACTORS_ACTOR_H
+#pragma once
 
 #include "base/list.h"
 #include "base/tree.h"
@@ -133,5 +132,3 @@ struct subscriber {
     bool leads;
     struct catch_up catch_up;
 };
-
-#endif

@@ -4,8 +4,7 @@
  * (actors/system/gate.h). Reads are queries, writes are commands, and watches follow the feed. The same code therefore
  * serves both a live master and, through a gate that rejects commands, the state at an earlier revision. Several
  * instances may share one port (reuse_port). */
-#ifndef LOGSHIP_API_API_H
-#define LOGSHIP_API_API_H
+#pragma once
 
 #include "api/server/api_options.h"
 #include "base/error.h"
@@ -26,5 +25,3 @@ bool api_drain(struct api *a);
 void api_stop(struct api *a, void (*stopped)(void *arg), void *arg);
 /* Frees the instance. Call it only after `stopped` has run and the gate has closed. */
 void api_free(struct api *a);
-
-#endif

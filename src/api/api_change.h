@@ -1,6 +1,5 @@
 /* Changes the options of a running API server instance. Call these functions on the instance's thread. */
-#ifndef LOGSHIP_API_API_CHANGE_H
-#define LOGSHIP_API_API_CHANGE_H
+#pragma once
 
 #include "api/api.h"
 #include "base/str.h"
@@ -10,5 +9,3 @@
 void api_change_options(struct api *a, const struct api_options *next);
 /* Replaces the static tokens with those of a tokens file. All watches end, because a token may have been revoked. */
 int api_change_tokens(struct api *a, struct str csv, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Takes each HTTP request through authentication and flow control to the handler that serves it. */
-#ifndef LOGSHIP_API_DISPATCH_H
-#define LOGSHIP_API_DISPATCH_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -18,5 +17,3 @@ void dispatch_request(void *ctx, struct http_exchange *x);
 
 /* Calls the request's handler. The request must already have a user, a route and a flow control seat. */
 void dispatch_serve(struct request *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* The routing table for all non-resource paths, such as /healthz and /metrics. */
-#ifndef LOGSHIP_API_PLAIN_PATHS_H
-#define LOGSHIP_API_PLAIN_PATHS_H
+#pragma once
 
 #include "api/server/plain_path.h"
 
@@ -12,5 +11,3 @@ extern const struct plain_path plain_paths[];
  * request. The body is a Status object, which kubectl displays, or plain text if the client does not ask for JSON. On
  * paths with refuses_with_message set, which are meant for programs, it is {"message":"..."}. */
 void plain_path_refuse(struct http_exchange *x, int code, const char *message);
-
-#endif

@@ -1,7 +1,6 @@
 /* Names what the calling thread is doing, so that a watchdog can say what holds an event loop. Naming an activity costs
  * a few stores and reads no clock, because the watchdog samples the names from its own thread. */
-#ifndef LOGSHIP_BASE_ACTIVITY_H
-#define LOGSHIP_BASE_ACTIVITY_H
+#pragma once
 
 /* Both strings must live as long as the process. They become the values of a metric's labels, so they must not contain
  * the names of objects or users. */
@@ -43,5 +42,3 @@ static inline struct activity activity_sample(const struct activity *a)
     __attribute__((cleanup(activity_set), unused)) const struct activity outer_activity =          \
         activity_swap(value)
 #define ACTIVITY(type, name) ACTIVITY_OF(((struct activity){type, name}))
-
-#endif

@@ -1,7 +1,6 @@
 /* An arena is a pool of memory that is freed all at once. It suits structures that are built once and never change. One
  * thread builds them, and afterwards any thread may read them. */
-#ifndef LOGSHIP_BASE_ARENA_H
-#define LOGSHIP_BASE_ARENA_H
+#pragma once
 
 #include "base/str.h"
 
@@ -20,5 +19,3 @@ void arena_on_free(struct arena *a, void *object, void (*release)(void *object))
 
 #define arena_array(a, type, count) ((type *)arena_alloc((a), (count) * sizeof(type)))
 #define arena_new_of(a, type)       arena_array(a, type, 1)
-
-#endif

@@ -1,8 +1,7 @@
 /* Unkeyed BLAKE2b (RFC 7693) with 32-byte digests, which are identical to those of libsodium's crypto_generichash. On
  * common CPUs this portable code takes little more than half the time of the vector code that libsodium selects. That
  * matters because each event needs several digests. */
-#ifndef LOGSHIP_BASE_BLAKE2B_H
-#define LOGSHIP_BASE_BLAKE2B_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -19,5 +18,3 @@ struct blake2b {
 void blake2b_init(struct blake2b *b);
 void blake2b_add(struct blake2b *b, const void *bytes, size_t n);
 void blake2b_end(struct blake2b *b, unsigned char out[BLAKE2B_BYTES]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Computes BLAKE2b of several messages in parallel. Each lane of the CPU's SIMD vectors hashes a different message. */
-#ifndef LOGSHIP_BASE_BLAKE2B_LANES_H
-#define LOGSHIP_BASE_BLAKE2B_LANES_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -27,5 +26,3 @@ struct blake2b_vectors {
 /* Returns the widest implementation that this CPU supports and that has at most `lanes` lanes, or NULL if there is
  * none. */
 const struct blake2b_vectors *blake2b_vectors_find(unsigned lanes);
-
-#endif

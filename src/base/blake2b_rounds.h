@@ -1,7 +1,6 @@
 /* The rounds of BLAKE2b (RFC 7693), as macros. They hash one block when applied to 64-bit words, and several blocks in
  * parallel when applied to vectors. */
-#ifndef LOGSHIP_BASE_BLAKE2B_ROUNDS_H
-#define LOGSHIP_BASE_BLAKE2B_ROUNDS_H
+#pragma once
 
 #include "base/blake2b.h"
 
@@ -55,5 +54,3 @@ enum { BLAKE2B_PARAMETERS = 0x01010000 | BLAKE2B_BYTES };
         BLAKE2B_ROUND(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                 \
         BLAKE2B_ROUND(turn, 14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                 \
     } while (0)
-
-#endif

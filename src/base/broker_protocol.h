@@ -1,7 +1,6 @@
 /* The protocol between a confined master (file_calls.h) and its file broker (master/broker/broker.h). Each call has a
  * connection of its own on a Unix stream socket. After an upgrade of the package, the two may differ in version. */
-#ifndef LOGSHIP_BASE_BROKER_PROTOCOL_H
-#define LOGSHIP_BASE_BROKER_PROTOCOL_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -55,5 +54,3 @@ bool broker_receive_body(int socket, size_t n, struct buf *out);
 /* A reply carries the descriptor `fd`, unless that is -1. */
 bool broker_send_reply(int socket, const struct broker_reply *reply, int fd);
 bool broker_receive_reply(int socket, struct broker_reply *reply, int *fd);
-
-#endif

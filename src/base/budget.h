@@ -1,8 +1,7 @@
 /* Limits how long one step of an event loop may run. A budget is spent when either the counted work (base/work.h) or
  * the elapsed time reaches it. The count gives a limit that tests can assert, and the time covers libraries and system
  * calls. Code that runs in the simulation must not use it. */
-#ifndef LOGSHIP_BASE_BUDGET_H
-#define LOGSHIP_BASE_BUDGET_H
+#pragma once
 
 #include "base/clock.h"
 #include "base/work.h"
@@ -27,5 +26,3 @@ static inline bool budget_is_spent(const struct budget *b)
 {
     return work_done() >= b->end_work || clock_now_us() >= b->end_us;
 }
-
-#endif

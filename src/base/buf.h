@@ -1,7 +1,6 @@
 /* A growable byte buffer, owned by one thread at a time. Every append leaves a NUL at data[len], so that text can be
  * printed. Emptying the buffer does not write a NUL. */
-#ifndef LOGSHIP_BASE_BUF_H
-#define LOGSHIP_BASE_BUF_H
+#pragma once
 
 #include "base/str.h"
 
@@ -41,5 +40,3 @@ void buf_free(struct buf *b);
  * mem_free. */
 char *buf_detach(struct buf *b);
 #define buf_auto __attribute__((cleanup(buf_free)))
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads this machine's clocks. No other file reads them directly, and ARCHITECTURE.md explains which code uses which
  * clock. Any thread may call these functions. */
-#ifndef LOGSHIP_BASE_CLOCK_H
-#define LOGSHIP_BASE_CLOCK_H
+#pragma once
 
 #include <stdint.h>
 #include <time.h>
@@ -47,5 +46,3 @@ static inline int64_t clock_uptime_s(void)
 {
     return clock_read_us(CLOCK_BOOTTIME) / 1000000;
 }
-
-#endif

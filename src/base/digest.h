@@ -4,8 +4,7 @@
  * one object therefore costs one subtraction and one addition. Masters compare their state digests to detect states
  * that have diverged because of a bug. The sum does not protect against tampering; that is the job of the log's hash
  * chain in the store module. */
-#ifndef LOGSHIP_BASE_DIGEST_H
-#define LOGSHIP_BASE_DIGEST_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -41,5 +40,3 @@ void digest_hex(const struct digest *d, char out[DIGEST_HEX]);
 
 /* Returns the CRC-32C (Castagnoli) of the bytes. Pass 0 as the seed to start, or an earlier result to continue. */
 uint32_t crc32c(uint32_t seed, const void *bytes, size_t n);
-
-#endif

@@ -4,8 +4,7 @@
  * caller will need a message, the function also fills in `struct error *err`, which may be NULL. Callers add context
  * with error_wrap as the error propagates, so that the user reads "segment 00000012: record 88123: checksum mismatch"
  * instead of an errno. Output parameters are not modified on failure. */
-#ifndef LOGSHIP_BASE_ERROR_H
-#define LOGSHIP_BASE_ERROR_H
+#pragma once
 
 #define ERROR_CODES(X)                                                                             \
     X(E_INVALID, -1, "invalid input")                                                              \
@@ -56,5 +55,3 @@ static inline int error_same(int code, int filled)
 }
 #define error_set(err, code, ...)  error_same((code), (error_set)((err), (code), __VA_ARGS__))
 #define error_wrap(err, code, ...) error_same((code), (error_wrap)((err), (code), __VA_ARGS__))
-
-#endif

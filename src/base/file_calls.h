@@ -3,8 +3,7 @@
  * process, these are the plain calls. The functions of files.h and text_file.h are built on them.
  *
  * Like system calls, they block, and return -1 with errno set if they fail. Any thread may make them. */
-#ifndef LOGSHIP_BASE_FILE_CALLS_H
-#define LOGSHIP_BASE_FILE_CALLS_H
+#pragma once
 
 #include "base/str.h"
 
@@ -36,5 +35,3 @@ int file_list(const char *path, void (*each)(void *ctx, const char *name), void 
 int file_space(const char *path, uint64_t *free_bytes, uint64_t *total_bytes);
 /* Lets the broker do the work of files_replace. The path must be a brokered one. */
 int file_replace_brokered(const char *path, struct str content, unsigned mode, bool is_durable);
-
-#endif

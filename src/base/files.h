@@ -1,7 +1,6 @@
 /* Helpers for whole files and directories: reading them, and replacing a file so that a crash leaves either the old or
  * the new content. The calls block. Any thread may make them. */
-#ifndef LOGSHIP_BASE_FILES_H
-#define LOGSHIP_BASE_FILES_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -45,5 +44,3 @@ int files_sync_dir(const char *path, struct error *err);
  * mem_free. */
 int files_numbers(const char *dir, const char *suffix, uint64_t **out, size_t *out_count,
                   struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Fingerprints let masters and backups compare secret keys without revealing them. */
-#ifndef LOGSHIP_BASE_FINGERPRINT_H
-#define LOGSHIP_BASE_FINGERPRINT_H
+#pragma once
 
 #include "base/str.h"
 
@@ -15,5 +14,3 @@ struct fingerprint {
 struct fingerprint fingerprint_of(struct str key, const char *salt);
 bool fingerprint_equal(const struct fingerprint *a, const struct fingerprint *b);
 bool fingerprint_is_set(const struct fingerprint *f);
-
-#endif

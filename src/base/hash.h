@@ -1,11 +1,8 @@
 /* The hash function for in-memory tables. It is seeded randomly when the process starts, so that clients cannot
  * deliberately choose names that collide. */
-#ifndef LOGSHIP_BASE_HASH_H
-#define LOGSHIP_BASE_HASH_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 
 uint64_t hash_bytes(const void *bytes, size_t n);
-
-#endif

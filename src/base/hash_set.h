@@ -3,8 +3,7 @@
  * and compares the keys.
  *
  * The iteration order is arbitrary and differs between processes. The set is not thread-safe. */
-#ifndef LOGSHIP_BASE_HASH_SET_H
-#define LOGSHIP_BASE_HASH_SET_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -45,5 +44,3 @@ static inline void hash_set_prefetch(const struct hash_set *s, uint64_t hash)
 }
 /* Returns the first item whose stored hash bits match, without comparing keys. Returns NULL if there is none. */
 void *hash_set_guess(const struct hash_set *s, uint64_t hash);
-
-#endif

@@ -1,8 +1,7 @@
 /* A histogram that counts values, such as durations, in buckets for metrics. Adding a value takes no lock and allocates
  * nothing, so any thread may add on a hot path while another thread reads. An empty histogram has `scale` set and all
  * other fields zero. */
-#ifndef LOGSHIP_BASE_HISTOGRAM_H
-#define LOGSHIP_BASE_HISTOGRAM_H
+#pragma once
 
 #include <stdatomic.h>
 #include <stdint.h>
@@ -46,5 +45,3 @@ static inline uint64_t histogram_count(const struct histogram *h)
         count += atomic_load_explicit(&((struct histogram *)h)->counts[i], memory_order_relaxed);
     return count;
 }
-
-#endif

@@ -4,8 +4,7 @@
  * host that it was given. base/real_host.h provides the real host, and the simulation provides another one. The disk
  * and the network have similar interfaces: `struct disk` in the store module and `struct quorum_net` in the raft
  * module. */
-#ifndef LOGSHIP_BASE_HOST_H
-#define LOGSHIP_BASE_HOST_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -20,5 +19,3 @@ struct host {
      * limits its turns by it. If it is NULL, all steps count the same, which keeps a run reproducible. */
     uint64_t (*cost)(struct host *);
 };
-
-#endif

@@ -3,8 +3,7 @@
  * A task is embedded in the structure that it works on. From inbox_post onward, that structure belongs to the owner of
  * the inbox. The inbox has no size limit, so the posting code must bound how many tasks it has outstanding. `wake` is
  * called on the posting thread, at most once until the next inbox_drain. With libuv, it calls uv_async_send. */
-#ifndef LOGSHIP_BASE_INBOX_H
-#define LOGSHIP_BASE_INBOX_H
+#pragma once
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -35,5 +34,3 @@ void inbox_wake(struct inbox *in); /* Wakes the owner if the inbox holds any tas
 /* Runs the tasks that are queued at the time of the call, in order, and returns their number. Tasks that are posted in
  * the meantime wait for the next call. */
 size_t inbox_drain(struct inbox *in);
-
-#endif

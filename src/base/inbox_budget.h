@@ -1,6 +1,5 @@
 /* Runs an inbox within a budget (base/budget.h), so that a backlog or a long task does not block an event loop. */
-#ifndef LOGSHIP_BASE_INBOX_BUDGET_H
-#define LOGSHIP_BASE_INBOX_BUDGET_H
+#pragma once
 
 #include "base/inbox.h"
 
@@ -13,5 +12,3 @@ bool inbox_task_yields(void);
 /* Returns whether the running task has yielded, for a task that leaves its work to a callback. The `done`
  * callback of a gate's query and the `batch` callback of a feed listener may yield. */
 bool inbox_task_has_yielded(void);
-
-#endif

@@ -3,8 +3,7 @@
  * A held string equals the interned string with the same text. It lives until its last holder releases it, or forever
  * once istr_get has returned it. Until then, istr_find does not see it. Its address may be reused, so a digest that
  * outlives the holder must cover istr_text instead. Any thread may call these functions. */
-#ifndef LOGSHIP_BASE_INTERN_H
-#define LOGSHIP_BASE_INTERN_H
+#pragma once
 
 #include "base/str.h"
 
@@ -16,5 +15,3 @@ void istr_release(istr s); /* `s` may be NULL. */
 struct str istr_text(istr s);
 /* Returns the number of strings that are held or interned. */
 size_t istr_count(void);
-
-#endif

@@ -1,7 +1,6 @@
 /* An intrusive doubly linked list. The caller embeds a `struct list` in each item, so the list allocates nothing. The
  * head of an empty list points to itself. */
-#ifndef LOGSHIP_BASE_LIST_H
-#define LOGSHIP_BASE_LIST_H
+#pragma once
 
 #include "base/mem.h"
 
@@ -49,5 +48,3 @@ static inline struct list *list_shift(struct list *head)
 #define list_each_safe(it, head)                                                                   \
     for (struct list *it = (head)->next, *it##_next = it->next; it != (head);                      \
          it = it##_next, it##_next = it->next)
-
-#endif

@@ -4,8 +4,7 @@
  * The map does not copy keys. A key must live as long as its entry, and is usually stored inside the value. The
  * iteration order is arbitrary and differs between processes, so no output of the process may depend on it. The map is
  * not thread-safe. */
-#ifndef LOGSHIP_BASE_MAP_H
-#define LOGSHIP_BASE_MAP_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -34,5 +33,3 @@ void *map_del(struct map *m, const void *key, size_t n);
  *     for (size_t i = 0; (v = map_next(m, &i));) ... */
 void *map_next(const struct map *m, size_t *i);
 void map_free(struct map *m); /* Frees the table, but not the values. */
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Running out of memory aborts the process. The other masters keep the cluster running, and no code has to be written
  * and tested for failed allocations. libraft is given the same allocator for this reason. */
-#ifndef LOGSHIP_BASE_MEM_H
-#define LOGSHIP_BASE_MEM_H
+#pragma once
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -45,5 +44,3 @@ static inline void mem_auto_free(void *slot)
     free(*(void **)slot);
 }
 #define mem_auto __attribute__((cleanup(mem_auto_free)))
-
-#endif

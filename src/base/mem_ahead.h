@@ -1,7 +1,6 @@
 /* Lets another thread fault in heap pages before malloc hands them out, after mem_use_huge_pages has been called. On a
  * virtual machine, faulting in memory can take longer than all the work that is done on it. */
-#ifndef LOGSHIP_BASE_MEM_AHEAD_H
-#define LOGSHIP_BASE_MEM_AHEAD_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,5 +13,3 @@ uintptr_t mem_next_address(void);
 /* Faults in one huge page after the address `next`. Returns false if enough pages are ready or none can be faulted in.
  * *taken tracks the end of the last such page, and must initially be 0. */
 bool mem_prefault_page(uintptr_t next, uintptr_t *taken);
-
-#endif

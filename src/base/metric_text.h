@@ -1,7 +1,6 @@
 /* Writes metrics in the Prometheus text format. All samples of a metric must follow its header, the HELP and TYPE lines
  * that metric_begin writes. */
-#ifndef LOGSHIP_BASE_METRIC_TEXT_H
-#define LOGSHIP_BASE_METRIC_TEXT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/histogram.h"
@@ -13,5 +12,3 @@ void metric_put(struct buf *out, const char *name, const char *type, const char 
 /* Appends the samples of a histogram, without a header. `labels` looks like 'verb="GET",code="200"', or is empty. */
 void metric_put_histogram(struct buf *out, const char *name, const char *labels,
                           const struct histogram *h);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * A number can be taken several times, and becomes free again after the same number of releases. The pool is not
  * thread-safe. */
-#ifndef LOGSHIP_BASE_NUMBER_POOL_H
-#define LOGSHIP_BASE_NUMBER_POOL_H
+#pragma once
 
 #include "base/map.h"
 
@@ -35,5 +34,3 @@ void number_pool_release(struct number_pool *s, uint32_t n);
 /* Returns the first free number at or after `from`, wrapping around to 0 if necessary. Returns NUMBER_POOL_NONE if all
  * numbers are taken. */
 uint32_t number_pool_next_free(const struct number_pool *s, uint32_t from);
-
-#endif

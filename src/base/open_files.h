@@ -1,7 +1,6 @@
 /* Manages the limit on this process's open files. Each connection uses a file descriptor, and clients must not use up
  * the descriptors that the process needs for its own files. */
-#ifndef LOGSHIP_BASE_OPEN_FILES_H
-#define LOGSHIP_BASE_OPEN_FILES_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -12,5 +11,3 @@ unsigned open_files_for_connections(void);
 /* Returns whether a connection that received this descriptor may stay open. The kernel assigns the lowest free number
  * to a new file, so the descriptor shows how many files are open. */
 bool open_files_allow_connection(int fd);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * The escaped characters are the control characters (C0, DEL and C1), the line and paragraph separators, the
  * bidirectional controls, some invisible characters, and bytes that are not valid UTF-8. These functions do no I/O. */
-#ifndef LOGSHIP_BASE_PRINTABLE_H
-#define LOGSHIP_BASE_PRINTABLE_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -32,5 +31,3 @@ void printable_put_quoted(struct str text, struct buf *out);
 void printable_put_word(struct str text, struct buf *out);
 /* Appends one word of a command, escaped as PRINTABLE_LINE and quoted for a shell if necessary. */
 void printable_put_argument(struct str word, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Writes the metrics about this process that Prometheus' client libraries export. Nothing is written for what /proc
  * does not tell. */
-#ifndef LOGSHIP_BASE_PROCESS_METRICS_H
-#define LOGSHIP_BASE_PROCESS_METRICS_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -9,5 +8,3 @@
 void process_metrics_put_start(struct buf *out);
 /* Appends the CPU time, the memory and the file descriptors of the process. */
 void process_metrics_put_usage(struct buf *out);
-
-#endif

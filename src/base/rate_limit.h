@@ -3,8 +3,7 @@
  * The bucket gains `per_s` tokens per second, up to `burst`. The caller passes in the time from a monotonic clock. A
  * bucket that is initialized with only `per_s` and `burst` is empty at time 0 and fills from then on. It is not
  * thread-safe. */
-#ifndef LOGSHIP_BASE_RATE_LIMIT_H
-#define LOGSHIP_BASE_RATE_LIMIT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,5 +23,3 @@ uint64_t rate_limit_available(struct rate_limit *r, uint64_t now_ms);
 void rate_limit_spend(struct rate_limit *r, uint64_t tokens);
 /* Takes one token. Returns false if none is available. */
 bool rate_limit_take(struct rate_limit *r, uint64_t now_ms);
-
-#endif

@@ -6,8 +6,7 @@
  * are equal. Namespaces, node names and label strings are interned. Interning takes a lock and may be done on any
  * thread. Interned strings are never freed, because a cluster has few such names compared to its number of objects. The
  * names of the objects themselves are not interned. */
-#ifndef LOGSHIP_BASE_STR_H
-#define LOGSHIP_BASE_STR_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -59,5 +58,3 @@ static inline struct str istr_str(istr s)
 {
     return str_of(s);
 }
-
-#endif

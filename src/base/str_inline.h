@@ -1,7 +1,6 @@
 /* An inline string comparison for loops over millions of names, where calling memcmp costs more than the comparison
  * itself. */
-#ifndef LOGSHIP_BASE_STR_INLINE_H
-#define LOGSHIP_BASE_STR_INLINE_H
+#pragma once
 
 #include "base/str.h"
 
@@ -17,5 +16,3 @@ static inline bool str_eq_inline(struct str a, struct str b)
         if (memcmp(a.p + at, b.p + at, 8) != 0) return false;
     return !memcmp(a.p + a.n - 8, b.p + a.n - 8, 8);
 }
-
-#endif

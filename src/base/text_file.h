@@ -1,7 +1,6 @@
 /* Reads small text files in the forms in which people save them. A file may have a byte order mark, may be in UTF-16 as
  * Windows PowerShell writes it, may use any line endings, and may have whitespace around its content. */
-#ifndef LOGSHIP_BASE_TEXT_FILE_H
-#define LOGSHIP_BASE_TEXT_FILE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -27,5 +26,3 @@ bool text_line(struct str *rest, struct str *line);
 /* Returns E_INVALID if the line is not valid UTF-8 or contains a NUL. The error message gives the line number and says
  * how to fix the file. */
 int text_line_check(struct str line, unsigned number, struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* The diagnostic logging of a process, which is unrelated to the event log. Each message is one line on stderr, such as
  * "2026-11-23T16:31:02.123Z INFO quorum: ...". Any thread may log. The variable trace_level sets the minimum level,
  * which is INFO by default. */
-#ifndef LOGSHIP_BASE_TRACE_H
-#define LOGSHIP_BASE_TRACE_H
+#pragma once
 
 enum trace_level { TRACE_DEBUG, TRACE_INFO, TRACE_WARN, TRACE_ERROR };
 extern enum trace_level trace_level;
@@ -20,5 +19,3 @@ void trace_line(enum trace_level level, const char *module, const char *format, 
 /* Logs the message and aborts the process. Use it when an invariant is broken. */
 void trace_fatal(const char *module, const char *format, ...)
     __attribute__((format(printf, 2, 3), noreturn));
-
-#endif

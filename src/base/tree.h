@@ -2,8 +2,7 @@
  *
  * The caller gives each node a priority, which is a hash of its key, so that the shape of the tree depends only on its
  * contents. The tree is not thread-safe. */
-#ifndef LOGSHIP_BASE_TREE_H
-#define LOGSHIP_BASE_TREE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -28,5 +27,3 @@ struct tree_node *tree_next(const struct tree_node *node);
 /* Inserts the node. Its key must not be in the tree yet. */
 void tree_insert(struct tree *t, const void *key, struct tree_node *node, uint32_t priority);
 void tree_remove(struct tree *t, struct tree_node *node);
-
-#endif

@@ -1,6 +1,5 @@
 /* Shortens text without breaking a character. Text that is not UTF-8 cannot be stored in the log or in a keyframe. */
-#ifndef LOGSHIP_BASE_UTF8_CUT_H
-#define LOGSHIP_BASE_UTF8_CUT_H
+#pragma once
 
 #include <stddef.h>
 #include <string.h>
@@ -22,5 +21,3 @@ static inline void utf8_mend_end(char *text)
 {
     text[utf8_whole_length(text, strlen(text))] = '\0';
 }
-
-#endif

@@ -4,8 +4,7 @@
  *   - Freed memory, including that of libraries, is overwritten by free() itself (wiping_free.c).
  *   - Buffers that are reused are emptied with buf_wipe.
  *   - After an erasure, each thread drops its caches and overwrites its stack. */
-#ifndef LOGSHIP_BASE_WIPE_H
-#define LOGSHIP_BASE_WIPE_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -24,5 +23,3 @@ void buf_wipe(struct buf *b);
  * call it from a timer rather than an I/O callback, because the stack frame of libuv's poll function is large and
  * mostly retains old data. */
 void wipe_stack(void);
-
-#endif

@@ -7,8 +7,7 @@
  * A unit is roughly a nanosecond of an optimized build. The count depends neither on the machine's load nor on
  * sanitizers, so tests can assert it. It varies slightly with the seed of the hash tables, so the simulation must not
  * make decisions by it. */
-#ifndef LOGSHIP_BASE_WORK_H
-#define LOGSHIP_BASE_WORK_H
+#pragma once
 
 #include <stdint.h>
 
@@ -33,5 +32,3 @@ __attribute__((no_sanitize("undefined"))) static inline void work_add(uint64_t u
 {
     __atomic_store_n(&work_counter, work_counter + units, __ATOMIC_RELAXED);
 }
-
-#endif

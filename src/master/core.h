@@ -6,8 +6,7 @@
  * from the options, calls core_tick at every heartbeat, and calls core_turn after anything has happened. Time and
  * randomness come from `host`. Frames are sent through `net`, writes go through `disk`, and long jobs run through
  * `bulk`. Edge threads use only core->gate.gate and core->remotes. */
-#ifndef LOGSHIP_MASTER_CORE_H
-#define LOGSHIP_MASTER_CORE_H
+#pragma once
 
 #include "actors/admission/rule_index.h"
 #include "actors/controllers/controllers.h"
@@ -263,5 +262,3 @@ static inline uint64_t core_now_ms(struct core *core)
 {
     return core->host->monotonic_ms(core->host);
 }
-
-#endif

@@ -8,8 +8,7 @@
  *
  * The threads share only inboxes. Edges send queries and commands through the gate (core/core_gate.c), and the core
  * sends all changes to the edges (core/feed_publisher.c). */
-#ifndef LOGSHIP_MASTER_MASTER_H
-#define LOGSHIP_MASTER_MASTER_H
+#pragma once
 
 #include "api/api.h"
 #include "master/core.h"
@@ -59,5 +58,3 @@ enum { MASTER_REMOVED = 1, MASTER_CHANGES_ROLE };
  * start again as a voter or follower, or when a new master must start again with the cluster's settings. Its threads
  * still run then, so the caller must replace the process. */
 int master_run(const struct master_options *options, struct error *err);
-
-#endif

@@ -4,8 +4,7 @@
  * connections to the masters; their pods have no containers, and only report statuses. Both functions block until
  * SIGTERM or SIGINT. Unless the machine is shutting down, a node that stops leaves its containers running, and takes
  * them over when it starts again with the same directory. */
-#ifndef LOGSHIP_NODE_NODE_H
-#define LOGSHIP_NODE_NODE_H
+#pragma once
 
 #include "base/error.h"
 
@@ -113,5 +112,3 @@ struct simnodes_options {
 int simnodes_run(const struct simnodes_options *options, struct error *err);
 /* Returns E_INVALID, with the reason in the error text, if this machine cannot simulate that many nodes. */
 int simnodes_count_check(unsigned long long count, struct error *err);
-
-#endif

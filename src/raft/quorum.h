@@ -22,8 +22,7 @@
  * network), never from inside any other function. Any callback may call any function in this header. fsm.apply,
  * fsm.restore and fsm.keyframe run inside a libraft call, so the requests that they make are carried out just after it
  * returns. */
-#ifndef LOGSHIP_RAFT_QUORUM_H
-#define LOGSHIP_RAFT_QUORUM_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/host.h"
@@ -287,5 +286,3 @@ bool quorum_is_up(const struct quorum *q, uint64_t id);
 /* Returns the number of counters, and points to their names and values. They count how often each guard and rare branch
  * ran (for example "S2_clamped"), for tests and metrics. */
 unsigned quorum_marks(const struct quorum *q, const char *const **names, const uint64_t **counts);
-
-#endif

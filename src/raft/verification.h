@@ -1,7 +1,6 @@
 /* A leader verifies a keyframe before it offers it to a follower. For a large one, that would block the core thread or
  * the committer long enough to lose the leadership, so the application lends the quorum another thread. */
-#ifndef LOGSHIP_RAFT_VERIFICATION_H
-#define LOGSHIP_RAFT_VERIFICATION_H
+#pragma once
 
 struct quorum;
 struct verification;
@@ -13,5 +12,3 @@ typedef void verification_submit_fn(void *ctx, struct verification *v);
 void quorum_set_verifier(struct quorum *q, verification_submit_fn *submit, void *ctx);
 void verification_run(struct verification *v);
 void verification_done(struct verification *v);
-
-#endif

@@ -10,8 +10,7 @@
  * DISK_CALL may fail, and its status is passed to `done` unchanged.
  *
  * The job and everything it points to belong to the disk until `done` is called. */
-#ifndef LOGSHIP_STORE_DISK_H
-#define LOGSHIP_STORE_DISK_H
+#pragma once
 
 #include "base/inbox.h"
 #include "store/store.h"
@@ -44,5 +43,3 @@ struct disk {
     /* The store itself, for reading and for the hard state, which is written synchronously. */
     struct store *store;
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* Counters for the store's rare code paths, which handle damage, a full disk or a crash. The simulation must reach each
  * of them. The counters are per process, not per store, and any thread may use them. Do not add one to a path that
  * every commit takes. */
-#ifndef LOGSHIP_STORE_MARKS_H
-#define LOGSHIP_STORE_MARKS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -25,5 +24,3 @@ enum store_mark {
 
 void store_mark(enum store_mark which);
 uint64_t store_marked(enum store_mark which);
-
-#endif

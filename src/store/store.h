@@ -56,8 +56,7 @@
  * the writer. A process can open a directory only once, whether for reading or writing, and gets E_LOCKED the second
  * time, so its threads must share the handle. All functions are synchronous, and "durable" means that the data is
  * synced when the function returns. */
-#ifndef LOGSHIP_STORE_STORE_H
-#define LOGSHIP_STORE_STORE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/digest.h"
@@ -332,5 +331,3 @@ bool store_is_in_place(struct store *s);
  * `damage` set) and for progress messages. Returns 0 or E_CORRUPT. */
 typedef void store_report_fn(void *ctx, bool damage, const char *line);
 int store_verify(struct store *s, store_report_fn *report, void *ctx, struct error *err);
-
-#endif

@@ -5,8 +5,7 @@
  * log read or a page check. A process must not open an LMDB environment twice, because closing one handle would drop
  * the file locks of the other. All readers and the writer therefore share the handle in `struct segment`, whose
  * reference count keeps it open after the segment has left the table. */
-#ifndef LOGSHIP_STORE_STORE_INTERNAL_H
-#define LOGSHIP_STORE_STORE_INTERNAL_H
+#pragma once
 
 #include "base/files.h"
 #include "base/histogram.h"
@@ -145,5 +144,3 @@ uint64_t space_free_bytes(const struct store *s);
 /* The advice that error messages give for a master whose data cannot be trusted. */
 #define STORE_REPLACE_ADVICE                                                                       \
     "`logship master replace` replaces it by an empty master under a new id"
-
-#endif

@@ -13,8 +13,7 @@
  *   checks/    what must hold, during a run and at its end
  *   sites/     the profiles with several sites, which have their own clients and checks
  *   runner/    the command line; many seeds */
-#ifndef LOGSHIP_TESTS_SIM_SIM_H
-#define LOGSHIP_TESTS_SIM_SIM_H
+#pragma once
 
 #include "checks/checks.h"
 #include "checks/lies.h"
@@ -107,5 +106,3 @@ struct sim {
 
 void sim_open(struct sim *s, uint64_t seed); /* profile_choose comes first */
 void sim_behavior(struct sim *s); /* runs the whole seed; a violation ends it in sim_fail */
-
-#endif

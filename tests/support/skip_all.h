@@ -1,6 +1,5 @@
 /* Reports every test of a program as skipped, so that scripts/test counts each. */
-#ifndef LOGSHIP_TESTS_SUPPORT_SKIP_ALL_H
-#define LOGSHIP_TESTS_SUPPORT_SKIP_ALL_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,5 +14,3 @@ static inline int skip_all(const struct CMUnitTest *tests, size_t count, const c
         print_message("[  SKIPPED ] %s: %s\n", tests[i].name, reason);
     return 0;
 }
-
-#endif

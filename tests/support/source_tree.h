@@ -1,6 +1,5 @@
 /* Where this checkout is, for tests that use its files. */
-#ifndef LOGSHIP_TESTS_SUPPORT_SOURCE_TREE_H
-#define LOGSHIP_TESTS_SUPPORT_SOURCE_TREE_H
+#pragma once
 
 #include "base/mem.h"
 
@@ -22,5 +21,3 @@ static inline char *source_tree(void)
     path[strlen(path) - strlen(own)] = '\0';
     return path;
 }
-
-#endif

@@ -8,8 +8,7 @@
  * The result for a pod body is cached per namespace until an object that it depends on changes, so ten thousand pods
  * from one template are admitted only once. The actor system (actors/system/system.c) owns the admission state, and
  * only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
-#define LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
+#pragma once
 
 #include "actors/objects/command/decision.h"
 #include "kube/admission/webhook/rules.h"
@@ -77,5 +76,3 @@ const struct role_journal *admission_roles(const struct admission *a);
 struct quotas;
 /* Returns the quota accounting, for the controller that writes the status of ResourceQuotas. */
 struct quotas *admission_quotas(struct admission *a);
-
-#endif

@@ -1,7 +1,6 @@
 /* Caches the admission results of new pods, so that pods with the same spec are admitted only once in each namespace.
  * The cache has a size limit and is cleared when it is full. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ADMISSION_CACHE_H
-#define LOGSHIP_ACTORS_ADMISSION_ADMISSION_CACHE_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -36,5 +35,3 @@ void admission_cache_keep_recent(struct admission_cache *c, istr ns, struct doc 
 void admission_cache_drop_namespace(struct admission_cache *c, istr ns);
 void admission_cache_clear(struct admission_cache *c);
 void admission_cache_free(struct admission_cache *c);
-
-#endif

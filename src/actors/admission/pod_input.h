@@ -2,8 +2,7 @@
  *
  * The plugins run on the reduced body, so their result cannot depend on anything else. It is therefore cached for all
  * pods that differ only in their labels, owners, managedFields or other annotations. These functions do no I/O. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_POD_INPUT_H
-#define LOGSHIP_ACTORS_ADMISSION_POD_INPUT_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -12,5 +11,3 @@ struct doc *pod_input_of(const struct doc *body);
 /* Returns a new document, which is `body` with the spec and the annotations of `admitted`, the result of running the
  * plugins on the reduced body. */
 struct doc *pod_input_merge(const struct doc *body, const struct doc *admitted);
-
-#endif

@@ -1,8 +1,7 @@
 /* Records the most recent changes to roles and role bindings. Expressions in admission policies can query the
  * authorizer, so the code that evaluates them keeps its own table of roles. With this journal, the cost of updating
  * that table is proportional to the number of changes. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ROLE_JOURNAL_H
-#define LOGSHIP_ACTORS_ADMISSION_ROLE_JOURNAL_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -34,5 +33,3 @@ struct role_update {
  * result with role_update_free. */
 struct role_update role_journal_read(const struct role_journal *j, struct world *w, uint64_t known);
 void role_update_free(struct role_update *u);
-
-#endif

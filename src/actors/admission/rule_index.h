@@ -2,8 +2,7 @@
  * the API group and the resource, and caches the result per kind, because most writes match no rule and should not pay
  * for the lookup. Versions, selectors and match conditions are checked later, by the code that runs the webhooks and
  * policies. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_RULE_INDEX_H
-#define LOGSHIP_ACTORS_ADMISSION_RULE_INDEX_H
+#pragma once
 
 #include "actors/objects/command/review.h"
 
@@ -53,5 +52,3 @@ unsigned rule_index_phases(struct rule_index *x, const struct rule_target *targe
 /* Fills r->configurations with references to the webhook configurations, policies and bindings that match the
  * review. */
 void rule_index_list(struct rule_index *x, struct review *r);
-
-#endif

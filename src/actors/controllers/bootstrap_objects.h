@@ -1,6 +1,5 @@
 /* The table of objects that every cluster has from the start. The controller in bootstrap.c creates them. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_BOOTSTRAP_OBJECTS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_BOOTSTRAP_OBJECTS_H
+#pragma once
 
 #include "actors/system/system.h"
 
@@ -47,5 +46,3 @@ struct doc *bootstrap_object_body(const struct bootstrap_object *o, const struct
 struct doc *masters_service(const struct bootstrap_info *f, unsigned number);
 struct doc *masters_endpoints(const struct bootstrap_info *f, unsigned number);
 struct doc *masters_slice(const struct bootstrap_info *f, unsigned number);
-
-#endif

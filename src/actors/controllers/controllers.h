@@ -63,8 +63,7 @@
  *   then replays the log and compares the states. The build finds new tests automatically, and
  *   `scripts/test actors/replicaset` runs a single one. The simulation (tests/sim) runs the controllers under
  *   injected faults. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_CONTROLLERS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_CONTROLLERS_H
+#pragma once
 
 #include "actors/controllers/common/controller.h"
 
@@ -112,5 +111,3 @@ void controllers_set_terminated_pods_max(struct controllers *c, uint32_t count);
 /* Reconciles the objects that depend on the token issuer's keys and certificates or on system_options.api_addresses.
  * Call it when one of those has changed. */
 void controllers_resync(struct controllers *c);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides which of the names in a CustomResourceDefinition's spec are accepted, by checking them for conflicts within
  * the API group. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_CRD_NAMES_H
-#define LOGSHIP_ACTORS_CONTROLLERS_CRD_NAMES_H
+#pragma once
 
 #include "actors/controllers/common/actor_index.h"
 
@@ -22,5 +21,3 @@ void crd_names_clear(struct crd_names *index);
  * equals the current status. */
 struct doc *crd_names_status(const struct crd_names *index, const struct object *crd,
                              int64_t now_s);
-
-#endif

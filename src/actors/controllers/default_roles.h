@@ -1,6 +1,5 @@
 /* The default RBAC roles and bindings that every cluster has from the start, as in Kubernetes. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_DEFAULT_ROLES_H
-#define LOGSHIP_ACTORS_CONTROLLERS_DEFAULT_ROLES_H
+#pragma once
 
 #include "proto/object/object.h"
 #include "proto/schema/schema.h"
@@ -16,5 +15,3 @@ struct doc *default_role_body(const struct kind *kind, istr ns, struct str name)
 /* Returns a new reference to the body of a default role or binding, extended by the permissions that were added since
  * the release that created it (role_additions.h). Returns NULL if the object needs no update. */
 struct doc *default_role_upgraded(const struct object *o);
-
-#endif

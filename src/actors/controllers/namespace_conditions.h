@@ -1,7 +1,6 @@
 /* Builds the status conditions of a terminating namespace, which report the remaining objects and the finalizers that
  * block their removal. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_CONDITIONS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_CONDITIONS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -27,5 +26,3 @@ void leftovers_clear(struct leftovers *l);
  * the reason why an object could not be deleted, or NULL. */
 struct doc *namespace_conditions(struct leftovers *l, const struct object *ns, const char *refused,
                                  int64_t now_s);
-
-#endif

@@ -7,8 +7,7 @@
  * A sweep sends one request at a time, and only a few sweeps are active at once. Each additional concurrent request
  * would need a new TLS connection, so deleting many namespaces would overload a server and its node until no request
  * succeeds. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_SWEEP_H
-#define LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_SWEEP_H
+#pragma once
 
 #include "actors/system/system.h"
 #include "base/list.h"
@@ -31,5 +30,3 @@ bool namespace_sweep_is_done(struct namespace_sweep *s, struct namespace_sweeps 
 /* Returns a message that says what blocks the removal of the namespace, or NULL if nothing is known to block it. */
 const char *namespace_sweep_obstacle(const struct namespace_sweep *s);
 void namespace_sweep_free(struct namespace_sweep *s);
-
-#endif

@@ -3,8 +3,7 @@
  * default_roles.tsv holds the current edition of the roles. A role that an older version created gets only the
  * permissions listed here, because any other missing permission was removed by an administrator. When you add a
  * permission to an existing role, also list it here under a new edition. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_ROLE_ADDITIONS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_ROLE_ADDITIONS_H
+#pragma once
 
 #include "proto/schema/schema.h"
 
@@ -22,5 +21,3 @@ struct role_addition {
 };
 extern const struct role_addition role_additions[];
 extern const unsigned role_addition_count;
-
-#endif

@@ -6,8 +6,7 @@
  * records the last owner, so a new leader knows the owner too, and tells its reboot from a clone by the Node's address.
  * A clone of a running machine has the same two IDs, and can be detected only because the owner's connection is still
  * alive (remotes_rival.c). */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_NODE_OWNER_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_NODE_OWNER_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -46,5 +45,3 @@ struct node_claimed {
 /* `status` is the Node status in the new agent's hello, or NULL. */
 enum node_claim node_claim(const struct node_agent *new, const struct doc *status,
                            const struct node_claimed *by);
-
-#endif

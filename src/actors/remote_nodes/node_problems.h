@@ -3,8 +3,7 @@
  *
  * This subscriber stores only the names of those nodes, so a query is cheap even in a cluster with 100,000 healthy
  * nodes. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_NODE_PROBLEMS_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_NODE_PROBLEMS_H
+#pragma once
 
 #include "actors/system/gate_status.h"
 
@@ -17,5 +16,3 @@ void node_problems_free(struct node_problems *t);
 /* Fills in status->nodes with the numbers of all nodes, ready nodes and nodes with a problem, and with the conditions
  * of the alphabetically first GATE_NODES_MAX nodes that have a problem. */
 void node_problems_report(const struct node_problems *t, struct gate_status *status);
-
-#endif

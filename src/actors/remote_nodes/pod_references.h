@@ -1,6 +1,5 @@
 /* Finds the ConfigMaps and Secrets that a pod refers to. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_POD_REFERENCES_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_POD_REFERENCES_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -8,5 +7,3 @@
  * points into the pod's spec. */
 typedef void pod_reference_fn(void *ctx, const struct kind *kind, struct str name);
 void pod_references_each(struct mp spec, pod_reference_fn *fn, void *ctx);
-
-#endif

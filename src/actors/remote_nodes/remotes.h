@@ -9,8 +9,7 @@
  * Heartbeats go to the node lifecycle controller, and the CPU and memory usage that they carry goes to system_usage.
  * Neither is written to the log. A closed connection has no effect by itself: either the node reconnects, or its
  * heartbeats stop arriving. Only the core thread may call these functions, unless a comment says otherwise. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_H
+#pragma once
 
 #include "actors/remote_nodes/node_owner.h"
 #include "actors/system/system.h"
@@ -126,5 +125,3 @@ void remote_report_free(struct remote_report *report);
 bool remotes_have_work(const struct remotes *r);
 /* Returns the number of connected nodes. */
 size_t remotes_connected(const struct remotes *r);
-
-#endif

@@ -1,7 +1,6 @@
 /* Internals shared by remotes.c (the index), remotes_messages.c (messages to nodes), remotes_hello.c (connecting
  * nodes), remotes_report.c (their other reports) and the other remotes_*.c files. Only the core thread may use them. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_INTERNAL_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/recorder.h"
 #include "actors/remote_nodes/remotes.h"
@@ -131,5 +130,3 @@ void remotes_stop_joining(struct remotes *r, struct remote *remote);
 void remotes_redirect_some(struct remotes *r);
 /* Turns the node status in a report, if it has one, into a command (remotes_report.c). */
 void remotes_report_node(struct remotes *r, struct remote *remote, struct remote_report *report);
-
-#endif

@@ -1,6 +1,5 @@
 /* Asks a node to open a tunnel (proto/node/tunnel.h). Only the core thread may call this function. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_TUNNEL_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_TUNNEL_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -25,5 +24,3 @@ struct tunnel_request {
 /* Sends the ticket to the node, unless it has already been sent on the node's current link. Call it repeatedly while
  * the tunnel is awaited, because the link may turn out to be broken and be replaced. */
 enum tunnel_outlook remotes_request_tunnel(struct remotes *r, struct tunnel_request *request);
-
-#endif

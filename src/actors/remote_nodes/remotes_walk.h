@@ -1,7 +1,6 @@
 /* Reads the index of nodes: which are connected to this leader, and which pods are bound to one. Only the core thread
  * may call these functions. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_WALK_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_WALK_H
+#pragma once
 
 #include "base/str.h"
 
@@ -19,5 +18,3 @@ const char *remotes_agent_address(struct remotes *r, istr name);
  * They are sorted by namespace and name. Returns false if the world has no such index, as in a replay. */
 bool remotes_list_pods(struct world *w, struct str node, istr ns, struct object ***pods,
                        size_t *count);
-
-#endif

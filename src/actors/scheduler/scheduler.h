@@ -11,8 +11,7 @@
  *
  * scheduler.c tracks changes to the world, schedule.c and at_once.c place pods, and report.c reports unschedulable
  * pods. ranking/placer.h chooses nodes, and pods/queue.h holds the waiting pods. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_H
-#define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_H
+#pragma once
 
 #include "actors/scheduler/ranking/scoring_strategy.h"
 #include "actors/system/system.h"
@@ -28,5 +27,3 @@ size_t scheduler_pending(const struct scheduler *s);
 void scheduler_sweep(struct scheduler *s, size_t slots);
 /* Appends the scheduler's metrics, using the same names as Kubernetes (base/metric_text.h). */
 void scheduler_put_metrics(const struct scheduler *s, struct buf *out);
-
-#endif

@@ -8,8 +8,7 @@
  *   evict.c           preempts other pods for them
  *   coverage.c        tracks which pods the PodDisruptionBudgets cover
  *   report.c          reports pods that fit on no node */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
-#define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/recorder.h"
@@ -174,5 +173,3 @@ void report_queue_group(struct scheduler *s, struct pod_group *group);
 char *report_explain(struct scheduler *s, struct pod_group *group);
 /* Restarts reporting for every group, because a new leader does not know what the previous one reported. */
 void report_restart(struct scheduler *s);
-
-#endif

@@ -1,8 +1,7 @@
 /* HTTP calls that controllers make to aggregated API servers, kubelets and other clusters. The core thread does no I/O,
  * so it hands each call to another thread and receives the response like any other input. The log records only what the
  * controller does with the response. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_API_CALL_H
-#define LOGSHIP_ACTORS_SYSTEM_API_CALL_H
+#pragma once
 
 #include "actors/system/system.h"
 
@@ -69,5 +68,3 @@ void api_call_start(struct system *s, struct api_call *c, void (*done)(struct ap
 void api_call_end(struct api_call *c);
 /* Returns the groups of a calling user as a NULL-terminated array. */
 const char *const *api_call_groups(const char *user);
-
-#endif

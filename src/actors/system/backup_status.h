@@ -1,6 +1,5 @@
 /* The state of the scheduled backups, as the leader reports it to the other masters and to `logship status`. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_BACKUP_STATUS_H
-#define LOGSHIP_ACTORS_SYSTEM_BACKUP_STATUS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -21,5 +20,3 @@ struct backup_status {
     /* The revision of the schedule if the backup that it asks for is failing, and otherwise 0. */
     uint64_t failed_revision;
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* Translates between a command and the equivalent API request, which is what admission webhooks and policies evaluate.
  * For a controller's command, it is the request that the corresponding Kubernetes controller would send. This code does
  * no I/O. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_COMMAND_REQUEST_H
-#define LOGSHIP_ACTORS_SYSTEM_COMMAND_REQUEST_H
+#pragma once
 
 #include "actors/admission/rule_index.h"
 
@@ -17,5 +16,3 @@ struct review *command_request_review(const struct command *c, const struct rule
                                       enum review_phase phase);
 /* Applies to the command the changes that the mutating phase made to its request. */
 void command_request_apply(struct command *c, const struct review *r);
-
-#endif

@@ -5,8 +5,7 @@
  * and takes references to the immutable object versions that it needs. The `done` callback then runs on the thread that
  * posted the query, called its home thread. Commands travel the same way. Every edge thread may also listen to the
  * feed, which delivers all changes in order, in batches that the listeners share. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_GATE_H
-#define LOGSHIP_ACTORS_SYSTEM_GATE_H
+#pragma once
 
 #include "actors/system/system.h"
 #include "base/clock.h"
@@ -238,5 +237,3 @@ static inline void gate_snapshot(struct gate *g, struct snapshot_query *p)
 {
     g->snapshot(g, p);
 }
-
-#endif

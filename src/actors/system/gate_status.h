@@ -2,8 +2,7 @@
  * /logship/status, /metrics and /readyz. The gate's `status` function fills it in on the core thread, and
  * gate_status_free releases it. Strings are allocated rather than fixed in size, because truncating a message would cut
  * off the remedy at its end. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_GATE_STATUS_H
-#define LOGSHIP_ACTORS_SYSTEM_GATE_STATUS_H
+#pragma once
 
 #include "actors/system/backup_status.h"
 #include "base/digest.h"
@@ -129,5 +128,3 @@ struct gate_status {
 /* Returns a copy of the text that lives as long as the status. */
 const char *gate_status_keep(struct gate_status *s, struct str text);
 void gate_status_free(struct gate_status *s);
-
-#endif

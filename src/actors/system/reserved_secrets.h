@@ -2,8 +2,7 @@
  * (master/settings/stored_settings.h). A change to them can hand the cluster over to another site or turn authorization
  * off, so only the masters themselves write them, and admission webhooks do not see those writes. A user's Secret that
  * merely has the same name does not count. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_RESERVED_SECRETS_H
-#define LOGSHIP_ACTORS_SYSTEM_RESERVED_SECRETS_H
+#pragma once
 
 #include "actors/objects/command/command.h"
 
@@ -28,5 +27,3 @@ struct object *settings_secret_find(struct world *w);
 const struct reserved_secret *reserved_secret_of(const struct object *o);
 /* Returns the reserved Secret that the command would create, change or delete, or NULL. */
 const struct reserved_secret *reserved_secret_of_command(struct world *w, const struct command *c);
-
-#endif

@@ -10,8 +10,7 @@
  * The queues are bounded. At most mailbox_max commands wait for one actor, and at most backlog_max wait for space in a
  * batch; further commands are rejected with 429. The system runs only on the core thread, and gets time and randomness
  * from the host. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_SYSTEM_H
-#define LOGSHIP_ACTORS_SYSTEM_SYSTEM_H
+#pragma once
 
 #include "actors/admission/role_journal.h"
 #include "actors/objects/command/command.h"
@@ -171,5 +170,3 @@ struct system_load {
     uint64_t entries, events;
 };
 struct system_load system_load(const struct system *s);
-
-#endif

@@ -1,6 +1,5 @@
 /* The actor system's internal state, and the steps of processing a command that its source files share. */
-#ifndef LOGSHIP_ACTORS_SYSTEM_SYSTEM_INTERNAL_H
-#define LOGSHIP_ACTORS_SYSTEM_SYSTEM_INTERNAL_H
+#pragma once
 
 #include "actors/admission/admission.h"
 #include "actors/admission/rule_index.h"
@@ -136,5 +135,3 @@ bool batch_waits(struct system *s, uint64_t now_ms);
 void batch_propose(struct system *s);
 /* Rejects the commands in the open batch, because this master is no longer the leader. */
 void batch_abandon(struct system *s);
-
-#endif

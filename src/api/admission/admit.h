@@ -3,8 +3,7 @@
  *
  * A request that matches no rule costs only one table lookup. That table is only as current as this master's state, so
  * the leader checks again and returns any command that has skipped a required phase. The request is then restarted. */
-#ifndef LOGSHIP_API_ADMISSION_ADMIT_H
-#define LOGSHIP_API_ADMISSION_ADMIT_H
+#pragma once
 
 #include "actors/objects/command/review.h"
 #include "api/server/request.h"
@@ -36,5 +35,3 @@ void admit_describe(struct request *r, struct mp delete_options);
 /* Adds to the command the phases that are already complete and, if any remain, the data that admit_describe recorded.
  * It also sets can_restart, so that the leader may return the command for another round of admission. */
 void admit_mark_command(const struct request *r, struct command *c);
-
-#endif

@@ -6,8 +6,7 @@
  *   merged.c       serves the responses that include those documents
  *   backend.h      manages the connections to the servers
  *   api_calls.h    makes calls on behalf of controllers */
-#ifndef LOGSHIP_API_AGGREGATION_AGGREGATION_H
-#define LOGSHIP_API_AGGREGATION_AGGREGATION_H
+#pragma once
 
 #include "api/routing/api_services.h"
 #include "api/server/request.h"
@@ -31,5 +30,3 @@ void aggregation_with_documents(struct request *r, enum service_document which,
 
 /* Returns the instance's connection pool, creating it on first use. */
 struct backends *aggregation_backends(struct api *a);
-
-#endif

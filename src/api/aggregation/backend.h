@@ -3,8 +3,7 @@
  *
  * A connection is reused for a few seconds and then closed, so that requests follow changes in the Service's endpoints.
  * The pool may be used only on the thread of its event loop. */
-#ifndef LOGSHIP_API_AGGREGATION_BACKEND_H
-#define LOGSHIP_API_AGGREGATION_BACKEND_H
+#pragma once
 
 #include "api/connect/service_dialer.h"
 #include "proto/object/object.h"
@@ -45,5 +44,3 @@ struct backend_call {
 /* Starts the call. If it returns an error, `done` is not called. */
 int backend_call(struct backends *all, const struct object *service, struct backend_call *c,
                  struct error *err);
-
-#endif

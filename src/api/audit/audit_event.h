@@ -1,6 +1,5 @@
 /* Formats events for the Kubernetes audit log (audit.k8s.io/v1) as lines of JSON. This code does no I/O. */
-#ifndef LOGSHIP_API_AUDIT_AUDIT_EVENT_H
-#define LOGSHIP_API_AUDIT_AUDIT_EVENT_H
+#pragma once
 
 #include "api/audit/audit_policy.h"
 
@@ -37,5 +36,3 @@ void audit_put_document(struct mp document, bool without_managed_fields, struct 
  * followed by the IP address of the connection's `peer`, which has the form "10.0.0.7:52110". */
 void audit_put_addresses(struct str forwarded_for, struct str real_ip, struct str peer,
                          struct buf *json);
-
-#endif

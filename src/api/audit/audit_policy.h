@@ -1,7 +1,6 @@
 /* Kubernetes audit policies (audit.k8s.io/v1), which determine the requests that are recorded, at which stages, and in
  * how much detail. This code does no I/O. A policy is immutable, so any thread may read it. */
-#ifndef LOGSHIP_API_AUDIT_AUDIT_POLICY_H
-#define LOGSHIP_API_AUDIT_AUDIT_POLICY_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -52,5 +51,3 @@ void audit_policy_free(struct audit_policy *p); /* `p` may be NULL. */
  * recorded. */
 struct audit_verdict audit_policy_decide(const struct audit_policy *p,
                                          const struct audit_subject *s);
-
-#endif

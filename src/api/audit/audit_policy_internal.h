@@ -1,6 +1,5 @@
 /* The parsed form of an audit policy, which audit_policy_parse.c builds and audit_policy.c evaluates. */
-#ifndef LOGSHIP_API_AUDIT_AUDIT_POLICY_INTERNAL_H
-#define LOGSHIP_API_AUDIT_AUDIT_POLICY_INTERNAL_H
+#pragma once
 
 #include "api/audit/audit_policy.h"
 
@@ -17,5 +16,3 @@ struct audit_policy {
     unsigned count;
     unsigned omitted; /* The stages in the policy's top-level `omitStages` field. */
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* The state of the Kubernetes audit log that all edge threads of a master share: the policy, the backends that receive
  * events, and the event counters. Any thread may use it. */
-#ifndef LOGSHIP_API_AUDIT_AUDIT_TRAIL_H
-#define LOGSHIP_API_AUDIT_AUDIT_TRAIL_H
+#pragma once
 
 #include "api/audit/audit_policy.h"
 
@@ -31,5 +30,3 @@ struct audit_verdict audit_trail_decide(struct audit_trail *t, const struct audi
 void audit_trail_send(struct audit_trail *t, struct str line);
 
 void audit_trail_put_metrics(const struct audit_trail *t, struct buf *out);
-
-#endif

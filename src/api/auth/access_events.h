@@ -6,8 +6,7 @@
  * Reads of old Secrets are exempt from these limits: their Event is in
  * the log before the client gets the response. Shells, port-forwards, reads of live Secrets and tokens follow separate
  * rules (access_recorder.h). This module may be used only on the instance's thread. */
-#ifndef LOGSHIP_API_AUTH_ACCESS_EVENTS_H
-#define LOGSHIP_API_AUTH_ACCESS_EVENTS_H
+#pragma once
 
 #include "api/auth/roles/rbac.h"
 #include "api/server/request.h"
@@ -50,5 +49,3 @@ void access_note_request(struct request *r, const struct access_record *access,
  * requested the token, the request is only counted in a shared Event, and `then` is called immediately. The token's ID
  * is the request ID. */
 void access_note_token(struct request *r, const struct object *account, request_handler *then);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * If the same caller repeats a Secret read within five minutes, the repetitions are only counted and later reported in
  * one additional Event. The recorder may be used only on the instance's thread. */
-#ifndef LOGSHIP_API_AUTH_ACCESS_RECORDER_H
-#define LOGSHIP_API_AUTH_ACCESS_RECORDER_H
+#pragma once
 
 #include "api/server/request.h"
 #include "proto/log/access_record.h"
@@ -21,5 +20,3 @@ void access_recorder_tick(struct access_recorder *t, uint64_t now_ms);
 /* Records an access by the request's user. Calls `then`, either immediately or later, unless the client disconnects. */
 void access_recorder_add(struct access_recorder *t, struct request *r, struct access_record access,
                          request_handler *then);
-
-#endif

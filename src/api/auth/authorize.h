@@ -1,6 +1,5 @@
 /* Authorizes requests, and rejects forbidden ones with the same messages as Kubernetes. */
-#ifndef LOGSHIP_API_AUTH_AUTHORIZE_H
-#define LOGSHIP_API_AUTH_AUTHORIZE_H
+#pragma once
 
 #include "api/auth/authorizer.h"
 #include "api/server/request.h"
@@ -58,5 +57,3 @@ struct request_user {
 };
 void request_user_init(struct request_user *u, struct request *r);
 void request_user_free(struct request_user *u);
-
-#endif

@@ -4,8 +4,7 @@
  * It may be used only on the instance's thread. After a start or a feed reset, and until the table has been loaded,
  * everyone except members of system:masters gets a 503. The initial load is linearizable, so a master that returns
  * after downtime does not apply outdated roles. */
-#ifndef LOGSHIP_API_AUTH_AUTHORIZER_H
-#define LOGSHIP_API_AUTH_AUTHORIZER_H
+#pragma once
 
 #include "api/auth/roles/rbac.h"
 
@@ -31,5 +30,3 @@ enum verdict authorizer_decide(const struct authorizer *z, const struct rbac_use
                                const struct rbac_access *a, struct buf *why);
 /* Returns the RBAC table, or NULL if there is no authorizer or the table has not been loaded yet. */
 const struct rbac *authorizer_table(const struct authorizer *z);
-
-#endif

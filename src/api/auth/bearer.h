@@ -1,7 +1,6 @@
 /* Authenticates signed bearer tokens: service account tokens, node tokens and OpenID Connect ID tokens. The static
  * tokens of the --tokens file are handled in credentials/auth.h. */
-#ifndef LOGSHIP_API_AUTH_BEARER_H
-#define LOGSHIP_API_AUTH_BEARER_H
+#pragma once
 
 #include "api/auth/credentials/auth.h"
 #include "api/auth/oidc/oidc.h"
@@ -21,5 +20,3 @@ static inline bool bearer_admits_body(struct api *a, struct http_exchange *x)
     return account_token_is_signed(a, token) ||
            oidc_admits_body(a->oidc, token, http_header(x, "Content-Length"));
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* Describes the caller of a request: who was authenticated, with which credential, from which address, and what they
  * requested. The log stores this record for every write (proto/log/callers.h), and Kubernetes audit events report the
  * same information (server/request_audit.h). */
-#ifndef LOGSHIP_API_AUTH_CALLER_H
-#define LOGSHIP_API_AUTH_CALLER_H
+#pragma once
 
 #include "api/auth/credentials/account_token.h"
 #include "api/auth/roles/rbac.h"
@@ -18,5 +17,3 @@ void caller_record(struct request *r, struct str verb);
  * token the client presented, or NULL. `open` means that the path needs no authentication. */
 void caller_audit(struct request *r, const struct account_user *account,
                   const struct rbac_access *access, bool open);
-
-#endif

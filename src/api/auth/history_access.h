@@ -1,7 +1,6 @@
 /* Authorizes requests that read history. `get` on the request's path gives access to the history of the whole cluster.
  * Otherwise, `get` on namespaces/past gives access to the history of the one namespace that the request names. */
-#ifndef LOGSHIP_API_AUTH_HISTORY_ACCESS_H
-#define LOGSHIP_API_AUTH_HISTORY_ACCESS_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -11,5 +10,3 @@
 void history_authorize(struct request *r, struct str ns, request_handler *then);
 /* Returns the namespace that the parameters of a history query name, or an empty string. */
 struct str history_query_namespace(struct request *r);
-
-#endif

@@ -2,8 +2,7 @@
  * Impersonate-Uid and Impersonate-Extra-KEY. The client needs the `impersonate` verb on each user, group and extra that
  * it names. The request is then authorized with the impersonated user's permissions and recorded under that user's
  * name. */
-#ifndef LOGSHIP_API_AUTH_IMPERSONATE_H
-#define LOGSHIP_API_AUTH_IMPERSONATE_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -17,5 +16,3 @@ bool impersonate(struct request *r);
 uint32_t impersonate_put_groups(struct request *r, struct str user, struct buf *out);
 /* Appends the UserInfo of the request's user, with the groups and extras from the impersonation headers. */
 void impersonate_put_user(struct request *r, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* Aggregates user actions before they are written as Events (access_events.h). Identical actions by one user share one
  * pending event. The number of pending events is limited both in total and per user, so that nobody can hide the
  * actions of others behind a flood of their own requests. */
-#ifndef LOGSHIP_API_AUTH_PENDING_EVENTS_H
-#define LOGSHIP_API_AUTH_PENDING_EVENTS_H
+#pragma once
 
 #include "actors/objects/command/command.h"
 #include "base/map.h"
@@ -51,5 +50,3 @@ void pending_events_clear(struct pending_events *all);
  * Takes ownership of `body`. */
 struct command *access_event_command(const struct request_id *request, struct doc *client,
                                      struct doc *body);
-
-#endif

@@ -1,11 +1,8 @@
 /* Detects requests that reveal live Secrets, for `--audit secret-reads`. */
-#ifndef LOGSHIP_API_AUTH_SECRET_READS_H
-#define LOGSHIP_API_AUTH_SECRET_READS_H
+#pragma once
 
 #include "api/server/request.h"
 
 /* Records the request if it reveals Secrets, and calls `then` as access_note_request does. Call it for every authorized
  * request for Secrets. */
 void secret_read_record(struct request *r, uint32_t verb, request_handler *then);
-
-#endif

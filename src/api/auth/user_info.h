@@ -1,7 +1,6 @@
 /* Encodes users and their groups as a Kubernetes UserInfo, which is the msgpack map {"username", "uid", "groups",
  * "extra"}. */
-#ifndef LOGSHIP_API_AUTH_USER_INFO_H
-#define LOGSHIP_API_AUTH_USER_INFO_H
+#pragma once
 
 #include "api/auth/credentials/account_token.h"
 #include "api/auth/credentials/auth.h"
@@ -18,5 +17,3 @@ void user_info_put_requester(struct request *r, struct buf *out);
 /* Appends the UserInfo for a write or connect request. Unlike user_info_put_requester, it includes the UID and the
  * extras that the credential provides. */
 void user_info_put_writer(struct request *r, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* A viewer checks what a client is currently allowed to read. It serves responses that cover many objects and continue
  * after the request was authorized, such as GET /logship/log. */
-#ifndef LOGSHIP_API_AUTH_VIEWER_H
-#define LOGSHIP_API_AUTH_VIEWER_H
+#pragma once
 
 #include "base/str.h"
 
@@ -26,5 +25,3 @@ bool viewer_may_read(const struct viewer *v, const struct kind *kind, struct str
 /* Returns whether the client may read a Secret's earlier values. This requires a separate permission, `get` on
  * secrets/past, because those values may still be in use elsewhere. */
 bool viewer_may_read_old_secret(const struct viewer *v, struct str ns, struct str name);
-
-#endif

@@ -1,7 +1,6 @@
 /* Rewrites the links in an HTML page as it streams through a proxy. Only the values of link attributes such as href are
  * passed to put_link; everything else is copied byte for byte. This code does no I/O. */
-#ifndef LOGSHIP_API_CONNECT_HTML_LINKS_H
-#define LOGSHIP_API_CONNECT_HTML_LINKS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -23,5 +22,3 @@ struct html_links {
 };
 /* Processes the next bytes of the page and appends the result to `out`. A NULL bytes.p marks the end of the page. */
 void html_links_pass(struct html_links *l, struct str bytes, struct buf *out);
-
-#endif

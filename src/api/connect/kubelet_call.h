@@ -1,6 +1,5 @@
 /* Carries out the calls that controllers make to kubelets (actors/system/api_call.h). */
-#ifndef LOGSHIP_API_CONNECT_KUBELET_CALL_H
-#define LOGSHIP_API_CONNECT_KUBELET_CALL_H
+#pragma once
 
 #include "actors/system/api_call.h"
 
@@ -11,5 +10,3 @@ struct uv_loop_s;
  * receives the call with its response. */
 void kubelet_call(struct uv_loop_s *loop, struct tls_config *tls, struct api_call *c,
                   void (*done)(struct api_call *c));
-
-#endif

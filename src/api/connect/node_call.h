@@ -1,7 +1,6 @@
 /* Forwards a request to the HTTP server of a node, and streams the response to the client as it arrives. A failure
  * before the response starts is reported as a Status. */
-#ifndef LOGSHIP_API_CONNECT_NODE_CALL_H
-#define LOGSHIP_API_CONNECT_NODE_CALL_H
+#pragma once
 
 #include "api/connect/html_links.h"
 #include "api/server/request.h"
@@ -42,5 +41,3 @@ struct node_call {
 struct node_call *node_call_new(struct request *r, enum node_call_kind kind);
 /* Sends the request to this node. */
 void node_call_start(struct request *r, struct str node);
-
-#endif

@@ -4,8 +4,7 @@
  * The direct connection is preferred, because it depends on no other master. A tunnel is requested as soon as the
  * direct connection fails or seems to be dropped by a firewall, and the first of the two to open is used. Nothing is
  * remembered between connections, so a change in the network takes effect immediately. */
-#ifndef LOGSHIP_API_CONNECT_NODE_DIAL_H
-#define LOGSHIP_API_CONNECT_NODE_DIAL_H
+#pragma once
 
 #include "api/connect/service_dialer.h"
 #include "base/error.h"
@@ -28,5 +27,3 @@ typedef void node_dial_then(void *arg, struct conn *c, const struct error *err);
  * the node is evidently unreachable. */
 void node_dial(const struct service_dialer_options *options, const struct node_place *node,
                unsigned timeout_ms, node_dial_then *then, void *arg);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds the container that a log, exec or attach request refers to. This code does no I/O, and its error messages are
  * the same as in Kubernetes. */
-#ifndef LOGSHIP_API_CONNECT_POD_PLACE_H
-#define LOGSHIP_API_CONNECT_POD_PLACE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -12,5 +11,3 @@ int pod_choose_container(const struct object *pod, struct str wanted, struct str
 /* Returns an error unless the container has started and therefore has a log. If `previous` is set, it checks the
  * instance before the last restart. */
 int pod_check_log(const struct object *pod, struct str container, bool previous, struct error *err);
-
-#endif

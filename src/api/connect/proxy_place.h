@@ -1,7 +1,6 @@
 /* Resolves the target of a proxy request, and rewrites the target's redirects for the client. This code does no I/O,
  * and its error messages are the same as in Kubernetes. */
-#ifndef LOGSHIP_API_CONNECT_PROXY_PLACE_H
-#define LOGSHIP_API_CONNECT_PROXY_PLACE_H
+#pragma once
 
 #include "api/connect/node_call.h"
 #include "proto/object/object.h"
@@ -34,5 +33,3 @@ int endpoints_choose(const struct object *endpoints, struct str port_name, uint3
 /* Appends a URL from a Location header or from a link in an HTML page, rewritten for the client. A URL that points to
  * the proxied server is prefixed with the proxy's path. */
 void proxy_put_location(const struct node_call *c, struct str location, struct buf *out);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * A dialer works on any thread that has an event loop and an inbox, and all its functions must be called on that
  * thread. */
-#ifndef LOGSHIP_API_CONNECT_SERVICE_DIALER_H
-#define LOGSHIP_API_CONNECT_SERVICE_DIALER_H
+#pragma once
 
 #include "base/str.h"
 
@@ -40,5 +39,3 @@ struct http_client *service_dialer_client(struct service_dialer *d, struct str n
  * caller frees the address. */
 const struct http_dialer *service_dialer_http(const struct service_dialer *d);
 char *service_dialer_address(struct str ns, struct str name, unsigned port);
-
-#endif

@@ -1,7 +1,6 @@
 /* Resolves a Service to the address that a master must connect to. This code does no I/O, and it uses the error
  * messages of Kubernetes where they exist. */
-#ifndef LOGSHIP_API_CONNECT_SERVICE_PLACE_H
-#define LOGSHIP_API_CONNECT_SERVICE_PLACE_H
+#pragma once
 
 #include "api/connect/node_dial.h"
 #include "base/buf.h"
@@ -26,5 +25,3 @@ struct service_place {
 int service_place_find(struct world *w, struct str ns, struct str name, unsigned port,
                        uint32_t choice, struct service_place *out, struct error *err);
 void service_place_free(struct service_place *p);
-
-#endif

@@ -1,8 +1,7 @@
 /* Implements the subset of SPDY/3.1 that a client needs for a container runtime's exec and attach: opening streams,
  * sending and receiving data, and pings. The reader skips the header blocks in the server's frames, which carry nothing
  * of use here, and returns data as it arrives. Runtimes do not use SPDY's flow control. This code does no I/O. */
-#ifndef LOGSHIP_API_CONNECT_SPDY_FRAMES_H
-#define LOGSHIP_API_CONNECT_SPDY_FRAMES_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -42,5 +41,3 @@ void spdy_put_data(uint32_t id, struct str data, struct buf *out);
 void spdy_put_end(uint32_t id, struct buf *out);
 /* Appends a ping. Each side echoes the other's pings. A client's pings have odd IDs, and a server's have even ones. */
 void spdy_put_ping(uint32_t id, struct buf *out);
-
-#endif

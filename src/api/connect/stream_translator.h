@@ -6,8 +6,7 @@
  *   SPDY/3.1+portforward.k8s.io   For port-forward. The client tunnels SPDY inside WebSocket messages.
  *
  * Bytes are forwarded as they arrive; only a command's final Status is buffered. This code does no I/O. */
-#ifndef LOGSHIP_API_CONNECT_STREAM_TRANSLATOR_H
-#define LOGSHIP_API_CONNECT_STREAM_TRANSLATOR_H
+#pragma once
 
 #include "api/connect/spdy_frames.h"
 #include "net/http_forward/http_forward.h"
@@ -39,5 +38,3 @@ void stream_translator_free(struct stream_translator *t); /* `t` may be NULL. */
  * further calls write nothing. */
 bool stream_translate(struct stream_translator *t, enum http_translation_event event,
                       struct str bytes, struct http_translated *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Builds the discovery documents, which list the API groups, versions and resources that are served. They cover
  * built-in kinds, CRDs and aggregated APIs. */
-#ifndef LOGSHIP_API_DISCOVERY_DISCOVERY_H
-#define LOGSHIP_API_DISCOVERY_DISCOVERY_H
+#pragma once
 
 #include "api/routing/api_services.h"
 #include "api/routing/definitions.h"
@@ -45,5 +44,3 @@ void discovery_put_resources(const struct discovery *d, struct str group, struct
  * is "v2" or "v2beta1". */
 void discovery_put_aggregated(const struct discovery *d, const char *version, bool core,
                               struct buf *json);
-
-#endif

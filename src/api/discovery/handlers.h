@@ -1,8 +1,7 @@
 /* The handlers for discovery (groups, versions and resources) and for OpenAPI documents.
  *
  * Each handler sends the response, either immediately or later. */
-#ifndef LOGSHIP_API_DISCOVERY_HANDLERS_H
-#define LOGSHIP_API_DISCOVERY_HANDLERS_H
+#pragma once
 
 struct request;
 
@@ -15,5 +14,3 @@ void openapi_v2(struct request *r);
 void openapi_v3(struct request *r);          /* Serves the index of OpenAPI v3 documents. */
 void openapi_v3_document(struct request *r); /* Serves the document of one group and version. */
 void serve_root(struct request *r);          /* Serves /, which lists the available paths. */
-
-#endif

@@ -3,8 +3,7 @@
  *
  * A document's text is immutable and reference-counted, so it can still be sent after a newer one has replaced it.
  * Generating it can take seconds, so that happens on a bulk thread, once for all waiting requests. */
-#ifndef LOGSHIP_API_DISCOVERY_OPENAPI_CACHE_H
-#define LOGSHIP_API_DISCOVERY_OPENAPI_CACHE_H
+#pragma once
 
 #include "base/digest.h"
 #include "kube/openapi/openapi.h"
@@ -49,5 +48,3 @@ struct openapi_text *openapi_cache_get(struct request *r, enum openapi_document 
 /* Returns whether the request needs a document that has to be generated. If so, `again` is called later and must
  * ask for its documents again. They are then at least as new as the request, even if CRDs keep changing. */
 bool openapi_cache_waits(struct request *r, void (*again)(struct request *r));
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers shared by the handlers for OpenAPI v2 and v3. */
-#ifndef LOGSHIP_API_DISCOVERY_OPENAPI_INTERNAL_H
-#define LOGSHIP_API_DISCOVERY_OPENAPI_INTERNAL_H
+#pragma once
 
 #include "api/discovery/openapi_cache.h"
 #include "api/server/reply.h"
@@ -16,5 +15,3 @@ extern const char openapi_revalidate[];
 bool openapi_check_method(struct request *r);
 /* Returns whether the media range accepts JSON. */
 bool openapi_is_json(const struct media *m);
-
-#endif

@@ -1,6 +1,5 @@
 /* Negotiates the response format from the Accept header, to the extent that Kubernetes clients use it. */
-#ifndef LOGSHIP_API_ENCODING_ACCEPT_H
-#define LOGSHIP_API_ENCODING_ACCEPT_H
+#pragma once
 
 #include "base/str.h"
 
@@ -48,5 +47,3 @@ bool accept_gzip(struct str accept_encoding);
 /* Returns the version of aggregated discovery that the client requests ("v2" or "v2beta1"), or NULL if it does not
  * request one. */
 const char *accept_aggregated(struct str accept);
-
-#endif

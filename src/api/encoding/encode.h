@@ -1,6 +1,5 @@
 /* Encodes objects and lists as JSON, in the form that the client requested. */
-#ifndef LOGSHIP_API_ENCODING_ENCODE_H
-#define LOGSHIP_API_ENCODING_ENCODE_H
+#pragma once
 
 #include "api/encoding/accept.h"
 #include "proto/object/object.h"
@@ -42,5 +41,3 @@ void encode_list_head(const struct encoder *e, const struct list_head *head, str
 int encode_items(const struct encoder *e, struct object *const *objects, size_t *at, size_t count,
                  size_t enough, struct buf *json, struct error *err);
 void encode_list_tail(struct buf *json);
-
-#endif

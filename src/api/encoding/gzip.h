@@ -1,7 +1,6 @@
 /* Compresses large responses for clients that accept gzip. As in Kubernetes, compression applies only above a size
  * threshold and uses the fastest level. It never applies to watches or logs, whose readers wait for each line. */
-#ifndef LOGSHIP_API_ENCODING_GZIP_H
-#define LOGSHIP_API_ENCODING_GZIP_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -15,5 +14,3 @@ void gzip_free(struct gzip *g); /* `g` may be NULL. */
 /* Compresses a piece and appends whatever output is ready, which may be nothing. If `last` is set, all remaining output
  * is appended. */
 void gzip_put(struct gzip *g, struct str piece, bool last, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Caches the JSON of the parts that pod bodies share (doc_split.h). Each thread has its own cache, which is cleared
  * when it reaches its size limit. */
-#ifndef LOGSHIP_API_ENCODING_PART_JSON_H
-#define LOGSHIP_API_ENCODING_PART_JSON_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -9,5 +8,3 @@
 void part_json_put(struct doc *part, struct buf *out);
 /* Clears this thread's cache, which releases its references to the parts. */
 void part_json_forget(void);
-
-#endif

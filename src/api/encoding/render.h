@@ -3,8 +3,7 @@
  * Many objects share one body or status (proto/object/doc.h). Each thread caches the JSON of these documents, keyed by
  * the document's address. Rendering one of ten thousand identical pods therefore only requires formatting its own names
  * and numbers. A cache entry holds a reference to its document until another document replaces it. */
-#ifndef LOGSHIP_API_ENCODING_RENDER_H
-#define LOGSHIP_API_ENCODING_RENDER_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -16,5 +15,3 @@ void render_object(const struct object *o, const struct kind_version *version, b
 void render_metadata(const struct object *o, struct buf *json);
 /* Empties the calling thread's cache. */
 void render_forget(void);
-
-#endif

@@ -1,7 +1,6 @@
 /* Converts between an object and its autoscaling/v1 Scale, which holds its replica counts. For a custom resource, the
  * CRD names the fields that hold those counts. */
-#ifndef LOGSHIP_API_ENCODING_SCALE_H
-#define LOGSHIP_API_ENCODING_SCALE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -16,5 +15,3 @@ const char *scale_missing_path(const struct kind_version *version, const struct 
  * returns E_INVALID if the count is negative, too large or not an integer. */
 int scale_apply(const struct kind_version *version, struct mp whole, struct mp scale,
                 struct buf *out, struct error *err);
-
-#endif

@@ -5,8 +5,7 @@
  * keeps a copy of the data. The field holds a nonce and a libsodium secretbox of {"data": ..., "applied": ...}.
  * Unchanged content keeps its ciphertext from one version to the next, so that an update without changes is recognized
  * as a no-op. */
-#ifndef LOGSHIP_API_ENCODING_SEAL_H
-#define LOGSHIP_API_ENCODING_SEAL_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/object/object.h"
@@ -35,5 +34,3 @@ struct doc *seal_encrypt(const struct seal_keys *key, struct doc *body,
 struct object *seal_decrypt(const struct seal_keys *key, struct object *o, struct error *err);
 /* A callback that returns whether the Secret can be decrypted. `keys` points to a struct seal_keys. */
 bool seal_can_decrypt(void *keys, struct object *secret);
-
-#endif

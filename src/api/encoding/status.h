@@ -1,6 +1,5 @@
 /* Writes Kubernetes Status objects, which are the body of every error response and of some successful ones. */
-#ifndef LOGSHIP_API_ENCODING_STATUS_H
-#define LOGSHIP_API_ENCODING_STATUS_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -31,5 +30,3 @@ const char *status_reason(int code);
 void status_put_warning(struct str text, struct buf *headers);
 /* Appends the resource's name as messages show it, such as "pods" or "replicasets.apps". */
 void status_resource(const struct kind_version *v, struct buf *out);
-
-#endif

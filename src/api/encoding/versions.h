@@ -1,7 +1,6 @@
 /* Converts an object between its stored form and its form in an API version. Most versions equal the stored form, in
  * which case nothing is copied and the `own` buffer stays empty. */
-#ifndef LOGSHIP_API_ENCODING_VERSIONS_H
-#define LOGSHIP_API_ENCODING_VERSIONS_H
+#pragma once
 
 #include "kube/conversion/convert.h"
 #include "proto/schema/causes.h"
@@ -13,5 +12,3 @@ struct mp version_to_stored(const struct kind_version *v, struct mp doc, struct 
 struct mp version_from_stored(const struct kind_version *v, struct mp doc, struct buf *own);
 /* Translates the field paths in the causes from the stored form to the version's form. */
 void version_rename_fields(const struct kind_version *v, struct causes *causes);
-
-#endif

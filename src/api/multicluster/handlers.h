@@ -1,6 +1,5 @@
 /* The paths through which a cluster takes part in a cluster set. */
-#ifndef LOGSHIP_API_MULTICLUSTER_HANDLERS_H
-#define LOGSHIP_API_MULTICLUSTER_HANDLERS_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -10,5 +9,3 @@
 void serve_exports(struct request *r);
 /* Serves /logship/clusterset, which tells `logship clusterset` what the other members must know about this cluster. */
 void serve_clusterset(struct request *r);
-
-#endif

@@ -1,7 +1,6 @@
 /* Requests the exports of another cluster for the multi-cluster controller (actors/system/api_call.h), and checks the
  * response. Everything here runs on the thread of one event loop. */
-#ifndef LOGSHIP_API_MULTICLUSTER_PEER_CALL_H
-#define LOGSHIP_API_MULTICLUSTER_PEER_CALL_H
+#pragma once
 
 #include "actors/system/api_call.h"
 #include "api/encoding/seal.h"
@@ -16,5 +15,3 @@ struct peer_calls {
 /* Starts the call. `done` receives it, either immediately or later, with an error or with the peer's new table of
  * exports (kube/multicluster/export_feed.h) as its answer. */
 void peer_call(struct peer_calls *all, struct api_call *c, void (*done)(struct api_call *c));
-
-#endif

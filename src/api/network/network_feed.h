@@ -9,8 +9,7 @@
  *
  * Each edge thread keeps the records in an index (record_index.h) while nodes are connected to it. Any master can
  * therefore serve the streams, and a change of leader does not affect them. */
-#ifndef LOGSHIP_API_NETWORK_NETWORK_FEED_H
-#define LOGSHIP_API_NETWORK_NETWORK_FEED_H
+#pragma once
 
 #include "api/network/record_index.h"
 #include "api/server/core_access.h"
@@ -82,5 +81,3 @@ struct node_stream {
  * and remove it from its list. */
 void node_stream_serve(struct node_stream *s);
 void node_stream_end(struct node_stream *s);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * A deleted object leaves a tombstone, which is a record without a body. When there are many tombstones, the oldest are
  * dropped, and readers that have not seen them must start from scratch. The index does no I/O. */
-#ifndef LOGSHIP_API_NETWORK_RECORD_INDEX_H
-#define LOGSHIP_API_NETWORK_RECORD_INDEX_H
+#pragma once
 
 #include "base/map.h"
 #include "base/tree.h"
@@ -54,5 +53,3 @@ bool record_index_reader_is_stale(const struct record_index *x, const struct rec
 /* Appends the reader's next records to `out`, up to about `limit` bytes. Returns true if no records remain. */
 bool record_index_read(const struct record_index *x, struct record_reader *r, size_t limit,
                        struct buf *out);
-
-#endif

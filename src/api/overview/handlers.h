@@ -4,11 +4,8 @@
  * The parameter `after` names a revision that the client already has; the response is short if nothing has changed
  * since. With `fresh=true`, a leader must confirm that the state is current, and the request fails with 503 if none
  * does. The handler responds either immediately or later. */
-#ifndef LOGSHIP_API_OVERVIEW_HANDLERS_H
-#define LOGSHIP_API_OVERVIEW_HANDLERS_H
+#pragma once
 
 struct request;
 
 void serve_overview(struct request *r);
-
-#endif

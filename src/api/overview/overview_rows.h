@@ -11,8 +11,7 @@
  * restart, and is omitted if unknown. Pod rows are grouped into one array per namespace.
  *
  * If the client may not see some objects, a "hidden" field after the rows gives their number for each array. */
-#ifndef LOGSHIP_API_OVERVIEW_OVERVIEW_ROWS_H
-#define LOGSHIP_API_OVERVIEW_OVERVIEW_ROWS_H
+#pragma once
 
 #include "base/arena.h"
 #include "kube/table/table.h"
@@ -48,5 +47,3 @@ void overview_rows_hide(struct overview_rows *rows, const struct object *o);
 /* Closes the arrays and appends the "hidden" counts. */
 void overview_rows_end(struct overview_rows *rows);
 void overview_rows_free(struct overview_rows *rows);
-
-#endif

@@ -1,8 +1,7 @@
 /* Serves the static files of the web UI (ui/), which are embedded in the binary. Masters and `logship ui` serve them
  * below PAGE_ROOT. The files contain no cluster data, so they need no authentication; the web UI then requests its data
  * with the user's credentials. */
-#ifndef LOGSHIP_API_PAGE_PAGE_H
-#define LOGSHIP_API_PAGE_PAGE_H
+#pragma once
 
 #include "base/str.h"
 
@@ -16,5 +15,3 @@ void page_reply(struct http_exchange *x, struct str path);
 /* Returns whether this build contains the web UI. It is left out if npm was not available (see scripts/build-page). */
 bool page_exists(void);
 void serve_page(struct request *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* The built files of the web UI, which scripts/build-page generates as C source. */
-#ifndef LOGSHIP_API_PAGE_PAGE_FILES_H
-#define LOGSHIP_API_PAGE_PAGE_FILES_H
+#pragma once
 
 #include <stddef.h>
 
@@ -14,5 +13,3 @@ struct page_file {
 };
 /* The first file is the main HTML document. An entry with a NULL name ends the array. */
 extern const struct page_file page_files[];
-
-#endif

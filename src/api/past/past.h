@@ -3,8 +3,7 @@
  * Each historical state that clients read gets a separate API instance, which has no sockets and uses a gate to that
  * state. Authentication, authorization, flow control and auditing are shared with the live instance, so nobody regains
  * revoked permissions. Everything runs on the live instance's thread. */
-#ifndef LOGSHIP_API_PAST_PAST_H
-#define LOGSHIP_API_PAST_PAST_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -20,5 +19,3 @@ bool past_record(struct request *r, void (*again)(struct request *r));
 void past_tick(struct api *a, uint64_t now_ms);
 /* Closes all historical instances. No request may still be using them. */
 void past_close(struct api *a);
-
-#endif

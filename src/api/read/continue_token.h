@@ -1,8 +1,7 @@
 /* The continue token of a paginated list, which holds the list's revision and the object after which the next page
  * starts. It is the msgpack array [1, revision, namespace or nil, name, expiry] in base64url. Older versions neither
  * write nor read the last element. */
-#ifndef LOGSHIP_API_READ_CONTINUE_TOKEN_H
-#define LOGSHIP_API_READ_CONTINUE_TOKEN_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -24,5 +23,3 @@ char *continue_token_encode(const struct continue_token *t);
 /* Decodes a token into `memory`, which the strings in `out` then point into. Returns false if `text` is not a valid
  * token. */
 bool continue_token_decode(struct str text, struct buf *memory, struct continue_token *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* The label and field selectors of a list, a watch or a deletecollection. */
-#ifndef LOGSHIP_API_READ_FILTER_H
-#define LOGSHIP_API_READ_FILTER_H
+#pragma once
 
 #include "kube/selector/field_selector.h"
 #include "kube/selector/selector.h"
@@ -26,5 +25,3 @@ struct str filter_name(const struct filter *f);
 /* Returns the only node whose pods the filter can match. The result has p == NULL if the kind is not Pod or the filter
  * does not require a node. */
 struct str filter_node(const struct filter *f, const struct kind *kind);
-
-#endif

@@ -1,8 +1,7 @@
 /* The handlers of the get and list verbs, and of read-only resources and subresources.
  *
  * Each handler responds to the request, either immediately or later. */
-#ifndef LOGSHIP_API_READ_HANDLERS_H
-#define LOGSHIP_API_READ_HANDLERS_H
+#pragma once
 
 struct request;
 
@@ -11,5 +10,3 @@ void serve_list(struct request *r);
 void serve_get_scale(struct request *r);
 void serve_components(struct request *r); /* Serves componentstatuses. */
 void serve_usage(struct request *r);      /* Serves the nodes and pods of metrics.k8s.io. */
-
-#endif

@@ -1,6 +1,5 @@
 /* The query parameters that lists and watches share, and the state of a list while its response is being written. */
-#ifndef LOGSHIP_API_READ_LIST_H
-#define LOGSHIP_API_READ_LIST_H
+#pragma once
 
 #include "api/encoding/encode.h"
 #include "api/read/continue_token.h"
@@ -72,5 +71,3 @@ bool list_version(struct request *r, uint64_t *out);
 /* Returns FRESH_ANY for ?resourceVersion=0, which accepts whatever state this master has, and FRESH_LINEARIZABLE
  * otherwise. */
 enum freshness list_freshness(struct request *r);
-
-#endif

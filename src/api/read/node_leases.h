@@ -1,7 +1,6 @@
 /* Fills in spec.renewTime when node Leases are read. That field is the time of the node's last heartbeat, which only
  * the leader knows. */
-#ifndef LOGSHIP_API_READ_NODE_LEASES_H
-#define LOGSHIP_API_READ_NODE_LEASES_H
+#pragma once
 
 #include "api/server/core_access.h"
 
@@ -13,5 +12,3 @@ typedef void node_leases_fn(struct request *r, struct object **objects, size_t c
  * objects. If no leader responds, `then` gets the objects as they are stored. Returns false without calling `then` if
  * there is no node Lease to update. */
 bool node_leases_read(struct request *r, struct fetch *f, node_leases_fn *then);
-
-#endif

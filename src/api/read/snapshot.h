@@ -3,8 +3,7 @@
  * Object versions are immutable, so a snapshot is just an array of references. It is cached for five minutes after its
  * last use, within a memory limit for all snapshots. A page that is requested later, or from another master, is read
  * from the log instead. In a large cluster that takes seconds, and needs memory for a copy of every object. */
-#ifndef LOGSHIP_API_READ_SNAPSHOT_H
-#define LOGSHIP_API_READ_SNAPSHOT_H
+#pragma once
 
 #include "base/list.h"
 #include "proto/object/object.h"
@@ -50,5 +49,3 @@ struct snapshot *snapshots_find(struct snapshots *all, const struct kind *kind, 
 /* Returns a borrowed pointer to the newest cached snapshot of this kind and namespace, or NULL. */
 struct snapshot *snapshots_latest(struct snapshots *all, const struct kind *kind, struct str ns);
 void snapshots_expire(struct snapshots *all, uint64_t now_ms);
-
-#endif

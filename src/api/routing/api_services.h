@@ -3,8 +3,7 @@
  *
  * The table belongs to the instance's thread and is updated from the feed, like the one in definitions.h. The read-only
  * functions accept NULL as an empty table. */
-#ifndef LOGSHIP_API_ROUTING_API_SERVICES_H
-#define LOGSHIP_API_ROUTING_API_SERVICES_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -58,5 +57,3 @@ struct api_service *api_services_at(const struct api_services *t, size_t i);
 /* Returns the service for this group and version, or NULL. If version.p is NULL, any version of the group matches. */
 struct api_service *api_services_find(const struct api_services *t, struct str group,
                                       struct str version);
-
-#endif

@@ -3,8 +3,7 @@
  * The table belongs to the instance's thread. It is updated from the feed, so another master may serve a new resource
  * slightly earlier. For that reason, api/dispatch.c looks up an unknown path again after a linearizable read before it
  * responds with 404. */
-#ifndef LOGSHIP_API_ROUTING_DEFINITIONS_H
-#define LOGSHIP_API_ROUTING_DEFINITIONS_H
+#pragma once
 
 #include "kube/crd/definition.h"
 
@@ -38,5 +37,3 @@ const struct definition_version *definitions_find(const struct definitions *d, s
                                                   struct str version, struct str resource);
 /* Returns whether any custom resource is served in this group and version. If version.p is NULL, any version counts. */
 bool definitions_have(const struct definitions *d, struct str group, struct str version);
-
-#endif

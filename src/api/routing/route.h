@@ -1,6 +1,5 @@
 /* Parses an API path into the group, version, kind and object that it names. This module does no I/O. */
-#ifndef LOGSHIP_API_ROUTING_ROUTE_H
-#define LOGSHIP_API_ROUTING_ROUTE_H
+#pragma once
 
 #include "api/routing/definitions.h"
 
@@ -46,5 +45,3 @@ struct connect_subresource {
 const struct connect_subresource *route_connections(const struct kind *kind, unsigned *count);
 /* Returns the kind's subresource with this name, or NULL. */
 const struct subresource *route_subresource(const struct kind *kind, struct str name);
-
-#endif

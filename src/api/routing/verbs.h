@@ -1,6 +1,5 @@
 /* The names of the API verbs (enum kind_verb), as they appear in discovery and in RBAC rules. */
-#ifndef LOGSHIP_API_ROUTING_VERBS_H
-#define LOGSHIP_API_ROUTING_VERBS_H
+#pragma once
 
 #include "proto/schema/schema.h"
 
@@ -13,5 +12,3 @@ extern const struct verb_name {
 
 /* Returns the name of a single verb, or "" if `verb` is not one. */
 const char *verb_name(uint32_t verb);
-
-#endif

@@ -1,8 +1,7 @@
 /* All remedies that `logship status` suggests to an operator. The code that detects a problem describes it, and names a
  * row of the table in advice.c as the remedy. Each row lists the end-to-end tests that carry out its advice. This
  * module does no I/O. */
-#ifndef LOGSHIP_API_SERVER_ADVICE_H
-#define LOGSHIP_API_SERVER_ADVICE_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -101,5 +100,3 @@ void advice_put_problem(struct buf *lines, const struct advice *a, const char *f
     __attribute__((format(printf, 3, 4)));
 void advice_vput_problem(struct buf *lines, const struct advice *a, const char *format,
                          va_list args);
-
-#endif

@@ -1,7 +1,6 @@
 /* The state of one API server instance, which api/api.h keeps opaque. Each part is managed by the directory that
  * defines its type. Everything runs on the thread of the instance's event loop. */
-#ifndef LOGSHIP_API_SERVER_API_INTERNAL_H
-#define LOGSHIP_API_SERVER_API_INTERNAL_H
+#pragma once
 
 #include "actors/system/gate.h"
 #include "api/server/api_options.h"
@@ -89,5 +88,3 @@ struct api_version {
     const char *minor, *git; /* For example, "36" and "v1.36.0+logship.0.1.0". */
 };
 struct api_version api_version(const struct api *a);
-
-#endif

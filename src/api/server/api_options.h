@@ -1,6 +1,5 @@
 /* The options with which an API server instance is started (see api/api.h). */
-#ifndef LOGSHIP_API_SERVER_API_OPTIONS_H
-#define LOGSHIP_API_SERVER_API_OPTIONS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -88,5 +87,3 @@ struct api_options {
     request_handler *master_handlers[MASTER_HANDLERS];
     void *master_ctx; /* The context for `master_handlers`. */
 };
-
-#endif

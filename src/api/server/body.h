@@ -1,8 +1,7 @@
 /* Decodes and checks the body of a write request, producing a document that fits the schema of its kind.
  *
  * A function that returns false has already sent an error response. */
-#ifndef LOGSHIP_API_SERVER_BODY_H
-#define LOGSHIP_API_SERVER_BODY_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -44,5 +43,3 @@ bool body_check_structure(struct request *r, const struct write_options *o, stru
                           struct buf *out);
 /* Responds that an apply configuration is invalid, with the status code and message that Kubernetes uses. */
 void body_refuse_config(struct request *r, const char *why);
-
-#endif

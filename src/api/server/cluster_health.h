@@ -1,6 +1,5 @@
 /* Describes the cluster's health problems, as one master sees them. This module does no I/O. */
-#ifndef LOGSHIP_API_SERVER_CLUSTER_HEALTH_H
-#define LOGSHIP_API_SERVER_CLUSTER_HEALTH_H
+#pragma once
 
 #include "actors/system/gate_status.h"
 #include "base/buf.h"
@@ -14,5 +13,3 @@ bool master_is_responsive(const struct gate_member *m);
 /* Appends one line per problem, which says what is wrong and what to do, and returns the number of problems. The
  * problems of the queried master come first. A healthy cluster produces no output. */
 unsigned cluster_health_put(const struct gate_status *s, struct buf *lines);
-
-#endif

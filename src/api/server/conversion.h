@@ -1,8 +1,7 @@
 /* Support for custom resources whose versions are converted by a webhook (kube/crd/conversion.h). The core stores
  * objects as it receives them. The edge thread converts the objects that it reads to the client's version, and those
  * that it writes to the storage version. */
-#ifndef LOGSHIP_API_SERVER_CONVERSION_H
-#define LOGSHIP_API_SERVER_CONVERSION_H
+#pragma once
 
 #include "kube/crd/conversion.h"
 
@@ -53,5 +52,3 @@ bool request_is_converted(struct conversion *c);
  * c->objects. */
 void request_convert(struct request *r, struct object *const *objects, size_t count,
                      void (*then)(struct request *r, struct conversion *c));
-
-#endif

@@ -1,6 +1,5 @@
 /* Lets request handlers read the core's state and send commands to it. */
-#ifndef LOGSHIP_API_SERVER_CORE_ACCESS_H
-#define LOGSHIP_API_SERVER_CORE_ACCESS_H
+#pragma once
 
 #include "actors/system/gate_status.h"
 #include "api/server/request.h"
@@ -63,5 +62,3 @@ void request_pass_notes(struct request *r, const struct doc *notes, struct str n
 /* Restarts the request and returns true if the leader rejected its command because it has not been through admission. A
  * request is restarted at most once. */
 bool request_restart_for_admission(struct request *r, const struct result *result);
-
-#endif

@@ -9,8 +9,7 @@
  * and never wait.
  *
  * This module uses no sockets and no clock. It is single-threaded, and every call takes constant time. */
-#ifndef LOGSHIP_API_SERVER_FLOW_H
-#define LOGSHIP_API_SERVER_FLOW_H
+#pragma once
 
 #include "base/list.h"
 #include "base/str.h"
@@ -72,5 +71,3 @@ enum flow_verdict flow_enter(struct flows *f, const struct flow_client *client,
                              enum flow_class class, struct flow_ticket *t, uint64_t now_ms);
 /* Releases the ticket's seat or queue place, if it has one, and gives a freed seat to a waiting ticket. */
 void flow_leave(struct flow_ticket *t);
-
-#endif

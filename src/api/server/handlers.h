@@ -1,8 +1,7 @@
 /* The handlers of the endpoints that describe this server itself: health, version, metrics and status.
  *
  * Each handler responds to the request, either immediately or later. */
-#ifndef LOGSHIP_API_SERVER_HANDLERS_H
-#define LOGSHIP_API_SERVER_HANDLERS_H
+#pragma once
 
 struct request;
 
@@ -13,5 +12,3 @@ void serve_metrics(struct request *r);
 void serve_probe_metrics(struct request *r);
 void logship_digest(struct request *r);
 void logship_status(struct request *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* Loads all objects of one kind from the core's state into one of the API server's tables. */
-#ifndef LOGSHIP_API_SERVER_KIND_LOAD_H
-#define LOGSHIP_API_SERVER_KIND_LOAD_H
+#pragma once
 
 #include "api/server/api_internal.h"
 
@@ -8,5 +7,3 @@
  * meantime, so `put` must compare revisions. */
 void kind_load(struct api *a, const struct kind *kind,
                void (*put)(void *table, const struct object *o), void *table);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The copy belongs to the instance's thread. It is updated from the feed, so another master may apply a change slightly
  * earlier. */
-#ifndef LOGSHIP_API_SERVER_LEGACY_SETTING_H
-#define LOGSHIP_API_SERVER_LEGACY_SETTING_H
+#pragma once
 
 #include "api/server/api_internal.h"
 
@@ -16,5 +15,3 @@ static inline bool legacy_setting_is_enabled(const struct api *a)
 {
     return !(a->live ? a->live : a)->legacy_disabled;
 }
-
-#endif

@@ -4,8 +4,7 @@
  * then replaces it. Helm refuses to install over an object that it does not own, so it is told that a placeholder does
  * not exist. A CRD that is in use is protected like any other, since uninstalling the chart would delete its
  * objects. */
-#ifndef LOGSHIP_API_SERVER_PLACEHOLDER_CRD_H
-#define LOGSHIP_API_SERVER_PLACEHOLDER_CRD_H
+#pragma once
 
 #include "api/server/core_access.h"
 
@@ -20,5 +19,3 @@ bool placeholder_crd_is_unused(const struct fetch *objects);
 bool placeholder_crd_is_unchanged(const struct object *crd);
 /* Returns whether the document of a new CRD keeps the versions in which the cluster may have stored objects. */
 bool placeholder_crd_fits(const struct object *crd, struct mp replacement);
-
-#endif

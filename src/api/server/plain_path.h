@@ -1,7 +1,6 @@
 /* Describes the non-resource paths, such as health checks, OpenAPI and everything under /logship. Their table is in
  * api/plain_paths.c. */
-#ifndef LOGSHIP_API_SERVER_PLAIN_PATH_H
-#define LOGSHIP_API_SERVER_PLAIN_PATH_H
+#pragma once
 
 #include "api/server/api_options.h"
 #include "base/str.h"
@@ -60,5 +59,3 @@ struct plain_path {
 request_handler *plain_path_handler(const struct api *a, const struct plain_path *p);
 /* Returns the first table entry that matches `path` and has a handler, or NULL. */
 const struct plain_path *plain_path_find(const struct api *a, struct str path);
-
-#endif

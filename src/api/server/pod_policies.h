@@ -2,8 +2,7 @@
  * for warnings and audit annotations; the core enforces the levels itself.
  *
  * The table belongs to the instance's thread. It is updated from the feed, so it may lag slightly. */
-#ifndef LOGSHIP_API_SERVER_POD_POLICIES_H
-#define LOGSHIP_API_SERVER_POD_POLICIES_H
+#pragma once
 
 #include "api/server/api_internal.h"
 #include "kube/admission/pod_security/pod_security.h"
@@ -16,5 +15,3 @@ void pod_policies_load(struct api *a); /* Clears the table and reads all namespa
 void pod_policies_follow(struct pod_policies *p, const struct feed_batch *b);
 /* Returns the namespace's policy, or NULL if it sets no level. */
 const struct pod_policy *pod_policies_find(const struct pod_policies *p, struct str ns);
-
-#endif

@@ -1,7 +1,6 @@
 /* Records the results of the health probes for /metrics/slis. As in Kubernetes, a check is reported only once a client
  * has asked for it. Any thread may call these functions. */
-#ifndef LOGSHIP_API_SERVER_PROBE_METRICS_H
-#define LOGSHIP_API_SERVER_PROBE_METRICS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -32,5 +31,3 @@ struct probe_metrics {
 void probe_metrics_add(struct probe_metrics *m, struct str path, enum probe_check check,
                        bool passed);
 void probe_metrics_put(struct probe_metrics *m, struct buf *out);
-
-#endif

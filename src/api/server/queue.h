@@ -1,6 +1,5 @@
 /* Applies flow control (flow.h) to requests, and decides which class of seat each request needs. */
-#ifndef LOGSHIP_API_SERVER_QUEUE_H
-#define LOGSHIP_API_SERVER_QUEUE_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -8,5 +7,3 @@
 struct flows *queue_flows_new(const struct flow_limits *limits);
 /* Calls api->serve for the request as soon as it has a seat, or responds with 429. */
 void queue_request(struct request *r);
-
-#endif

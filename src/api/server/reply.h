@@ -1,6 +1,5 @@
 /* Sends responses. Each function ends the HTTP exchange, except for reply_warn and those declared after it. */
-#ifndef LOGSHIP_API_SERVER_REPLY_H
-#define LOGSHIP_API_SERVER_REPLY_H
+#pragma once
 
 #include "api/encoding/status.h"
 #include "api/server/request.h"
@@ -64,5 +63,3 @@ size_t reply_piece(struct request *r, struct gzip *g, struct str piece, bool las
 /* Like reply_json with status 200, but a large body is converted and compressed on a bulk thread and sent later. The
  * call may take the memory of `json`. */
 void reply_large_json(struct request *r, struct buf *json);
-
-#endif

@@ -4,8 +4,7 @@
  * it. When the client disconnects, `x` becomes NULL and results that arrive later are dropped. Strings that point into
  * the exchange, such as the body and parameters, are valid only while `x` is not NULL. Everything runs on the
  * instance's thread. */
-#ifndef LOGSHIP_API_SERVER_REQUEST_H
-#define LOGSHIP_API_SERVER_REQUEST_H
+#pragma once
 
 #include "api/encoding/encode.h"
 #include "api/routing/route.h"
@@ -130,5 +129,3 @@ bool request_watches(struct request *r);
 struct str request_host(const struct request *r);
 /* Returns an encoder for the route's objects in the format that the client requested. */
 struct encoder request_encoder(const struct request *r);
-
-#endif

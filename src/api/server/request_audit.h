@@ -1,7 +1,6 @@
 /* Collects a request's data for the Kubernetes audit log while the request is processed, and sends an audit event at
  * each stage (api/audit/audit_policy.h). These functions do nothing for requests that the audit policy excludes. */
-#ifndef LOGSHIP_API_SERVER_REQUEST_AUDIT_H
-#define LOGSHIP_API_SERVER_REQUEST_AUDIT_H
+#pragma once
 
 #include "api/audit/audit_policy.h"
 #include "api/encoding/status.h"
@@ -34,5 +33,3 @@ void request_audit_status(struct request *r, const struct status *s);
 void request_audit_failed(struct request *r, const char *why);
 
 void request_audit_unref(struct request_audit *a); /* Releases a reference. `a` may be NULL. */
-
-#endif

@@ -1,8 +1,7 @@
 /* Counts and times a master's API requests for /metrics, under the names that Kubernetes dashboards and alerting rules
  * use. Any thread may record a request. That takes no lock and allocates nothing, except for the first request with a
  * given set of labels. */
-#ifndef LOGSHIP_API_SERVER_REQUEST_METRICS_H
-#define LOGSHIP_API_SERVER_REQUEST_METRICS_H
+#pragma once
 
 #include "base/activity.h"
 #include "base/buf.h"
@@ -34,5 +33,3 @@ void request_resume_sli(struct request *r);
 void request_ends(struct request *r);
 
 void request_metrics_put(struct request_metrics *m, struct buf *out);
-
-#endif

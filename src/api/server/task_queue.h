@@ -1,7 +1,6 @@
 /* Runs long work in short steps, so that it does not block the event loop. Each iteration of the loop runs steps of the
  * queued tasks in round-robin order for a few milliseconds at most, and then polls its sockets again. */
-#ifndef LOGSHIP_API_SERVER_TASK_QUEUE_H
-#define LOGSHIP_API_SERVER_TASK_QUEUE_H
+#pragma once
 
 #include "base/activity.h"
 #include "base/list.h"
@@ -26,5 +25,3 @@ void task_queue_add(struct task_queue *q, struct task *t);
 void task_queue_remove(struct task *t);
 /* Closes the queue, after which no more steps run. */
 void task_queue_close(struct task_queue *q, uv_close_cb closed);
-
-#endif

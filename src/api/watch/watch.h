@@ -6,8 +6,7 @@
  * only for the watches of matching topics. Until it is live, a watch pulls its events and pauses whenever its client
  * reads slowly. A live watch whose client falls behind goes back to pulling. The HTTP server disconnects a client that
  * reads nothing at all (stall_ms). */
-#ifndef LOGSHIP_API_WATCH_WATCH_H
-#define LOGSHIP_API_WATCH_WATCH_H
+#pragma once
 
 #include "api/encoding/status.h"
 #include "api/read/filter.h"
@@ -154,5 +153,3 @@ void topic_leave(struct watch *w);
 /* Calls `visit` for every live watch whose topic matches the change. `visit` must not end any watch. */
 void topic_each(struct watch_hub *h, const struct feed_change *c,
                 void (*visit)(struct watch *w, const struct feed_change *c, void *ctx), void *ctx);
-
-#endif

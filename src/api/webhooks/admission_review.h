@@ -1,7 +1,6 @@
 /* Encodes the AdmissionReview (admission.k8s.io) that is sent to a webhook, and parses its response. This module does
  * no I/O. */
-#ifndef LOGSHIP_API_WEBHOOKS_ADMISSION_REVIEW_H
-#define LOGSHIP_API_WEBHOOKS_ADMISSION_REVIEW_H
+#pragma once
 
 #include "api/webhooks/subject.h"
 
@@ -31,5 +30,3 @@ struct admission_answer {
 int admission_answer_read(struct str json, const char *review_version, const char *uid,
                           bool may_patch, struct admission_answer *out, struct error *err);
 void admission_answer_free(struct admission_answer *a);
-
-#endif

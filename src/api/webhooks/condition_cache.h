@@ -1,6 +1,5 @@
 /* A cache of the compiled matchConditions of webhooks, keyed by their source. A cache belongs to one thread. */
-#ifndef LOGSHIP_API_WEBHOOKS_CONDITION_CACHE_H
-#define LOGSHIP_API_WEBHOOKS_CONDITION_CACHE_H
+#pragma once
 
 #include "base/map.h"
 #include "kube/admission/policy/match_conditions.h"
@@ -15,5 +14,3 @@ struct condition_cache {
 const struct match_conditions *condition_cache_get(struct condition_cache *cache, struct mp list);
 /* Frees all entries. The cache can be used again afterwards. */
 void condition_cache_clear(struct condition_cache *cache);
-
-#endif

@@ -4,8 +4,7 @@
  * The cache is keyed by an object's content, so it serves gets, lists, watches and historical reads equally. An object
  * that is already being converted is not sent again, so a change costs one call however many clients watch it. A
  * converter belongs to the thread of its event loop. */
-#ifndef LOGSHIP_API_WEBHOOKS_CONVERTER_H
-#define LOGSHIP_API_WEBHOOKS_CONVERTER_H
+#pragma once
 
 #include "api/connect/service_dialer.h"
 #include "api/server/conversion.h"
@@ -21,5 +20,3 @@ struct converter *converter_new(const struct service_dialer_options *way,
 void converter_close(struct converter *c, void (*closed)(void *arg), void *arg);
 /* Frees a converter that has been closed. `c` may be NULL. */
 void converter_free(struct converter *c);
-
-#endif

@@ -4,8 +4,7 @@
  *   policy_params.c     looks up their parameters, which can be objects of any kind
  *   policy_access.c     answers the `authorizer` checks in their expressions
  *   review_view.c       builds the variables that their expressions see */
-#ifndef LOGSHIP_API_WEBHOOKS_POLICIES_H
-#define LOGSHIP_API_WEBHOOKS_POLICIES_H
+#pragma once
 
 #include "actors/system/gate.h"
 #include "base/map.h"
@@ -101,5 +100,3 @@ struct review_view {
 struct policy_input review_view_make(struct review_view *w, const struct admission_call *v,
                                      const struct kind_version *version);
 void review_view_free(struct review_view *w);
-
-#endif

@@ -1,7 +1,6 @@
 /* The subject of an admission review, which is the object being admitted. This module presents it in the API versions
  * that webhooks and policies ask for, and tracks their mutations. It does no I/O. */
-#ifndef LOGSHIP_API_WEBHOOKS_SUBJECT_H
-#define LOGSHIP_API_WEBHOOKS_SUBJECT_H
+#pragma once
 
 #include "actors/objects/command/review.h"
 #include "kube/crd/definition.h"
@@ -69,5 +68,3 @@ int subject_store(struct subject *s, struct review *r, struct error *err);
 
 /* Rebuilds `latest` from `now`. It is internal to subject.c and subject_change.c. */
 int subject_keep_latest(struct subject *s, const struct kind_version *v, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* HTTPS clients with pooled connections for webhook servers, which a clientConfig names by URL or by Service. A set of
  * clients belongs to one thread. */
-#ifndef LOGSHIP_API_WEBHOOKS_WEBHOOK_CLIENT_H
-#define LOGSHIP_API_WEBHOOKS_WEBHOOK_CLIENT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/list.h"
@@ -54,5 +53,3 @@ struct webhook_request {
 void webhook_client_post(struct webhook_clients *all, struct webhook_client *to,
                          struct webhook_request *c, struct str json, unsigned timeout_ms);
 void webhook_request_free(struct webhook_request *c);
-
-#endif

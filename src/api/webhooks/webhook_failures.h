@@ -1,8 +1,7 @@
 /* Tracks the webhooks whose last call failed, for `logship status`. The threads that call webhooks record each outcome,
  * and the core thread reads the table. While no webhook is failing, recording a successful call costs one atomic
  * load. */
-#ifndef LOGSHIP_API_WEBHOOKS_WEBHOOK_FAILURES_H
-#define LOGSHIP_API_WEBHOOKS_WEBHOOK_FAILURES_H
+#pragma once
 
 #include "base/error.h"
 #include "base/map.h"
@@ -43,5 +42,3 @@ struct webhook_call_outcome {
 void webhook_failures_note(struct webhook_failures *all, const struct webhook_call_outcome *o);
 /* Removes and frees the entry. The caller must hold all->lock. */
 void webhook_failures_remove(struct webhook_failures *all, struct webhook_failure *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* Counts and times admission webhook calls, under the metric names that Kubernetes alerting rules use. One thread may
  * record calls while another reads the metrics. */
-#ifndef LOGSHIP_API_WEBHOOKS_WEBHOOK_METRICS_H
-#define LOGSHIP_API_WEBHOOKS_WEBHOOK_METRICS_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -22,5 +21,3 @@ struct webhook_outcome {
 };
 void webhook_metrics_count(struct webhook_metrics *m, const struct webhook_outcome *o);
 void webhook_metrics_put(struct webhook_metrics *m, struct buf *out);
-
-#endif

@@ -4,8 +4,7 @@
  * Mutating webhooks are called in sequence, and those that ask for reinvocation are called again if the object has
  * changed since. Validating webhooks are called in parallel. Their responses become the review's result, with the same
  * messages as in Kubernetes. An instance belongs to the thread of its event loop. */
-#ifndef LOGSHIP_API_WEBHOOKS_WEBHOOKS_H
-#define LOGSHIP_API_WEBHOOKS_WEBHOOKS_H
+#pragma once
 
 #include "actors/objects/command/review.h"
 #include "actors/system/gate.h"
@@ -38,5 +37,3 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out);
  * synchronously. */
 void webhooks_review(struct webhooks *w, struct review *r,
                      void (*done)(void *ctx, struct review *r), void *ctx);
-
-#endif

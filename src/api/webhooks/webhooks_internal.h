@@ -4,8 +4,7 @@
  *   webhook.c            matches one webhook against the request, calls it, and applies its response
  *   review_conversion.c  converts objects whose kind has a conversion webhook
  *   own_pods.c           detects an unreachable webhook that would block its own pods */
-#ifndef LOGSHIP_API_WEBHOOKS_WEBHOOKS_INTERNAL_H
-#define LOGSHIP_API_WEBHOOKS_WEBHOOKS_INTERNAL_H
+#pragma once
 
 #include "api/webhooks/admission_review.h"
 #include "api/webhooks/condition_cache.h"
@@ -108,5 +107,3 @@ void admission_call_convert_back(struct admission_call *v, void (*then)(struct a
 /* Determines whether the object is one of the pods that back the webhook's Service, or something that these pods need
  * in order to run and be reached. It passes the result to `then`, possibly synchronously (own_pods.c). */
 void own_pods_find(struct webhook *h, void (*then)(struct webhook *h, bool own));
-
-#endif

@@ -1,6 +1,5 @@
 /* Creates objects on behalf of requests other than POST. */
-#ifndef LOGSHIP_API_WRITE_CREATE_H
-#define LOGSHIP_API_WRITE_CREATE_H
+#pragma once
 
 #include "api/write/write.h"
 
@@ -13,5 +12,3 @@ void create_applied(struct request *r, const struct write_options *o, struct buf
  * `doc` is in the stored form. The arguments may be part of the request's state (create_over_placeholder.c). */
 void create_over_placeholder(struct request *r, struct str name, struct mp doc,
                              const struct write_options *o);
-
-#endif

@@ -1,6 +1,5 @@
 /* Parses DeleteOptions from the request body or the query parameters. */
-#ifndef LOGSHIP_API_WRITE_DELETE_OPTIONS_H
-#define LOGSHIP_API_WRITE_DELETE_OPTIONS_H
+#pragma once
 
 #include "api/write/write.h"
 
@@ -20,5 +19,3 @@ bool delete_options_parse(struct request *r, struct delete_options *out);
 bool delete_options_read(struct request *r, struct mp doc, struct delete_options *out);
 struct command *delete_command(struct request *r, const struct delete_options *o, istr ns,
                                struct str name);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * managedFields contain the time of the write in seconds, so only requests within the same second are equal. The cache
  * does no I/O and belongs to one thread. */
-#ifndef LOGSHIP_API_WRITE_EQUAL_PODS_H
-#define LOGSHIP_API_WRITE_EQUAL_PODS_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -33,5 +32,3 @@ uint64_t equal_pods_hits(const struct equal_pods *e);
  * in it. */
 void equal_pods_keep(struct equal_pods *e, const struct pod_request *r,
                      const struct object_parts *made);
-
-#endif

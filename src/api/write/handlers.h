@@ -1,8 +1,7 @@
 /* The handlers of the write verbs, and of the subresources that are only written.
  *
  * Each handler responds to the request, either immediately or later. */
-#ifndef LOGSHIP_API_WRITE_HANDLERS_H
-#define LOGSHIP_API_WRITE_HANDLERS_H
+#pragma once
 
 struct request;
 
@@ -13,5 +12,3 @@ void serve_delete(struct request *r);
 void serve_delete_collection(struct request *r);
 void serve_bind(struct request *r);  /* Serves POST pods/NAME/binding and POST bindings. */
 void serve_evict(struct request *r); /* Serves POST pods/NAME/eviction. */
-
-#endif

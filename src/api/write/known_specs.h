@@ -3,8 +3,7 @@
  * its part of managedFields is not computed again.
  *
  * The cache is cleared when it reaches its size limit. It does no I/O and belongs to one thread. */
-#ifndef LOGSHIP_API_WRITE_KNOWN_SPECS_H
-#define LOGSHIP_API_WRITE_KNOWN_SPECS_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -31,5 +30,3 @@ struct known_spec known_specs_find(struct known_specs *k, const struct digest *k
 uint64_t known_specs_hits(const struct known_specs *k);
 /* Remembers the spec of a valid new pod, whose managedFields must have only the entry of its creator. */
 void known_specs_keep(struct known_specs *k, const struct digest *key, struct mp pod);
-
-#endif

@@ -1,7 +1,6 @@
 /* The shared state and steps of updates and patches, which compute the next version of an object from the current
  * one. */
-#ifndef LOGSHIP_API_WRITE_MUTATE_H
-#define LOGSHIP_API_WRITE_MUTATE_H
+#pragma once
 
 #include "api/write/owner_conversions.h"
 #include "api/write/write.h"
@@ -78,5 +77,3 @@ void mutate_conflict(struct request *r, const char *format, ...)
 bool mutate_applied(struct request *r, struct attempt *a, struct mp live, struct buf *out);
 /* Creates a missing object from the apply configuration. */
 void mutate_apply_new(struct request *r);
-
-#endif

@@ -3,8 +3,7 @@
  * The code that tracks managedFields does no I/O, so it cannot wait for a webhook. It asks this cache for each document
  * that it needs in another version, and the cache records the first miss. The request then discards its result, has the
  * webhook convert that document, and starts again. */
-#ifndef LOGSHIP_API_WRITE_OWNER_CONVERSIONS_H
-#define LOGSHIP_API_WRITE_OWNER_CONVERSIONS_H
+#pragma once
 
 #include "api/server/request.h"
 #include "kube/apply/managed.h"
@@ -24,5 +23,3 @@ bool owner_conversions_pending(const struct owner_conversions *c);
  * lost. */
 void owner_conversions_fetch(struct owner_conversions *c, struct request *r,
                              void (*again)(struct request *r, struct object *shown));
-
-#endif

@@ -1,6 +1,5 @@
 /* The request side of field ownership (managedFields): the field manager's name, and the related query parameters. */
-#ifndef LOGSHIP_API_WRITE_OWNERSHIP_H
-#define LOGSHIP_API_WRITE_OWNERSHIP_H
+#pragma once
 
 #include "api/server/request.h"
 #include "kube/apply/managed.h"
@@ -16,5 +15,3 @@ void ownership_put(struct mp doc, const struct buf *managed, struct buf *out);
 /* Replaces `managed` with the managedFields of the admitted document. As in Kubernetes, invalid ones are dropped with a
  * warning, and `managed` stays unchanged. */
 void ownership_take_admitted(struct request *r, struct mp doc, struct buf *managed);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * The documents are in the stored form, which served_prune and version_to_stored produce from what a client has sent.
  * The server runs mutating admission before pipeline_create, and between the two steps of an update. */
-#ifndef LOGSHIP_API_WRITE_PIPELINE_H
-#define LOGSHIP_API_WRITE_PIPELINE_H
+#pragma once
 
 #include "proto/schema/causes.h"
 #include "proto/schema/schema.h"
@@ -53,5 +52,3 @@ void pipeline_begin_update(const struct pipeline *p, struct mp doc, struct mp ol
 /* Adjusts the requested document in place (kube/defaults/adjust.h), and validates it as pipeline_validate does. */
 void pipeline_finish_update(const struct pipeline *p, struct buf *doc, struct mp old,
                             struct causes *errors, struct causes *warnings);
-
-#endif

@@ -1,7 +1,6 @@
 /* Produces the warnings and audit annotations of Pod Security admission. The core itself rejects pods that violate the
  * enforced level. */
-#ifndef LOGSHIP_API_WRITE_POD_SECURITY_H
-#define LOGSHIP_API_WRITE_POD_SECURITY_H
+#pragma once
 
 #include "api/server/request.h"
 #include "kube/admission/pod_security/pod_security.h"
@@ -14,5 +13,3 @@ void pod_security_annotate(struct request *r);
 /* Warns about existing pods that violate the level that their namespace has just started to enforce. */
 void pod_security_warn_existing(struct request *r, const struct pod_standard *enforced,
                                 struct object *const *pods, size_t count);
-
-#endif

@@ -1,6 +1,5 @@
 /* The changes that the API server itself makes to objects before they are stored. This module does no I/O. */
-#ifndef LOGSHIP_API_WRITE_PREPARE_H
-#define LOGSHIP_API_WRITE_PREPARE_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -23,5 +22,3 @@ bool prepare_is_signing_request(const struct kind *kind);
 /* Appends a CertificateSigningRequest with the missing lastUpdateTime and lastTransitionTime of its conditions filled
  * in. The transition time is taken from `old` if the condition's status has not changed. */
 void prepare_condition_times(struct mp doc, struct mp old, int64_t now_s, struct buf *out);
-
-#endif

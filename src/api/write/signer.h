@@ -1,7 +1,6 @@
 /* Authorizes the approval and signing of CertificateSigningRequests. As in Kubernetes, these need the verbs `approve`
  * and `sign` on the signer that the CSR names. */
-#ifndef LOGSHIP_API_WRITE_SIGNER_H
-#define LOGSHIP_API_WRITE_SIGNER_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -12,5 +11,3 @@ bool signer_check(struct request *r, struct mp old, struct mp next);
  * and may not ask the kube-apiserver-client signer for the group system:masters, which would yield an administrator's
  * certificate. */
 bool signer_check_new(struct request *r, struct mp next);
-
-#endif

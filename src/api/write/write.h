@@ -1,7 +1,6 @@
 /* The steps that all write verbs share: defaulting and validating the new object, and building the command that stores
  * it. */
-#ifndef LOGSHIP_API_WRITE_WRITE_H
-#define LOGSHIP_API_WRITE_WRITE_H
+#pragma once
 
 #include "api/server/body.h"
 #include "api/server/core_access.h"
@@ -32,5 +31,3 @@ struct command *write_command(struct request *r, enum command_op op, struct str 
 void write_send(struct request *r, struct command *c, const struct object *shown,
                 const struct object *stored,
                 void (*then)(struct request *r, const struct result *result));
-
-#endif

@@ -1,8 +1,7 @@
 /* Finds a cluster and its credentials in the same way as kubectl. It supports $KUBECONFIG with several files, options
  * such as --context and --server, client certificates, tokens and exec credential plugins. Inside a pod, it can also
  * use the pod's service account. */
-#ifndef LOGSHIP_CLI_ACCESS_ACCESS_H
-#define LOGSHIP_CLI_ACCESS_ACCESS_H
+#pragma once
 
 #include "cli/access/kubeconfig.h"
 #include "cli/options/options.h"
@@ -68,5 +67,3 @@ int access_find(const struct access_options *o, struct kubeconfig *files, struct
  * NULL if there are no more. */
 const char *access_other_master(struct kubeconfig *files, const struct kube_access *found,
                                 size_t *at);
-
-#endif

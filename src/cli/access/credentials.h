@@ -1,7 +1,6 @@
 /* Turns the settings from a kubeconfig into what a connection needs: a TLS configuration and request headers. It reads
  * the files that the kubeconfig names, and runs its exec credential plugin. */
-#ifndef LOGSHIP_CLI_ACCESS_CREDENTIALS_H
-#define LOGSHIP_CLI_ACCESS_CREDENTIALS_H
+#pragma once
 
 #include "cli/access/kubeconfig.h"
 #include "net/tls/tls.h"
@@ -34,5 +33,3 @@ struct exec_answer {
 };
 int exec_answer_parse(struct str json, struct buf *packed, struct exec_answer *out,
                       struct error *err);
-
-#endif

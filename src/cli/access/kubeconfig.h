@@ -1,7 +1,6 @@
 /* Parses and merges kubeconfig files, from which kubectl learns how to reach clusters. This code does no I/O; the
  * caller reads the files. */
-#ifndef LOGSHIP_CLI_ACCESS_KUBECONFIG_H
-#define LOGSHIP_CLI_ACCESS_KUBECONFIG_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -55,5 +54,3 @@ int kubeconfig_choose(struct kubeconfig *k, const struct kube_choice *choice,
                       struct kube_access *out, struct error *err);
 /* Returns the name of the i-th context across all files, or NULL if there are no more. */
 const char *kubeconfig_context(struct kubeconfig *k, size_t i);
-
-#endif

@@ -1,6 +1,5 @@
 /* Writes a self-contained kubeconfig for one user, with a context for each master. This code does no I/O. */
-#ifndef LOGSHIP_CLI_ACCESS_KUBECONFIG_TEXT_H
-#define LOGSHIP_CLI_ACCESS_KUBECONFIG_TEXT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -22,5 +21,3 @@ struct kubeconfig_contents {
         *scopes; /* A NULL-terminated list of further scopes for the login, or NULL. */
 };
 void kubeconfig_text_put(const struct kubeconfig_contents *c, struct buf *out);
-
-#endif

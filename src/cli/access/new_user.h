@@ -1,6 +1,5 @@
 /* Gives another person access to a cluster through its API, with the permissions of the session's user. */
-#ifndef LOGSHIP_CLI_ACCESS_NEW_USER_H
-#define LOGSHIP_CLI_ACCESS_NEW_USER_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -15,5 +14,3 @@ int new_user_bind(struct session *s, const char *user, const char *role, const c
                   struct buf *binding, struct error *err);
 /* Returns E_NOTFOUND if the ClusterRole or the namespace, which may be NULL, does not exist. */
 int new_user_check_role(struct session *s, const char *role, const char *ns, struct error *err);
-
-#endif

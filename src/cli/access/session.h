@@ -1,6 +1,5 @@
 /* A synchronous API client for command-line tools. It sends one request at a time over a single connection. */
-#ifndef LOGSHIP_CLI_ACCESS_SESSION_H
-#define LOGSHIP_CLI_ACCESS_SESSION_H
+#pragma once
 
 #include "cli/access/access.h"
 #include "net/http_client/server_url.h"
@@ -79,5 +78,3 @@ int session_refusal(const struct session *s, const struct session_answer *a, con
 bool session_lacks_path(const struct session_answer *a);
 void session_answer_free(struct session_answer *a);
 #define session_answer_auto __attribute__((cleanup(session_answer_free)))
-
-#endif

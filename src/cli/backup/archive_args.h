@@ -1,7 +1,6 @@
 /* The command-line options that say where scheduled backups are and how to decrypt them. S3 settings default to the
  * environment variables and files of the AWS command line. */
-#ifndef LOGSHIP_CLI_BACKUP_ARCHIVE_ARGS_H
-#define LOGSHIP_CLI_BACKUP_ARCHIVE_ARGS_H
+#pragma once
 
 #include "cli/options/options.h"
 #include "history/archive/archive.h"
@@ -65,5 +64,3 @@ void archive_access_free(struct archive_access *access);
 void passphrase_normalize(struct str file, struct buf *out);
 /* Reads and normalizes the passphrase in the file of --passphrase-file, which may be NULL or "-". */
 int passphrase_read(const char *file, struct buf *out, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads the credentials file of the AWS command line, which most S3 tools share. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BACKUP_AWS_PROFILE_H
-#define LOGSHIP_CLI_BACKUP_AWS_PROFILE_H
+#pragma once
 
 #include "base/error.h"
 #include "net/s3/s3_client.h"
@@ -12,5 +11,3 @@ int aws_profile_read(struct str text, const char *profile, struct s3_settings *o
                      struct error *err);
 /* Returns the profile's region in a file such as ~/.aws/config, or an empty string. */
 struct str aws_profile_region(struct str text, const char *profile);
-
-#endif

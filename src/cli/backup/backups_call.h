@@ -1,6 +1,5 @@
 /* Requests to /logship/backups (master/backups/backups_endpoint.h). */
-#ifndef LOGSHIP_CLI_BACKUP_BACKUPS_CALL_H
-#define LOGSHIP_CLI_BACKUP_BACKUPS_CALL_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -11,5 +10,3 @@ int backups_call(struct session *s, const char *method, const char *query, struc
 int backups_get_status(struct session *s, struct session_answer *out, struct error *err);
 /* Waits until the leader has taken and verified a backup of at least this revision, or fails with its reason. */
 int backups_await(struct session *s, uint64_t revision, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Fetches a scheduled backup for `logship restore`, `logship init --restore` and `logship backup fetch`. */
-#ifndef LOGSHIP_CLI_BACKUP_FETCH_ARGS_H
-#define LOGSHIP_CLI_BACKUP_FETCH_ARGS_H
+#pragma once
 
 #include "cli/backup/archive_args.h"
 #include "history/archive/archive_fetch.h"
@@ -29,5 +28,3 @@ int fetch_args_detect(const struct fetch_args *f, const char *source, bool *out,
  * frees out->bundles, even on failure. */
 int fetch_args_run(const struct fetch_args *f, const char *source, const char *to,
                    struct fetch_result *out, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides whether the cluster that is being restored still runs, at any of its sites. A restored master rejects the old
  * ones, but they would continue as a second cluster. This code does no I/O; old_masters_ask.h collects the answers. */
-#ifndef LOGSHIP_CLI_BACKUP_OLD_MASTERS_H
-#define LOGSHIP_CLI_BACKUP_OLD_MASTERS_H
+#pragma once
 
 #include "history/backup/restore.h"
 #include "history/site_view/site_view.h"
@@ -48,5 +47,3 @@ bool old_masters_is_own(const struct old_masters *o, const char *address);
 int old_masters_check(const struct old_masters *o, struct error *err);
 /* Appends warnings about running followers, and about the addresses that could not be asked. */
 void old_masters_put_warnings(const struct old_masters *o, struct buf *out);
-
-#endif

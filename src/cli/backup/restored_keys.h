@@ -1,6 +1,5 @@
 /* Writes the keys and options from the key bundles of a fetched backup (history/archive/archive_fetch.h). */
-#ifndef LOGSHIP_CLI_BACKUP_RESTORED_KEYS_H
-#define LOGSHIP_CLI_BACKUP_RESTORED_KEYS_H
+#pragma once
 
 #include "cli/options/options.h"
 #include "proto/codec/mp.h"
@@ -20,5 +19,3 @@ int restored_keys_install(struct mp bundles, const struct restored_keys *where,
                           struct option_list *options, struct error *err);
 /* Writes the files into `dir`, and the options into the file `options` there, for setting up masters by hand. */
 int restored_keys_export(struct mp bundles, const char *dir, struct error *err);
-
-#endif

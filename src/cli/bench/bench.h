@@ -1,6 +1,5 @@
 /* The benchmarks of `logship bench`. Most of them start a cluster, put load on its API, and measure the result. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_H
-#define LOGSHIP_CLI_BENCH_BENCH_H
+#pragma once
 
 #include "actors/scheduler/ranking/scoring_strategy.h"
 #include "cli/access/access.h"
@@ -144,5 +143,3 @@ double bench_preempt(uint64_t nodes, uint64_t pods);
 /* Measures placement inside this process for pods with anti-affinity or topology spread constraints (bench_rules.c).
  * Returns pods per second. */
 double bench_rules(const struct bench_request *b);
-
-#endif

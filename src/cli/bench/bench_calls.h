@@ -1,7 +1,6 @@
 /* Sends requests to the cluster under test over either HTTP/1.1 or HTTP/2. A lane carries one request at a time. With
  * HTTP/1.1, each lane has its own connection; with HTTP/2, all lanes share one. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_CALLS_H
-#define LOGSHIP_CLI_BENCH_BENCH_CALLS_H
+#pragma once
 
 #include "net/http_client/http2_client.h"
 
@@ -21,5 +20,3 @@ size_t bench_lanes_served(const struct bench_lanes *lanes);
 int bench_call(struct bench_lanes *lanes, size_t lane, const struct http2_call_request *request,
                unsigned timeout_ms, const struct http2_call_events *events, void *data,
                struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Implements `logship bench ... --against OTHER`. It runs a benchmark several times, alternating between this build and
  * the other side, so that fluctuations in the machine's speed affect both equally. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_COMPARE_H
-#define LOGSHIP_CLI_BENCH_BENCH_COMPARE_H
+#pragma once
 
 #include "base/buf.h"
 #include "cli/bench/report/bench_report.h"
@@ -39,5 +38,3 @@ struct summary summary_of(const struct mp *results, size_t rounds, struct str na
  * I/O. */
 void comparison_table(const struct mp *here, const struct mp *there, size_t rounds, bool json,
                       struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Measures the CPU time and resident memory of a cluster's processes, as Linux reports them. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_COST_H
-#define LOGSHIP_CLI_BENCH_BENCH_COST_H
+#pragma once
 
 #include "proto/record/record.h"
 
@@ -56,5 +55,3 @@ void bench_print(struct record_field results);
                 FIELD_DECIMAL("total_cpu_us", (c).leader_cpu_us + (c).others_cpu_us, 1),           \
                 FIELD_DECIMAL("leader_kb", (c).leader_kb, 2),                                      \
                 FIELD_DECIMAL("others_kb", (c).others_kb, 2))
-
-#endif

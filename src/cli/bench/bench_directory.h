@@ -1,6 +1,5 @@
 /* Chooses where a benchmark keeps the data of a temporary cluster. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_DIRECTORY_H
-#define LOGSHIP_CLI_BENCH_BENCH_DIRECTORY_H
+#pragma once
 
 #include "base/error.h"
 
@@ -11,5 +10,3 @@
 int bench_directory_create(char **out, struct error *err);
 /* Returns whether these directories are in memory nevertheless. */
 bool bench_directory_is_in_memory(void);
-
-#endif

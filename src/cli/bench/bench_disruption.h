@@ -1,7 +1,6 @@
 /* Injects failures of simulated nodes and pods while `logship bench schedule` runs, and makes sure that lost pods are
  * recreated. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_DISRUPTION_H
-#define LOGSHIP_CLI_BENCH_BENCH_DISRUPTION_H
+#pragma once
 
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_pods.h"
@@ -21,5 +20,3 @@ void disruption_line(struct disruption *d, struct str line);
 /* Returns whether all planned failures have happened, all lost nodes are back, and all replacement pods are bound. */
 bool disruption_is_over(const struct disruption *d);
 void disruption_results(struct disruption *d, struct failure_results *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Chooses which pods and simulated nodes fail during `logship bench schedule`. The choice is determined by a seed, so
  * that a run can be repeated. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_FAILURES_H
-#define LOGSHIP_CLI_BENCH_BENCH_FAILURES_H
+#pragma once
 
 #include "base/error.h"
 
@@ -29,5 +28,3 @@ bool failures_hit_pod(const struct failures *f, uint64_t k, unsigned *after_ms);
 /* Returns the indexes of the nodes to lose, out of `count` nodes. The first f->nodes elements are distinct and in the
  * order of their loss. The caller frees the result with mem_free. */
 uint64_t *failures_nodes(const struct failures *f, uint64_t count);
-
-#endif

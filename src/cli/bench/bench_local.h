@@ -1,6 +1,5 @@
 /* Helpers for the benchmarks that run the scheduler inside this process, without a cluster. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_LOCAL_H
-#define LOGSHIP_CLI_BENCH_BENCH_LOCAL_H
+#pragma once
 
 #include "actors/scheduler/ranking/placer.h"
 
@@ -11,5 +10,3 @@ struct bench_node {
     const char *cpu, *memory, *pods;
 };
 void bench_add_node(struct placer *p, uint64_t number, const struct bench_node *node);
-
-#endif

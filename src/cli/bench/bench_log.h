@@ -1,6 +1,5 @@
 /* Measures how much the masters' log grows during a benchmark, using /logship/status. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_LOG_H
-#define LOGSHIP_CLI_BENCH_BENCH_LOG_H
+#pragma once
 
 #include <stdint.h>
 
@@ -14,5 +13,3 @@ struct log_meter;
 struct log_meter *log_meter_start(const struct bench_target *t);
 /* Returns the growth since log_meter_start, and frees the meter. */
 struct log_growth log_meter_stop(struct log_meter *m);
-
-#endif

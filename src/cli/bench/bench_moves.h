@@ -3,8 +3,7 @@
  *
  * The pods are interchangeable, so it does not matter which pod replaces which. The first replacement to be bound is
  * matched with the first pod that was lost, and so on. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_MOVES_H
-#define LOGSHIP_CLI_BENCH_BENCH_MOVES_H
+#pragma once
 
 #include "base/error.h"
 #include "base/map.h"
@@ -37,5 +36,3 @@ void moves_lose_node(struct moves *m, const char *name, uint64_t now_ns);
 int moves_line(struct moves *m, struct str line, uint64_t now_ns, struct str *again,
                struct error *err);
 void moves_free(struct moves *m);
-
-#endif

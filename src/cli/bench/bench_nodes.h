@@ -1,6 +1,5 @@
 /* Starts and names the simulated nodes of a cluster that the benchmark has created. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_NODES_H
-#define LOGSHIP_CLI_BENCH_BENCH_NODES_H
+#pragma once
 
 #include "cli/bench/bench.h"
 
@@ -19,5 +18,3 @@ int bench_start_nodes(const struct bench_request *b, const char *dir, struct err
 /* Returns the name of the k-th simulated node of a cluster that the benchmark started. The caller frees the result with
  * mem_free. */
 char *bench_node_name(const struct bench_request *b, uint64_t k);
-
-#endif

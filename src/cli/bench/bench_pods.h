@@ -1,6 +1,5 @@
 /* Builds the pods and workloads that `logship bench schedule` and `logship bench rollout` create. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_PODS_H
-#define LOGSHIP_CLI_BENCH_BENCH_PODS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -32,5 +31,3 @@ void pod_templates_pod(const struct pod_templates *t, uint64_t k, const char *na
 /* Appends the JSON of a workload with `count` replicas of the k-th template. `kind` is "ReplicaSet" or "Deployment". */
 void pod_templates_workload(const struct pod_templates *t, const char *kind, uint64_t k,
                             uint64_t count, struct buf *out);
-
-#endif

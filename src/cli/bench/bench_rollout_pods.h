@@ -1,6 +1,5 @@
 /* Counts the pods of a rollout by state, from the lines of a watch. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_ROLLOUT_PODS_H
-#define LOGSHIP_CLI_BENCH_BENCH_ROLLOUT_PODS_H
+#pragma once
 
 #include "base/error.h"
 #include "base/map.h"
@@ -21,5 +20,3 @@ struct rollout_pods {
  * counts are correct at each revision. Pods of the new template have the label template=1. */
 int rollout_pods_line(struct rollout_pods *c, struct str line, struct error *err);
 void rollout_pods_free(struct rollout_pods *c);
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers for connecting to the cluster under test and splitting its watch streams into lines. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_STREAM_H
-#define LOGSHIP_CLI_BENCH_BENCH_STREAM_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -15,5 +14,3 @@ struct http_client *bench_connect(struct uv_loop_s *loop, const struct bench_tar
  * `kept` until the rest of it arrives. */
 void bench_lines(struct buf *kept, const void *bytes, size_t n,
                  void (*each)(void *ctx, struct str line), void *ctx);
-
-#endif

@@ -1,6 +1,5 @@
 /* Summarizes measured durations as their median, 99th percentile and maximum. */
-#ifndef LOGSHIP_CLI_BENCH_BENCH_TIMES_H
-#define LOGSHIP_CLI_BENCH_BENCH_TIMES_H
+#pragma once
 
 #include <stddef.h>
 
@@ -12,5 +11,3 @@ struct bench_times bench_times_of(double *ms, size_t n);
 
 /* Sorts numbers in ascending order. */
 void bench_sort(double *values, size_t n);
-
-#endif

@@ -1,7 +1,6 @@
 /* Selects the nodes that `logship up` waits for: all regular nodes, and the first AWAITED_SIMULATED_MAX simulated
  * nodes. */
-#ifndef LOGSHIP_CLI_CLUSTER_AWAITED_NODES_H
-#define LOGSHIP_CLI_CLUSTER_AWAITED_NODES_H
+#pragma once
 
 #include "base/buf.h"
 #include "cli/cluster/cluster_dir.h"
@@ -12,5 +11,3 @@ enum { AWAITED_SIMULATED_MAX = 100 };
 /* Appends the API path that lists the awaited nodes. If the cluster has more than AWAITED_SIMULATED_MAX simulated
  * nodes, the path selects the awaited nodes by name, because a list of 100,000 nodes is 150 MB long. */
 void awaited_nodes_put_path(const struct cluster_settings *s, struct buf *out);
-
-#endif

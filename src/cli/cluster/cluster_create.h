@@ -1,6 +1,5 @@
 /* Creates the files of a local cluster: the CA and certificates, tokens, keys and the kubeconfig. */
-#ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_MAKE_H
-#define LOGSHIP_CLI_CLUSTER_CLUSTER_MAKE_H
+#pragma once
 
 #include "cli/cluster/cluster_dir.h"
 
@@ -15,5 +14,3 @@ int cluster_create_kubeconfig(const struct cluster_dir *d, struct error *err);
  * key. */
 int cluster_create_account_key(const struct cluster_dir *d, struct error *err);
 void cluster_make_id(char out[37]); /* Generates a random UUID. */
-
-#endif

@@ -11,8 +11,7 @@
  *   images/        The OCI layout from which nodes load images.
  *   m1/ .. n1/ ..  The data of each process.
  *   logs/          The output of each process. */
-#ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_DIR_H
-#define LOGSHIP_CLI_CLUSTER_CLUSTER_DIR_H
+#pragma once
 
 #include "cli/cluster/passed_options.h"
 
@@ -77,5 +76,3 @@ char *cluster_node_port_address(const struct cluster_dir *d, unsigned k);
 /* Returns the absolute path of a file in the cluster's directory. The caller frees the result. */
 char *cluster_file(const struct cluster_dir *d, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-
-#endif

@@ -1,6 +1,5 @@
 /* Opens the directory of a local cluster in order to start it, and applies the options of `logship up`. */
-#ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_OPEN_H
-#define LOGSHIP_CLI_CLUSTER_CLUSTER_OPEN_H
+#pragma once
 
 #include "cli/cluster/settings_change.h"
 
@@ -8,5 +7,3 @@
  * E_CONFLICT if an option is rejected or a port is in use. In that case, nothing is created, changed or started. */
 int cluster_open(struct cluster_dir *d, const char *path, const struct settings_given *given,
                  struct error *err);
-
-#endif

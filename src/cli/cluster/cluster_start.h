@@ -1,6 +1,5 @@
 /* Starts the processes of a local cluster. */
-#ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_START_H
-#define LOGSHIP_CLI_CLUSTER_CLUSTER_START_H
+#pragma once
 
 #include "cli/cluster/processes.h"
 
@@ -15,5 +14,3 @@ int cluster_start_master(const struct cluster_dir *d, const struct passed_option
                          struct processes *p, unsigned k, struct error *err);
 /* Returns whether the master in slot K has run before and has since lost its data. */
 bool cluster_master_is_lost(const struct cluster_dir *d, unsigned k);
-
-#endif

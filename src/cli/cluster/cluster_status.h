@@ -1,6 +1,5 @@
 /* Queries the state of a local cluster, by sending GET /logship/status to the first master that responds. */
-#ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_STATUS_H
-#define LOGSHIP_CLI_CLUSTER_CLUSTER_STATUS_H
+#pragma once
 
 #include "base/buf.h"
 #include "cli/cluster/cluster_dir.h"
@@ -37,5 +36,3 @@ int cluster_get(struct cluster_client *c, const char *path, struct buf *packed);
 /* Returns the TLS configuration with the administrator's certificate, or NULL on failure. It is loaded once per
  * process. */
 struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *err);
-
-#endif

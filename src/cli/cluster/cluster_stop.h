@@ -1,6 +1,5 @@
 /* Stops a local cluster. */
-#ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_STOP_H
-#define LOGSHIP_CLI_CLUSTER_CLUSTER_STOP_H
+#pragma once
 
 #include "cli/cluster/cluster_dir.h"
 
@@ -9,5 +8,3 @@
 void cluster_stop(const struct cluster_dir *d, bool leave_containers);
 /* Stops the named process as cluster_stop does. Does nothing if the process has already exited. */
 void cluster_stop_one(const struct cluster_dir *d, const char *name);
-
-#endif

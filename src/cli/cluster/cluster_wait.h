@@ -1,6 +1,5 @@
 /* Waits until a newly started local cluster is ready for use. Both functions print their outcome for the user. */
-#ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_WAIT_H
-#define LOGSHIP_CLI_CLUSTER_CLUSTER_WAIT_H
+#pragma once
 
 #include "cli/cluster/processes.h"
 
@@ -17,5 +16,3 @@ struct nodes_started {
 /* Waits for at most 30 s until the nodes have joined and are ready. Nodes that run containers need a second or two. A
  * missing node is not an error, because it may still join later and the cluster works without it. */
 void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started *started);
-
-#endif

@@ -1,7 +1,6 @@
 /* Keeps the options of `logship up` and the settings that a local cluster stores in its log consistent, so that
  * whichever was given last is in effect. */
-#ifndef LOGSHIP_CLI_CLUSTER_LOCAL_SETTINGS_H
-#define LOGSHIP_CLI_CLUSTER_LOCAL_SETTINGS_H
+#pragma once
 
 #include "cli/cluster/cluster_dir.h"
 #include "cli/settings/settings_apply.h"
@@ -35,5 +34,3 @@ int local_settings_note_applied(const struct access_options *access,
 /* Replaces the saved options in d->settings with the applied settings that supersede them, for a fork to inherit. The
  * cluster need not run. If the masters' copies of the settings cannot be read, the options stay. */
 void local_settings_into_options(struct cluster_dir *d);
-
-#endif

@@ -1,8 +1,7 @@
 /* The options of `logship master` that other commands accept and pass on to the masters that they start. One table
  * defines which command accepts which option, and whether a local cluster saves the option for later starts. The type
  * and validation of each value come from the master's own option table (cli/master/master_args.h). */
-#ifndef LOGSHIP_CLI_CLUSTER_PASSED_OPTIONS_H
-#define LOGSHIP_CLI_CLUSTER_PASSED_OPTIONS_H
+#pragma once
 
 #include "base/buf.h"
 #include "cli/options/options.h"
@@ -51,5 +50,3 @@ bool passed_options_list_unsaved(const struct passed_options *given, struct buf 
 /* These two functions read and write the saved options as name=value lines of a cluster's settings file. */
 void passed_options_read_setting(struct passed_options *kept, struct str name, struct str value);
 void passed_options_put_settings(const struct passed_options *kept, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* The pod network of a local cluster is 10.N.0.0/16, and each node gets a /24 of it. Clusters on the same machine need
  * different values of N, because their nodes share the machine's network. N is chosen outside the default Service
  * range. */
-#ifndef LOGSHIP_CLI_CLUSTER_POD_RANGE_H
-#define LOGSHIP_CLI_CLUSTER_POD_RANGE_H
+#pragma once
 
 #include "cli/cluster/cluster_dir.h"
 
@@ -18,5 +17,3 @@ char *pod_range_node_address(const struct cluster_settings *s, unsigned k);
 unsigned pod_range_choose(unsigned long long api_port);
 /* Chooses N as pod_range_choose does, given which ranges are taken. It does no I/O. */
 unsigned pod_range_pick(unsigned long long api_port, const bool taken[POD_RANGES]);
-
-#endif

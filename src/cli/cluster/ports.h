@@ -1,6 +1,5 @@
 /* Checks the ports of a local cluster's masters before any master is started. */
-#ifndef LOGSHIP_CLI_CLUSTER_PORTS_H
-#define LOGSHIP_CLI_CLUSTER_PORTS_H
+#pragma once
 
 #include "cli/cluster/processes.h"
 
@@ -14,5 +13,3 @@ bool ports_are_ephemeral(const struct cluster_dir *d, unsigned *first, unsigned 
  * 100, because people tend to choose those. Clusters that start at the same time with different seeds rarely get the
  * same ports. */
 unsigned ports_find_free(unsigned seed);
-
-#endif

@@ -1,6 +1,5 @@
 /* Starts the processes of a local cluster in the background, and finds them again through the file DIR/pids. */
-#ifndef LOGSHIP_CLI_CLUSTER_PROCESSES_H
-#define LOGSHIP_CLI_CLUSTER_PROCESSES_H
+#pragma once
 
 #include "base/str.h"
 #include "cli/cluster/cluster_dir.h"
@@ -38,5 +37,3 @@ bool process_is_in_other_network(pid_t pid);
 /* Calls `fn` with the command line of each process on this machine, until `fn` returns false. Each argument in the
  * command line ends with a NUL. */
 void processes_each_command(bool (*fn)(void *ctx, pid_t pid, struct str command_line), void *ctx);
-
-#endif

@@ -1,7 +1,6 @@
 /* Applies the options of `logship up` to the settings of a local cluster. If an existing cluster cannot be changed that
  * way, the error says what to do instead. This module does no I/O. */
-#ifndef LOGSHIP_CLI_CLUSTER_SETTINGS_CHANGE_H
-#define LOGSHIP_CLI_CLUSTER_SETTINGS_CHANGE_H
+#pragma once
 
 #include "cli/cluster/cluster_dir.h"
 
@@ -28,5 +27,3 @@ struct cluster_settings settings_new(const struct settings_given *given);
 int settings_change(struct cluster_settings *s, const struct settings_given *given,
                     const struct settings_in_use *used, const char *dir, bool *changed,
                     struct error *err);
-
-#endif

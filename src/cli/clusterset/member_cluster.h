@@ -1,6 +1,5 @@
 /* One of the clusters that `logship clusterset` works on, reached with the administrator's own kubeconfig. */
-#ifndef LOGSHIP_CLI_CLUSTERSET_MEMBER_CLUSTER_H
-#define LOGSHIP_CLI_CLUSTERSET_MEMBER_CLUSTER_H
+#pragma once
 
 #include "cli/access/session.h"
 #include "kube/multicluster/clusterset.h"
@@ -36,5 +35,3 @@ int member_cluster_create(struct member_cluster *m, const char *collection, stru
 /* Creates or updates an object with server-side apply, which keeps the fields that the administrator has added. */
 int member_cluster_apply(struct member_cluster *m, const char *collection, const char *name,
                          struct record_field object, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* The work of `logship clusterset join`, `leave` and `status`. The first two can be repeated after an interruption. */
-#ifndef LOGSHIP_CLI_CLUSTERSET_MEMBERSHIP_H
-#define LOGSHIP_CLI_CLUSTERSET_MEMBERSHIP_H
+#pragma once
 
 #include "cli/clusterset/member_cluster.h"
 
@@ -13,5 +12,3 @@ int clusterset_leave(struct member_cluster *m, const char *id, struct error *err
 /* Prints the members of each cluster, once all are ready or `wait_ms` has passed. Fails if a member is not ready. */
 int clusterset_print_status(struct member_cluster *all, size_t count, unsigned wait_ms,
                             struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Downloads a backup from a master with GET /logship/backup, for `logship backup --server`. */
-#ifndef LOGSHIP_CLI_COMMANDS_BACKUP_FROM_SERVER_H
-#define LOGSHIP_CLI_COMMANDS_BACKUP_FROM_SERVER_H
+#pragma once
 
 #include "base/error.h"
 
@@ -19,5 +18,3 @@ struct backup_server {
  * it. */
 int backup_from_server(const struct backup_server *from, const char *since,
                        struct backup_writer *to, struct error *err);
-
-#endif

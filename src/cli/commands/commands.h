@@ -1,6 +1,5 @@
 /* The subcommands of the `logship` program. They are implemented in the cmd_*.c files of this directory. */
-#ifndef LOGSHIP_CLI_COMMANDS_COMMANDS_H
-#define LOGSHIP_CLI_COMMANDS_COMMANDS_H
+#pragma once
 
 #include "cli/options/options.h"
 
@@ -40,5 +39,3 @@ int cmd_bench_replay(int argc, char **argv);  /* Runs `logship bench replay`. */
 int cmd_node_explain(int argc, char **argv);  /* Runs `logship node explain`. */
 int cmd_fork_compare(int argc, char **argv);  /* Runs `logship fork compare`. */
 int cmd_fork_replay(int argc, char **argv);   /* Runs `logship fork --replay`. */
-
-#endif

@@ -1,7 +1,6 @@
 /* Obtains the history from which `logship fork`, `logship fork --replay` and `logship capsule` work. It covers a whole
  * cluster or one namespace, and comes from files or from a running master. */
-#ifndef LOGSHIP_CLI_COMMANDS_FORK_SOURCE_H
-#define LOGSHIP_CLI_COMMANDS_FORK_SOURCE_H
+#pragma once
 
 #include "cli/access/access.h"
 #include "history/query/period.h"
@@ -46,5 +45,3 @@ int fork_source_extract(const struct fork_request *wanted, struct capsule **out,
     {                                                                                              \
         .name = "n", OPTION_IN((w).ns), .help = "NAME  same as --namespace"                        \
     }
-
-#endif

@@ -1,6 +1,5 @@
 /* The steps that `logship join` and `logship follow` share. */
-#ifndef LOGSHIP_CLI_COMMANDS_JOIN_STEPS_H
-#define LOGSHIP_CLI_COMMANDS_JOIN_STEPS_H
+#pragma once
 
 #include "cli/machine/checks/machine_checks.h"
 #include "cli/machine/joining.h"
@@ -16,5 +15,3 @@ int join_prepare(struct machine *m, struct joining *j, struct error *err);
 int join_clear_dir(const struct machine *m, uint64_t id, struct error *err);
 /* Sets the master's options from the cluster's response and from the command line. */
 void join_take_options(struct machine *m, struct mp answer, bool is_new);
-
-#endif

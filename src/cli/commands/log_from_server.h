@@ -1,6 +1,5 @@
 /* Prints the events that a master returns for GET /logship/log. */
-#ifndef LOGSHIP_CLI_COMMANDS_LOG_FROM_SERVER_H
-#define LOGSHIP_CLI_COMMANDS_LOG_FROM_SERVER_H
+#pragma once
 
 #include "cli/access/access.h"
 
@@ -10,5 +9,3 @@ struct log_server_query {
     bool json, follow, lost;
 };
 int log_from_server(const struct log_server_query *q, struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* Opens the log that the options --dir and --master select. `dir` is a master's data directory or a cluster's
  * directory. In a cluster's directory, the log of `master` is opened, or the most advanced log if `master` is NULL. The
  * log is opened read-only, so a running master is not disturbed. */
-#ifndef LOGSHIP_CLI_COMMANDS_OPEN_LOG_H
-#define LOGSHIP_CLI_COMMANDS_OPEN_LOG_H
+#pragma once
 
 #include "store/store.h"
 
@@ -19,5 +18,3 @@ struct replay;
 /* Rebuilds the state at `until`, a point in time as a user enters it (proto/scalar/moment.h), or at the end of the log
  * if `until` is NULL. The replay starts from the newest keyframe before that point. */
 int log_source_replay(struct replay **out, struct store *s, const char *until, struct error *err);
-
-#endif

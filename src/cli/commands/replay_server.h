@@ -1,6 +1,5 @@
 /* Serves an earlier state of the cluster as a read-only API (`logship replay --serve`). */
-#ifndef LOGSHIP_CLI_COMMANDS_REPLAY_SERVER_H
-#define LOGSHIP_CLI_COMMANDS_REPLAY_SERVER_H
+#pragma once
 
 #include "base/error.h"
 
@@ -20,5 +19,3 @@ int replay_serving_check(const struct replay_serving *w, struct error *err);
  * log `s`. */
 int replay_serve(struct world *w, struct store *s, const struct replay_serving *how,
                  struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* The declarations that the source files of `logship verify` share. A struct verified is the result of checking one
  * directory. */
-#ifndef LOGSHIP_CLI_COMMANDS_VERIFY_H
-#define LOGSHIP_CLI_COMMANDS_VERIFY_H
+#pragma once
 
 #include "cli/access/access.h"
 #include "history/verify/compare.h"
@@ -55,5 +54,3 @@ int verify_server(const struct access_options *access, const struct anchors *a, 
  * Appends to `out` the JSON object that the caller must sign and print as the last line. */
 int verify_export(struct store *s, const char *since, const char *until,
                   const struct chain_head *head, struct buf *out, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Lets a master run as an unprivileged user in the sandbox of logship-master.service, wherever its options put its
  * files. docs/operations/confinement.md describes the result. */
-#ifndef LOGSHIP_CLI_CONFINEMENT_CONFINEMENT_H
-#define LOGSHIP_CLI_CONFINEMENT_CONFINEMENT_H
+#pragma once
 
 #include "base/error.h"
 #include "master/master.h"
@@ -20,5 +19,3 @@ void confinement_remove(void);
 int confinement_run_broker(struct error *err);
 /* Makes the master use the file broker, if its unit has one. Call it before the master opens any file. */
 int confinement_enter(const struct master_options *o, struct error *err);
-
-#endif

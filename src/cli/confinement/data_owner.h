@@ -1,7 +1,6 @@
 /* Gives a master's data to its user. Earlier versions ran as root, and commands such as `logship init --restore` still
  * write as root. */
-#ifndef LOGSHIP_CLI_CONFINEMENT_DATA_OWNER_H
-#define LOGSHIP_CLI_CONFINEMENT_DATA_OWNER_H
+#pragma once
 
 #include "cli/options/options.h"
 
@@ -19,5 +18,3 @@ struct data_entries {
  * The master must not be running. */
 int data_owner_set(const char *dir, uid_t user, gid_t group, struct data_entries *out,
                    struct error *err);
-
-#endif

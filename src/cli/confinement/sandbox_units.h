@@ -1,7 +1,6 @@
 /* Writes the texts of the units that complete logship-master.service. They are made at each start, so they fit the
  * options and the program's path, and also exist where only that one unit is linked. This code does no I/O. */
-#ifndef LOGSHIP_CLI_CONFINEMENT_SANDBOX_UNITS_H
-#define LOGSHIP_CLI_CONFINEMENT_SANDBOX_UNITS_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -25,5 +24,3 @@ bool sandbox_may_write(const char *path);
  * one, and the second mounts `source` at `target`, also below such a cover. */
 void sandbox_put_cover(struct buf *drop_in, const char *dir);
 void sandbox_put_mount(struct buf *drop_in, const char *source, const char *target, bool may_write);
-
-#endif

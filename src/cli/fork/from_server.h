@@ -1,7 +1,6 @@
 /* Downloads the history of a running cluster for `logship fork`, as a backup or a capsule, from the master that a
  * kubeconfig names. */
-#ifndef LOGSHIP_CLI_FORK_FROM_SERVER_H
-#define LOGSHIP_CLI_FORK_FROM_SERVER_H
+#pragma once
 
 #include "cli/access/access.h"
 #include "history/sandbox/capsule/extract.h"
@@ -16,5 +15,3 @@ int fork_from_server(const struct access_options *access, const char *at, const 
 int capsule_from_server(const struct access_options *access, const struct extract_options *options,
                         const char *since, const char *until, struct capsule **out,
                         struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Compares where pods run in two cluster states. Pods are counted per workload and node, because the pods of a workload
  * are interchangeable and their replacements get new names. This module does no I/O. */
-#ifndef LOGSHIP_CLI_FORK_PLACEMENTS_H
-#define LOGSHIP_CLI_FORK_PLACEMENTS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -30,5 +29,3 @@ size_t placements_put_missing(const struct placements *p, struct buf *out);
  * no differences. */
 void placements_write(const struct placements *p, const char *const names[2], struct buf *out);
 void placements_free(struct placements *p);
-
-#endif

@@ -1,7 +1,6 @@
 /* Formats the results of a trial (`logship fork --replay`) as text or JSON, and describes what a capsule omits. This
  * module does no I/O. */
-#ifndef LOGSHIP_CLI_FORK_REPORT_H
-#define LOGSHIP_CLI_FORK_REPORT_H
+#pragma once
 
 #include "history/sandbox/capsule/capsule.h"
 #include "history/sandbox/trial/trial.h"
@@ -22,5 +21,3 @@ void trial_report_json(const struct trial_report *r, struct buf *out);
 /* Appends a line that says how many objects and changes the capsule's creator was not allowed to list. Appends nothing
  * if there were none. */
 void capsule_put_hidden(const struct capsule_head *head, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds what an import cannot do by itself, such as moving the data of a volume. This module does no I/O. */
-#ifndef LOGSHIP_CLI_IMPORT_ADVICE_H
-#define LOGSHIP_CLI_IMPORT_ADVICE_H
+#pragma once
 
 #include "cli/import/plan.h"
 
@@ -11,5 +10,3 @@ struct import_surroundings {
 
 /* Adds notes to p->advice about the objects that the plan creates. */
 void import_advise(struct import_plan *p, const struct import_surroundings *target);
-
-#endif

@@ -1,7 +1,6 @@
 /* Converts an object of the source cluster into the bodies of the requests that reproduce it in the target. This module
  * does no I/O. Each function writes into `out`, which must be empty. */
-#ifndef LOGSHIP_CLI_IMPORT_BODY_H
-#define LOGSHIP_CLI_IMPORT_BODY_H
+#pragma once
 
 #include "cli/import/plan.h"
 
@@ -26,5 +25,3 @@ void import_managed_fields(const struct import_plan *p, const struct import_item
 void import_status(const struct import_item *i, struct mp live, struct buf *out);
 /* Returns whether an import has written the object but not yet restored its field owners. */
 bool import_is_unfinished(const struct import_item *i, struct mp live);
-
-#endif

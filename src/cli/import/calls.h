@@ -1,6 +1,5 @@
 /* The API requests of an import, to either cluster. They survive expired credentials and throttling. */
-#ifndef LOGSHIP_CLI_IMPORT_CALLS_H
-#define LOGSHIP_CLI_IMPORT_CALLS_H
+#pragma once
 
 #include "cli/access/session.h"
 #include "cli/import/plan.h"
@@ -38,5 +37,3 @@ const char *import_rejection(struct import_plan *p, const struct import_item *i,
 /* Adds the warnings and the dropped addresses of a write to the plan's advice. */
 void import_note_write(struct import_plan *p, const struct import_write *w);
 void import_pause(unsigned ms);
-
-#endif

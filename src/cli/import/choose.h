@@ -1,7 +1,6 @@
 /* Selects the objects of an import: the contents of its namespaces, and the objects elsewhere that they or their Helm
  * releases need. This module does no I/O. */
-#ifndef LOGSHIP_CLI_IMPORT_CHOOSE_H
-#define LOGSHIP_CLI_IMPORT_CHOOSE_H
+#pragma once
 
 #include "cli/import/plan.h"
 
@@ -14,5 +13,3 @@ int import_choose(struct import_plan *p, struct error *err);
 struct mp import_next_called_service(const struct import_item *i, uint32_t *at);
 /* Returns the name of the StorageClass of a claim, a claim template or a volume. */
 struct str import_storage_class(struct mp object);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads the records in which Helm 3 and 4 store the revisions of a release. This module does no I/O. */
-#ifndef LOGSHIP_CLI_IMPORT_HELM_RECORD_H
-#define LOGSHIP_CLI_IMPORT_HELM_RECORD_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -10,5 +9,3 @@ struct str helm_record_release(struct mp object);
 /* Calls `fn` with the name of each CRD in the `crds` directory of the record's chart. Helm does not annotate these CRDs
  * as it does the other objects of a release. A record that cannot be decoded has none. */
 void helm_record_each_crd(struct mp object, void (*fn)(void *ctx, struct str name), void *ctx);
-
-#endif

@@ -1,6 +1,5 @@
 /* Compares the chosen objects with the target cluster, and tries their writes as dry runs. It changes nothing. */
-#ifndef LOGSHIP_CLI_IMPORT_INSPECT_H
-#define LOGSHIP_CLI_IMPORT_INSPECT_H
+#pragma once
 
 #include "cli/import/calls.h"
 
@@ -9,5 +8,3 @@ int import_inspect(struct import_plan *p, struct session *target, struct error *
 /* Sets the action of an item that exists in the target as `live`. */
 int import_inspect_existing(struct import_plan *p, struct session *target, struct import_item *i,
                             struct mp live, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides which objects an import leaves out, although they are in an imported namespace or are needed by one. This
  * module does no I/O. */
-#ifndef LOGSHIP_CLI_IMPORT_OMIT_H
-#define LOGSHIP_CLI_IMPORT_OMIT_H
+#pragma once
 
 #include "cli/import/plan.h"
 
@@ -13,5 +12,3 @@ bool import_matches_pattern(struct import_plan *p, const struct import_item *i, 
 bool import_is_built_in(const struct import_item *i);
 /* Returns whether the object belongs to a Helm release in an imported namespace. */
 bool import_is_released(const struct import_plan *p, struct mp object);
-
-#endif

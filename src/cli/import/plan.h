@@ -3,8 +3,7 @@
  *
  * An import has four steps. source.h reads the objects, choose.h selects those that are copied, inspect.h compares them
  * with the target, and transfer.h writes them. Only the last step changes anything. */
-#ifndef LOGSHIP_CLI_IMPORT_PLAN_H
-#define LOGSHIP_CLI_IMPORT_PLAN_H
+#pragma once
 
 #include "base/map.h"
 #include "cli/past/ask/catalog.h"
@@ -153,5 +152,3 @@ bool import_job_is_finished(struct mp job);
 bool import_is_token(const struct import_item *i); /* Recognizes a ServiceAccount's token Secret. */
 /* Returns whether `secret` has the form of the names that a cluster generates for the tokens of this account. */
 bool import_is_token_name(struct str secret, struct str account);
-
-#endif

@@ -1,7 +1,6 @@
 /* Writes the preview and the result of an import as text. It shows names and field paths, but no values of Secrets.
  * This module does no I/O. */
-#ifndef LOGSHIP_CLI_IMPORT_REPORT_H
-#define LOGSHIP_CLI_IMPORT_REPORT_H
+#pragma once
 
 #include "cli/import/plan.h"
 
@@ -11,5 +10,3 @@ void import_put_preview(const struct import_plan *p, bool verbose, struct buf *o
 void import_put_result(const struct import_plan *p, bool verbose, size_t first_advice,
                        struct buf *out);
 size_t import_count(const struct import_plan *p, enum import_action action);
-
-#endif

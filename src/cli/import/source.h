@@ -1,6 +1,5 @@
 /* Reads the objects of an import from the source cluster, to which it sends only GET requests. */
-#ifndef LOGSHIP_CLI_IMPORT_SOURCE_H
-#define LOGSHIP_CLI_IMPORT_SOURCE_H
+#pragma once
 
 #include "cli/import/calls.h"
 
@@ -13,5 +12,3 @@ int import_read_namespaces(struct import_plan *p, struct session *source, struct
 /* Adds the objects in the plan's namespaces, and those elsewhere that they might need. A list that cannot be read is
  * recorded in the plan, and is no error. */
 int import_read_objects(struct import_plan *p, struct session *source, struct error *err);
-
-#endif

@@ -3,8 +3,7 @@
  * Each object is first written with IMPORT_MANAGER as its field manager. Once its owners exist, it is finished: it gets
  * its status, its owner references, and finally the managedFields of the source. The target therefore always shows how
  * far an object has come, and an interrupted import needs no state of its own to continue. */
-#ifndef LOGSHIP_CLI_IMPORT_TRANSFER_H
-#define LOGSHIP_CLI_IMPORT_TRANSFER_H
+#pragma once
 
 #include "cli/import/calls.h"
 
@@ -12,5 +11,3 @@
  * webhooks and aggregated APIs. It fails only if the target stops responding. */
 int import_transfer(struct import_plan *p, struct session *target, uint64_t wait_ms,
                     struct error *err);
-
-#endif

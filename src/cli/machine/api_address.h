@@ -1,7 +1,6 @@
 /* Shows and changes the cluster's address and certificate names (master/address/address_endpoint.h), for `logship
  * address` and `logship init`. The functions print their results. */
-#ifndef LOGSHIP_CLI_MACHINE_API_ADDRESS_H
-#define LOGSHIP_CLI_MACHINE_API_ADDRESS_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -26,5 +25,3 @@ int api_address_init(struct session *s, const struct address_change *change, str
  * may still be running there, and would accept the restored one's kubeconfig. */
 int api_address_restored(struct session *s, const char *kubeconfig, const char *id,
                          struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Collects the findings of the checks that `logship init` and `join` run before they change a machine. It does no
  * I/O. */
-#ifndef LOGSHIP_CLI_MACHINE_CHECK_REPORT_H
-#define LOGSHIP_CLI_MACHINE_CHECK_REPORT_H
+#pragma once
 
 #include "base/buf.h"
 #include "cli/options/options.h"
@@ -33,5 +32,3 @@ int check_report_ignore(struct check_report *r, const struct option_list *values
 void check_report_add(struct check_report *r, enum machine_check check,
                       enum finding_severity severity, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-
-#endif

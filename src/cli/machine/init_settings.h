@@ -1,6 +1,5 @@
 /* Reads the file of `logship init --settings`, and compares it with the command's options. */
-#ifndef LOGSHIP_CLI_MACHINE_INIT_SETTINGS_H
-#define LOGSHIP_CLI_MACHINE_INIT_SETTINGS_H
+#pragma once
 
 #include "cli/machine/machine.h"
 #include "cli/settings/settings_manifest.h"
@@ -8,5 +7,3 @@
 /* `given` holds the master's options from the command line. The file's MTU becomes m->mtu. */
 int init_settings_read(struct machine *m, const char *path, const struct options_file *given,
                        bool is_new_cluster, struct settings_manifest *out, struct error *err);
-
-#endif

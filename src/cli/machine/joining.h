@@ -1,7 +1,6 @@
 /* The client side of joining a cluster: this machine sends a join request to a master (master/join/join_endpoint.h),
  * and then sets up its node. */
-#ifndef LOGSHIP_CLI_MACHINE_JOINING_H
-#define LOGSHIP_CLI_MACHINE_JOINING_H
+#pragma once
 
 #include "cli/machine/machine.h"
 #include "net/tls/tls.h"
@@ -31,5 +30,3 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
                        struct error *err);
 /* Calls joining_ask and joining_start_node for the node that runs next to this machine's own master. */
 int joining_own_node(struct machine *m, struct error *err);
-
-#endif

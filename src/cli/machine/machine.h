@@ -1,7 +1,6 @@
 /* The configuration of this machine as a member of a cluster, shared by `logship init`, `join` and `move`.
  * docs/operations/install.md lists the machine's files. All strings stay valid until the program exits. */
-#ifndef LOGSHIP_CLI_MACHINE_MACHINE_H
-#define LOGSHIP_CLI_MACHINE_MACHINE_H
+#pragma once
 
 #include "cli/machine/check_report.h"
 #include "cli/machine/options_file.h"
@@ -128,5 +127,3 @@ const char *machine_file(const struct machine *m, const char *name);
  * in the config directory. */
 const char *machine_file_of(const struct machine *m, const struct service *s, const char *option,
                             const char *name);
-
-#endif

@@ -1,6 +1,5 @@
 /* Prepares `logship init --restore` from scheduled backups, on a machine that may have nothing of the cluster. */
-#ifndef LOGSHIP_CLI_MACHINE_MASTER_FETCH_H
-#define LOGSHIP_CLI_MACHINE_MASTER_FETCH_H
+#pragma once
 
 #include "cli/backup/fetch_args.h"
 #include "cli/machine/machine.h"
@@ -14,5 +13,3 @@ int master_fetch_backup(struct machine *m, const struct fetch_args *args, const 
 bool master_fetch_has_written(const struct machine *m, const char *source);
 /* Removes the downloaded backup, if there is one. */
 void master_fetch_discard(const struct machine *m);
-
-#endif

@@ -1,7 +1,6 @@
 /* Manages the Node object of a machine that also runs a master. Nodes may not assign themselves a role, so these
  * functions act as an administrator. */
-#ifndef LOGSHIP_CLI_MACHINE_MASTER_NODE_H
-#define LOGSHIP_CLI_MACHINE_MASTER_NODE_H
+#pragma once
 
 #include "cli/access/session.h"
 #include "cli/machine/machine.h"
@@ -21,5 +20,3 @@ struct str master_node_find_master(struct session *s, struct mp members, const c
 /* Removes the control-plane label from each Node whose master address belongs to no member other than `removed`. */
 int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
                               struct error *err);
-
-#endif

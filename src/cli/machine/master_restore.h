@@ -1,7 +1,6 @@
 /* Implements `logship init --restore`: creates the data directory of a single new master on this machine, after
  * checking that this is safe. */
-#ifndef LOGSHIP_CLI_MACHINE_MASTER_RESTORE_H
-#define LOGSHIP_CLI_MACHINE_MASTER_RESTORE_H
+#pragma once
 
 #include "cli/machine/machine.h"
 #include "history/backup/restore.h"
@@ -12,5 +11,3 @@ int master_restore_data(struct machine *m, const char *path, struct restore_resu
                         struct error *err);
 /* Makes the first check of master_restore_data, which asks only the masters that this machine knows. */
 int master_restore_check_stopped(const struct machine *m, struct error *err);
-
-#endif

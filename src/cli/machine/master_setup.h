@@ -1,6 +1,5 @@
 /* Sets up the options, keys and certificate of this machine's master. Each step is safe to repeat. */
-#ifndef LOGSHIP_CLI_MACHINE_MASTER_SETUP_H
-#define LOGSHIP_CLI_MACHINE_MASTER_SETUP_H
+#pragma once
 
 #include "cli/machine/machine.h"
 #include "net/tls/tls.h"
@@ -66,5 +65,3 @@ const char *master_setup_api(const struct machine *m);
 /* Starts the master, waits until it serves requests and is a voting member, and points kubectl to the cluster. If
  * `again` is set, a running master is restarted. */
 int master_setup_start(struct machine *m, bool again, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses and edits the environment files from which the systemd units take their options. The options have the form
  * NAME="--option value ...", on one or more lines. The rest of the file is preserved. This module does no I/O. */
-#ifndef LOGSHIP_CLI_MACHINE_OPTIONS_FILE_H
-#define LOGSHIP_CLI_MACHINE_OPTIONS_FILE_H
+#pragma once
 
 #include "base/buf.h"
 #include "cli/options/options.h"
@@ -30,5 +29,3 @@ void options_file_merge(struct options_file *f, const struct option_list *words)
 /* Sets another environment variable in the file. Returns E_INVALID if the value contains a line break. */
 int options_file_set_variable(struct options_file *f, const char *name, const char *value,
                               struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Copies the shell's proxy variables into the node's environment file, from which its containerd gets them. */
-#ifndef LOGSHIP_CLI_MACHINE_PROXY_VARIABLES_H
-#define LOGSHIP_CLI_MACHINE_PROXY_VARIABLES_H
+#pragma once
 
 #include "cli/machine/machine.h"
 #include "proto/codec/mp.h"
@@ -13,5 +12,3 @@ int proxy_variables_import(struct machine *m, struct mp masters, struct error *e
 enum proxy_variable { PROXY_HTTP, PROXY_HTTPS, PROXY_EXCEPTIONS, PROXY_VARIABLES };
 /* Returns the variable's value in this shell as an interned string, or NULL if it is unset or empty. */
 const char *proxy_variables_get(enum proxy_variable variable);
-
-#endif

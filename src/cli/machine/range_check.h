@@ -1,6 +1,5 @@
 /* Checks the cluster's pod and Service ranges against this machine's network, before the machine is set up. */
-#ifndef LOGSHIP_CLI_MACHINE_RANGE_CHECK_H
-#define LOGSHIP_CLI_MACHINE_RANGE_CHECK_H
+#pragma once
 
 #include "cli/machine/machine.h"
 #include "proto/codec/mp.h"
@@ -19,5 +18,3 @@ enum range_check_occasion {
  * needs. */
 void range_check(const struct machine *m, enum range_check_occasion occasion,
                  struct check_report *r);
-
-#endif

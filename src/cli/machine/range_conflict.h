@@ -1,6 +1,5 @@
 /* Decides whether a cluster's pod and Service ranges conflict with a machine's network. This module does no I/O. */
-#ifndef LOGSHIP_CLI_MACHINE_RANGE_CONFLICT_H
-#define LOGSHIP_CLI_MACHINE_RANGE_CONFLICT_H
+#pragma once
 
 #include "proto/scalar/address.h"
 
@@ -34,5 +33,3 @@ enum range_conflict range_conflict_find(const struct cluster_ranges *ranges, enu
                                         const struct network_item *item, struct buf *why);
 /* Returns the name of the command-line option that sets the ranges for this use. */
 const char *range_option(enum range_use use);
-
-#endif

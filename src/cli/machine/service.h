@@ -1,8 +1,7 @@
 /* Starts and stops this machine's master and node agent. They run as systemd units where possible. Otherwise they run
  * as background processes, which nothing restarts when they exit, and have a .pid and a .log file in the data directory
  * (such as master.pid). */
-#ifndef LOGSHIP_CLI_MACHINE_SERVICE_H
-#define LOGSHIP_CLI_MACHINE_SERVICE_H
+#pragma once
 
 #include "cli/machine/machine.h"
 
@@ -23,5 +22,3 @@ int service_await(const struct machine *m, const struct service *s, unsigned sec
                   bool (*is_ready)(const struct machine *m, struct error *why), struct error *err);
 /* Stops the service and disables its unit, even if its options file is missing. */
 int service_remove(const struct machine *m, const struct service *s, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Creates, lists and revokes join tokens on behalf of an administrator. The tokens_* functions print their results. */
-#ifndef LOGSHIP_CLI_MACHINE_TOKENS_H
-#define LOGSHIP_CLI_MACHINE_TOKENS_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -16,5 +15,3 @@ int tokens_revoke(struct session *s, const char *id_or_token, struct error *err)
 /* Sends a request that only masters with --manage-keys serve. Returns E_BUSY if the request is worth retrying. */
 int managed_ask(struct session *s, const struct session_call *call, struct session_answer *out,
                 struct error *err);
-
-#endif

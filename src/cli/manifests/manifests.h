@@ -1,7 +1,6 @@
 /* Reads manifests as `kubectl apply -f` does: from files and directories, with multiple documents per file and with
  * Lists. */
-#ifndef LOGSHIP_CLI_MANIFESTS_MANIFESTS_H
-#define LOGSHIP_CLI_MANIFESTS_MANIFESTS_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -15,5 +14,3 @@ int manifests_parse(const char *file, struct str text, manifest_fn *fn, void *ct
 /* Calls `fn` for each object in `path`, which is a file, a directory, or "-" for standard input. In a directory, the
  * .yaml, .yml and .json files are read, including those in subdirectories if `recursive` is set. */
 int manifests_read(const char *path, bool recursive, manifest_fn *fn, void *ctx, struct error *err);
-
-#endif

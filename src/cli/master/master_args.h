@@ -4,8 +4,7 @@
  * field in the options of the component that uses it (master/core.h, api/api.h or master/master.h), and a row in
  * master_args.c. A row in cli/cluster/passed_options.c lets `logship up` and other commands pass an option to the
  * masters that they start. */
-#ifndef LOGSHIP_CLI_MASTER_MASTER_ARGS_H
-#define LOGSHIP_CLI_MASTER_MASTER_ARGS_H
+#pragma once
 
 #include "cli/options/options.h"
 #include "master/settings/settings.h"
@@ -17,5 +16,3 @@ const struct master_options *master_args(void);
 /* Checks that the options are consistent, and fills in the values derived from them. Call it after all rows have been
  * parsed. Prints an error and returns false if the options are invalid. */
 bool master_args_complete(void);
-
-#endif

@@ -1,7 +1,6 @@
 /* Takes over the options that another master has sent, in a response or in a backup. The file broker trusts every path
  * among a master's options, so a compromised master must not choose one for this machine. */
-#ifndef LOGSHIP_CLI_MASTER_RECEIVED_ARGS_H
-#define LOGSHIP_CLI_MASTER_RECEIVED_ARGS_H
+#pragma once
 
 #include "cli/options/options.h"
 #include "proto/codec/mp.h"
@@ -9,5 +8,3 @@
 /* Appends the array `words` to `out`. An option that names a path is left out with a warning, except for an audit log
  * that does no harm there. The strings stay valid until the program exits. */
 void received_args_add(struct mp words, struct option_list *out);
-
-#endif

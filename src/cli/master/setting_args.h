@@ -1,6 +1,5 @@
 /* The options of `logship master` that are cluster settings. They are made from the table of settings. */
-#ifndef LOGSHIP_CLI_MASTER_SETTING_ARGS_H
-#define LOGSHIP_CLI_MASTER_SETTING_ARGS_H
+#pragma once
 
 #include "cli/options/options.h"
 #include "master/settings/settings.h"
@@ -19,5 +18,3 @@ bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, 
 void setting_args_put_shared(struct arg_list *out);
 /* Returns the path that the option of a setting names, or NULL if it names none. It does not open the file. */
 const char *setting_args_file(enum setting which);
-
-#endif

@@ -1,11 +1,8 @@
 /* Reads the files that options name for settings. */
-#ifndef LOGSHIP_CLI_MASTER_SETTING_FILES_H
-#define LOGSHIP_CLI_MASTER_SETTING_FILES_H
+#pragma once
 
 #include "master/settings/settings.h"
 
 /* Appends the content of the file, in the form that settings_parse takes. The audit webhook's kubeconfig is made
  * self-contained, for which the files that it names are read and its credential plugin is run. */
 int setting_file_read(enum setting which, const char *path, struct buf *out, struct error *err);
-
-#endif

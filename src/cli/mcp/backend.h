@@ -1,6 +1,5 @@
 /* The MCP backend that queries a real cluster, with the user's kubeconfig. */
-#ifndef LOGSHIP_CLI_MCP_BACKEND_H
-#define LOGSHIP_CLI_MCP_BACKEND_H
+#pragma once
 
 #include "cli/access/access.h"
 #include "cli/mcp/tools.h"
@@ -9,5 +8,3 @@
 int mcp_backend_open(const struct access_options *access, struct mcp_backend **out,
                      struct error *err);
 void mcp_backend_close(struct mcp_backend *b);
-
-#endif

@@ -1,7 +1,6 @@
 /* Removes the values of Secrets from a master's response. Masters also hide them on request (HIDE_SECRETS_HEADER), but
  * older ones ignore that request, and none hides the copies in annotations and other objects. It does no I/O. */
-#ifndef LOGSHIP_CLI_MCP_CONCEAL_H
-#define LOGSHIP_CLI_MCP_CONCEAL_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -9,5 +8,3 @@
  * other objects embed, and of the ConfigMaps in which Helm stores releases. Keys and authors stay visible. It also
  * omits managedFields and kubectl's last-applied-configuration annotation. */
 void mcp_conceal(struct mp response, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Turns a master's response into the result of an MCP tool. It does no I/O. */
-#ifndef LOGSHIP_CLI_MCP_RESULT_H
-#define LOGSHIP_CLI_MCP_RESULT_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -11,5 +10,3 @@ enum { MCP_RESULT_MAX = 48 * 1024 };
 /* Appends the response as at most MCP_RESULT_MAX bytes of JSON, without the values of Secrets (conceal.h). If it does
  * not fit, long strings and lists are shortened, and a member `truncated` says so. */
 int mcp_result_put(struct mp response, struct buf *json, struct error *err);
-
-#endif

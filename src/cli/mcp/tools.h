@@ -1,7 +1,6 @@
 /* The tools that `logship mcp` offers to assistants. A tool only computes the path of a GET request, and the backend
  * can do nothing but GET, so no call can change the cluster. This code does no I/O itself. */
-#ifndef LOGSHIP_CLI_MCP_TOOLS_H
-#define LOGSHIP_CLI_MCP_TOOLS_H
+#pragma once
 
 #include "cli/past/ask/catalog.h"
 #include "proto/record/record.h"
@@ -25,5 +24,3 @@ const struct mcp_tool *mcp_tool_find(struct str name);
 /* Runs the tool, and appends its result as JSON text (result.h). */
 int mcp_tool_call(const struct mcp_tool *tool, struct mp arguments, struct mcp_backend *b,
                   struct buf *text, struct error *err);
-
-#endif

@@ -1,10 +1,7 @@
 /* Asks the user before a command does something that cannot be undone. */
-#ifndef LOGSHIP_CLI_OPTIONS_CONFIRM_H
-#define LOGSHIP_CLI_OPTIONS_CONFIRM_H
+#pragma once
 
 #include <stdbool.h>
 
 /* Prints the question, followed by "? [y/N] ", on stderr, and returns whether the answer on stdin is yes. */
 bool confirm(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-#endif

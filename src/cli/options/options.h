@@ -1,6 +1,5 @@
 /* Parses the command-line options of a subcommand. One table of options drives both the parser and the --help text. */
-#ifndef LOGSHIP_CLI_OPTIONS_OPTIONS_H
-#define LOGSHIP_CLI_OPTIONS_OPTIONS_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -89,5 +88,3 @@ int options_parse(const char *verb, const char *about, const struct option_row *
 
 /* Prints "PROGRAM VERB: text" to stderr and returns 1, for use as the exit status. */
 int cli_fail(const char *verb, const struct error *err);
-
-#endif

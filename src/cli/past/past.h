@@ -1,8 +1,7 @@
 /* The subcommands of `logship past` (also `kubectl past`), which query the history of a cluster and restore objects
  * from it. They connect to any master with a kubeconfig (cli/access), and use the endpoints /logship/past and
  * /logship/at. */
-#ifndef LOGSHIP_CLI_PAST_PAST_H
-#define LOGSHIP_CLI_PAST_PAST_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 
@@ -33,5 +32,3 @@ int past_verb_trail(int argc, char **argv);
 int past_verb_access(int argc, char **argv);
 int past_verb_search(int argc, char **argv);
 int past_verb_erase(int argc, char **argv);
-
-#endif

@@ -1,7 +1,6 @@
 /* The checks of `logship preflight`. Each prints its findings as it goes, and counts them in struct preflight. A check
  * returns an error only if it is pointless to continue, for example because the server does not respond. */
-#ifndef LOGSHIP_CLI_PREFLIGHT_PREFLIGHT_H
-#define LOGSHIP_CLI_PREFLIGHT_PREFLIGHT_H
+#pragma once
 
 #include "cli/access/session.h"
 #include "proto/codec/mp.h"
@@ -41,5 +40,3 @@ int preflight_list(struct preflight *p, const struct kind *kind, preflight_item_
  * status is 200 or 404 otherwise. */
 int preflight_get(struct preflight *p, const char *path, struct session_answer *out,
                   struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides what this version would reject about an object that a cluster has stored. It has no rules of its own, but
  * runs the API server's pipeline (api/write/pipeline.h). This module does no I/O. */
-#ifndef LOGSHIP_CLI_PREFLIGHT_VERDICT_H
-#define LOGSHIP_CLI_PREFLIGHT_VERDICT_H
+#pragma once
 
 #include "proto/schema/causes.h"
 #include "proto/schema/schema.h"
@@ -22,5 +21,3 @@ struct verdict {
 void verdict_find(const struct kind_version *listed, bool is_legacy, struct mp item,
                   struct verdict *out);
 void verdict_free(struct verdict *v);
-
-#endif

@@ -1,6 +1,5 @@
 /* Applies a settings file: prints the differences, asks before history is dropped, and waits for the masters. */
-#ifndef LOGSHIP_CLI_SETTINGS_SETTINGS_APPLY_H
-#define LOGSHIP_CLI_SETTINGS_SETTINGS_APPLY_H
+#pragma once
 
 #include "cli/access/access.h"
 #include "cli/settings/settings_manifest.h"
@@ -15,5 +14,3 @@ enum settings_consent {
 
 int settings_manifest_apply(const struct access_options *access, const struct settings_manifest *f,
                             enum settings_consent consent, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* The requests with which commands read and change a cluster's settings. Each tries the kubeconfig's other masters if
  * one does not respond, and waits for an election. */
-#ifndef LOGSHIP_CLI_SETTINGS_SETTINGS_CALL_H
-#define LOGSHIP_CLI_SETTINGS_SETTINGS_CALL_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -19,5 +18,3 @@ int settings_call_set_legacy(struct session *s, const char *mode, struct error *
 /* Prints one line if the cluster has legacy behavior only because it is the default. The line is mere advice, so this
  * function tries once, and is silent if the cluster does not respond. */
 void settings_call_note_legacy(const struct access_options *access);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads a settings file. Besides the settings of master/settings/settings.h, it may name other files to inline,
  * keep a secret value without stating it, and choose the cluster's legacy behavior. */
-#ifndef LOGSHIP_CLI_SETTINGS_SETTINGS_MANIFEST_H
-#define LOGSHIP_CLI_SETTINGS_SETTINGS_MANIFEST_H
+#pragma once
 
 #include "master/settings/settings.h"
 
@@ -32,5 +31,3 @@ int settings_manifest_put_request(const struct settings_manifest *f, struct mp s
 /* Sets a setting from the value of its option, which may name a file. An empty value means the default. */
 int settings_read_option(struct settings *s, enum setting which, const char *value,
                          struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* What `logship init` and `logship up` do with a settings file before they start masters. This module does no I/O. */
-#ifndef LOGSHIP_CLI_SETTINGS_SETTINGS_START_H
-#define LOGSHIP_CLI_SETTINGS_SETTINGS_START_H
+#pragma once
 
 #include "cli/options/options.h"
 #include "cli/settings/settings_manifest.h"
@@ -25,5 +24,3 @@ int settings_start_choose_legacy(struct settings_manifest *f, const char *option
  * must be left out, because only applying them checks that the change is allowed. */
 void settings_start_put_words(const struct settings_manifest *f, bool with_ranges,
                               struct option_list *words);
-
-#endif

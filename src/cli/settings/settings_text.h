@@ -1,6 +1,5 @@
 /* Formats the responses of /logship/settings for people. This module does no I/O. */
-#ifndef LOGSHIP_CLI_SETTINGS_SETTINGS_TEXT_H
-#define LOGSHIP_CLI_SETTINGS_SETTINGS_TEXT_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -12,5 +11,3 @@ void settings_put_diff(struct mp before, struct mp after, struct buf *out);
 /* Appends one line, beginning with `prefix`, about the adopted settings and about each way in which masters deviate
  * from the stored settings. `state` is the response to a GET. */
 void settings_put_notes(struct mp state, const char *prefix, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds the changes that were lost when a site was promoted, for `logship log --lost`. */
-#ifndef LOGSHIP_CLI_SITES_LOST_CHANGES_H
-#define LOGSHIP_CLI_SITES_LOST_CHANGES_H
+#pragma once
 
 #include "cli/access/access.h"
 
@@ -14,5 +13,3 @@ int lost_changes_find_master(const struct access_options *access, const char **s
  * last revision that is not lost. If the master has not heard of the promotion, the cluster is asked for that. */
 int lost_changes_find_on_disk(const struct access_options *access, const char *dir,
                               const char **log_dir, uint64_t *after, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Calls /logship/sites (master/site_endpoints/sites_endpoint.h) on the masters of any site. All sites have the same
  * CA, so one kubeconfig works for all of them. */
-#ifndef LOGSHIP_CLI_SITES_SITE_ACCESS_H
-#define LOGSHIP_CLI_SITES_SITE_ACCESS_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -27,5 +26,3 @@ static inline struct str site_master_api(struct mp master)
 }
 /* Returns whether a majority of the site's masters answers and is on the describing master's branch. */
 bool sites_majority_is_back(struct mp sites, struct str site);
-
-#endif

@@ -1,6 +1,5 @@
 /* The steps of `logship switch`, `logship promote` and `logship site yield`. Each prints what it does. */
-#ifndef LOGSHIP_CLI_SITES_TAKEOVER_H
-#define LOGSHIP_CLI_SITES_TAKEOVER_H
+#pragma once
 
 #include "cli/access/access.h"
 
@@ -16,5 +15,3 @@ int takeover_promote(const struct access_options *access, enum takeover_consent 
 /* Makes the site that the kubeconfig leads to follow the one that was promoted as well. */
 int takeover_yield(const struct access_options *access, enum takeover_consent consent,
                    struct error *err);
-
-#endif

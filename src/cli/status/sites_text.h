@@ -1,6 +1,5 @@
 /* Formats the description of a cluster's sites (master/sites/sites.h) for people. This code does no I/O. */
-#ifndef LOGSHIP_CLI_STATUS_SITES_TEXT_H
-#define LOGSHIP_CLI_STATUS_SITES_TEXT_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -11,5 +10,3 @@ void sites_put_screen(struct mp sites, const struct time_zone *zone, bool colour
 bool sites_master_is_ready(struct mp master);
 /* Returns the master of the highest rank among those that keep lost changes and answer, or a value of type MP_END. */
 struct mp sites_find_loss(struct mp sites);
-
-#endif

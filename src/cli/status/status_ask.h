@@ -1,7 +1,6 @@
 /* Requests /logship/status from a master. If the kubeconfig's master does not respond, the other masters of the same
  * cluster in the kubeconfig are tried. */
-#ifndef LOGSHIP_CLI_STATUS_STATUS_ASK_H
-#define LOGSHIP_CLI_STATUS_STATUS_ASK_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -15,5 +14,3 @@ struct status_answer {
 int status_ask(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
                struct buf *message);
 void status_answer_free(struct status_answer *a);
-
-#endif

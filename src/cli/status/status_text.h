@@ -1,6 +1,5 @@
 /* Formats the response of /logship/status as one screen of text. This module does no I/O. */
-#ifndef LOGSHIP_CLI_STATUS_STATUS_TEXT_H
-#define LOGSHIP_CLI_STATUS_STATUS_TEXT_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -15,5 +14,3 @@ void status_put_screen(struct mp status, bool is_detour, const struct time_zone 
 bool status_lacks_majority(struct mp status);
 /* Returns whether the status reports no problem. */
 bool status_is_good(struct mp status);
-
-#endif

@@ -1,6 +1,5 @@
 /* Opens a URL in the user's browser, if there is one. */
-#ifndef LOGSHIP_CLI_UI_BROWSER_H
-#define LOGSHIP_CLI_UI_BROWSER_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -11,5 +10,3 @@ struct uv_loop_s;
  * `link` is not passed as an argument, because other users can see process arguments. Instead, the browser opens a file
  * that only this user can read and that redirects to `link`. The file is removed after 20 seconds. */
 bool browser_open(struct uv_loop_s *loop, const char *link);
-
-#endif

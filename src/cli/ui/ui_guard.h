@@ -4,8 +4,7 @@
  * The server listens on loopback, where other users of the machine and any website open in the browser can reach it.
  * Neither knows the secret. The Host header exposes a site whose name resolves to 127.0.0.1, and the Origin header
  * exposes a site that sends cross-origin requests. */
-#ifndef LOGSHIP_CLI_UI_UI_GUARD_H
-#define LOGSHIP_CLI_UI_UI_GUARD_H
+#pragma once
 
 #include "base/str.h"
 
@@ -28,5 +27,3 @@ const char *ui_guard_upgrade(const struct ui_caller *c, struct str path, bool we
 /* Checks the method of a request that has already passed ui_guard_api. The web UI reads, creates and replaces objects.
  * An undo also deletes single objects, but never a collection. `path` is percent-decoded. */
 const char *ui_guard_method(struct str method, struct str path);
-
-#endif

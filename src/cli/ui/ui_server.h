@@ -1,7 +1,6 @@
 /* The local server of `logship ui`. It serves the web UI to the user's browser, and forwards the UI's requests to a
  * master with the user's credentials. */
-#ifndef LOGSHIP_CLI_UI_UI_SERVER_H
-#define LOGSHIP_CLI_UI_UI_SERVER_H
+#pragma once
 
 #include "cli/access/access.h"
 
@@ -21,5 +20,3 @@ int ui_server_start(struct ui_server **out, const struct ui_server_options *opti
 /* Returns the URL to open in the browser, which includes the secret. */
 const char *ui_server_link(const struct ui_server *s);
 const char *ui_server_cluster(const struct ui_server *s); /* Returns the URL of the master. */
-
-#endif

@@ -12,8 +12,7 @@
  * Only `verified` and damaged shared parts are ever replaced. A shared part is deleted with the last backup that needs
  * it, so erased values disappear from the archive when the older backups expire. The calls block. Any thread may use an
  * archive, but only one at a time. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_H
-#define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_H
+#pragma once
 
 #include "history/archive/envelope.h"
 #include "history/archive/location.h"
@@ -62,5 +61,3 @@ int archive_remove(struct archive *a, const char *folder, const char *file, stru
 int archive_delete(struct archive *a, const char *backup, struct error *err);
 /* Checks that files can be written, read, listed and deleted, and that no other cluster has backups here. */
 int archive_probe(struct archive *a, const char *cluster, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Turns the backups in an archive into an ordinary backup directory (history/backup) that ends at a chosen point in
  * time. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_FETCH_H
-#define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_FETCH_H
+#pragma once
 
 #include "history/archive/archive_read.h"
 
@@ -34,5 +33,3 @@ int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch
 /* Fetches all data of a backup that has a manifest, and also compares it with the state that the manifest records. */
 int archive_fetch_to_verify(struct archive *a, struct archived_backup *b, const char *to,
                             const struct scratch_dir *scratch, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* The names of backups and of their log files. They carry enough to order backups and to find gaps from a listing
  * alone. This code does no I/O. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_NAMES_H
-#define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_NAMES_H
+#pragma once
 
 #include "base/str.h"
 
@@ -45,5 +44,3 @@ struct log_span {
 };
 void log_span_format(const struct log_span *span, char out[ARCHIVE_NAME_TEXT]);
 bool log_span_parse(const char *text, struct log_span *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads a backup and its log from an archive as one sequence, up to a chosen point in time. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_READ_H
-#define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_READ_H
+#pragma once
 
 #include "history/archive/inventory.h"
 #include "proto/codec/mp.h"
@@ -50,5 +49,3 @@ struct archive_progress {
  * crosses the limit is left out. *out is set even on failure. Damage and missing files yield E_CORRUPT. */
 int archive_read(struct archive *a, struct archived_backup *b, struct archive_limit limit,
                  struct archive_sink *sink, struct archive_progress *out, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Verifies a scheduled backup by restoring it (history/backup/rehearsal.h). */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_VERIFY_H
-#define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_VERIFY_H
+#pragma once
 
 #include "history/archive/archive_read.h"
 
@@ -14,5 +13,3 @@ struct verify_options {
 /* Verifies a backup that has a manifest. Returns E_CORRUPT if it is damaged. Any other error says nothing about it. */
 int archive_verify(struct archive *a, struct archived_backup *b, const struct verify_options *o,
                    struct error *err);
-
-#endif

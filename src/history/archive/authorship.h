@@ -1,7 +1,6 @@
 /* Tells who has written a backup that is ahead of this cluster. Such a backup prevents further ones, which would sort
  * before it, but it must not be removed if it belongs to the site that now leads. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_AUTHORSHIP_H
-#define LOGSHIP_HISTORY_ARCHIVE_AUTHORSHIP_H
+#pragma once
 
 #include "history/archive/inventory.h"
 #include "history/site_view/site_view.h"
@@ -32,5 +31,3 @@ int authorship_find(struct archive *a, const struct archived_backup *b, const st
                     struct author *out, struct buf *view, struct error *err);
 /* Returns E_CONFLICT, with a message that names the author and says what to do with the backup. */
 int authorship_explain(const struct author *author, const char *backup, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Fetches files of an archive on several threads, and returns them in order. The threads handle only encrypted bytes,
  * and stop reading ahead at about 32 MiB. Only the thread that uses the archive may call these functions. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_DOWNLOAD_H
-#define LOGSHIP_HISTORY_ARCHIVE_DOWNLOAD_H
+#pragma once
 
 #include "history/archive/archive.h"
 
@@ -32,5 +31,3 @@ int download_next(struct download *d, struct buf *out, struct error *err);
 /* Waits for the running requests, frees the download and sets *d to NULL, which it may be already. */
 void download_end(struct download **d);
 #define download_auto __attribute__((cleanup(download_end)))
-
-#endif

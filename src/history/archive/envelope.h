@@ -11,8 +11,7 @@
  *
  * Every file carries the salt, so there is no single file whose loss would make all others unreadable. The header and
  * the file's name are authenticated too, so files can be neither swapped nor renamed. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_ENVELOPE_H
-#define LOGSHIP_HISTORY_ARCHIVE_ENVELOPE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -37,5 +36,3 @@ int envelope_read_salt(struct str file, unsigned char out[ENVELOPE_SALT_BYTES], 
  * file was encrypted with another key. */
 int envelope_open(const struct envelope_key *key, const char *name, struct str file,
                   struct buf *out, struct error *err);
-
-#endif

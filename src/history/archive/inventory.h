@@ -1,6 +1,5 @@
 /* Reads and writes the small files that describe the backups in an archive. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_INVENTORY_H
-#define LOGSHIP_HISTORY_ARCHIVE_INVENTORY_H
+#pragma once
 
 #include "history/archive/archive.h"
 #include "history/archive/archive_names.h"
@@ -82,5 +81,3 @@ int inventory_put_manifest(struct archive *a, const struct archived_backup *b, s
 /* Stores the result of a verification, and updates the backup's state. */
 int inventory_put_verification(struct archive *a, struct archived_backup *b,
                                const struct verification *v, struct error *err);
-
-#endif

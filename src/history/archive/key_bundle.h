@@ -1,7 +1,6 @@
 /* A key bundle holds what a restore needs besides the data: the masters' key and configuration files, and their
  * options. It is the msgpack map {"files": {OPTION: bytes}, "options": [word...]}. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_KEY_BUNDLE_H
-#define LOGSHIP_HISTORY_ARCHIVE_KEY_BUNDLE_H
+#pragma once
 
 #include "history/archive/archive.h"
 #include "proto/codec/mp.h"
@@ -27,5 +26,3 @@ int key_bundle_put(struct archive *a, const char *backup, uint64_t index, struct
  * is not NULL, damaged bundles are counted there and left out, and the array may be empty. */
 int key_bundles_get(struct archive *a, const char *backup, struct buf *out, size_t *skipped,
                     struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Describes the backups in an archive for people and scripts. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_LISTING_H
-#define LOGSHIP_HISTORY_ARCHIVE_LISTING_H
+#pragma once
 
 #include "history/archive/inventory.h"
 #include "proto/record/record.h"
@@ -10,5 +9,3 @@
  * "problem". */
 int listing_collect(struct archive *a, struct inventory *c, struct record_list *out,
                     struct error *err);
-
-#endif

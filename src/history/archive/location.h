@@ -1,7 +1,6 @@
 /* The place where scheduled backups are stored: a directory or a prefix in an S3 bucket. It holds whole files, whose
  * names are relative paths. The calls block. Any thread may use a location, but only one at a time. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_LOCATION_H
-#define LOGSHIP_HISTORY_ARCHIVE_LOCATION_H
+#pragma once
 
 #include "base/buf.h"
 #include "net/s3/s3_client.h"
@@ -52,5 +51,3 @@ int location_list(struct location *l, const char *folder, struct name_list *out,
 int location_list_stamps(struct location *l, const char *folder,
                          void (*each)(void *ctx, struct str name, uint64_t stamp), void *ctx,
                          struct error *err);
-
-#endif

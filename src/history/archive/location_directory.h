@@ -1,7 +1,6 @@
 /* The functions of location.h for a directory. `root` must exist and is never created, so that backups do not fill the
  * local disk unnoticed while a network filesystem is not mounted. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_LOCATION_DIRECTORY_H
-#define LOGSHIP_HISTORY_ARCHIVE_LOCATION_DIRECTORY_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -16,5 +15,3 @@ int directory_list(const char *root, const char *folder, void (*each)(void *ctx,
 int directory_list_stamps(const char *root, const char *folder,
                           void (*each)(void *ctx, struct str name, uint64_t stamp), void *ctx,
                           struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Decides from the inventory when to take, verify and delete backups. This code does no I/O. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_PLAN_H
-#define LOGSHIP_HISTORY_ARCHIVE_PLAN_H
+#pragma once
 
 #include "history/archive/inventory.h"
 #include "history/archive/schedule.h"
@@ -25,5 +24,3 @@ struct archived_backup *plan_verification(const struct inventory *c, int64_t now
 size_t plan_expired(const struct inventory *c, const struct backup_schedule *s, int64_t now_ms);
 /* Returns whether a last verified backup of this time is too old. `verified_ms` is 0 if there is none. */
 bool plan_is_too_old(const struct backup_schedule *s, int64_t verified_ms, int64_t now_ms);
-
-#endif

@@ -1,6 +1,5 @@
 /* Checks from listings that a backup still has its files, which is cheap enough to repeat every minute. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_PRESENCE_H
-#define LOGSHIP_HISTORY_ARCHIVE_PRESENCE_H
+#pragma once
 
 #include "history/archive/shared_parts.h"
 
@@ -15,5 +14,3 @@ struct presence {
  * and is damaged, and E_UNREADABLE if a file is refused. Any other error says nothing about the backup. */
 int presence_check(struct presence *p, struct archive *a, struct archived_backup *b,
                    uint64_t copied, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Secrets whose value only the masters can read. The value is encrypted a second time, with a key that is derived from
  * the seal key, so permissions on Secrets neither reveal it nor allow forging it. This code does no I/O. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_PRIVATE_SECRET_H
-#define LOGSHIP_HISTORY_ARCHIVE_PRIVATE_SECRET_H
+#pragma once
 
 #include "api/encoding/seal.h"
 
@@ -25,5 +24,3 @@ struct doc *private_secret_seal(const struct private_secret *p, const struct sea
  * active key. Otherwise returns NULL. */
 struct doc *private_secret_reencrypt(const struct private_secret *p, const struct seal_keys *keys,
                                      struct object *secret);
-
-#endif

@@ -3,8 +3,7 @@
  * Backups contain the cluster's keys, so whoever could read or write the schedule could obtain those. Many programs may
  * access the Secrets in kube-system, and the Secret's value is therefore itself encrypted, with a key that is derived
  * from the seal key. This code does no I/O. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_SCHEDULE_H
-#define LOGSHIP_HISTORY_ARCHIVE_SCHEDULE_H
+#pragma once
 
 #include "api/encoding/seal.h"
 #include "history/archive/envelope.h"
@@ -46,5 +45,3 @@ int schedule_from_secret(struct object *secret, const struct seal_keys *keys,
 /* If the schedule is encrypted with a seal key other than the active one, returns a body for the Secret in which it is
  * encrypted with the active key. Otherwise returns NULL. */
 struct doc *schedule_reencrypt(struct object *secret, const struct seal_keys *keys);
-
-#endif

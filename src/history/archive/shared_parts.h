@@ -6,8 +6,7 @@
  *
  * Each backup lists its shared parts in NAME/shared. That file needs no passphrase, so that a master can tell what the
  * backups of an earlier passphrase need (shared_sweep.h). The manifest authenticates it. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_SHARED_PARTS_H
-#define LOGSHIP_HISTORY_ARCHIVE_SHARED_PARTS_H
+#pragma once
 
 #include "history/archive/inventory.h"
 
@@ -72,5 +71,3 @@ int known_parts_load(struct known_parts *known, struct archive *a, const struct 
 bool known_parts_trust(const struct known_parts *known, const struct shared_part *part);
 /* Rebuilds a part from this master's own log to save a download. Returns false if it differs from the uploaded one. */
 bool known_parts_read(const struct archive *a, const struct shared_part *part, struct buf *out);
-
-#endif

@@ -8,13 +8,10 @@
  *   - A backup whose list cannot be read, as during its upload, counts as needing all parts that it or an earlier
  *     backup has uploaded.
  *   - A sweep lists the parts before it lists the backups, which it then reads from the oldest on. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_SHARED_SWEEP_H
-#define LOGSHIP_HISTORY_ARCHIVE_SHARED_SWEEP_H
+#pragma once
 
 #include "history/archive/inventory.h"
 
 /* If parts stay only because a backup might need them, that backup is stored in *held_by, which may be NULL. */
 int shared_sweep(struct archive *a, const char *cluster, struct backup_name *held_by,
                  struct error *err);
-
-#endif

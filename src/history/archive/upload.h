@@ -1,6 +1,5 @@
 /* Copies a master's data into an archive. The store may be written concurrently, and is never blocked. */
-#ifndef LOGSHIP_HISTORY_ARCHIVE_UPLOAD_H
-#define LOGSHIP_HISTORY_ARCHIVE_UPLOAD_H
+#pragma once
 
 #include "history/archive/inventory.h"
 #include "store/store.h"
@@ -39,5 +38,3 @@ int upload_log_resume(struct archive *a, struct store *s, struct archived_backup
 /* Copies the entries up to `through`, which must be committed. Returns E_GONE if the store has dropped some of them. */
 int upload_log(struct archive *a, struct store *s, struct log_copy *copy, uint64_t through,
                struct error *err);
-
-#endif

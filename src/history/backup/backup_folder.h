@@ -1,7 +1,6 @@
 /* Manages the directory of a backup or of a restored master while it is being written. The directory gets its final
  * name only when it is complete. Besides plain files, it contains the two subdirectories of a store (store/store.h). */
-#ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_FOLDER_H
-#define LOGSHIP_HISTORY_BACKUP_BACKUP_FOLDER_H
+#pragma once
 
 #include "base/error.h"
 
@@ -13,5 +12,3 @@ int folder_discard(const char *path, struct error *err);
 int folder_clone(const char *from, const char *to, struct error *err);
 /* Syncs the directory `partial` and all of its files to disk, and renames it to `path`, which must not be in use. */
 int folder_publish(const char *partial, const char *path, struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* The description of a backup's contents. It is stored as the file `backup` in the backup's directory, and is the first
  * thing that a master sends in response to a backup request. It is JSON, so that both people and programs can read
  * it. */
-#ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_INFO_H
-#define LOGSHIP_HISTORY_BACKUP_BACKUP_INFO_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/digest.h"
@@ -31,5 +30,3 @@ void backup_info_write(const struct backup_info *info, struct buf *out);
 int backup_info_read(struct str json, struct backup_info *out, struct error *err);
 /* Reads the description of the backup in `dir`. Returns E_NOTFOUND if the directory is not a backup. */
 int backup_info_load(const char *dir, struct backup_info *out, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* The internals of struct backup_writer, which writes a store into a new directory. Both creating a backup and
  * restoring masters from one use it. */
-#ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_INTERNAL_H
-#define LOGSHIP_HISTORY_BACKUP_BACKUP_INTERNAL_H
+#pragma once
 
 #include "history/backup/backup_writer.h"
 #include "history/replay/replay.h"
@@ -48,5 +47,3 @@ void backup_writer_free(struct backup_writer *w);
 /* Reduces the Raft configuration to one master, so that a cluster restored from this copy starts with a single master.
  * Call it before the final state is saved. */
 int backup_writer_keep_one_master(struct backup_writer *w, struct error *err);
-
-#endif

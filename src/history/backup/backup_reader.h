@@ -8,8 +8,7 @@
  *   3. All entries up to the one that the backup_info names, as RECORDS frames (raft/wire/wire.h).
  *
  * The store may be written concurrently. Any thread may use a reader, but only one at a time. */
-#ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_READER_H
-#define LOGSHIP_HISTORY_BACKUP_BACKUP_READER_H
+#pragma once
 
 #include "history/backup/backup_info.h"
 #include "store/store.h"
@@ -42,5 +41,3 @@ void backup_reader_close(struct backup_reader *r);
  * *next. The cursor must be at *next. */
 int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t last, size_t bytes,
                        struct buf *out, struct error *err);
-
-#endif

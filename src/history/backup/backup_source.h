@@ -1,7 +1,6 @@
 /* Opens the data that a backup or restore reads from. This can be a backup, a master's directory, or the directory of a
  * cluster with several masters. None of them may be in use. */
-#ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_SOURCE_H
-#define LOGSHIP_HISTORY_BACKUP_BACKUP_SOURCE_H
+#pragma once
 
 #include "history/backup/backup_info.h"
 #include "store/store.h"
@@ -34,5 +33,3 @@ int backup_source_take(struct backup_source *out, const char *dir, struct error 
 /* Fills in s->info from the files of a master, which may be running. s->store must already be open. */
 int backup_source_describe(struct backup_source *s, struct error *err);
 void backup_source_close(struct backup_source *s);
-
-#endif

@@ -4,8 +4,7 @@
  * Everything is written to PATH.partial, which is renamed to PATH once it is complete and synced to disk. PATH is
  * therefore always either a complete backup or absent, and the next attempt replaces the remains of a failed one. Any
  * thread may use a writer, but only one at a time. */
-#ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_WRITER_H
-#define LOGSHIP_HISTORY_BACKUP_BACKUP_WRITER_H
+#pragma once
 
 #include "history/backup/backup_info.h"
 
@@ -31,5 +30,3 @@ int backup_writer_end_here(struct backup_writer *w, uint64_t last_master, struct
  * not match the source's description. It always frees the writer, and leaves no files behind on failure. */
 int backup_writer_finish(struct backup_writer *w, struct backup_info *out, struct error *err);
 void backup_writer_abandon(struct backup_writer *w);
-
-#endif

@@ -1,7 +1,6 @@
 /* Estimates from the directories on this machine how far the cluster has progressed since a backup was made. A restore
  * continues above that point, even if the clock is wrong or was wrong during an earlier restore. */
-#ifndef LOGSHIP_HISTORY_BACKUP_EARLIER_RUNS_H
-#define LOGSHIP_HISTORY_BACKUP_EARLIER_RUNS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -12,5 +11,3 @@ struct earlier_runs {
 
 /* Reads the directories of masters and nodes directly below `dir`, and skips those that cannot be read. */
 struct earlier_runs earlier_runs_find(const char *dir, const char *cluster, int64_t now_ms);
-
-#endif

@@ -1,7 +1,6 @@
 /* A rehearsal restores one master into a scratch directory, and opens the result as that master would. Every
  * verification of a backup is a rehearsal. It starts no controller and opens no connection. */
-#ifndef LOGSHIP_HISTORY_BACKUP_REHEARSAL_H
-#define LOGSHIP_HISTORY_BACKUP_REHEARSAL_H
+#pragma once
 
 #include "history/backup/restore.h"
 #include "history/backup/scratch_dir.h"
@@ -20,5 +19,3 @@ void rehearsal_free(struct rehearsal *r);
 /* Rehearses in $TMPDIR, and keeps nothing. Returns E_CORRUPT if the restore fails on the data, and other errors if it
  * could not be tried. */
 int rehearsal_verify(const struct backup_source *from, struct error *err);
-
-#endif

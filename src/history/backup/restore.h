@@ -11,8 +11,7 @@
  *   - If the cluster has several sites, an entry that removes their list (history/site_view/site_view.h).
  *
  * The cluster's ID is preserved, and so are the UIDs of all objects. */
-#ifndef LOGSHIP_HISTORY_BACKUP_RESTORE_H
-#define LOGSHIP_HISTORY_BACKUP_RESTORE_H
+#pragma once
 
 #include "history/backup/backup_source.h"
 
@@ -64,5 +63,3 @@ const struct object *restore_find_erased(struct world *w);
 void restore_print_notes(const struct restore_result *result);
 /* Warns on stderr if the clock is behind the last restored change, in which case revisions may repeat. */
 void restore_check_clock(const struct restore_result *result, int64_t now_ms);
-
-#endif

@@ -6,8 +6,7 @@
  * 2255, the result stays below 2^53, so JSON numbers can represent it exactly.
  *
  * A wrong clock would break this rule, so every revision that is known to have existed also raises the bound. */
-#ifndef LOGSHIP_HISTORY_BACKUP_REVISION_BOUND_H
-#define LOGSHIP_HISTORY_BACKUP_REVISION_BOUND_H
+#pragma once
 
 #include <stdint.h>
 
@@ -22,5 +21,3 @@ struct revision_sample {
 /* Returns a revision that the sampled cluster cannot have exceeded by now_ms. With several samples, use the highest
  * result. */
 uint64_t revision_bound(struct revision_sample known, int64_t now_ms);
-
-#endif

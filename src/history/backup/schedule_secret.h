@@ -1,8 +1,7 @@
 /* The Secret that holds a cluster's backup schedule (history/archive/schedule.h). A restore pauses the schedule,
  * because the restored cluster may be only a rehearsal, and must then neither add to the original cluster's backups
  * nor delete them. This code does no I/O. */
-#ifndef LOGSHIP_HISTORY_BACKUP_SCHEDULE_SECRET_H
-#define LOGSHIP_HISTORY_BACKUP_SCHEDULE_SECRET_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -17,5 +16,3 @@ int64_t schedule_secret_restored_ms(const struct object *secret);
 /* Adds the transaction that pauses the schedule to an entry. */
 void schedule_secret_put_pause(const struct object *secret, int64_t now_ms,
                                struct entry_writer *entry);
-
-#endif

@@ -1,8 +1,7 @@
 /* A private directory in which a backup is restored to verify it. It may share its disk with a master, which rejects
  * writes and drops history when space is low, so it never takes more than half of the free space. It is locked while
  * it is in use, which tells it from the remains of a crash. The calls block. */
-#ifndef LOGSHIP_HISTORY_BACKUP_SCRATCH_DIR_H
-#define LOGSHIP_HISTORY_BACKUP_SCRATCH_DIR_H
+#pragma once
 
 #include "base/error.h"
 
@@ -28,5 +27,3 @@ void scratch_dir_close(struct scratch_dir *d);
 #define scratch_dir_auto __attribute__((cleanup(scratch_dir_close)))
 /* Removes this user's directories with this prefix that are not in use. */
 void scratch_dir_sweep(const char *prefix);
-
-#endif

@@ -1,8 +1,7 @@
 /* Each site has its own API address (master/address/address_setting.h). That of the first site is in the Secret
  * ADDRESS_SECRET, and the others append "-SITE" to that name. The site at which a cluster is restored becomes its first
  * site, so a restore renames these Secrets. This code does no I/O. */
-#ifndef LOGSHIP_HISTORY_BACKUP_SITE_ADDRESSES_H
-#define LOGSHIP_HISTORY_BACKUP_SITE_ADDRESSES_H
+#pragma once
 
 #define ADDRESS_SECRET "api-address"
 
@@ -11,5 +10,3 @@ struct world;
 /* Adds the events that rename the Secrets, for the site whose masters' addresses are closest to `host`. The leading
  * site is chosen if that does not decide, or if `host` is NULL. */
 void site_addresses_put_renames(struct world *w, const char *host, struct entry_writer *entry);
-
-#endif

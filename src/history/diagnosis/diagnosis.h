@@ -1,13 +1,10 @@
 /* The queries that find symptoms and their causes. They run like those of history/query/question.h, in three steps that
  * have a directory each: a `window` of history is read, its `symptoms` are found, and their `causes` are determined by
  * comparison and experiment. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_DIAGNOSIS_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_DIAGNOSIS_H
+#pragma once
 
 #include "history/query/question.h"
 
 int diagnosis_what_broke(struct past_question *q, struct past_log *log);
 /* Lists the outages of one Service, or of all. */
 int diagnosis_outages(struct past_question *q, struct past_log *log);
-
-#endif

@@ -1,7 +1,6 @@
 /* The parts that the responses about symptoms share. Causes are determined from all objects, so that nobody is blamed
  * because the true cause is hidden. What the client may not list is then counted, but not named. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_REPORT_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_REPORT_H
+#pragma once
 
 #include "history/diagnosis/causes/verdict.h"
 #include "history/query/permission_cache.h"
@@ -41,5 +40,3 @@ void report_add_time(const struct report *r, const struct symptom *s, struct rec
 void report_add_verdict(struct report *r, struct symptom *s, const char *label,
                         struct record_list *members);
 void report_add_limits(const struct report *r, struct record_list *members);
-
-#endif

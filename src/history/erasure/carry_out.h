@@ -4,8 +4,7 @@
  *
  * They return E_BUSY if an affected entry is in the newest segment (see store_roll) or a file is in use, E_FULL if
  * there is no space to copy a file, and E_CORRUPT if a file is damaged, in which case it is left unchanged. */
-#ifndef LOGSHIP_HISTORY_ERASURE_CARRY_OUT_H
-#define LOGSHIP_HISTORY_ERASURE_CARRY_OUT_H
+#pragma once
 
 #include "store/store.h"
 
@@ -14,5 +13,3 @@
 int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err);
 int erasures_carry_out_in_keyframes(struct store *s, const uint64_t *revisions, size_t count,
                                     struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Verifies that every value that is missing from a log was removed by an erasure that the log records. */
-#ifndef LOGSHIP_HISTORY_ERASURE_CHECK_H
-#define LOGSHIP_HISTORY_ERASURE_CHECK_H
+#pragma once
 
 #include "store/store.h"
 
@@ -9,5 +8,3 @@
  * may have been taken while values were being erased. Returns E_CORRUPT if there is damage. */
 int erasures_check(struct store *s, bool is_copy, store_report_fn *report, void *ctx,
                    struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Declarations shared by the files in history/erasure. */
-#ifndef LOGSHIP_HISTORY_ERASURE_ERASURE_INTERNAL_H
-#define LOGSHIP_HISTORY_ERASURE_ERASURE_INTERNAL_H
+#pragma once
 
 #include "history/erasure/recorded.h"
 
@@ -8,5 +7,3 @@
  * retain. It is defined in erase_keyframes.c. */
 int erase_in_keyframes(struct store *s, const struct recorded_erasure *erasures, size_t count,
                        struct error *err);
-
-#endif

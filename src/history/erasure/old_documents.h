@@ -5,8 +5,7 @@
  * status and the same status with a new condition, form a chain. A chain is kept or erased as a whole, because the
  * later documents cannot be computed without the first. Two chains that contain the same document are also kept or
  * erased together. */
-#ifndef LOGSHIP_HISTORY_ERASURE_OLD_DOCUMENTS_H
-#define LOGSHIP_HISTORY_ERASURE_OLD_DOCUMENTS_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -34,5 +33,3 @@ void old_documents_decide(struct old_documents *o, const struct object *present)
 /* Returns whether the document is old. Call old_documents_decide first. */
 bool old_documents_is_old(const struct old_documents *o, const struct doc *d);
 void old_documents_free(struct old_documents *o);
-
-#endif

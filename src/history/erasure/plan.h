@@ -3,8 +3,7 @@
  *
  * The object's current values are never erased, not even from older versions, because they are not history yet. The
  * erasure covers every object that has ever had the name. */
-#ifndef LOGSHIP_HISTORY_ERASURE_PLAN_H
-#define LOGSHIP_HISTORY_ERASURE_PLAN_H
+#pragma once
 
 #include "history/index/past_log.h"
 #include "proto/log/erasure.h"
@@ -41,5 +40,3 @@ struct plan_version {
  * if the values to erase are still current, and E_TOOBIG if there are more than one erasure can list. */
 int erasure_plan(struct erasure_plan *p, struct past_log *log);
 void erasure_plan_free(struct erasure_plan *p);
-
-#endif

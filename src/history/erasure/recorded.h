@@ -1,6 +1,5 @@
 /* Reads the erasures that are recorded in the log as Erased events. */
-#ifndef LOGSHIP_HISTORY_ERASURE_RECORDED_H
-#define LOGSHIP_HISTORY_ERASURE_RECORDED_H
+#pragma once
 
 #include "proto/log/erasure.h"
 #include "proto/log/event.h"
@@ -24,5 +23,3 @@ int recorded_from_event(struct recorded_erasure *out, const struct entry_head *h
 int recorded_load(struct recorded_erasure *out, struct store *s, uint64_t revision,
                   struct error *err);
 void recorded_free(struct recorded_erasure *r);
-
-#endif

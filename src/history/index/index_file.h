@@ -3,8 +3,7 @@
  *
  * A posting records that a block contains a search term. It is the term's hash, with the lowest bits replaced by the
  * block's number within the part. */
-#ifndef LOGSHIP_HISTORY_INDEX_INDEX_FILE_H
-#define LOGSHIP_HISTORY_INDEX_INDEX_FILE_H
+#pragma once
 
 #include "base/error.h"
 
@@ -38,5 +37,3 @@ int index_file_find(const char *path, uint64_t seed, uint64_t hash, struct block
 /* Calls `each` for every posting in the file, in ascending order. */
 int index_file_each(const char *path, uint64_t seed, void (*each)(void *ctx, uint64_t posting),
                     void *ctx, struct error *err);
-
-#endif

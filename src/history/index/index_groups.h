@@ -4,8 +4,7 @@
  * A group's file works like one Bloom filter per part: each 64-bit word has one bit for each part. A term's hash
  * selects three words, and a part whose bit is clear in any of them does not contain the term. False positives are
  * rare, so looking up a rare term costs three reads per 8 million revisions. Only one thread may use it. */
-#ifndef LOGSHIP_HISTORY_INDEX_INDEX_GROUPS_H
-#define LOGSHIP_HISTORY_INDEX_INDEX_GROUPS_H
+#pragma once
 
 #include "base/error.h"
 
@@ -37,5 +36,3 @@ void index_groups_remove(struct index_groups *g, const struct index_place *p, ui
 /* Removes the index files of all parts before `part`, and of their groups, once those revisions have been dropped from
  * the log. */
 void index_remove_before(struct index_groups *g, const struct index_place *p, uint64_t part);
-
-#endif

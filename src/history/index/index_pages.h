@@ -1,7 +1,6 @@
 /* The storage format of the log's index files: 64-bit words in pages, each with a checksum. The last page of a file is
  * never full. */
-#ifndef LOGSHIP_HISTORY_INDEX_INDEX_PAGES_H
-#define LOGSHIP_HISTORY_INDEX_INDEX_PAGES_H
+#pragma once
 
 #include "base/error.h"
 
@@ -30,5 +29,3 @@ int index_pages_open(struct index_pages *f, const char *path, uint64_t seed, str
 int index_pages_read(const struct index_pages *f, uint64_t number, struct index_page *out,
                      struct error *err);
 void index_pages_close(struct index_pages *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* Looks up terms in the log's index files, one file at a time. After many lookups in the same file, the reader loads
  * the whole file into memory. */
-#ifndef LOGSHIP_HISTORY_INDEX_INDEX_READER_H
-#define LOGSHIP_HISTORY_INDEX_INDEX_READER_H
+#pragma once
 
 #include "history/index/index_file.h"
 
@@ -20,5 +19,3 @@ void index_reader_clear(struct index_reader *r);
 
 /* Searches an array of sorted postings for the hash, and adds the matching blocks to `out`. */
 void postings_find(const uint64_t *postings, size_t count, uint64_t hash, struct block_set *out);
-
-#endif

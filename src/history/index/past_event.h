@@ -1,7 +1,6 @@
 /* Copies of log events, together with what is known about who caused them. A copy stays valid after the log cursor has
  * moved on. */
-#ifndef LOGSHIP_HISTORY_INDEX_PAST_EVENT_H
-#define LOGSHIP_HISTORY_INDEX_PAST_EVENT_H
+#pragma once
 
 #include "proto/log/event.h"
 
@@ -24,5 +23,3 @@ void past_events_add(struct past_events *list, const struct entry_head *head, co
 /* Moves an event from another list to the end of this one, and leaves *e zeroed. */
 void past_events_move(struct past_events *list, struct past_event *e);
 void past_events_clear(struct past_events *list); /* Empties the list and frees its memory. */
-
-#endif

@@ -8,8 +8,7 @@
  * The log is indexed in parts of 131,072 revisions, each in a file (index_file.h) of about 1 MB. The newest part stays
  * in memory until it is complete. When the disk is full, all index files are deleted. Only one thread may use the
  * index. */
-#ifndef LOGSHIP_HISTORY_INDEX_PAST_INDEX_H
-#define LOGSHIP_HISTORY_INDEX_PAST_INDEX_H
+#pragma once
 
 #include "history/index/past_log.h"
 
@@ -69,5 +68,3 @@ void past_index_follow(struct past_index *x, struct past_log *log);
 /* Writes one missing index file, and returns whether there may be more to write. If disk space is low, it deletes all
  * index files instead and returns false. */
 bool past_index_work(struct past_index *x, struct past_log *log);
-
-#endif

@@ -1,7 +1,6 @@
 /* A master's log as history queries read it. The log is divided into blocks of revisions, and an index (past_index.h)
  * records what each block contains. Only one thread may use a past_log. */
-#ifndef LOGSHIP_HISTORY_INDEX_PAST_LOG_H
-#define LOGSHIP_HISTORY_INDEX_PAST_LOG_H
+#pragma once
 
 #include "history/index/past_event.h"
 #include "store/store.h"
@@ -64,5 +63,3 @@ int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
 #define NO_BLOCK UINT64_MAX
 uint64_t past_log_block_before(struct past_log *log, uint64_t block);
 uint64_t past_log_block_after(struct past_log *log, uint64_t block);
-
-#endif

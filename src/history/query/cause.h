@@ -1,6 +1,5 @@
 /* Finds the cause of a change, which is the earlier change that its author reacted to. */
-#ifndef LOGSHIP_HISTORY_QUERY_CAUSE_H
-#define LOGSHIP_HISTORY_QUERY_CAUSE_H
+#pragma once
 
 #include "history/index/past_log.h"
 
@@ -11,5 +10,3 @@ int past_event_at(struct past_log *log, uint64_t revision, struct past_events *o
  * `e`, or if the log does not show which one did. */
 int past_cause_of(struct past_log *log, const struct past_event *e, const struct object *after,
                   struct past_events *out, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Formats a change as JSON for history queries: who made it, and each changed field with its old and new value. */
-#ifndef LOGSHIP_HISTORY_QUERY_CHANGE_JSON_H
-#define LOGSHIP_HISTORY_QUERY_CHANGE_JSON_H
+#pragma once
 
 #include "history/index/past_event.h"
 #include "history/replay/moment_fields.h"
@@ -48,5 +47,3 @@ struct past_reference past_reference_of(const struct object *o, const struct eve
                 FIELD_GIVEN_TEXT("apiVersion", (r).api_version),                                   \
                 FIELD_GIVEN_TEXT("kind", (r).kind), FIELD_GIVEN_TEXT("namespace", (r).ns),         \
                 FIELD_GIVEN_TEXT("name", (r).name), OMIT_EMPTY(FIELD_TEXT("uid", (r).uid)))
-
-#endif

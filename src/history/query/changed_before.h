@@ -1,8 +1,7 @@
 /* Finds the related changes that people made shortly before a Service lost its last pod. A change is related if the log
  * records it as a cause, or if it affects an object that the pod belongs to, uses or is selected by. The result is not
  * a verdict on which change was responsible. */
-#ifndef LOGSHIP_HISTORY_QUERY_CHANGED_BEFORE_H
-#define LOGSHIP_HISTORY_QUERY_CHANGED_BEFORE_H
+#pragma once
 
 #include "history/query/describer.h"
 
@@ -21,5 +20,3 @@ struct changed_before {
 /* Adds the related changes to `list`, newest first, in the format of describer_add. */
 int changed_before_put(struct describer *t, const struct changed_before *b,
                        struct record_list *list);
-
-#endif

@@ -1,6 +1,5 @@
 /* Describes changes as sentences, together with their time, object and user. A describer lives for one query. */
-#ifndef LOGSHIP_HISTORY_QUERY_DESCRIBER_H
-#define LOGSHIP_HISTORY_QUERY_DESCRIBER_H
+#pragma once
 
 #include "history/query/question.h"
 #include "history/query/states/object_states.h"
@@ -30,5 +29,3 @@ void describer_add(struct describer *t, const struct past_event *e, const struct
 /* Adds the same record with a "release" that has these pairs (release.h), if there are any. */
 void describer_add_released(struct describer *t, const struct past_event *e, const struct buf *text,
                             const struct record_list *release, struct record_list *list);
-
-#endif

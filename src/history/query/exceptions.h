@@ -1,7 +1,6 @@
 /* Parses the query parameter `except`, which hides changes from a history search. It is a comma-separated list of
  * RESOURCE/NAMESPACE/USER. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_QUERY_EXCEPTIONS_H
-#define LOGSHIP_HISTORY_QUERY_EXCEPTIONS_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -9,5 +8,3 @@
 /* Returns E_INVALID if the list is malformed or too long. */
 int exceptions_check(struct str list, struct error *err);
 bool exceptions_have(struct str list, const char *resource, struct str ns, struct str user);
-
-#endif

@@ -1,7 +1,6 @@
 /* Builds the part of a page of changes that is older than the log. These are the changes that --keep-past retains
  * longer than the rest of history. */
-#ifndef LOGSHIP_HISTORY_QUERY_KEPT_PAGE_H
-#define LOGSHIP_HISTORY_QUERY_KEPT_PAGE_H
+#pragma once
 
 #include "history/query/change_json.h"
 #include "history/query/question.h"
@@ -27,5 +26,3 @@ int kept_page_put(struct kept_page *p, struct record_list *items);
 /* Appends the change as JSON. A Secret's values are included only if the client may see old Secret values. Returns
  * false if no field changed. */
 bool past_change_put(struct past_question *q, const struct past_change *c, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Converts historical versions of objects to documents in the form that clients write. The history thread has no API
  * server, so the CRD of a custom resource is also read from the log. Only one thread may use a past_form. */
-#ifndef LOGSHIP_HISTORY_QUERY_MANIFESTS_H
-#define LOGSHIP_HISTORY_QUERY_MANIFESTS_H
+#pragma once
 
 #include "history/query/question.h"
 #include "history/query/states/object_states.h"
@@ -45,5 +44,3 @@ int past_object_filter(struct past_question *q, struct past_log *log, const char
 /* Works like past_object_filter for a query that names only a point in time and no object. */
 int past_moment_filter(struct past_question *q, struct past_log *log, const char *moment,
                        struct past_filter *out);
-
-#endif

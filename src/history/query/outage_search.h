@@ -1,7 +1,6 @@
 /* Finds the periods in which a Service had no endpoints, newest first, using only the history of its Endpoints
  * object. */
-#ifndef LOGSHIP_HISTORY_QUERY_OUTAGE_SEARCH_H
-#define LOGSHIP_HISTORY_QUERY_OUTAGE_SEARCH_H
+#pragma once
 
 #include "history/query/question.h"
 
@@ -33,5 +32,3 @@ struct outage_search outage_search_new(const struct past_filter *f);
 /* Fills in the next older outage. If there is none, out->begin is left empty. */
 int outage_search_next(struct outage_search *s, struct outage *out, struct error *err);
 void outage_search_free(struct outage_search *s);
-
-#endif

@@ -1,7 +1,6 @@
 /* The thread that runs history queries, one at a time. It has a low priority, so that it does not slow down the
  * cluster. */
-#ifndef LOGSHIP_HISTORY_QUERY_PAST_THREAD_H
-#define LOGSHIP_HISTORY_QUERY_PAST_THREAD_H
+#pragma once
 
 #include "base/error.h"
 
@@ -20,5 +19,3 @@ struct past_task {
 };
 /* Queues a task. Any thread may call it. Returns E_BUSY if too many queries are waiting. */
 int past_thread_post(struct past_thread *p, struct past_task *t);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads the log between two points in time: the state at the start of the period, and the events within it. Any thread
  * may use it. */
-#ifndef LOGSHIP_HISTORY_QUERY_PERIOD_H
-#define LOGSHIP_HISTORY_QUERY_PERIOD_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "history/index/past_log.h"
@@ -26,5 +25,3 @@ int period_state(const struct period *p, struct world **out, struct error *err);
  * document. Returns E_CORRUPT if an entry is damaged. */
 int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
                 struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Caches what the client of one query may see. Each permission check needs a round trip to the thread that serves the
  * client, which is too slow to repeat for each of millions of changes. */
-#ifndef LOGSHIP_HISTORY_QUERY_PERMISSION_CACHE_H
-#define LOGSHIP_HISTORY_QUERY_PERMISSION_CACHE_H
+#pragma once
 
 #include "history/query/question.h"
 
@@ -15,5 +14,3 @@ struct permission_cache { /* To initialize the cache, zero it and set `reader`. 
 bool permission_cache_may(struct permission_cache *k, enum past_right right,
                           const struct kind *kind, struct str ns, struct str name);
 void permission_cache_free(struct permission_cache *k);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds when and why a pod stopped serving, for example "Pod web-0 became unready: Readiness probe failed: ...". */
-#ifndef LOGSHIP_HISTORY_QUERY_POD_END_H
-#define LOGSHIP_HISTORY_QUERY_POD_END_H
+#pragma once
 
 #include "history/query/describer.h"
 
@@ -11,5 +10,3 @@ int pod_end_find(struct describer *t, struct str ns, struct str name, uint64_t f
 /* Appends the sentence that describes a change found by pod_end_find, given the pod before and after it. */
 int pod_end_put(struct describer *t, const struct past_event *end, const struct object *before,
                 const struct object *after, struct buf *text);
-
-#endif

@@ -1,7 +1,6 @@
 /* History queries: what a client requested, and what it may see. Each response is computed from the log, on the history
  * thread (past_thread.h). */
-#ifndef LOGSHIP_HISTORY_QUERY_QUESTION_H
-#define LOGSHIP_HISTORY_QUERY_QUESTION_H
+#pragma once
 
 #include "history/index/past_index.h"
 #include "history/replay/kept_past.h"
@@ -156,5 +155,3 @@ int past_last_warning(struct past_log *log, const struct past_warning *w, struct
  * They return NO_BLOCK if there is none. */
 uint64_t past_filter_before(const struct past_filter *f, uint64_t block);
 uint64_t past_filter_after(const struct past_filter *f, uint64_t block);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Labels and annotations only say which tool manages an object. A change belongs to a release only if the tool's own
  * records show a run in progress at that revision, and the change came from the tool's client. */
-#ifndef LOGSHIP_HISTORY_QUERY_RELEASE_H
-#define LOGSHIP_HISTORY_QUERY_RELEASE_H
+#pragma once
 
 #include "history/query/describer.h"
 
@@ -43,5 +42,3 @@ void release_add_fields(struct describer *t, const struct release *r, struct rec
 void release_add_fields_of(struct describer *t, const struct past_event *e,
                            const struct object *before, const struct object *after,
                            struct record_list *members);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses the names, labels and annotations that deployment tools write. These functions do no I/O, and their results
  * point into their arguments. */
-#ifndef LOGSHIP_HISTORY_QUERY_RELEASE_MARKS_H
-#define LOGSHIP_HISTORY_QUERY_RELEASE_MARKS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -26,5 +25,3 @@ struct str release_parse_commit(struct str revision);
 /* Appends a repository's URL without its user, password and query. It appends nothing if it cannot tell them from the
  * rest. */
 void release_put_repository(struct str url, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The runs of deployment tools that one query has found, and the bounded searches of the log that find them. Only the
  * files that implement release.h use this header. */
-#ifndef LOGSHIP_HISTORY_QUERY_RELEASE_RUN_H
-#define LOGSHIP_HISTORY_QUERY_RELEASE_RUN_H
+#pragma once
 
 #include "history/query/describer.h"
 #include "history/query/permission_cache.h"
@@ -146,5 +145,3 @@ void release_each_change(struct release_finder *f, const struct release_run *run
 const struct past_event *release_spec_at(struct release_finder *f, const struct kind *kind,
                                          struct release_owner object, uint64_t revision,
                                          int64_t generation);
-
-#endif

@@ -1,7 +1,6 @@
 /* Describes a change in one sentence, such as "Deployment web was changed by carol: spec.replicas 2 -> 4". These
  * functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_QUERY_SENTENCE_H
-#define LOGSHIP_HISTORY_QUERY_SENTENCE_H
+#pragma once
 
 #include "history/index/past_event.h"
 
@@ -21,5 +20,3 @@ void sentence_put(const struct described_change *c, struct buf *out);
 struct mp sentence_owner(const struct object *o);
 /* Returns whether this change marks a node as no longer reporting. */
 bool sentence_is_lost_node(const struct past_event *e, const struct object *after);
-
-#endif

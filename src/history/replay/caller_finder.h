@@ -1,7 +1,6 @@
 /* Looks up the caller document, which describes the client behind a change, while a log is being read. Most entries
  * only refer to an earlier entry that holds the document (proto/log/callers.h). Only one thread may use a finder. */
-#ifndef LOGSHIP_HISTORY_REPLAY_CALLER_FINDER_H
-#define LOGSHIP_HISTORY_REPLAY_CALLER_FINDER_H
+#pragma once
 
 #include "proto/log/event.h"
 
@@ -16,5 +15,3 @@ struct caller_finder {
  * the log does not reach back far enough. */
 struct mp caller_find(struct caller_finder *f, const struct txn *txn);
 void caller_finder_clear(struct caller_finder *f);
-
-#endif

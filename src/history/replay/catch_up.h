@@ -1,8 +1,7 @@
 /* Speeds up the start of a master whose log extends far beyond its newest usable keyframe, by first writing a keyframe
  * at the last committed entry. Otherwise the Raft layer would load all those entries into memory and fold them one by
  * one, whereas a replay streams them on two threads. */
-#ifndef LOGSHIP_HISTORY_REPLAY_CATCH_UP_H
-#define LOGSHIP_HISTORY_REPLAY_CATCH_UP_H
+#pragma once
 
 #include "store/store.h"
 
@@ -14,5 +13,3 @@ enum { CATCH_UP_EVENTS = 50000 };
  * than it saves. Sets *out to the state of the new keyframe, so that it need not be loaded again, or to NULL. The
  * master can still start after a failure. */
 int keyframe_catch_up(struct store *s, uint64_t events, struct world **out, struct error *err);
-
-#endif

@@ -3,8 +3,7 @@
  * A user who looks at one point in time usually wants nearby and earlier ones next. A replay from a checkpoint shares
  * the checkpoint's objects, so it loads no keyframe and folds few events. All checkpoints derive from one keyframe, so
  * together they use the memory of one state plus the changes between them. Only one thread at a time may use them. */
-#ifndef LOGSHIP_HISTORY_REPLAY_CHECKPOINTS_H
-#define LOGSHIP_HISTORY_REPLAY_CHECKPOINTS_H
+#pragma once
 
 #include "history/replay/replay.h"
 
@@ -27,5 +26,3 @@ struct checkpoint_replay {
 int checkpoints_replay(struct checkpoints *c, const struct checkpoint_replay *wanted,
                        struct world **out, struct error *err);
 void checkpoints_clear(struct checkpoints *c);
-
-#endif

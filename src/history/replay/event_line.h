@@ -1,6 +1,5 @@
 /* Formats a log event as one line of text or JSON, for `logship log` and GET /logship/log. */
-#ifndef LOGSHIP_HISTORY_REPLAY_EVENT_LINE_H
-#define LOGSHIP_HISTORY_REPLAY_EVENT_LINE_H
+#pragma once
 
 #include "history/replay/kept_past.h"
 
@@ -63,5 +62,3 @@ bool event_line_masters(const struct event_filter *f, const struct record *r, bo
 void event_line_damaged(struct str why, bool json, struct buf *out);
 /* Appends a line that stands for the dropped events before the start of a truncated log. */
 void event_line_not_kept(const struct kept_past *p, bool json, struct buf *out);
-
-#endif

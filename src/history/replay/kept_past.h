@@ -1,8 +1,7 @@
 /* Reads what a truncated log still knows about the time before its start. The base keyframe records which history was
  * dropped, and may hold changes that are retained longer (proto/log/kept_change.h). Any thread may use a handle, but
  * only one at a time. */
-#ifndef LOGSHIP_HISTORY_REPLAY_KEPT_PAST_H
-#define LOGSHIP_HISTORY_REPLAY_KEPT_PAST_H
+#pragma once
 
 #include "proto/log/kept_change.h"
 #include "proto/log/past_drop.h"
@@ -47,5 +46,3 @@ bool kept_past_is_cause(const struct error *err);
 /* Finds the last revision before the start of the log that is known to have been written by this time. Returns
  * E_NOTFOUND if there is none. */
 int kept_past_revision_at(struct store *s, int64_t time_ms, uint64_t *out, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Determines the Raft configuration (the list of masters) to record in a keyframe that is built by replaying the log,
  * rather than by the running Raft layer. */
-#ifndef LOGSHIP_HISTORY_REPLAY_KEYFRAME_MASTERS_H
-#define LOGSHIP_HISTORY_REPLAY_KEYFRAME_MASTERS_H
+#pragma once
 
 #include "store/keyframe/keyframe.h"
 
@@ -26,5 +25,3 @@ int keyframe_masters_describe(const struct keyframe_masters *m, struct store *s,
 int keyframe_masters_find(struct keyframe_masters *m, struct store *s, struct keyframe_meta *meta,
                           struct error *err);
 void keyframe_masters_free(struct keyframe_masters *m);
-
-#endif

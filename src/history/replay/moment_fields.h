@@ -1,6 +1,5 @@
 /* Record fields that history responses share: a point in time, and a string that may be absent. */
-#ifndef LOGSHIP_HISTORY_REPLAY_MOMENT_FIELDS_H
-#define LOGSHIP_HISTORY_REPLAY_MOMENT_FIELDS_H
+#pragma once
 
 #include "proto/record/record.h"
 
@@ -9,5 +8,3 @@
     FIELD_GROUP(FIELD_UINT("revision", revision), FIELD_TIME_MS("time", time_ms))
 /* Writes a struct str unless its pointer is NULL. An empty string is written. */
 #define FIELD_GIVEN_TEXT(name, text) FIELD_IF((text).p, FIELD_TEXT(name, text))
-
-#endif

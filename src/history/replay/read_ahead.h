@@ -1,8 +1,7 @@
 /* Reads the log ahead of a replay. A dedicated thread reads and verifies the records. That thread also decodes them
  * while it is ahead, and otherwise the consuming thread does, so that both stay busy. The pieces of a keyframe are read
  * in the same way, as records with index 0. */
-#ifndef LOGSHIP_HISTORY_REPLAY_READ_AHEAD_H
-#define LOGSHIP_HISTORY_REPLAY_READ_AHEAD_H
+#pragma once
 
 #include "store/store.h"
 
@@ -26,5 +25,3 @@ struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx,
 int read_ahead_next(struct read_ahead *a, uint64_t *index, void **out, struct error *err);
 /* Stops and frees the reader. The source is not called afterward. */
 void read_ahead_stop(struct read_ahead *a);
-
-#endif

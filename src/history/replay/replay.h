@@ -2,8 +2,7 @@
  *
  * Any thread may use a replay, but only one at a time. A master may write to the store concurrently. Entries that are
  * not known to be committed are ignored. */
-#ifndef LOGSHIP_HISTORY_REPLAY_REPLAY_H
-#define LOGSHIP_HISTORY_REPLAY_REPLAY_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "history/replay/keyframe_masters.h"
@@ -74,5 +73,3 @@ int replay_find_moment(struct store *s, const char *text, enum moment_side side,
 /* Works like replay_find_moment with this machine's clock, for programs other than a master. */
 int replay_moment(struct store *s, const char *text, enum moment_side side, uint64_t *out_revision,
                   struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* A gate to a replayed world that no longer changes, so that the API can serve it (`logship replay --serve` and
  * /logship/at/). It rejects all commands. Each query runs on the thread that submits it. Several threads may use the
  * gate, because the world is only read. */
-#ifndef LOGSHIP_HISTORY_REPLAY_REPLAY_GATE_H
-#define LOGSHIP_HISTORY_REPLAY_REPLAY_GATE_H
+#pragma once
 
 #include "actors/system/gate.h"
 
@@ -10,5 +9,3 @@
  * gate). The gate does not own either world. */
 struct gate *replay_gate_new(struct world *w, struct world *present);
 void replay_gate_free(struct gate *gate);
-
-#endif

@@ -1,6 +1,5 @@
 /* Internal declarations that the source files of the replay share. */
-#ifndef LOGSHIP_HISTORY_REPLAY_REPLAY_INTERNAL_H
-#define LOGSHIP_HISTORY_REPLAY_REPLAY_INTERNAL_H
+#pragma once
 
 #include "history/replay/replay.h"
 
@@ -21,5 +20,3 @@ int replay_load_keyframe_for(struct world *w, struct keyframe *k, const atomic_b
 int replay_reopen_cursor(struct replay *r, struct error *err);
 /* Reads the next command entry that is known to be committed. `ctx` is the replay. */
 int replay_next(void *ctx, struct record *out, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads the log for display and queries, skipping damaged entries. A damaged entry then loses only its own events, and
  * not the rest of the response. */
-#ifndef LOGSHIP_HISTORY_REPLAY_UNDAMAGED_H
-#define LOGSHIP_HISTORY_REPLAY_UNDAMAGED_H
+#pragma once
 
 #include "store/store.h"
 
@@ -12,5 +11,3 @@ typedef void left_out_fn(void *ctx, const struct error *why);
  * that a whole file is probably affected. */
 int undamaged_next(struct store_cursor *c, struct record *out, left_out_fn *left_out, void *ctx,
                    struct error *err);
-
-#endif

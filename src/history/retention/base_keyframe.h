@@ -1,7 +1,6 @@
 /* Writes the base keyframe, which replaces the entries that a drop removes from the start of the log. These functions
  * block for a long time, and any thread may call them. */
-#ifndef LOGSHIP_HISTORY_RETENTION_BASE_KEYFRAME_H
-#define LOGSHIP_HISTORY_RETENTION_BASE_KEYFRAME_H
+#pragma once
 
 #include "proto/log/past_drop.h"
 #include "store/store.h"
@@ -17,5 +16,3 @@ int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t 
  * of the retained changes if kept_bytes is set. */
 int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last, uint64_t *bytes,
                           struct error *err);
-
-#endif

@@ -7,8 +7,7 @@
  *   3. The log is cut so that it starts after the new base.
  *
  * These functions block for a long time. Any thread may call them, but not while an erasure is running. */
-#ifndef LOGSHIP_HISTORY_RETENTION_DROP_H
-#define LOGSHIP_HISTORY_RETENTION_DROP_H
+#pragma once
 
 #include "proto/log/past_drop.h"
 #include "store/store.h"
@@ -27,5 +26,3 @@ int drop_apply(struct store *s, const struct past_drop *drop, const uint64_t *er
 /* Reports which history was dropped, for `logship verify`. Returns E_CORRUPT if the base keyframe does not match a
  * decision in the log. */
 int drop_check(struct store *s, store_report_fn *report, void *ctx, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides on the leader whether the log is longer than the retention policy allows, and if so, how much of it to drop.
  * Any thread may call it. */
-#ifndef LOGSHIP_HISTORY_RETENTION_DROP_PLAN_H
-#define LOGSHIP_HISTORY_RETENTION_DROP_PLAN_H
+#pragma once
 
 #include "history/retention/policy.h"
 #include "store/store.h"
@@ -28,5 +27,3 @@ struct retention_input {
 /* Sets *out to the body of a PastDropped event, or to NULL if no drop is due. The check is quick when no drop is
  * due. */
 int drop_plan(const struct retention_input *input, struct doc **out, struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* Plans the removal of the content of Events and Leases that are older than the retention policy allows. The removal is
  * an erasure (proto/log/erasure.h), so the entries stay in the log, and the hash chain and the states remain
  * verifiable. Any thread may run the plan. */
-#ifndef LOGSHIP_HISTORY_RETENTION_EXPIRY_PLAN_H
-#define LOGSHIP_HISTORY_RETENTION_EXPIRY_PLAN_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "history/retention/policy.h"
@@ -31,5 +30,3 @@ int64_t expiry_age_ms(const struct keep_policy *p);
 void expiry_plan_begin(struct expiry_plan *p, struct world *w);
 int expiry_plan(struct expiry_plan *p, struct store *s, struct error *err);
 void expiry_plan_free(struct expiry_plan *p);
-
-#endif

@@ -1,8 +1,7 @@
 /* Writes the retained history records (proto/log/kept_change.h) into a new base keyframe. They come from the previous
  * base and from the entries being dropped. base_keyframe.c calls the functions in the order in which they are
  * declared. */
-#ifndef LOGSHIP_HISTORY_RETENTION_KEPT_WRITER_H
-#define LOGSHIP_HISTORY_RETENTION_KEPT_WRITER_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "history/replay/caller_finder.h"
@@ -38,5 +37,3 @@ int kept_writer_begin(struct kept_writer *k);
 /* Folds a command entry, and writes those of its changes that are retained. */
 int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record *r);
 void kept_writer_free(struct kept_writer *k);
-
-#endif

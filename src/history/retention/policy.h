@@ -5,8 +5,7 @@
  * An age or a size determines where the log starts. Changes made by people, and changes to a given kind, can be
  * retained longer than the log. Events and Leases can lose their content earlier, because nothing else depends on
  * them. */
-#ifndef LOGSHIP_HISTORY_RETENTION_POLICY_H
-#define LOGSHIP_HISTORY_RETENTION_POLICY_H
+#pragma once
 
 #include "proto/log/past_drop.h"
 #include "proto/schema/schema.h"
@@ -41,5 +40,3 @@ int64_t keep_slack_ms(int64_t age_ms);
 /* Returns a rule of this drop that the size limit has made shorter than the policy's age, or NULL if there is none. */
 const struct kept_rule *keep_policy_find_cut(const struct keep_policy *p, const struct past_drop *d,
                                              int64_t now_ms);
-
-#endif

@@ -1,6 +1,5 @@
 /* Gives retention policies (policy.h) that mean the same one spelling. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_RETENTION_POLICY_TEXT_H
-#define LOGSHIP_HISTORY_RETENTION_POLICY_TEXT_H
+#pragma once
 
 #include "history/retention/policy.h"
 
@@ -8,5 +7,3 @@
 int keep_policy_put_canonical(const char *text, struct buf *out, struct error *err);
 /* Returns whether two texts are spellings of the same policy. */
 bool keep_policy_same(const char *a, const char *b);
-
-#endif

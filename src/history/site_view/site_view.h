@@ -8,8 +8,7 @@
  * The view is stored as JSON in an annotation of the sites Secret (actors/system/reserved_secrets.h) and in each
  * master's site file (site_file.h), and masters of different sites exchange it. docs/internals/sites.md explains the
  * rules. */
-#ifndef LOGSHIP_HISTORY_SITE_VIEW_SITE_VIEW_H
-#define LOGSHIP_HISTORY_SITE_VIEW_SITE_VIEW_H
+#pragma once
 
 #include "actors/system/reserved_secrets.h"
 #include "proto/node/branch_path.h"
@@ -104,5 +103,3 @@ int site_view_read(struct mp value, struct site_view *out, struct error *err);
 int site_view_of_world(struct world *w, struct site_view *out, struct error *err);
 /* Returns a new body for the sites Secret. */
 struct doc *site_view_body(const struct site_view *v);
-
-#endif

@@ -1,8 +1,7 @@
 /* The file `site` in a master's data directory, which says whether the master votes or follows. It exists once the
  * cluster has had a second site. A master changes its role by writing this file and starting again, so that no crash
  * leaves it in between. The file is JSON, followed by a line with its checksum. */
-#ifndef LOGSHIP_HISTORY_SITES_SITE_FILE_H
-#define LOGSHIP_HISTORY_SITES_SITE_FILE_H
+#pragma once
 
 #include "history/site_view/site_view.h"
 
@@ -46,5 +45,3 @@ void site_file_put(const struct site_file *f, struct buf *text);
 int site_file_save(const char *dir, const struct site_file *f, struct error *err);
 /* Returns the directory of the backup that holds the lost changes. The caller frees the result with mem_free. */
 char *site_loss_path(const char *dir, const struct site_loss *loss);
-
-#endif

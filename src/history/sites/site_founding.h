@@ -5,8 +5,7 @@
  * log without asking each other, and these bytes must never change between versions. A founder takes part in Raft only
  * once it has those entries on its disk. The branch therefore gets a leader only when a majority of the founders has
  * the whole log up to the fork. */
-#ifndef LOGSHIP_HISTORY_SITES_SITE_FOUNDING_H
-#define LOGSHIP_HISTORY_SITES_SITE_FOUNDING_H
+#pragma once
 
 #include "history/sites/site_file.h"
 #include "store/store.h"
@@ -17,5 +16,3 @@ bool site_founding_is_due(const struct site_file *f, uint64_t last_index);
 /* Completes the log, writes the files that Raft needs, and finally saves `f` as that of a voter. Nothing else may use
  * the store. It can be repeated after a crash. */
 int site_found(struct store *s, const char *dir, struct site_file *f, struct error *err);
-
-#endif

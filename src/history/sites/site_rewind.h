@@ -5,8 +5,7 @@
  * older ones, which the new branch still has, the master discards its whole log and copies it again.
  *
  * The site file records each step, so a crash repeats only the step that it interrupted. */
-#ifndef LOGSHIP_HISTORY_SITES_SITE_REWIND_H
-#define LOGSHIP_HISTORY_SITES_SITE_REWIND_H
+#pragma once
 
 #include "history/sites/site_file.h"
 #include "store/store.h"
@@ -15,5 +14,3 @@
  * Only the simulation clears `keeps_lost`. */
 int site_rewind(struct store *s, const char *dir, struct site_file *f, bool keeps_lost,
                 struct error *err);
-
-#endif

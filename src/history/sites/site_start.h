@@ -1,6 +1,5 @@
 /* Brings a data directory into the role that its site file demands, before the master's core opens it. */
-#ifndef LOGSHIP_HISTORY_SITES_SITE_START_H
-#define LOGSHIP_HISTORY_SITES_SITE_START_H
+#pragma once
 
 #include "base/host.h"
 #include "history/sites/site_file.h"
@@ -23,5 +22,3 @@ uint64_t site_random_id(struct host *host);
 /* Makes the log continue after the keyframe of this revision, which was received from another site, and removes the
  * older keyframes. It has the threading rules of store_reset. */
 int site_install_keyframe(struct store *s, uint64_t revision, struct error *err);
-
-#endif

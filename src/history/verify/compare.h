@@ -1,7 +1,6 @@
 /* Finds where a log was modified, by comparing it with another master's log, or with hash chain heads that were stored
  * elsewhere. */
-#ifndef LOGSHIP_HISTORY_VERIFY_COMPARE_H
-#define LOGSHIP_HISTORY_VERIFY_COMPARE_H
+#pragma once
 
 #include "history/verify/head.h"
 
@@ -35,5 +34,3 @@ typedef int head_source(void *ctx, uint64_t entry, struct chain_head *out, struc
  * sorted in place by entry. */
 int anchors_compare(struct chain_head *anchors, size_t n, const char *cluster, head_source *source,
                     void *ctx, struct anchors_result *out, struct error *err);
-
-#endif

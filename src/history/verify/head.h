@@ -3,8 +3,7 @@
  *
  * In text form, a head is a JSON object on one line. An anchor is a head with a signature as its last member, and the
  * signed text is the same line without that member. */
-#ifndef LOGSHIP_HISTORY_VERIFY_HEAD_H
-#define LOGSHIP_HISTORY_VERIFY_HEAD_H
+#pragma once
 
 #include "base/buf.h"
 #include "store/store.h"
@@ -40,5 +39,3 @@ int anchor_read(struct str line, const struct signature_key *key, struct chain_h
  * bytes in hexadecimal, and head_read_cluster returns false unless it is a cluster ID. */
 bool head_read_hex(struct str hex, void *out, size_t n);
 bool head_read_cluster(struct str id, char out[37]);
-
-#endif

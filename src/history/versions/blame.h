@@ -4,8 +4,7 @@
  * the newest change before which it was different or missing. Fields, and the elements of keyed lists, are tracked by
  * name (members.h), so a container that moves keeps its authors. Long strings and plain lists are compared line by
  * line. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_BLAME_H
-#define LOGSHIP_HISTORY_VERSIONS_BLAME_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -37,5 +36,3 @@ void blame_begin(struct blame *b, const struct type *type, struct mp manifest, b
  * `older` is MP_END for a creation. Returns false if that change set no line that is still present. */
 bool blame_step(struct blame *b, struct mp older, uint32_t change);
 void blame_free(struct blame *b);
-
-#endif

@@ -4,8 +4,7 @@
  * A renamed container is one removed and one added element, and reverting only the removal would leave both. Parts are
  * tied in the same way if one takes the other's place, like a probe's `httpGet` and `tcpSocket`, or if one refers to
  * the other by name, like a volume and its mount. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_HALVES_H
-#define LOGSHIP_HISTORY_VERSIONS_HALVES_H
+#pragma once
 
 #include "history/versions/members.h"
 
@@ -43,5 +42,3 @@ const struct half *halves_at(const struct halves *h, struct str path);
 /* Returns whether a part at or below this path is held or renamed. */
 bool halves_within(const struct halves *h, struct str path);
 void halves_free(struct halves *h);
-
-#endif

@@ -1,8 +1,7 @@
 /* Splits a value into members, which are the parts that have their own history: the fields of a map, and the elements
  * of a list that the schema identifies by key or by value (typed_view.h). Any other value is a single piece. These
  * functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_MEMBERS_H
-#define LOGSHIP_HISTORY_VERSIONS_MEMBERS_H
+#pragma once
 
 #include "kube/apply/typed_view.h"
 #include "proto/codec/lookup.h"
@@ -31,5 +30,3 @@ struct typed_view members_enter(struct typed_view v, enum members_shape shape, s
 bool values_same(struct mp a, struct mp b);
 /* Returns whether the value is this text, or contains it as a string at any depth. */
 bool value_mentions(struct mp value, struct str text);
-
-#endif

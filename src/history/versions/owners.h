@@ -1,7 +1,6 @@
 /* Gives the fields that an undo or a restore writes back to the field managers that used to own them, so that their
  * next server-side apply does not conflict with the undo. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_OWNERS_H
-#define LOGSHIP_HISTORY_VERSIONS_OWNERS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -31,5 +30,3 @@ void owners_free(struct owners_history *h);
 /* Appends the managedFields list `live` after moving the fields in the list `former` to their managers there. The
  * manager called `writer` gives up all other fields too. Returns false, and appends nothing, if that is no change. */
 bool owners_hand_back(struct mp live, struct mp former, const char *writer, struct buf *out);
-
-#endif

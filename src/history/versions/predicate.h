@@ -11,8 +11,7 @@
  *
  * With several objects, counts are summed. Any other condition must hold for every object, and there must be at least
  * one. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_PREDICATE_H
-#define LOGSHIP_HISTORY_VERSIONS_PREDICATE_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/error.h"
@@ -41,5 +40,3 @@ void predicate_add(const struct predicate *p, struct mp object, struct verdict *
 /* Returns whether the condition holds, and appends the observed value to `found`, such as "3", "False" or "no such
  * object". */
 bool predicate_holds(const struct predicate *p, const struct verdict *v, struct buf *found);
-
-#endif

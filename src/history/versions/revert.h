@@ -10,8 +10,7 @@
  *
  * Texts and lists without keys are merged by line and by element (three_way.h), and stay as a whole if the edits
  * overlap. The parts of one change that belong together (halves.h) are all reverted, or all stay. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_REVERT_H
-#define LOGSHIP_HISTORY_VERSIONS_REVERT_H
+#pragma once
 
 #include "base/map.h"
 #include "proto/codec/mp.h"
@@ -60,5 +59,3 @@ void revert_finish(struct revert *r, struct mp now, struct buf *out, revert_stay
 /* Returns whether the change from `before` to `after`, which is not added yet, reverts the changes so far. */
 bool revert_is_done_by(struct revert *r, struct mp before, struct mp after);
 void revert_free(struct revert *r);
-
-#endif

@@ -1,7 +1,6 @@
 /* Splits a text into lines, and finds the lines that two versions of a text have in common. These functions do no
  * I/O. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_TEXT_LINES_H
-#define LOGSHIP_HISTORY_VERSIONS_TEXT_LINES_H
+#pragma once
 
 #include "base/str.h"
 
@@ -18,5 +17,3 @@ void text_lines_free(struct text_lines *l);
  * array. The matches form a longest common subsequence. If thousands of lines lie between the first and the last
  * difference, order is ignored, and a line is new only if `older` does not have it anywhere in that range. */
 uint32_t *text_lines_match(const struct text_lines *older, const struct text_lines *newer);
-
-#endif

@@ -2,8 +2,7 @@
  * It needs no schema, and is meant for the values that a schema treats as one field. These functions do no I/O.
  *
  * Unlike Git, it merges edits of adjacent lines, and elements that both sides added to a list at the same position. */
-#ifndef LOGSHIP_HISTORY_VERSIONS_THREE_WAY_H
-#define LOGSHIP_HISTORY_VERSIONS_THREE_WAY_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -22,5 +21,3 @@ bool three_way_merge_base64(struct three_way v, struct buf *out);
 bool value_has_lines(struct mp value);
 /* Returns the percentage of fields that are equal in two maps, or 0 if either value is not a map. */
 unsigned values_likeness(struct mp a, struct mp b);
-
-#endif

@@ -1,7 +1,6 @@
 /* Helpers for aggregated APIs, in which an APIService delegates an API group and version to another server behind a
  * Service. This module does no I/O. */
-#ifndef LOGSHIP_KUBE_AGGREGATION_API_SERVICE_H
-#define LOGSHIP_KUBE_AGGREGATION_API_SERVICE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -29,5 +28,3 @@ bool api_service_put_user(struct mp user, struct buf *lines);
 /* Returns whether every server would interpret the path as Logship does, which is the case unless it has a "." or ".."
  * segment. */
 bool api_service_path_is_plain(struct str path);
-
-#endif

@@ -4,8 +4,7 @@
  * the apply is forced, in which case the other manager loses the field. A field in the applier's previous configuration
  * is removed if the new one lacks it and no other manager owns it. These functions do no I/O; the caller runs admission
  * on the result and stores it. */
-#ifndef LOGSHIP_KUBE_APPLY_APPLY_H
-#define LOGSHIP_KUBE_APPLY_APPLY_H
+#pragma once
 
 #include "kube/apply/managed.h"
 #include "proto/schema/causes.h"
@@ -28,5 +27,3 @@ int apply_config(const struct apply *a, struct buf *out, struct buf *managed,
 /* Appends the error message for the conflicts, such as 'Apply failed with 1 conflict: conflict with "a" using apps/v1:
  * .spec.replicas'. */
 void apply_conflict_message(const struct causes *conflicts, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Supports the migration to server-side apply from client-side apply, where kubectl keeps its last configuration in an
  * annotation. This header is internal to src/kube/apply. */
-#ifndef LOGSHIP_KUBE_APPLY_APPLY_CLIENT_SIDE_H
-#define LOGSHIP_KUBE_APPLY_APPLY_CLIENT_SIDE_H
+#pragma once
 
 #include "kube/apply/apply.h"
 
@@ -11,5 +10,3 @@ struct fieldset apply_client_side_fields(struct arena *a, const struct apply *in
 /* Appends `next`. If kubectl is the applier and `next` has the last-applied-configuration annotation, that annotation
  * is updated to the new configuration, unless the configuration sets the annotation itself. */
 void apply_client_side_update(const struct apply *in, struct mp next, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* Prunes the result of an apply. It removes the fields that were in the applier's previous configuration, are missing
  * from the new one, and have no other owner. A nested object in which nothing has an owner any more is removed as a
  * whole, including its defaults. This header is internal to src/kube/apply. */
-#ifndef LOGSHIP_KUBE_APPLY_APPLY_PRUNE_H
-#define LOGSHIP_KUBE_APPLY_APPLY_PRUNE_H
+#pragma once
 
 #include "kube/apply/apply.h"
 
@@ -19,5 +18,3 @@ struct prune {
 /* Returns `merged` without the pruned fields. Both documents are in the applier's version. The result is either
  * allocated in the arena or is `merged` itself. */
 struct mp apply_prune(const struct prune *p, struct mp merged);
-
-#endif

@@ -1,6 +1,5 @@
 /* Copies strings, documents and arrays into an arena, for data structures that outlive their sources. */
-#ifndef LOGSHIP_KUBE_APPLY_ARENA_COPY_H
-#define LOGSHIP_KUBE_APPLY_ARENA_COPY_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -28,5 +27,3 @@ static inline void *arena_grow_array(struct arena *a, void *items, size_t size, 
     if (count) memcpy(grown, items, count * size);
     return grown;
 }
-
-#endif

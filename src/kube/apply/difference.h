@@ -5,8 +5,7 @@
  * keys (typed_view.h); any other list is compared as one value. An added or removed value is reported as one
  * difference, including everything below it, except that top-level objects such as `spec` are always broken down into
  * their fields. This module does no I/O. */
-#ifndef LOGSHIP_KUBE_APPLY_DIFFERENCE_H
-#define LOGSHIP_KUBE_APPLY_DIFFERENCE_H
+#pragma once
 
 #include "kube/apply/typed_view.h"
 
@@ -25,5 +24,3 @@ void difference_each(const struct type *type, struct mp before, struct mp after,
  * "[name=web]" or "[port=80,protocol=TCP]". */
 void difference_put_key(struct buf *path, struct str key);
 void difference_put_element(struct buf *out, struct typed_view list, struct mp element);
-
-#endif

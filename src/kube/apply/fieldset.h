@@ -6,8 +6,7 @@
  *
  * Sets are allocated in an arena and are immutable once built, so they share subtrees. Their strings point into the
  * arena or into the source document, which must live as long as the set. */
-#ifndef LOGSHIP_KUBE_APPLY_FIELDSET_H
-#define LOGSHIP_KUBE_APPLY_FIELDSET_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -84,5 +83,3 @@ const struct fieldset_node *fieldset_find(const struct fieldset *s, struct step 
  * .spec.containers[name="a"].image. As in Kubernetes, the members of one level come before those below it. */
 typedef void fieldset_visit_fn(void *ctx, struct str path);
 void fieldset_each(const struct fieldset *s, fieldset_visit_fn *visit, void *ctx);
-
-#endif

@@ -8,8 +8,7 @@
  * fields to "before-first-apply".
  *
  * Managers are allocated in an arena, and their strings may point into the object that they were read from. */
-#ifndef LOGSHIP_KUBE_APPLY_MANAGED_H
-#define LOGSHIP_KUBE_APPLY_MANAGED_H
+#pragma once
 
 #include "kube/apply/typed.h"
 
@@ -96,5 +95,3 @@ bool managers_track_create(struct managers *m, const struct writer *w, struct mp
  * there are none. `given` is the managedFields list that the client sent. */
 void managed_track(const struct writer *w, struct mp before, struct mp after, struct mp given,
                    struct buf *out);
-
-#endif

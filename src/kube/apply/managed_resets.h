@@ -1,8 +1,7 @@
 /* Reset fields are those that a write cannot change because the server resets them, such as the status in a write to
  * the main resource, or the spec in a write to the status. The writer does not own them, does not take them from other
  * managers, and never has a conflict over them. */
-#ifndef LOGSHIP_KUBE_APPLY_MANAGED_RESETS_H
-#define LOGSHIP_KUBE_APPLY_MANAGED_RESETS_H
+#pragma once
 
 #include "kube/apply/managed.h"
 
@@ -13,5 +12,3 @@ bool managed_is_reset(const struct writer *w, const char *path);
 /* Returns the set without the fields that the server resets in this write. */
 struct fieldset managed_without_resets(struct arena *a, const struct writer *w,
                                        const struct fieldset *set);
-
-#endif

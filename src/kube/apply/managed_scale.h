@@ -2,8 +2,7 @@
  *
  * The write is tracked on a Scale object, whose managers are those that own the replica count of the scaled object. The
  * resulting ownership is then copied back to the scaled object. This module does no I/O. */
-#ifndef LOGSHIP_KUBE_APPLY_MANAGED_SCALE_H
-#define LOGSHIP_KUBE_APPLY_MANAGED_SCALE_H
+#pragma once
 
 #include "kube/apply/managed.h"
 
@@ -23,5 +22,3 @@ void managed_to_scale(const struct scaled_object *o, struct buf *out);
 void managed_from_scale(const struct scaled_object *o, struct mp of_scale, struct buf *out);
 /* Tracks an update of the Scale object to `replicas`, and appends the new managedFields of the scaled object. */
 void managed_track_scale(const struct scaled_object *o, int64_t replicas, struct buf *out);
-
-#endif

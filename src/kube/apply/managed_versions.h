@@ -3,8 +3,7 @@
  * A manager's fields are paths in the version that it wrote. If the versions of a kind differ, the documents before and
  * after a write are converted to the manager's version and compared there. The result determines which fields that
  * manager loses, or which fields an apply conflicts with. Each version is compared when it is first needed. */
-#ifndef LOGSHIP_KUBE_APPLY_MANAGED_VERSIONS_H
-#define LOGSHIP_KUBE_APPLY_MANAGED_VERSIONS_H
+#pragma once
 
 #include "kube/apply/managed.h"
 
@@ -37,5 +36,3 @@ const struct version_change *changes_in_version(struct changes *c, struct str ap
  * managers that have an unknown version or no fields left, and keeps the order of the others. */
 void managers_disown_changes(struct managers *m, const struct manager *keep,
                              struct changes *changes);
-
-#endif

@@ -1,8 +1,7 @@
 /* The operations of server-side apply on whole documents: listing their fields, comparing, merging, and removing
  * fields. The schema determines which values have members that are owned separately, and how list elements are matched
  * (typed_view.h). */
-#ifndef LOGSHIP_KUBE_APPLY_TYPED_H
-#define LOGSHIP_KUBE_APPLY_TYPED_H
+#pragma once
 
 #include "kube/apply/typed_view.h"
 
@@ -35,5 +34,3 @@ enum emptied_form { EMPTIED_IS_NULL, EMPTIED_STAYS };
 /* Appends the document without the members of `set` and everything below them. */
 void typed_remove(const struct type *type, struct mp doc, const struct fieldset *set,
                   enum emptied_form emptied, struct buf *out);
-
-#endif

@@ -5,8 +5,7 @@
  * is a map of elements identified by keys, a set of scalars, or atomic (a single value). Objects and maps are split
  * into members unless they are atomic. Where the schema has no type, the value decides: maps are split, and lists are
  * atomic. */
-#ifndef LOGSHIP_KUBE_APPLY_TYPED_VIEW_H
-#define LOGSHIP_KUBE_APPLY_TYPED_VIEW_H
+#pragma once
 
 #include "kube/apply/fieldset.h"
 #include "proto/codec/lookup.h"
@@ -59,5 +58,3 @@ enum step_kind view_step_kind(struct typed_view list);
 struct step view_element_step(struct arena *a, struct typed_view list, struct mp element);
 /* Returns an index of the list's elements by the text of their steps. It keeps their order and any duplicates. */
 struct lookup view_index_elements(struct arena *a, struct typed_view list, struct mp elements);
-
-#endif

@@ -4,8 +4,7 @@
  * Code that evaluates expressions with this variable sets run->authorizer, which makes the decisions. The variable's
  * value is cel_access_value(CEL_AUTHORIZER, ...). The value of authorizer.requestResource is a CEL_RESOURCE_CHECK that
  * describes the request. */
-#ifndef LOGSHIP_KUBE_CEL_AUTHORIZER_H
-#define LOGSHIP_KUBE_CEL_AUTHORIZER_H
+#pragma once
 
 #include "kube/cel/value.h"
 
@@ -34,5 +33,3 @@ static inline struct cel_value cel_access_value(enum cel_kind kind, const struct
 {
     return (struct cel_value){.kind = (uint8_t)kind, .access = access};
 }
-
-#endif

@@ -12,8 +12,7 @@
  *
  * This module never reads the clock, and reads no files other than time zones (through time_zone_load). Time and memory
  * are bounded for any expression and any document. */
-#ifndef LOGSHIP_KUBE_CEL_CEL_H
-#define LOGSHIP_KUBE_CEL_CEL_H
+#pragma once
 
 #include "base/error.h"
 #include "kube/cel/container.h"
@@ -68,5 +67,3 @@ void cel_run_free(struct cel_run *run);
  * run->stopped is set. */
 struct cel_value cel_evaluate(struct cel_run *run, const struct cel_program *p,
                               const struct cel_value *variables, uint64_t cost_max);
-
-#endif

@@ -1,6 +1,5 @@
 /* The CEL type checker, which resolves the names, types and function overloads of a parsed expression. */
-#ifndef LOGSHIP_KUBE_CEL_CHECK_H
-#define LOGSHIP_KUBE_CEL_CHECK_H
+#pragma once
 
 #include "kube/cel/cel.h"
 #include "kube/cel/node.h"
@@ -9,5 +8,3 @@
  * that are in scope at the same time. Returns E_INVALID with a message in the same format as cel_parse. */
 int cel_check(struct arena *memory, const struct cel_environment *env, struct str text,
               struct cel_node *root, unsigned *locals, struct error *err);
-
-#endif

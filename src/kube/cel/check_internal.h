@@ -1,7 +1,6 @@
 /* Declarations shared by the parts of the CEL type checker: names and literals (check.c), calls and macros
  * (check_call.c), and object literals (check_object.c). */
-#ifndef LOGSHIP_KUBE_CEL_CHECK_INTERNAL_H
-#define LOGSHIP_KUBE_CEL_CHECK_INTERNAL_H
+#pragma once
 
 #include "kube/cel/check.h"
 #include "kube/cel/unify.h"
@@ -44,5 +43,3 @@ const struct cel_type *checker_no_overload(struct checker *c, uint32_t at, struc
 /* Appends the dotted name that the node spells, such as "a.b.c". Returns false if the node is not such a name, or if
  * the name starts with a macro variable. */
 bool checker_path(const struct checker *c, const struct cel_node *n, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Access to CEL lists, maps and objects, whether an expression constructed them or they are read in place from the
  * document. */
-#ifndef LOGSHIP_KUBE_CEL_CONTAINER_H
-#define LOGSHIP_KUBE_CEL_CONTAINER_H
+#pragma once
 
 #include "kube/cel/run.h"
 
@@ -46,5 +45,3 @@ struct cel_builder {
     uint32_t count, room;
 };
 void cel_add(struct cel_run *run, struct cel_builder *b, struct cel_value v);
-
-#endif

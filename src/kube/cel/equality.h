@@ -1,6 +1,5 @@
 /* Equality, ordering and hashing of CEL values. */
-#ifndef LOGSHIP_KUBE_CEL_EQUALITY_H
-#define LOGSHIP_KUBE_CEL_EQUALITY_H
+#pragma once
 
 #include "kube/cel/run.h"
 
@@ -30,5 +29,3 @@ uint32_t cel_index_add(struct cel_run *run, struct cel_index *x, const struct ce
 /* Returns the number of the item that equals `v`, or UINT32_MAX if there is none. */
 uint32_t cel_index_find(struct cel_run *run, const struct cel_index *x,
                         const struct cel_value *items, uint32_t stride, struct cel_value v);
-
-#endif

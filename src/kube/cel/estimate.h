@@ -1,6 +1,5 @@
 /* Estimates the worst-case cost of a CEL expression from the maximum sizes that its types allow. */
-#ifndef LOGSHIP_KUBE_CEL_ESTIMATE_H
-#define LOGSHIP_KUBE_CEL_ESTIMATE_H
+#pragma once
 
 #include "kube/cel/cel.h"
 #include "kube/cel/node.h"
@@ -9,5 +8,3 @@
  * scope at the same time. */
 uint64_t cel_estimate(const struct cel_environment *env, const struct cel_node *root,
                       unsigned locals);
-
-#endif

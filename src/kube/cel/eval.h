@@ -1,6 +1,5 @@
 /* Evaluates the syntax tree of a CEL expression. */
-#ifndef LOGSHIP_KUBE_CEL_EVAL_H
-#define LOGSHIP_KUBE_CEL_EVAL_H
+#pragma once
 
 #include "kube/cel/node.h"
 #include "kube/cel/run.h"
@@ -15,5 +14,3 @@ static inline bool cel_is_path(const struct cel_node *n)
     return n->op == CEL_OP_VARIABLE || n->op == CEL_OP_LOCAL ||
            ((n->op == CEL_OP_SELECT || n->op == CEL_OP_INDEX) && !n->is_test && !n->optional);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Builds the fields of a CEL object type from the properties of a schema. */
-#ifndef LOGSHIP_KUBE_CEL_FIELDS_H
-#define LOGSHIP_KUBE_CEL_FIELDS_H
+#pragma once
 
 #include "kube/cel/type.h"
 
@@ -16,5 +15,3 @@ struct cel_fields {
 void cel_fields_add(struct cel_fields *f, struct str key, const struct cel_type *type);
 /* Sorts the fields by name. Call it after all fields have been added. */
 void cel_fields_sort(struct cel_fields *f);
-
-#endif

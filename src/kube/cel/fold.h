@@ -1,7 +1,6 @@
 /* Constant folding for checked CEL expressions. Constant lists, maps, conversions and regular expressions are evaluated
  * once, at compile time. As in Kubernetes, they then cost nothing at run time. */
-#ifndef LOGSHIP_KUBE_CEL_FOLD_H
-#define LOGSHIP_KUBE_CEL_FOLD_H
+#pragma once
 
 #include "base/error.h"
 #include "base/map.h"
@@ -11,5 +10,3 @@
  * owns them. If `strict` is set, an invalid constant pattern, duration or timestamp is an error. */
 int cel_fold(struct arena *memory, struct str text, bool strict, struct cel_node *root,
              struct map *patterns, struct error *err);
-
-#endif

@@ -5,8 +5,7 @@
  * One row defines an overload completely. The checker reads its signature, and the evaluator calls its C function with
  * arguments of those types. The estimator and the evaluator apply its cost rule. The last column is the Kubernetes
  * version from which expressions may use it. To add a function, add a row. */
-#ifndef LOGSHIP_KUBE_CEL_FUNCTION_H
-#define LOGSHIP_KUBE_CEL_FUNCTION_H
+#pragma once
 
 #include "kube/cel/function_cost.h"
 #include "kube/cel/run.h"
@@ -53,5 +52,3 @@ extern const struct cel_function_row cel_library_operators[], cel_library_conver
     cel_library_optional[], cel_library_regex[], cel_library_url[], cel_library_quantity[],
     cel_library_semver[], cel_library_network[], cel_library_names[], cel_library_print[],
     cel_library_authorizer[];
-
-#endif

@@ -1,8 +1,7 @@
 /* The cost of CEL function calls, in the units of Kubernetes. A CRD that Kubernetes accepts must also be accepted here,
  * so the rules are the same. At run time, the cost depends on the actual sizes of the values. At compile time, it is
  * estimated from the maximum sizes that the schema allows. */
-#ifndef LOGSHIP_KUBE_CEL_FUNCTION_COST_H
-#define LOGSHIP_KUBE_CEL_FUNCTION_COST_H
+#pragma once
 
 #include "kube/cel/run.h"
 
@@ -74,5 +73,3 @@ uint64_t cel_sum(uint64_t a, uint64_t b);
 uint64_t cel_product(uint64_t a, uint64_t b);
 /* Returns size * factor, rounded up and capped at UINT64_MAX. */
 uint64_t cel_scale(uint64_t size, double factor);
-
-#endif

@@ -1,7 +1,6 @@
 /* Splits a CEL expression into tokens: names, numbers, strings and punctuation. String and bytes literals are decoded
  * in literal.c. */
-#ifndef LOGSHIP_KUBE_CEL_LEXER_H
-#define LOGSHIP_KUBE_CEL_LEXER_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/str.h"
@@ -38,5 +37,3 @@ bool cel_is_keyword(struct str word); /* Returns whether the word is true, false
 /* Decodes a string or bytes literal, whose token includes the quotes and prefix. *out points into the source, or into
  * `memory` if the literal had to be unescaped. Returns NULL on success, or else an error message. */
 const char *cel_literal_text(struct arena *memory, struct cel_token token, struct str *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* The CEL list functions that operators and macros also use. */
-#ifndef LOGSHIP_KUBE_CEL_LIBRARY_LISTS_H
-#define LOGSHIP_KUBE_CEL_LIBRARY_LISTS_H
+#pragma once
 
 #include "kube/cel/function.h"
 
@@ -9,5 +8,3 @@
 struct cel_value cel_list_add(CEL_CALL);
 /* Returns `list` sorted by `keys`, a list of the same length that holds the sort key of each item. */
 struct cel_value cel_sort(struct cel_run *run, struct cel_value list, struct cel_value keys);
-
-#endif

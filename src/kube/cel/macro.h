@@ -2,8 +2,7 @@
  *
  * Kubernetes expands each macro into a loop with an accumulator, and charges for every step of that expansion. The
  * macro table holds the sums of those charges, so that costs match Kubernetes. */
-#ifndef LOGSHIP_KUBE_CEL_MACRO_H
-#define LOGSHIP_KUBE_CEL_MACRO_H
+#pragma once
 
 #include "base/str.h"
 
@@ -37,5 +36,3 @@ struct cel_macro {
 /* Returns the macro with this name and number of arguments, counting its variables. Returns NULL if there is none, in
  * which case the call is an ordinary function call. */
 const struct cel_macro *cel_macro_find(struct str name, uint32_t arguments, unsigned version);
-
-#endif

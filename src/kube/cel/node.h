@@ -1,7 +1,6 @@
 /* The syntax tree of a CEL expression. The parser builds it, and the checker adds types and function overloads. Once
  * the expression is compiled, the tree is immutable. */
-#ifndef LOGSHIP_KUBE_CEL_NODE_H
-#define LOGSHIP_KUBE_CEL_NODE_H
+#pragma once
 
 #include "kube/cel/value.h"
 
@@ -64,5 +63,3 @@ struct cel_node {
         const struct cel_field *field;
     };
 };
-
-#endif

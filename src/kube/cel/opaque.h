@@ -1,7 +1,6 @@
 /* Opaque CEL types, such as IP addresses, quantities and URLs, each of which belongs to one library. The evaluator only
  * compares their values, measures them and passes them on. */
-#ifndef LOGSHIP_KUBE_CEL_OPAQUE_H
-#define LOGSHIP_KUBE_CEL_OPAQUE_H
+#pragma once
 
 #include "kube/cel/run.h"
 
@@ -13,5 +12,3 @@ bool cel_url_equal(const struct cel_url *a, const struct cel_url *b);
 /* Returns whether the text is a valid version by the strict rules of semver.org. */
 bool cel_is_semver(struct str text);
 bool cel_semver_equal(const struct cel_semver *a, const struct cel_semver *b);
-
-#endif

@@ -1,6 +1,5 @@
 /* Parses the text of a CEL expression into a syntax tree. */
-#ifndef LOGSHIP_KUBE_CEL_PARSER_H
-#define LOGSHIP_KUBE_CEL_PARSER_H
+#pragma once
 
 #include "base/error.h"
 #include "kube/cel/node.h"
@@ -14,5 +13,3 @@ int cel_parse(struct arena *memory, struct str text, unsigned version, struct ce
 /* Sets `err` to the message with the line and column of the byte offset `at`, and quotes the source line unless it is
  * long. Returns E_INVALID. */
 int cel_error_at(struct str text, uint32_t at, struct error *err, const char *message);
-
-#endif

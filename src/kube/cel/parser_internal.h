@@ -1,7 +1,6 @@
 /* Declarations shared by the two parts of the CEL parser, which handle operators (parser.c) and operands
  * (parser_member.c). */
-#ifndef LOGSHIP_KUBE_CEL_PARSER_INTERNAL_H
-#define LOGSHIP_KUBE_CEL_PARSER_INTERNAL_H
+#pragma once
 
 #include "kube/cel/lexer.h"
 #include "kube/cel/parser.h"
@@ -52,5 +51,3 @@ struct cel_node *parser_expression(struct parser *p);
 /* Parses an operand: a literal, name, call or parenthesized expression, with all selections, method calls and indexes
  * that follow it. `minus` negates a leading number. */
 struct cel_node *parser_member(struct parser *p, bool minus);
-
-#endif

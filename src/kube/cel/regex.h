@@ -1,6 +1,5 @@
 /* Provides the compiled regular expressions that a CEL evaluation needs. */
-#ifndef LOGSHIP_KUBE_CEL_REGEX_H
-#define LOGSHIP_KUBE_CEL_REGEX_H
+#pragma once
 
 #include "kube/cel/run.h"
 #include "kube/structural/regex.h"
@@ -9,5 +8,3 @@
  * program. Other patterns are compiled on demand, and the last few of them are cached. */
 const struct regex *cel_regex(struct cel_run *run, struct cel_value pattern,
                               struct cel_value *wrong);
-
-#endif

@@ -4,8 +4,7 @@
  * Kubernetes defines it, the memory that values use, and the actual work. Work covers what the cost leaves out; for
  * example, comparing two lists costs little however large their items are. When any counter exceeds its limit, the
  * evaluation stops and `stopped` gives the reason. The operators && and || cannot suppress such a stop. */
-#ifndef LOGSHIP_KUBE_CEL_RUN_H
-#define LOGSHIP_KUBE_CEL_RUN_H
+#pragma once
 
 #include "kube/cel/value.h"
 
@@ -91,5 +90,3 @@ struct cel_value cel_fail(struct cel_run *run, const char *format, ...)
 struct cel_value cel_copy_text(struct cel_run *run, struct str text);
 /* Returns an optional that holds `v`. */
 struct cel_value cel_some(struct cel_run *run, struct cel_value v);
-
-#endif

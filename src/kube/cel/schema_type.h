@@ -1,6 +1,5 @@
 /* Derives CEL types from structural schemas, which gives `self` its type in the validation rules of a CRD. */
-#ifndef LOGSHIP_KUBE_CEL_SCHEMA_TYPE_H
-#define LOGSHIP_KUBE_CEL_SCHEMA_TYPE_H
+#pragma once
 
 #include "kube/cel/type.h"
 #include "kube/structural/structural.h"
@@ -10,5 +9,3 @@
  * describes a whole object, which always has apiVersion, kind and the name in its metadata. */
 const struct cel_type *cel_schema_type(struct arena *memory, const struct structural *schema,
                                        bool is_root);
-
-#endif

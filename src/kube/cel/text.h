@@ -1,6 +1,5 @@
 /* Converts CEL values to text, and turns text that functions have built into CEL strings. */
-#ifndef LOGSHIP_KUBE_CEL_TEXT_H
-#define LOGSHIP_KUBE_CEL_TEXT_H
+#pragma once
 
 #include "kube/cel/run.h"
 
@@ -13,5 +12,3 @@ static inline struct cel_value cel_text_from_buf(struct cel_run *run, const stru
 {
     return cel_copy_text(run, (struct str){b->data, b->len});
 }
-
-#endif

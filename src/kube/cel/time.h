@@ -1,6 +1,5 @@
 /* Parses and formats CEL timestamps and durations. */
-#ifndef LOGSHIP_KUBE_CEL_TIME_H
-#define LOGSHIP_KUBE_CEL_TIME_H
+#pragma once
 
 #include "kube/cel/value.h"
 
@@ -17,5 +16,3 @@ bool cel_duration_parse(struct str text, struct cel_value *out);
 void cel_time_write(struct cel_value time, struct buf *out);
 /* Appends a duration in seconds, such as "3723.004s". */
 void cel_duration_write(struct cel_value duration, struct buf *out);
-
-#endif

@@ -4,8 +4,7 @@
  * string, or a timestamp if its type says so. Code that has a schema builds these structures from it (schema_type.h
  * does so for structural schemas), and the checker and the evaluator know nothing else about schemas. Types are
  * immutable once built, so any thread may read them. They may be recursive. */
-#ifndef LOGSHIP_KUBE_CEL_TYPE_H
-#define LOGSHIP_KUBE_CEL_TYPE_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -97,5 +96,3 @@ void cel_type_write(const struct cel_type *t, struct buf *out);
 /* Appends the name by which expressions access a property; for example, "a.b" becomes "a__dot__b". Returns false if the
  * name cannot be escaped, which makes the property inaccessible. */
 bool cel_escape(struct str property, struct buf *out);
-
-#endif

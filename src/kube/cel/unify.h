@@ -3,8 +3,7 @@
  *
  * A signature such as (list(A), A) gets fresh type variables for each call, and they are bound by matching the
  * parameters against the arguments. The item type of the empty list `[]` is a type variable too. */
-#ifndef LOGSHIP_KUBE_CEL_UNIFY_H
-#define LOGSHIP_KUBE_CEL_UNIFY_H
+#pragma once
 
 #include "kube/cel/type.h"
 
@@ -42,5 +41,3 @@ const struct cel_type *cel_unify_resolve(const struct cel_unifier *u, const stru
 /* Returns a type that can hold the values of both types, which is dyn if they are incompatible. */
 const struct cel_type *cel_unify_join(struct cel_unifier *u, const struct cel_type *a,
                                       const struct cel_type *b);
-
-#endif

@@ -1,6 +1,5 @@
 /* Splits URLs into their parts, for the CEL URL library. */
-#ifndef LOGSHIP_KUBE_CEL_URL_H
-#define LOGSHIP_KUBE_CEL_URL_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -23,5 +22,3 @@ void cel_url_escape_path(struct str path, struct buf *out);
 /* Returns whether every % in the text is followed by two hexadecimal digits. */
 bool cel_url_is_escaped(struct str s);
 void cel_url_unescape(struct str s, bool plus_is_space, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers for the code points of valid UTF-8, by which CEL measures and indexes strings. */
-#ifndef LOGSHIP_KUBE_CEL_UTF8_H
-#define LOGSHIP_KUBE_CEL_UTF8_H
+#pragma once
 
 #include "base/str.h"
 
@@ -61,5 +60,3 @@ static inline uint32_t utf8_get(struct str s, size_t i)
     for (size_t k = 1; k < n && i + k < s.n; k++) c = c << 6 | ((unsigned char)s.p[i + k] & 0x3f);
     return c;
 }
-
-#endif

@@ -4,8 +4,7 @@
  * bytes, and `type` says how to interpret their contents. Values that an expression constructs are allocated in the
  * evaluation's arena, or in the program's arena if they are constant. Errors are values too, so that `false && error`
  * can evaluate to false. */
-#ifndef LOGSHIP_KUBE_CEL_VALUE_H
-#define LOGSHIP_KUBE_CEL_VALUE_H
+#pragma once
 
 #include "kube/cel/type.h"
 #include "proto/codec/mp.h"
@@ -112,5 +111,3 @@ static inline bool cel_is_mapping(struct cel_value v)
 {
     return v.kind == CEL_MAP || v.kind == CEL_OBJECT;
 }
-
-#endif

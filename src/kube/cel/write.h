@@ -1,6 +1,5 @@
 /* Serializes the result of a CEL expression as part of a document. */
-#ifndef LOGSHIP_KUBE_CEL_WRITE_H
-#define LOGSHIP_KUBE_CEL_WRITE_H
+#pragma once
 
 #include "base/error.h"
 #include "kube/cel/run.h"
@@ -13,5 +12,3 @@ enum { CEL_WRITE_MAX = 3 << 20 };
  * the value cannot be represented in JSON, and E_TOOBIG if it is too large. After an error, the appended bytes are
  * undefined. */
 int cel_write(struct cel_run *run, struct cel_value v, struct buf *out, struct error *err);
-
-#endif

@@ -10,8 +10,7 @@
  *
  * These functions do no I/O, and any thread may call them. They never fail: a value is omitted if the target version
  * has no field for it. */
-#ifndef LOGSHIP_KUBE_CONVERSION_CONVERT_H
-#define LOGSHIP_KUBE_CONVERSION_CONVERT_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -51,5 +50,3 @@ void convert_value_from(const struct type *type, const struct type *stored, stru
 uint32_t convert_put_except(struct mp object, const char *const *keys, struct buf *out);
 /* Appends `v` with the first letter of every key in upper or lower case. */
 void convert_key_case(struct mp v, bool upper, struct buf *out);
-
-#endif

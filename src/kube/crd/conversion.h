@@ -4,8 +4,7 @@
  *
  * The body of such an object records its version in the field apiVersion, which other bodies do not have. A converted
  * object is a copy with the same revision, whose body and status are in the new version. */
-#ifndef LOGSHIP_KUBE_CRD_CONVERSION_H
-#define LOGSHIP_KUBE_CRD_CONVERSION_H
+#pragma once
 
 #include "kube/crd/definition.h"
 
@@ -42,5 +41,3 @@ void conversion_review_put(const struct conversion_review *c, struct buf *json);
  * Kind=KIND". */
 int conversion_review_read(const struct conversion_review *c, struct str json, struct object **out,
                            struct error *err);
-
-#endif

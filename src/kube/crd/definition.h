@@ -9,8 +9,7 @@
  * minimal kind that kind_by_key() returns for "plural.group". Each version of a definition has a separate, complete
  * kind with the same key and index as the identity. Two different pointers can therefore mean the same kind, so compare
  * kinds by index if either of them may come from a definition. */
-#ifndef LOGSHIP_KUBE_CRD_DEFINITION_H
-#define LOGSHIP_KUBE_CRD_DEFINITION_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -100,5 +99,3 @@ static inline const char *const *definition_selectable(const struct kind *k)
 {
     return k->custom ? definition_of(k)->selectable : NULL;
 }
-
-#endif

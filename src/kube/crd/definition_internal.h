@@ -1,7 +1,6 @@
 /* Private declarations for compiling a CRD into a definition. definition.c reads the CRD as a whole,
  * definition_version.c reads each of its versions, and definition_share.c shares the result. */
-#ifndef LOGSHIP_KUBE_CRD_DEFINITION_INTERNAL_H
-#define LOGSHIP_KUBE_CRD_DEFINITION_INTERNAL_H
+#pragma once
 
 #include "kube/crd/definition.h"
 
@@ -22,5 +21,3 @@ const char *build_text(struct definition_builder *b, struct mp v, const char *ot
 /* Fills in `v` from `given`, its entry in spec.versions. */
 int build_version(struct definition_builder *b, struct definition_version *v, const char *name,
                   struct mp given);
-
-#endif

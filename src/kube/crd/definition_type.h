@@ -1,7 +1,6 @@
 /* Builds the type tree of a custom resource, which patches and server-side apply walk. This header is private to
  * definition*.c. */
-#ifndef LOGSHIP_KUBE_CRD_DEFINITION_TYPE_H
-#define LOGSHIP_KUBE_CRD_DEFINITION_TYPE_H
+#pragma once
 
 #include "kube/structural/structural.h"
 #include "proto/schema/schema.h"
@@ -9,5 +8,3 @@
 /* Returns the type of the whole object, including apiVersion, kind and metadata. It is allocated in `memory`. */
 const struct type *definition_type(struct arena *memory, const struct structural *s,
                                    const char *name);
-
-#endif

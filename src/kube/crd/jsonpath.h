@@ -1,8 +1,7 @@
 /* The subset of JSONPath that printer columns use: .a.b, ['a'], [0], [-1], [*], .*, and filters
  * such as [?(@.type=="Ready")]. A compiled path lives in its arena and may be used by any
  * thread. */
-#ifndef LOGSHIP_KUBE_CRD_JSONPATH_H
-#define LOGSHIP_KUBE_CRD_JSONPATH_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/error.h"
@@ -15,5 +14,3 @@ int jsonpath_compile(struct arena *memory, struct str text, const struct jsonpat
                      struct error *err);
 /* Returns the first value that the path selects in `root`, or MP_END if it selects none. */
 struct mp jsonpath_first(const struct jsonpath *path, struct mp root);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A built-in kind is described by a type in the schema tables, and a custom resource by the structural schema of its
  * CRD. These functions hide that difference from the API server. They do no I/O. */
-#ifndef LOGSHIP_KUBE_CRD_SERVED_H
-#define LOGSHIP_KUBE_CRD_SERVED_H
+#pragma once
 
 #include "kube/crd/definition.h"
 #include "proto/schema/causes.h"
@@ -16,5 +15,3 @@ int served_prune(const struct kind_version *served, struct mp doc, bool applied,
 /* Appends the whole object as a document, like object_put_doc. A custom resource is also pruned and defaulted according
  * to the current schema, which may be newer than the stored object. */
 void served_put_doc(const struct object *o, const struct kind_version *served, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* Makes kind-specific adjustments to the document of a create or update, after defaulting and before validation. An
  * update keeps the values that the cluster has allocated and the client omitted, and loses the fields that no longer
  * apply. Kubernetes does this in PrepareForCreate and PrepareForUpdate. These functions do no I/O. */
-#ifndef LOGSHIP_KUBE_DEFAULTS_ADJUST_H
-#define LOGSHIP_KUBE_DEFAULTS_ADJUST_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -17,5 +16,3 @@ bool adjust_write(const struct kind *kind, struct mp doc, struct mp old, struct 
 /* Appends the key-value pairs of a merge patch that adjusts the spec of a Service, and returns their number. It is
  * implemented in adjust_service.c and is private to adjust*.c. */
 uint32_t adjust_service(struct mp spec, struct mp old, struct buf *patch);
-
-#endif

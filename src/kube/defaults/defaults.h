@@ -1,7 +1,6 @@
 /* Fills in defaults for the fields that a document omits. A built-in kind gets the values and functions listed in
  * defaults.tsv, and a custom resource gets the defaults in its schema. These functions do no I/O. */
-#ifndef LOGSHIP_KUBE_DEFAULTS_DEFAULTS_H
-#define LOGSHIP_KUBE_DEFAULTS_DEFAULTS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -15,5 +14,3 @@ void defaults_apply_legacy(const struct kind *kind, struct mp doc, struct mp old
 /* Appends `doc`, which is in an API version other than the stored one, with the defaults that are specific to that
  * version filled in. */
 void defaults_apply_version(const struct kind_version *version, struct mp doc, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Converts between the two forms of a seccomp or AppArmor profile: the field seccompProfile or appArmorProfile in a
  * security context, and the annotation that older clients use. */
-#ifndef LOGSHIP_KUBE_DEFAULTS_SECCOMP_H
-#define LOGSHIP_KUBE_DEFAULTS_SECCOMP_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -18,5 +17,3 @@ bool seccomp_to_annotation(struct mp profile, struct buf *annotation);
 /* Returns the annotation key for this container, given one of the *_CONTAINER_PREFIX strings. The caller frees the
  * result with mem_free. */
 char *seccomp_container_annotation(const char *prefix, struct mp container);
-
-#endif

@@ -8,8 +8,7 @@
  *   listener.c   the listeners of a Gateway
  *   attach.c     the listeners that a route's parentRef selects
  *   values.c     detection of HTTPRoute settings that the proxies do not support */
-#ifndef LOGSHIP_KUBE_GATEWAY_GATEWAY_H
-#define LOGSHIP_KUBE_GATEWAY_GATEWAY_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -143,5 +142,3 @@ struct gateway_fault backend_check(const struct gateway_lookup *f, struct str ns
                                    struct mp backend_ref);
 /* Parses a duration such as "1m30s500ms" into milliseconds. Returns -1 if the text is not a duration. */
 int64_t gateway_duration_ms(struct str text);
-
-#endif

@@ -10,8 +10,7 @@
  * The controller (actors/controllers/multicluster) gives each ServiceImport a derived Service: an ordinary Service
  * without a selector, which owns the cluster set IP and to which the imported EndpointSlices belong. Every node can
  * therefore forward to an imported Service, including one that runs an older version or kube-proxy. */
-#ifndef LOGSHIP_KUBE_MULTICLUSTER_CLUSTERSET_H
-#define LOGSHIP_KUBE_MULTICLUSTER_CLUSTERSET_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -69,5 +68,3 @@ struct str clusterset_slice_service(const struct object *slice);
 /* Writes the name of the derived Service for the ServiceImport with this name, and returns it. Nodes compute the same
  * name to answer DNS queries, so it must never change. */
 struct str clusterset_derived_name(struct str name, char out[CLUSTERSET_NAME]);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * Another cluster is not trusted, and the commands of controllers are not validated. The functions that copy a spec or
  * a slice therefore write only fields that they have checked. */
-#ifndef LOGSHIP_KUBE_MULTICLUSTER_EXPORT_H
-#define LOGSHIP_KUBE_MULTICLUSTER_EXPORT_H
+#pragma once
 
 #include "kube/multicluster/clusterset.h"
 
@@ -22,5 +21,3 @@ int export_slice_copy(struct mp slice, struct buf *out, struct error *err);
 /* Returns whether an EndpointSlice of an exported Service is exported too. Imported slices never are, so that endpoints
  * cannot travel in circles. */
 bool export_includes_slice(const struct object *slice);
-
-#endif

@@ -14,8 +14,7 @@
  * has missed, for example because the exporter was restored from a backup.
  *
  * A reader keeps a table, which is a checked response with all bodies. */
-#ifndef LOGSHIP_KUBE_MULTICLUSTER_EXPORT_FEED_H
-#define LOGSHIP_KUBE_MULTICLUSTER_EXPORT_FEED_H
+#pragma once
 
 #include "kube/multicluster/clusterset.h"
 
@@ -51,5 +50,3 @@ struct export_entry *export_entries_of(const struct doc *table, size_t *count);
 /* Returns the entry with this namespace and name, or NULL. */
 const struct export_entry *export_entries_find(const struct export_entry *entries, size_t count,
                                                struct str ns, struct str name);
-
-#endif

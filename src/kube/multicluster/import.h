@@ -1,8 +1,7 @@
 /* Merges the exports that several clusters have for one namespace and name, by the conflict rules of KEP-1645. The
  * ports are the union of all exports, and for everything else the oldest export wins. Every cluster that knows the same
  * exports comes to the same result. */
-#ifndef LOGSHIP_KUBE_MULTICLUSTER_IMPORT_H
-#define LOGSHIP_KUBE_MULTICLUSTER_IMPORT_H
+#pragma once
 
 #include "kube/multicluster/clusterset.h"
 #include "proto/scalar/address.h"
@@ -45,5 +44,3 @@ bool import_ranges_overlap(const struct import_ranges *a, const struct import_ra
  * direct connections to the client's own machine or to a metadata service. */
 size_t import_ranges_put_endpoints(const struct import_ranges *ranges, struct mp slice,
                                    struct buf *out);
-
-#endif

@@ -11,8 +11,7 @@
  * increases, nodes must fetch all records again.
  *
  * These functions do no I/O. The readers validate all input, because a record may come from a damaged file. */
-#ifndef LOGSHIP_KUBE_NETWORK_NETWORK_RECORD_H
-#define LOGSHIP_KUBE_NETWORK_NETWORK_RECORD_H
+#pragma once
 
 #include "proto/object/object.h"
 #include "proto/record/layout.h"
@@ -186,5 +185,3 @@ bool network_slice_read(struct mp body, struct network_slice *out);
 bool network_port_read(struct mp port, struct network_port *out);
 /* Reads the next endpoint of the slice. Returns false after the last one. */
 bool network_slice_next(struct network_slice *s, struct network_endpoint *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The fields of a Service's spec that nodes apply. To add a field, add a member here and a row in service_spec.c.
  * Masters then send the field, and nodes find it in view_service.spec. These functions do no I/O. */
-#ifndef LOGSHIP_KUBE_NETWORK_SERVICE_SPEC_H
-#define LOGSHIP_KUBE_NETWORK_SERVICE_SPEC_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
@@ -36,5 +35,3 @@ void service_spec_write(struct mp spec, struct buf *out);
 void service_spec_read(struct mp fields, struct service_spec *out);
 /* Frees the members of `spec` and leaves it empty. */
 void service_spec_free(struct service_spec *spec);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * These functions do no I/O, and any thread may call them. Building the whole OpenAPI 2 document takes some tens of
  * milliseconds, so the caller caches it. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -36,5 +35,3 @@ void openapi_v2_put_merged(enum openapi_form form, bool with_removed,
  * and the kinds in `more` that belong to it. */
 void openapi_v3_put(struct str group, struct str version, const struct openapi_kind *more,
                     size_t count, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Merges and converts the OpenAPI documents of aggregated API servers. These functions do no I/O. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_FOREIGN_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_FOREIGN_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -13,5 +12,3 @@ void openapi_merge(struct mp own, const struct mp *others, size_t count, struct 
  * server's definitions, and the operations of the paths that start with `prefix`. An operation has only the parts that
  * kubectl reads, which are its kind and its query parameters. */
 void openapi_v3_from_v2(struct mp v2, const char *prefix, struct buf *out);
-
-#endif

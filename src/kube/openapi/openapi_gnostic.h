@@ -4,8 +4,7 @@
  * The messages mirror the JSON document, with three exceptions. A map becomes a list of named values. A value that may
  * have one of several types is wrapped in a message with one field for each type. Extensions (x-...) and values of
  * arbitrary type are encoded as YAML text. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_GNOSTIC_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_GNOSTIC_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -46,5 +45,3 @@ struct message_type {
 };
 
 extern const struct message_type openapi_document_message;
-
-#endif

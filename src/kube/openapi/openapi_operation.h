@@ -1,7 +1,6 @@
 /* Writes the OpenAPI operations of a kind, such as "list pods in a namespace". This header is internal to
  * src/kube/openapi. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_OPERATION_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_OPERATION_H
+#pragma once
 
 #include "kube/openapi/openapi.h"
 #include "kube/openapi/openapi_spec.h"
@@ -50,5 +49,3 @@ void openapi_put_operations(struct spec *s, const struct openapi_kind *k,
 void openapi_put_operation_name(struct spec *s, const struct kind_operation *o);
 void openapi_put_operation_request(struct spec *s, const struct kind_operation *o);
 void openapi_put_operation_responses(struct spec *s, const struct kind_operation *o);
-
-#endif

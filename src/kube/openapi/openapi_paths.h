@@ -1,7 +1,6 @@
 /* Writes the URL paths of kinds and their parameters into an OpenAPI document. This header is internal to
  * src/kube/openapi. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_PATHS_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_PATHS_H
+#pragma once
 
 #include "kube/openapi/openapi.h"
 #include "kube/openapi/openapi_spec.h"
@@ -25,5 +24,3 @@ enum {
 void openapi_put_parameters(struct spec *s, unsigned sets);
 /* Writes the shared parameter definitions, which openapi_put_parameters refers to, as pairs of the open map. */
 void openapi_put_shared_parameters(struct spec *s);
-
-#endif

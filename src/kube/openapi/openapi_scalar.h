@@ -1,7 +1,6 @@
 /* Writes the OpenAPI schemas of scalar types. A scalar is either plain, or named with a separate definition, such as
  * Time and Quantity. This header is internal to src/kube/openapi. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_SCALAR_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_SCALAR_H
+#pragma once
 
 #include "kube/openapi/openapi_spec.h"
 #include "proto/schema/schema.h"
@@ -13,5 +12,3 @@ void openapi_put_scalar(struct spec *s, unsigned scalar);
 uint32_t openapi_scalar_bit(const char *name);
 /* Writes the definitions of the named scalars in `bits`, a mask of results of openapi_scalar_bit. */
 void openapi_put_scalars(struct spec *s, uint32_t bits);
-
-#endif

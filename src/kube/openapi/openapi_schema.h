@@ -1,7 +1,6 @@
 /* Writes the OpenAPI definitions of built-in types, of lists and of custom resources. This header is internal to
  * src/kube/openapi. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_SCHEMA_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_SCHEMA_H
+#pragma once
 
 #include "kube/openapi/openapi.h"
 #include "kube/openapi/openapi_spec.h"
@@ -35,5 +34,3 @@ void openapi_put_gvk_map(struct spec *s, const char *group, const char *version,
 /* Writes a property that refers to a type. `description` may be NULL. */
 void openapi_put_ref_property(struct spec *s, const char *name, const char *type,
                               const char *description);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * A writer starts inside a map whose header the caller writes. `entries` is the number of pairs that have been written
  * at this outermost level. */
-#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_SPEC_H
-#define LOGSHIP_KUBE_OPENAPI_OPENAPI_SPEC_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -48,5 +47,3 @@ void openapi_type_name(const char *type, struct buf *out);
 /* Appends the OpenAPI definition name of a custom resource. For example, CronTab in stable.example.com/v1 becomes
  * com.example.stable.v1.CronTab. */
 void openapi_custom_name(const char *group, const char *version, const char *kind, struct buf *out);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * E_INVALID means that the patch itself is malformed. E_NOTFOUND means that it does not apply to this target, because a
  * test failed or a path is missing. E_TOOBIG means that applying it would take too much work. */
-#ifndef LOGSHIP_KUBE_PATCH_PATCH_H
-#define LOGSHIP_KUBE_PATCH_PATCH_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -21,5 +20,3 @@ int patch_merge(struct mp target, struct mp patch, struct buf *out, struct error
  * $deleteFromPrimitiveList/FIELD. */
 int patch_strategic(const struct type *type, struct mp target, struct mp patch, struct buf *out,
                     struct error *err);
-
-#endif

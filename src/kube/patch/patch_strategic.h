@@ -1,7 +1,6 @@
 /* The private interface between the two halves of strategic merge patch. patch_strategic.c merges maps, and
  * patch_list.c merges lists. */
-#ifndef LOGSHIP_KUBE_PATCH_PATCH_STRATEGIC_H
-#define LOGSHIP_KUBE_PATCH_PATCH_STRATEGIC_H
+#pragma once
 
 #include "kube/patch/patch.h"
 #include "proto/codec/lookup.h"
@@ -28,5 +27,3 @@ int strategic_list(const struct list_patch *list, struct buf *out, struct error 
 enum directive { DIRECTIVE_NONE, DIRECTIVE_REPLACE, DIRECTIVE_DELETE, DIRECTIVE_MERGE };
 /* Reads the "$patch" key of a map. Returns E_INVALID if its value is not a known directive. */
 int strategic_directive(struct mp map, enum directive *out, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* A mutable document tree for JSON patch. A node is opened, which means split into its members, only when a path goes
  * through it. All other nodes remain encoded bytes. This header is private to patch_*.c. */
-#ifndef LOGSHIP_KUBE_PATCH_PATCH_TREE_H
-#define LOGSHIP_KUBE_PATCH_PATCH_TREE_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -35,5 +34,3 @@ void node_replace(struct node *n, uint32_t at, struct node *child);
 void node_remove(struct node *n, uint32_t at);
 /* Appends the encoded value. Returns false if it is nested deeper than MP_DEPTH_MAX. */
 bool node_write(const struct node *n, int depth, struct buf *out);
-
-#endif

@@ -2,8 +2,7 @@
  * runtime.Unknown envelope that holds the object. Requests are decoded into the same documents as JSON requests, and
  * responses are encoded from documents. Both directions use the field numbers in the schema. The input is untrusted, so
  * its depth and size are bounded and every length is checked. */
-#ifndef LOGSHIP_KUBE_PROTOBUF_PROTOBUF_H
-#define LOGSHIP_KUBE_PROTOBUF_PROTOBUF_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -20,5 +19,3 @@ bool protobuf_encode(struct mp doc, struct buf *out);
 /* Appends the watch event {type, object} as a frame, which is a 4-byte length followed by the message. Returns false if
  * there is no protobuf message for the object. */
 bool protobuf_encode_event(struct mp event, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Private declarations shared by the files that decode and encode protobuf. */
-#ifndef LOGSHIP_KUBE_PROTOBUF_PROTOBUF_INTERNAL_H
-#define LOGSHIP_KUBE_PROTOBUF_PROTOBUF_INTERNAL_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -35,5 +34,3 @@ enum any_form {
 enum any_form protobuf_any_form(const struct field *f);
 /* Returns the JSONSchemaProps type (v1 or v1beta1) for the schemas that are nested in the SCALAR_ANY field `f`. */
 const struct type *protobuf_any_schema(const struct field *f);
-
-#endif

@@ -1,6 +1,5 @@
 /* Low-level access to the protobuf wire format. Fields are read in place, and written by appending to a buffer. */
-#ifndef LOGSHIP_KUBE_PROTOBUF_PROTOBUF_WIRE_H
-#define LOGSHIP_KUBE_PROTOBUF_PROTOBUF_WIRE_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -30,5 +29,3 @@ void wire_put_double(struct buf *out, unsigned number, struct mp v);
  * These calls can be nested. */
 size_t wire_begin(struct buf *out, unsigned number);
 void wire_end(struct buf *out, size_t mark);
-
-#endif

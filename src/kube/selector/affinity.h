@@ -1,7 +1,6 @@
 /* Evaluates a pod's node selector and node affinity, which say which nodes it requires by label or name, and which
  * nodes it prefers. These functions do no I/O. */
-#ifndef LOGSHIP_KUBE_SELECTOR_AFFINITY_H
-#define LOGSHIP_KUBE_SELECTOR_AFFINITY_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -17,5 +16,3 @@ bool affinity_allows(struct mp node_affinity, const struct object *node);
 struct str affinity_only_node(struct mp node_affinity);
 /* Returns the sum of the weights of the preferred terms of the node affinity that the node matches. */
 int64_t affinity_weight(struct mp node_affinity, const struct object *node);
-
-#endif

@@ -1,8 +1,7 @@
 /* Parses and evaluates field selectors such as "metadata.name=x,spec.nodeName!=y,status.phase=Running". Every kind
  * supports metadata.name and metadata.namespace. The table in field_selector.c lists the additional fields of built-in
  * kinds, and a CRD lists those of its custom resource. A compiled selector is immutable, and any thread may use it. */
-#ifndef LOGSHIP_KUBE_SELECTOR_FIELD_SELECTOR_H
-#define LOGSHIP_KUBE_SELECTOR_FIELD_SELECTOR_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/object/object.h"
@@ -27,5 +26,3 @@ bool field_selector_matches(const struct field_selector *s, const struct object 
 /* Returns the value that an equality term of the selector requires for this field, which lets a list request use an
  * index. The result has p == NULL if there is no such term. */
 struct str field_selector_required_value(const struct field_selector *s, const char *field);
-
-#endif

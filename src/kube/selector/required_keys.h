@@ -1,6 +1,5 @@
 /* Lists the label keys that a selector requires, for indexes that also handle set-based requirements. */
-#ifndef LOGSHIP_KUBE_SELECTOR_REQUIRED_KEYS_H
-#define LOGSHIP_KUBE_SELECTOR_REQUIRED_KEYS_H
+#pragma once
 
 #include "kube/selector/selector.h"
 
@@ -13,5 +12,3 @@ struct required_key {
 
 /* Iterates over the keys that every selected object must have. Start with *at set to 0. */
 bool required_keys_next(const struct selector *s, size_t *at, struct required_key *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses and evaluates equality-based and set-based label selectors. A compiled selector is immutable, and any thread
  * may use it. */
-#ifndef LOGSHIP_KUBE_SELECTOR_SELECTOR_H
-#define LOGSHIP_KUBE_SELECTOR_SELECTOR_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -34,5 +33,3 @@ bool selector_next_required_label(const struct selector *s, size_t *at, struct s
                                   struct str *value);
 /* Appends the selector in string form, sorted by key. */
 void selector_format(const struct selector *s, struct buf *out);
-
-#endif

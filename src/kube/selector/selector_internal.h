@@ -1,6 +1,5 @@
 /* The internal representation of a compiled label selector. */
-#ifndef LOGSHIP_KUBE_SELECTOR_SELECTOR_INTERNAL_H
-#define LOGSHIP_KUBE_SELECTOR_SELECTOR_INTERNAL_H
+#pragma once
 
 #include "kube/selector/selector.h"
 
@@ -39,5 +38,3 @@ void requirement_add(struct requirement *r, struct str value);
 /* Checks that the key and the values are valid for labels, and that the operator has the right number of values. It
  * also sorts the values, removes duplicates, and parses the operand of OP_GREATER and OP_LESS into `number`. */
 int requirement_check(struct requirement *r, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* The tokenizer for label selectors. This header is private to selector*.c. */
-#ifndef LOGSHIP_KUBE_SELECTOR_SELECTOR_TOKEN_H
-#define LOGSHIP_KUBE_SELECTOR_SELECTOR_TOKEN_H
+#pragma once
 
 #include "base/str.h"
 
@@ -28,5 +27,3 @@ struct token {
 
 /* Returns the next token and removes it from the front of *rest. */
 struct token token_next(struct str *rest);
-
-#endif

@@ -1,7 +1,6 @@
 /* Matches the taints of a node against the tolerations of a pod. A taint keeps away all pods that do not tolerate it.
  * These functions do no I/O. */
-#ifndef LOGSHIP_KUBE_SELECTOR_TAINTS_H
-#define LOGSHIP_KUBE_SELECTOR_TAINTS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -17,5 +16,3 @@ bool taints_tolerate_cordon(struct mp tolerations);
 /* Returns whether a pod with these tolerations may be scheduled on a node that is not ready, or on an unreachable one
  * if `unreachable` is set. This works even before the node has received the corresponding taint. */
 bool taints_tolerate_unready(struct mp tolerations, bool unreachable);
-
-#endif

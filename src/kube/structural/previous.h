@@ -1,8 +1,7 @@
 /* Finds the value that each part of an object had before an update, guided by the object's schema. A field is matched
  * by its name, and an item of a list with x-kubernetes-list-type "map" by its keys. Items of any other list have no
  * previous value. These functions do no I/O. */
-#ifndef LOGSHIP_KUBE_STRUCTURAL_PREVIOUS_H
-#define LOGSHIP_KUBE_STRUCTURAL_PREVIOUS_H
+#pragma once
 
 #include "base/map.h"
 #include "kube/structural/structural.h"
@@ -21,5 +20,3 @@ void previous_begin(struct previous *p, const struct structural *schema, struct 
  * there was none. */
 struct mp previous_of(const struct previous *p, const struct mp_iter *part);
 void previous_end(struct previous *p);
-
-#endif

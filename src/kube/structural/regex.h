@@ -1,8 +1,7 @@
 /* Regular expressions with Go's syntax (RE2). Matching takes bounded memory and time linear in the length of the text,
  * so patterns may come from clients. As in JSON Schema, patterns are not anchored. Any thread may use a compiled
  * pattern. */
-#ifndef LOGSHIP_KUBE_STRUCTURAL_REGEX_H
-#define LOGSHIP_KUBE_STRUCTURAL_REGEX_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -28,5 +27,3 @@ bool regex_find(const struct regex *r, struct str text, size_t at, struct str *o
  * abandons it, and the cost per byte can then be proportional to the number of instructions in the pattern. For
  * example, `(a{1,30}){1,30}` has about two thousand instructions. */
 uint64_t regex_worst_steps(const struct regex *r, size_t n);
-
-#endif

@@ -5,8 +5,7 @@
  * anything it does not understand. The depth of a schema is bounded by the maximum depth of documents, patterns match
  * in linear time, and a schema node is visited once for each value that it describes. A compiled schema lives in its
  * arena and points into the document that it was compiled from. Any thread may read it. */
-#ifndef LOGSHIP_KUBE_STRUCTURAL_STRUCTURAL_H
-#define LOGSHIP_KUBE_STRUCTURAL_STRUCTURAL_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/error.h"
@@ -117,5 +116,3 @@ void structural_default(const struct structural *s, struct mp doc, struct buf *o
 const struct structural_format *structural_format(struct str name);
 bool structural_format_matches(const struct structural_format *f, struct str text);
 const char *structural_format_name(const struct structural_format *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* Formats objects as rows of a Table (meta.k8s.io/v1), which kubectl prints. The columns come from columns.tsv, and the
  * cells from the layouts in table_kinds.c. A kind that has neither shows the columns Name and Created At. */
-#ifndef LOGSHIP_KUBE_TABLE_TABLE_H
-#define LOGSHIP_KUBE_TABLE_TABLE_H
+#pragma once
 
 #include "kube/crd/definition.h"
 #include "proto/object/object.h"
@@ -40,5 +39,3 @@ void table_put_scale_cells(struct table *t, const struct object *o, struct mp sc
 /* Works like table_put_cells for a custom resource, using the printer columns of the CRD version `v`. */
 void table_put_custom_cells(const struct definition_version *v, const struct object *o,
                             int64_t now_s, struct buf *json);
-
-#endif

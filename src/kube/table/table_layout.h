@@ -1,6 +1,5 @@
 /* A layout describes the table row of a kind as a list of cells. Each cell has the path of its value and a format. */
-#ifndef LOGSHIP_KUBE_TABLE_TABLE_LAYOUT_H
-#define LOGSHIP_KUBE_TABLE_TABLE_LAYOUT_H
+#pragma once
 
 #include "kube/table/table_row.h"
 
@@ -50,5 +49,3 @@ cell_fn cell_controller, cell_ready, cell_job_status, cell_completions, cell_dur
     cell_storage_versions, cell_component, cell_endpoints, cell_namespace_phase,
     cell_configmap_count, cell_parent, cell_param_kind, cell_param_ref, cell_device_state,
     cell_signing_duration, cell_driver_tokens, cell_attributes_class;
-
-#endif

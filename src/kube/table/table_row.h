@@ -1,6 +1,5 @@
 /* Helpers that write the cells of one table row as JSON. */
-#ifndef LOGSHIP_KUBE_TABLE_TABLE_ROW_H
-#define LOGSHIP_KUBE_TABLE_TABLE_ROW_H
+#pragma once
 
 #include "kube/table/table.h"
 
@@ -56,5 +55,3 @@ static inline struct mp table_status(const struct table_row *r, const char *path
 {
     return status_path(r->o->status, path);
 }
-
-#endif

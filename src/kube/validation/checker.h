@@ -4,8 +4,7 @@
  * validate.c walks a document along its types and applies the rules of each object's type. A rule reports an error with
  * a path relative to that object, such as "" (the object itself), "name", "ports[0].name" or "[key]". The messages are
  * the same as in Kubernetes, because users and tests read them in kubectl's output. */
-#ifndef LOGSHIP_KUBE_VALIDATION_CHECKER_H
-#define LOGSHIP_KUBE_VALIDATION_CHECKER_H
+#pragma once
 
 #include "base/map.h"
 #include "proto/scalar/names.h"
@@ -122,5 +121,3 @@ name_fn name_check_provisioner, name_check_finalizer, name_check_dns_prefix, nam
 name_fn name_check_cidr, name_check_ip, name_check_canonical_ip, name_check_host_path,
     name_check_signer, name_check_sysctl;
 name_fn name_check_port_name, name_check_env_name, name_check_endpoint_ip, name_check_inner_path;
-
-#endif

@@ -6,8 +6,7 @@
  * error excuses one equal error. Two errors are equal if they break the same rule in the same field with the same
  * value. List positions are ignored, because elements can move. The name of a list element does matter if both versions
  * have that name, so an error cannot move from one container to another. */
-#ifndef LOGSHIP_KUBE_VALIDATION_RATCHET_H
-#define LOGSHIP_KUBE_VALIDATION_RATCHET_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -27,5 +26,3 @@ void ratchet_leave(struct ratchet *r, uint64_t mark);
 /* Returns whether an error should be suppressed, either because it is being counted or because the stored object has an
  * equal one. `shown` is the formatted value that `message` may contain. */
 bool ratchet_excuses(struct ratchet *r, struct str path, struct str message, struct str shown);
-
-#endif

@@ -1,7 +1,6 @@
 /* The walk that validates a document against its structural schema, and the functions that report its errors. This
  * header is private to structural_*.c. */
-#ifndef LOGSHIP_KUBE_VALIDATION_STRUCTURAL_INTERNAL_H
-#define LOGSHIP_KUBE_VALIDATION_STRUCTURAL_INTERNAL_H
+#pragma once
 
 #include "kube/validation/structural_validate.h"
 #include "proto/schema/field_path.h"
@@ -65,5 +64,3 @@ void report_subschemas(struct structural_walk *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 const char *json_type_name(struct mp v);
 void put_go_number(double d, struct buf *out); /* Appends a number as Go's %v formats it. */
-
-#endif

@@ -1,6 +1,5 @@
 /* Validates a document against the structural schema of a custom resource. This code does no I/O. */
-#ifndef LOGSHIP_KUBE_VALIDATION_STRUCTURAL_VALIDATE_H
-#define LOGSHIP_KUBE_VALIDATION_STRUCTURAL_VALIDATE_H
+#pragma once
 
 #include "kube/structural/structural.h"
 
@@ -13,5 +12,3 @@
  * enum. It is also the case if the work limit or the limit on causes has been reached. */
 bool structural_validate(const struct structural *s, struct mp doc, struct mp old, const char *path,
                          struct causes *causes);
-
-#endif

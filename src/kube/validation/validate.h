@@ -2,8 +2,7 @@
  *
  * Metadata is checked in the same way for every kind. The rest of a built-in kind is checked according to rules.tsv,
  * with the functions in rules/. The rest of a custom resource is checked against the schema in its CRD. */
-#ifndef LOGSHIP_KUBE_VALIDATION_VALIDATE_H
-#define LOGSHIP_KUBE_VALIDATION_VALIDATE_H
+#pragma once
 
 #include "proto/schema/causes.h"
 #include "proto/schema/schema.h"
@@ -33,5 +32,3 @@ void validate_support(const struct kind *kind, struct mp doc, struct causes *cau
  * the verdict on the spec holds for any metadata. If it does and the pod is valid, `is_spec_valid` may be set for other
  * pods with the same spec, which skips the rules that concern only the spec. */
 bool validate_new_pod(struct mp doc, bool is_spec_valid, struct causes *causes);
-
-#endif

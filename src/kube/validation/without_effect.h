@@ -3,8 +3,7 @@
  * A client that writes such an object gets a warning, because Logship will store objects that Kubernetes would reject
  * or modify, or will not do something that Kubernetes would do. Pods are not covered here. A pod that needs something
  * the nodes do not support is rejected instead (validate_support). */
-#ifndef LOGSHIP_KUBE_VALIDATION_WITHOUT_EFFECT_H
-#define LOGSHIP_KUBE_VALIDATION_WITHOUT_EFFECT_H
+#pragma once
 
 #include "proto/schema/causes.h"
 #include "proto/schema/schema.h"
@@ -12,5 +11,3 @@
 /* Adds one cause for each part of `doc` that has no effect. A cause names the field and has a warning for the user.
  * `doc` must be in the stored form. */
 void without_effect_find(const struct kind *kind, struct mp doc, struct causes *out);
-
-#endif

@@ -7,11 +7,8 @@
  *                    setting yet.
  *   PUT ?revision=N  Replaces the setting of that revision with the request body (address_setting.h). A 409 with the
  *                    reason "Busy" means that the setting has changed meanwhile. */
-#ifndef LOGSHIP_MASTER_ADDRESS_ADDRESS_ENDPOINT_H
-#define LOGSHIP_MASTER_ADDRESS_ADDRESS_ENDPOINT_H
+#pragma once
 
 struct request;
 
 void address_endpoint_serve(struct request *r);
-
-#endif

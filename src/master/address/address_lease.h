@@ -8,8 +8,7 @@
  *
  * The lease is independent of Raft's leadership. An election therefore does not move the address and break its
  * connections, and after the loss of a master that had both roles, the two are taken over in parallel. */
-#ifndef LOGSHIP_MASTER_ADDRESS_ADDRESS_LEASE_H
-#define LOGSHIP_MASTER_ADDRESS_ADDRESS_LEASE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -59,5 +58,3 @@ static inline bool address_lease_is_held(const struct address_lease *l, uint64_t
 {
     return now_ms < l->held_until_ms;
 }
-
-#endif

@@ -3,8 +3,7 @@
  *
  * The setting is written as JSON, such as {"address": "192.0.2.10:6443", "floating": true, "names": ["api.example"]}.
  * The cluster stores it in an annotation of a Secret. A ConfigMap would let too many users choose what the CA signs. */
-#ifndef LOGSHIP_MASTER_ADDRESS_ADDRESS_SETTING_H
-#define LOGSHIP_MASTER_ADDRESS_ADDRESS_SETTING_H
+#pragma once
 
 #include "base/error.h"
 #include "history/backup/site_addresses.h"
@@ -45,5 +44,3 @@ bool address_setting_equal(const struct address_setting *a, const struct address
 int address_setting_read(struct mp value, struct address_setting *out, struct error *err);
 int address_setting_parse(struct str json, struct address_setting *out, struct error *err);
 void address_setting_put_json(const struct address_setting *s, struct buf *json);
-
-#endif

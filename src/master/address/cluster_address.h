@@ -4,8 +4,7 @@
  * The setting that was last applied is kept in the file CERTIFICATE.address. The file shows which names must leave the
  * certificate after a change that the master has missed, and gives the kubeconfig its address while there is no
  * quorum. */
-#ifndef LOGSHIP_MASTER_ADDRESS_CLUSTER_ADDRESS_H
-#define LOGSHIP_MASTER_ADDRESS_CLUSTER_ADDRESS_H
+#pragma once
 
 #include "master/address/floating_holder.h"
 #include "master/keys/keyring.h"
@@ -31,5 +30,3 @@ struct object *cluster_address_secret(const struct core *core);
 /* Parses the setting in that Secret. If `secret` is NULL, the setting is empty. */
 int cluster_address_read(const struct object *secret, struct address_setting *out,
                          struct error *err);
-
-#endif

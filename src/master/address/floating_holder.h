@@ -1,7 +1,6 @@
 /* Competes for the floating address while this master can serve clients, and holds it while the master has the lease
  * (address_lease.h). Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_ADDRESS_FLOATING_HOLDER_H
-#define LOGSHIP_MASTER_ADDRESS_FLOATING_HOLDER_H
+#pragma once
 
 #include "master/address/address_lease.h"
 #include "master/address/address_setting.h"
@@ -45,5 +44,3 @@ void floating_holder_configure(struct floating_holder *h, const struct address_s
 void floating_holder_receive(struct floating_holder *h, uint64_t from, struct str bytes);
 /* Gives the address up for good, after running requests have had `grace_ms` to finish. */
 void floating_holder_stop(struct floating_holder *h, unsigned grace_ms);
-
-#endif

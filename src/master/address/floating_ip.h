@@ -1,7 +1,6 @@
 /* Adds the floating address to a network interface of this machine and removes it. The functions need CAP_NET_ADMIN,
  * and any thread may call them. */
-#ifndef LOGSHIP_MASTER_ADDRESS_FLOATING_IP_H
-#define LOGSHIP_MASTER_ADDRESS_FLOATING_IP_H
+#pragma once
 
 #include "node/network/announce/neighbours.h"
 
@@ -26,5 +25,3 @@ int floating_ip_probe(const struct floating_ip *f, struct error *err);
 /* Adds the address or renews its lifetime. The kernel does not choose it as the source of outgoing connections. */
 int floating_ip_add(const struct floating_ip *f, struct error *err);
 void floating_ip_remove(const struct floating_ip *f);
-
-#endif

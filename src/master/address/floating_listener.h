@@ -1,8 +1,7 @@
 /* Makes an edge thread serve the API at the floating address too. The functions are called on the core thread, and pass
  * their work to the edge. Every master listens in advance, so that it accepts connections as soon as it has the
  * address. */
-#ifndef LOGSHIP_MASTER_ADDRESS_FLOATING_LISTENER_H
-#define LOGSHIP_MASTER_ADDRESS_FLOATING_LISTENER_H
+#pragma once
 
 #include "base/error.h"
 #include "base/inbox.h"
@@ -28,5 +27,3 @@ int floating_listeners_result(struct floating_listener *first, struct error *err
 /* Closes all connections that were accepted at this address, and waits briefly until that is done. Call it before the
  * address is removed: afterwards, clients that only wait for data, such as watches, could not be told to reconnect. */
 void floating_listeners_disconnect(struct floating_listener *first, struct ip ip);
-
-#endif

@@ -1,6 +1,5 @@
 /* The log backend for Kubernetes audit events. It writes one event per line to a rotating file (rotating_file.h). */
-#ifndef LOGSHIP_MASTER_AUDIT_AUDIT_FILE_H
-#define LOGSHIP_MASTER_AUDIT_AUDIT_FILE_H
+#pragma once
 
 #include "master/audit/audit_worker.h"
 #include "master/audit/rotating_file.h"
@@ -10,5 +9,3 @@
 void audit_file_configure(struct audit_worker **worker, const struct rotating_file *file);
 /* Opens the file now. Other threads than the worker's may call this only before the first event. */
 int audit_file_open(struct audit_worker *worker, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Checks the path of an audit log that comes from the cluster's settings. Whoever writes those must not be able to make
  * a master append to or rotate other files on its machine. */
-#ifndef LOGSHIP_MASTER_AUDIT_AUDIT_PATH_H
-#define LOGSHIP_MASTER_AUDIT_AUDIT_PATH_H
+#pragma once
 
 #include "base/error.h"
 
@@ -14,5 +13,3 @@ int audit_path_prepare(const char *path, const char *data_dir, struct error *err
 char *audit_path_resolve(const char *path);
 /* Returns whether the open file is empty or begins like an audit log. */
 bool audit_path_holds_events(int fd);
-
-#endif

@@ -1,8 +1,7 @@
 /* A queue of audit events for a backend that may be slow or failing. Edge threads add events, one line each, and never
  * wait for the backend. A single backend thread takes them out. The queue rejects events that exceed its limits, so its
  * memory is bounded. */
-#ifndef LOGSHIP_MASTER_AUDIT_AUDIT_QUEUE_H
-#define LOGSHIP_MASTER_AUDIT_AUDIT_QUEUE_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -41,5 +40,3 @@ void audit_queue_done(struct audit_queue *q, size_t events, size_t bytes);
 /* Sleeps for `ms`, or until audit_queue_close is called. Returns false if the queue is closed. */
 bool audit_queue_pause(struct audit_queue *q, unsigned ms);
 void audit_queue_close(struct audit_queue *q);
-
-#endif

@@ -1,6 +1,5 @@
 /* The webhook backend for Kubernetes audit events. It posts them to an HTTP server in batches, each as an EventList. */
-#ifndef LOGSHIP_MASTER_AUDIT_AUDIT_WEBHOOK_H
-#define LOGSHIP_MASTER_AUDIT_AUDIT_WEBHOOK_H
+#pragma once
 
 #include "master/audit/audit_worker.h"
 #include "master/settings/settings.h"
@@ -12,5 +11,3 @@ int audit_webhook_configure(struct audit_worker **worker, const struct settings 
 
 /* Appends an EventList to `json` that contains the events in `lines`, which has one event per line. It does no I/O. */
 void audit_put_list(struct str lines, struct buf *json);
-
-#endif

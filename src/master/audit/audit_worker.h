@@ -1,7 +1,6 @@
 /* The worker thread that is common to the backends for Kubernetes audit events. Events that it cannot deliver wait in a
  * bounded queue and are retried. Events that do not fit into the queue are dropped and counted. */
-#ifndef LOGSHIP_MASTER_AUDIT_AUDIT_WORKER_H
-#define LOGSHIP_MASTER_AUDIT_AUDIT_WORKER_H
+#pragma once
 
 #include "api/audit/audit_trail.h"
 #include "base/error.h"
@@ -56,5 +55,3 @@ struct audit_health {
 void audit_worker_check(struct audit_worker *w, uint64_t now_ms, struct audit_health *out);
 
 size_t audit_count_lines(struct str lines);
-
-#endif

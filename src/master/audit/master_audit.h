@@ -1,7 +1,6 @@
 /* Sets up Kubernetes audit logging in a master. It holds the audit policy and runs the backends. Only the core thread
  * may use it. */
-#ifndef LOGSHIP_MASTER_AUDIT_MASTER_AUDIT_H
-#define LOGSHIP_MASTER_AUDIT_MASTER_AUDIT_H
+#pragma once
 
 #include "master/core.h"
 #include "master/settings/settings.h"
@@ -22,5 +21,3 @@ struct audit_trail *master_audit_trail(const struct master_audit *a);
 void master_audit_tick(struct master_audit *a, struct core *core);
 /* Delivers the remaining events and stops the backends. */
 void master_audit_close(struct master_audit *a);
-
-#endif

@@ -1,7 +1,6 @@
 /* A line-oriented log file with size-based rotation. When the file is full, it is renamed and a new one is started:
  * audit.log becomes audit-2026-01-31T03-12-00.040.log. Rotation never loses or splits a line. */
-#ifndef LOGSHIP_MASTER_AUDIT_ROTATING_FILE_H
-#define LOGSHIP_MASTER_AUDIT_ROTATING_FILE_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -28,5 +27,3 @@ int rotating_file_write(struct rotating_file *f, struct str lines, size_t *at, s
 void rotating_file_close(struct rotating_file *f);
 /* Returns whether `other` is a path to which the file at `path` could be rotated. */
 bool rotating_file_is_rotation(const char *path, const char *other);
-
-#endif

@@ -1,7 +1,6 @@
 /* Follows the cluster's backup schedule. It runs the schedule (backup_run.h) while this master leads, and reports the
  * state of the backups to `logship status` and the other masters. Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_BACKUPS_BACKUP_JOB_H
-#define LOGSHIP_MASTER_BACKUPS_BACKUP_JOB_H
+#pragma once
 
 #include "history/archive/schedule.h"
 #include "master/keys/keyring.h"
@@ -20,5 +19,3 @@ struct backup_job {
 };
 
 void backup_job_tick(struct backup_job *job, struct core *core); /* Call this on every heartbeat. */
-
-#endif

@@ -7,8 +7,7 @@
  *
  * A run keeps nothing on the master's disk. It finds out from the archive where the previous leader stopped. The
  * functions in this file are for the core thread, and never wait for the location. */
-#ifndef LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_H
-#define LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_H
+#pragma once
 
 #include "history/archive/authorship.h"
 #include "history/archive/schedule.h"
@@ -53,5 +52,3 @@ struct backup_report backup_run_update(struct backup_run *run, const struct back
 struct buf backup_run_take_successor_view(struct backup_run *run);
 /* Ends the run. Its threads finish their current request in the background, and then free it. */
 void backup_run_stop(struct backup_run *run);
-
-#endif

@@ -1,6 +1,5 @@
 /* The state that the threads of a backup run (backup_run.h) share. */
-#ifndef LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_INTERNAL_H
-#define LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_INTERNAL_H
+#pragma once
 
 #include "history/archive/upload.h"
 #include "master/backups/backup_run.h"
@@ -43,5 +42,3 @@ int64_t backup_run_now_ms(const struct backup_run *run);
 void backup_keeper_run(struct backup_run *run, struct archive *a);
 void log_copier_run(struct backup_run *run, struct archive *a);
 void location_watcher_run(struct backup_run *run, struct archive *a);
-
-#endif

@@ -10,11 +10,8 @@
  *
  * PUT and POST return {"revision": N}. The request is fulfilled when /logship/status shows a verified backup of at
  * least that revision. */
-#ifndef LOGSHIP_MASTER_BACKUPS_BACKUPS_ENDPOINT_H
-#define LOGSHIP_MASTER_BACKUPS_BACKUPS_ENDPOINT_H
+#pragma once
 
 struct request;
 
 void backups_endpoint_serve(struct request *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds the seal keys in the key bundles of a backup (history/archive/key_bundle.h). This code does no I/O. */
-#ifndef LOGSHIP_MASTER_BACKUPS_BUNDLED_SEAL_KEYS_H
-#define LOGSHIP_MASTER_BACKUPS_BUNDLED_SEAL_KEYS_H
+#pragma once
 
 #include "master/keys/seal_key.h"
 
@@ -11,5 +10,3 @@ struct world;
 int bundled_seal_keys_add(struct mp bundles, struct seal_file *seal, struct error *err);
 /* Returns E_CORRUPT unless the bundles' keys decrypt the Secrets of this state. */
 int bundled_seal_keys_check(struct mp bundles, struct world *state, struct error *err);
-
-#endif

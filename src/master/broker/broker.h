@@ -1,8 +1,7 @@
 /* The file broker: a small root process that opens and writes the few files that a confined master needs outside its
  * data directory. Those files thus stay root's, wherever they are, and root can replace them at any time. The broker
  * has no network and does not trust the master (broker_rules.h). docs/operations/confinement.md describes the whole. */
-#ifndef LOGSHIP_MASTER_BROKER_BROKER_H
-#define LOGSHIP_MASTER_BROKER_BROKER_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -14,5 +13,3 @@
 int broker_run(int listener, const char *grants_file, struct error *err);
 /* Answers the one call of a connection from the user `master`. */
 void broker_answer(int connection, uid_t master, struct str grants);
-
-#endif

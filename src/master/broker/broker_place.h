@@ -1,7 +1,6 @@
 /* Resolves a path for the file broker. The master can put symbolic links into its own directories, so the broker
  * follows each link itself, and holds each directory by a descriptor. */
-#ifndef LOGSHIP_MASTER_BROKER_BROKER_PLACE_H
-#define LOGSHIP_MASTER_BROKER_BROKER_PLACE_H
+#pragma once
 
 #include <limits.h>
 #include <stdbool.h>
@@ -26,5 +25,3 @@ struct broker_place {
  * out->dir. */
 int broker_place_open(const char *path, const struct broker_lookup *lookup,
                       struct broker_place *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides what the file broker does for a master. The master may be compromised, so nothing that it can get from the
  * broker may lead to other secrets or to root. This code does no I/O. */
-#ifndef LOGSHIP_MASTER_BROKER_BROKER_RULES_H
-#define LOGSHIP_MASTER_BROKER_BROKER_RULES_H
+#pragma once
 
 #include "base/broker_protocol.h"
 #include "base/str.h"
@@ -43,5 +42,3 @@ const char *broker_check_new_place(const char *real_path);
 const char *broker_check_probe_place(const char *real_path);
 /* Returns whether the directory is on the path of an audit log that the options name. */
 bool broker_leads_to_named_log(struct str grants, const char *directory);
-
-#endif

@@ -1,8 +1,7 @@
 /* Keeps a master in step with the cluster's settings (master/settings/settings_rules.h). It merges the stored settings
  * with the master's options, has the result put into effect, and compares it with the other masters. On a voter, it
  * also adopts the options on which all agree. Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_CLUSTER_SETTINGS_CLUSTER_SETTINGS_H
-#define LOGSHIP_MASTER_CLUSTER_SETTINGS_CLUSTER_SETTINGS_H
+#pragma once
 
 #include "master/cluster_settings/settings_file.h"
 #include "master/master.h"
@@ -58,5 +57,3 @@ struct command *cluster_settings_command(struct cluster_settings *c,
                                          const struct stored_settings *next, istr user);
 /* Adds the command-line words that a joining master inherits (inherited_options.c). */
 void cluster_settings_put_inherited(const struct cluster_settings *c, struct record_list *words);
-
-#endif

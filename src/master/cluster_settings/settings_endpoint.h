@@ -3,11 +3,8 @@
  *   GET   returns the stored settings, and what each master makes of them
  *   PUT   applies the JSON document in the body. ?revision=N requires that the settings still have this revision,
  *         ?dryRun=true only returns the result, and ?dropHistory=true permits a change that drops history. */
-#ifndef LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_ENDPOINT_H
-#define LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_ENDPOINT_H
+#pragma once
 
 #include "api/server/request.h"
 
 void settings_endpoint_serve(struct request *r);
-
-#endif

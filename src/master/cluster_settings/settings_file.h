@@ -1,7 +1,6 @@
 /* The file "settings" in a master's data directory. It has an encrypted copy of the stored settings, which the master
  * needs before it has folded its log, and says which options the master has had. */
-#ifndef LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_FILE_H
-#define LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_FILE_H
+#pragma once
 
 #include "master/settings/stored_settings.h"
 
@@ -17,5 +16,3 @@ int settings_file_read(const char *dir, const struct seal_keys *keys, struct set
                        struct error *err);
 int settings_file_write(const char *dir, const struct seal_keys *keys,
                         const struct settings_file *f, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Collects the settings reports of all masters: those of voters from their peer status, and those of other sites from
  * their site reports. */
-#ifndef LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_PEERS_H
-#define LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_PEERS_H
+#pragma once
 
 #include "master/core.h"
 #include "master/settings/settings_rules.h"
@@ -9,5 +8,3 @@
 /* Replaces the contents of `all`, and returns whether the rules could now give other results. */
 bool settings_peers_gather(struct core *core, const struct settings_report *own,
                            struct settings_masters *all);
-
-#endif

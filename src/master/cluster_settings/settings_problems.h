@@ -1,7 +1,6 @@
 /* The health problems that concern the cluster's settings. They name settings but no values, because more people may
  * read the status than the settings. */
-#ifndef LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_PROBLEMS_H
-#define LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_PROBLEMS_H
+#pragma once
 
 #include "master/cluster_settings/cluster_settings.h"
 
@@ -10,5 +9,3 @@ void settings_put_differences(const struct stored_settings *s, const struct sett
                               struct buf *lines);
 /* Appends this master's own problems, and on the leader those of the cluster. */
 void settings_put_problems(const struct cluster_settings *c, struct buf *lines);
-
-#endif

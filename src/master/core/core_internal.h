@@ -1,7 +1,6 @@
 /* The functions that the components of the core export to each other and to the simulation. All of them run on the core
  * thread unless their comment says otherwise. */
-#ifndef LOGSHIP_MASTER_CORE_CORE_INTERNAL_H
-#define LOGSHIP_MASTER_CORE_CORE_INTERNAL_H
+#pragma once
 
 #include "actors/system/gate_status.h"
 #include "api/server/advice.h"
@@ -150,5 +149,3 @@ static inline struct advice core_advice_for_lost_data(const struct core *core)
     return (struct advice){.id = core->members.voters > 2 ? replace : ADVICE_RESTORE_BACKUP,
                            .subject = core->options.name};
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Moves the slow operations on the files of large keyframes to bulk threads. */
-#ifndef LOGSHIP_MASTER_CORE_KEYFRAME_FILES_H
-#define LOGSHIP_MASTER_CORE_KEYFRAME_FILES_H
+#pragma once
 
 #include "master/core.h"
 #include "raft/verification.h"
@@ -9,5 +8,3 @@
 void keyframe_files_verify(void *ctx, struct verification *v);
 /* Deletes old keyframes. Their names are gone when it returns. */
 void keyframe_files_prune(struct store *store, struct bulk *bulk);
-
-#endif

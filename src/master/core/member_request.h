@@ -1,8 +1,7 @@
 /* A membership change that an administrator has requested through any master. The leader makes the change. Any other
  * master forwards the request, and retries while there is no leader or the previous change is incomplete. All changes
  * are idempotent, so a lost response does no harm. Everything here runs on the core thread. */
-#ifndef LOGSHIP_MASTER_CORE_MEMBER_REQUEST_H
-#define LOGSHIP_MASTER_CORE_MEMBER_REQUEST_H
+#pragma once
 
 #include "base/error.h"
 #include "base/list.h"
@@ -35,5 +34,3 @@ struct member_request {
 void member_request_start(struct core *core, struct member_request *r);
 void member_requests_tick(struct core *core);
 void member_request_receive(struct core *core, uint64_t from, struct str bytes);
-
-#endif

@@ -1,7 +1,6 @@
 /* The handlers for the paths under /logship that only a master can serve (api/plain_paths.c). Each handler has its own
  * file, and runs on an edge thread. */
-#ifndef LOGSHIP_MASTER_ENDPOINTS_ENDPOINTS_H
-#define LOGSHIP_MASTER_ENDPOINTS_ENDPOINTS_H
+#pragma once
 
 #include "api/plain_paths.h"
 #include "api/server/request.h"
@@ -55,5 +54,3 @@ void log_endpoint_stream(const struct endpoints *e, struct http_exchange *x, str
 bool params_are_known(struct http_exchange *x, const char *known);
 /* Returns a copy of a query parameter's value, or NULL if it is absent. The caller frees the result with mem_free. */
 char *params_text(struct http_exchange *x, const char *name);
-
-#endif

@@ -23,8 +23,7 @@
  *                               master's if the cluster has none or no master holds it.
  *
  * Tokens are stored as Secrets, and are listed and revoked like other Secrets (proto/node/join_token.h). */
-#ifndef LOGSHIP_MASTER_JOIN_JOIN_ENDPOINT_H
-#define LOGSHIP_MASTER_JOIN_JOIN_ENDPOINT_H
+#pragma once
 
 struct request;
 
@@ -36,5 +35,3 @@ enum { JOINS_PER_SECOND = 100, JOINS_BURST = 500 };
 
 void join_endpoint_serve(struct request *r);
 void token_endpoint_serve(struct request *r);
-
-#endif

@@ -11,8 +11,7 @@
  *   - A reinstalled master has a new key. It takes over the Node that was at its address, including its labels
  *     and taints.
  *   - A node that is reset releases its name. While its Node is not ready, a machine with a token may take it over. */
-#ifndef LOGSHIP_MASTER_JOIN_JOIN_RULES_H
-#define LOGSHIP_MASTER_JOIN_JOIN_RULES_H
+#pragma once
 
 #include "api/encoding/seal.h"
 #include "master/core/member_request.h"
@@ -87,5 +86,3 @@ uint64_t join_token_member(const struct object *token);
  * E_CONFLICT, and the error text says why and what to do. */
 int join_decide(const struct join_request *q, const struct join_state *s, struct join_plan *out,
                 struct error *err);
-
-#endif

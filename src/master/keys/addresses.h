@@ -1,7 +1,6 @@
 /* The current masters and the addresses on which they listen, collected from the Raft configuration and from each
  * master's peer status. Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_KEYS_ADDRESSES_H
-#define LOGSHIP_MASTER_KEYS_ADDRESSES_H
+#pragma once
 
 #include "actors/system/gate_status.h"
 #include "master/members/peer_status.h"
@@ -29,5 +28,3 @@ static inline bool master_place_is_listed(const struct master_place *p)
 {
     return p->id && p->votes && p->api[0];
 }
-
-#endif

@@ -10,8 +10,7 @@
  * As a result, whatever one master signs or encrypts is accepted by all others, no matter where the command is
  * interrupted. Each step is idempotent. A step returns E_BUSY if it is not possible yet, and the error text says why.
  * The steps run on the core thread. */
-#ifndef LOGSHIP_MASTER_KEYS_KEY_CHANGE_H
-#define LOGSHIP_MASTER_KEYS_KEY_CHANGE_H
+#pragma once
 
 #include "master/keys/keyring.h"
 
@@ -34,5 +33,3 @@ int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err);
  * of them, unless `each` is NULL. */
 size_t key_change_old_secrets(struct keyring *k, void (*each)(void *ctx, const struct object *o),
                               void *ctx);
-
-#endif

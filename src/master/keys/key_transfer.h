@@ -1,7 +1,6 @@
 /* Passes all keys of the cluster to a master that joins, and to a follower of another site. They travel as a msgpack
  * map with the content of each key file. */
-#ifndef LOGSHIP_MASTER_KEYS_KEY_TRANSFER_H
-#define LOGSHIP_MASTER_KEYS_KEY_TRANSFER_H
+#pragma once
 
 #include "master/keys/keyring.h"
 
@@ -14,5 +13,3 @@ struct key_files {
 int key_transfer_put(const struct keyring *k, struct buf *packed, struct error *err);
 /* Replaces the key files that differ. It changes none if any of the keys is malformed. */
 int key_transfer_save(const struct key_files *files, struct mp keys, struct error *err);
-
-#endif

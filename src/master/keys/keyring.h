@@ -6,8 +6,7 @@
  * (renewal.h).
  *
  * Use the keyring only on the core thread, unless a comment says otherwise. */
-#ifndef LOGSHIP_MASTER_KEYS_KEYRING_H
-#define LOGSHIP_MASTER_KEYS_KEYRING_H
+#pragma once
 
 #include "master/keys/addresses.h"
 #include "master/keys/seal_key.h"
@@ -67,5 +66,3 @@ void keyring_publish_sites(struct keyring *k, struct str json);
 /* These two functions append public_json and api_addresses, respectively. Any thread may call them. */
 void keyring_put_public(struct keyring *k, struct buf *json);
 void keyring_put_api_addresses(struct keyring *k, struct buf *packed);
-
-#endif

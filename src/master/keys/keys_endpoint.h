@@ -9,8 +9,7 @@
  *
  * Each POST performs one step of key_change.h, on this master only. KIND is ca, account or seal. A 409 with the reason
  * "Busy" means that the step is not possible yet. */
-#ifndef LOGSHIP_MASTER_KEYS_KEYS_ENDPOINT_H
-#define LOGSHIP_MASTER_KEYS_KEYS_ENDPOINT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -21,5 +20,3 @@ void keys_endpoint_serve(struct request *r);
 
 /* Responds with the error if err->code is set, and otherwise with `json`, which is kept out of the audit log. */
 void keys_reply(struct request *r, const struct buf *json, const struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Renews the certificates on a master's machine when they are due (net/tls/authority.h), each with a new key. Every
  * master has the CA's private key, so it can renew them on its own, even if they expired while it was off. */
-#ifndef LOGSHIP_MASTER_KEYS_RENEWAL_H
-#define LOGSHIP_MASTER_KEYS_RENEWAL_H
+#pragma once
 
 #include "master/keys/addresses.h"
 #include "master/keys/spare_key.h"
@@ -35,5 +34,3 @@ int holder_load(struct key_list *holder, const char *cert_file, const char *key_
                 struct error *err);
 int holder_save(const struct key_list *holder, const char *cert_file, const char *key_file,
                 struct error *err);
-
-#endif

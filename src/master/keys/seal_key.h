@@ -12,8 +12,7 @@
  *
  * The `since` line is present if keys were removed. States before that revision may contain Secrets that none of the
  * listed keys decrypts. */
-#ifndef LOGSHIP_MASTER_KEYS_SEAL_KEY_H
-#define LOGSHIP_MASTER_KEYS_SEAL_KEY_H
+#pragma once
 
 #include "api/encoding/seal.h"
 
@@ -32,5 +31,3 @@ void seal_list_put(const struct seal_file *f, struct buf *text);
 /* Writes the key file. It uses the raw format if there is only one key and no `since` revision, and the list format
  * otherwise. */
 int seal_key_save(const char *file, const struct seal_file *f, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Generates an RSA key in the background. That can take a second, for which the core thread must not stop. */
-#ifndef LOGSHIP_MASTER_KEYS_SPARE_KEY_H
-#define LOGSHIP_MASTER_KEYS_SPARE_KEY_H
+#pragma once
 
 #include "net/tls/key_list.h"
 
@@ -21,5 +20,3 @@ bool spare_key_is_idle(struct spare_key *s);
 /* Moves the key into the empty list `out`, and waits for it or generates it if necessary. */
 void spare_key_take(struct spare_key *s, struct key_list *out);
 void spare_key_free(struct spare_key *s);
-
-#endif

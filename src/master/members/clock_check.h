@@ -9,8 +9,7 @@
  * A master that was suspended, for example with its virtual machine, has only stale information: what the others
  * reported earlier, and the messages that were queued in the meantime. It therefore keeps its previous correction until
  * the others have sent fresh messages. */
-#ifndef LOGSHIP_MASTER_MEMBERS_CLOCK_CHECK_H
-#define LOGSHIP_MASTER_MEMBERS_CLOCK_CHECK_H
+#pragma once
 
 #include "master/members/members.h"
 
@@ -54,5 +53,3 @@ void clock_check_update(struct clock_check *c, struct members *m, uint64_t now_m
 int64_t clock_check_correction(struct clock_check *c, uint64_t now_ms, int64_t wall_ms);
 /* Returns how far the clock of the master in `slot` is ahead of ours, or 0 if that is unknown. */
 int64_t clock_check_ahead_ms(const struct clock_check *c, uint64_t slot);
-
-#endif

@@ -1,8 +1,7 @@
 /* The clock that the core's state machine uses. It is this master's own clock, or the time of the majority of the
  * masters if the local clock is wrong (clock_check.h). The log therefore has correct timestamps even while a master
  * with a wrong clock is the leader, which happens only if no other master can lead. */
-#ifndef LOGSHIP_MASTER_MEMBERS_CORRECTED_CLOCK_H
-#define LOGSHIP_MASTER_MEMBERS_CORRECTED_CLOCK_H
+#pragma once
 
 #include "base/host.h"
 #include "master/members/clock_check.h"
@@ -19,5 +18,3 @@ struct corrected_clock {
 };
 
 void corrected_clock_init(struct corrected_clock *c, struct host *real, bool corrects);
-
-#endif

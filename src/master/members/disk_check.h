@@ -3,8 +3,7 @@
  * There are only a few levels, and a level stays in effect for a minute after the disk has recovered from it. This
  * keeps warnings from being logged repeatedly while the free space fluctuates around a threshold. If plenty of space is
  * freed, the level clears within seconds. */
-#ifndef LOGSHIP_MASTER_MEMBERS_DISK_CHECK_H
-#define LOGSHIP_MASTER_MEMBERS_DISK_CHECK_H
+#pragma once
 
 #include "master/members/members.h"
 #include "store/store.h"
@@ -33,5 +32,3 @@ enum disk_level disk_check_update(struct disk_check *c, const struct store_usage
  * voters is connected, serves clients and has enough space. `voters` is a mask in which bit k-1 stands for slot k. Only
  * status messages received after `since_ms` count. */
 bool disk_check_others_have_room(const struct members *m, uint32_t voters, uint64_t since_ms);
-
-#endif

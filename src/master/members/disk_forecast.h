@@ -4,8 +4,7 @@
  * sample is discarded and the sampling interval doubles. The forecast is therefore based on the last few hours soon
  * after startup, and on several days later on. It uses the median of the slopes between all pairs of samples, so a
  * one-time jump, such as a copied file, has little effect. */
-#ifndef LOGSHIP_MASTER_MEMBERS_DISK_FORECAST_H
-#define LOGSHIP_MASTER_MEMBERS_DISK_FORECAST_H
+#pragma once
 
 #include <stdint.h>
 
@@ -23,5 +22,3 @@ void disk_forecast_add(struct disk_forecast *f, uint64_t now_ms, uint64_t free_b
 /* Returns the seconds from the last sample until the disk is full. Returns 0 if the disk is not filling up, if it will
  * be full only in more than ten years, or if the samples cover less than an hour. */
 uint64_t disk_forecast_full_s(const struct disk_forecast *f);
-
-#endif

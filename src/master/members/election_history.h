@@ -1,7 +1,6 @@
 /* Remembers why this master lost its most recent leaders, so that `logship status` can explain repeated elections. This
  * code does no I/O. */
-#ifndef LOGSHIP_MASTER_MEMBERS_ELECTION_HISTORY_H
-#define LOGSHIP_MASTER_MEMBERS_ELECTION_HISTORY_H
+#pragma once
 
 #include "raft/wire/stall_notice.h"
 
@@ -42,5 +41,3 @@ bool election_history_is_problem(const struct election_history *h, bool has_lead
                                  uint64_t now_ms);
 /* Appends a sentence with the number of elections and their most recent causes. */
 void election_history_put(const struct election_history *h, struct buf *out);
-
-#endif

@@ -2,8 +2,7 @@
  * Each component has its own entry, so that it cannot clear another component's problem. A message is logged when a
  * problem starts, changes or ends, and its text appears in /readyz, /logship/status and the responses to rejected
  * requests. Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_MEMBERS_HEALTH_H
-#define LOGSHIP_MASTER_MEMBERS_HEALTH_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -118,5 +117,3 @@ void health_work_begin(struct health_problems *c, enum health_work which, uint64
 void health_work_end(struct health_problems *c, enum health_work which);
 /* Updates HEALTH_OVERDUE, given the monotonic time and the Unix time. */
 void health_work_tick(struct health_problems *c, uint64_t now_ms, int64_t now_s);
-
-#endif

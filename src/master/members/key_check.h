@@ -11,8 +11,7 @@
  * Masters of older versions that send no peer status count as agreeing, so that a cluster can be upgraded one master at
  * a time. Once a majority has agreed with a master, it keeps serving unless a majority disagrees, so a single master
  * that is started with a wrong key cannot stop it. */
-#ifndef LOGSHIP_MASTER_MEMBERS_KEY_CHECK_H
-#define LOGSHIP_MASTER_MEMBERS_KEY_CHECK_H
+#pragma once
 
 #include "master/members/members.h"
 
@@ -51,5 +50,3 @@ unsigned key_check_find_lacking_master(const struct members *m, enum key_kind ki
 
 /* The text of the health problem that a master reports while the verdict is KEY_WAITS. */
 #define KEY_WAITS_TEXT "waits until a majority of the masters is connected, to compare --seal-key"
-
-#endif

@@ -1,6 +1,5 @@
 /* Measures how long this master has been missing a change that another master already has. This code does no I/O. */
-#ifndef LOGSHIP_MASTER_MEMBERS_LAG_CHECK_H
-#define LOGSHIP_MASTER_MEMBERS_LAG_CHECK_H
+#pragma once
 
 #include <stdint.h>
 
@@ -17,5 +16,3 @@ static inline uint64_t lag_check_update(struct lag_check *c, uint64_t own, uint6
     if (own >= c->awaited) *c = (struct lag_check){newest, now_ms};
     return now_ms - c->since_ms;
 }
-
-#endif

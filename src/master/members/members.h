@@ -1,8 +1,7 @@
 /* This master's view of the other masters: the peer status that each one last sent (peer_status.h), and when. This code
  * does no I/O. The core supplies its input (core/member_exchange.c) and bases decisions on it. Use it only on the core
  * thread. */
-#ifndef LOGSHIP_MASTER_MEMBERS_MEMBERS_H
-#define LOGSHIP_MASTER_MEMBERS_MEMBERS_H
+#pragma once
 
 #include "master/members/peer_status.h"
 #include "store/store.h"
@@ -75,5 +74,3 @@ uint32_t members_features(const struct members *m, uint64_t level, uint64_t now_
 /* Returns whether the master is connected but runs an older version that sends no peer status. Nothing is known about
  * such a master, and that is not an error. */
 bool member_sends_no_status(const struct member *p, uint64_t now_ms);
-
-#endif

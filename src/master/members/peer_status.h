@@ -4,8 +4,7 @@
  * The status travels as an application message (quorum_send) of the form ["facts", {name: value, ...}]. Older versions
  * that do not know the message ignore it, and readers ignore unknown names, so different versions can share a quorum.
  * To add a field, add it to struct peer_status and to the layout table in peer_status.c. */
-#ifndef LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
-#define LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
+#pragma once
 
 #include "actors/system/backup_status.h"
 #include "base/buf.h"
@@ -83,5 +82,3 @@ int peer_status_find_key(const struct peer_status *f, enum key_kind kind,
 void peer_status_write(const struct peer_status *f, struct buf *out);
 /* Parses a peer status. Returns false if the message is of another type or is damaged. */
 bool peer_status_read(struct str message, struct peer_status *out);
-
-#endif

@@ -10,8 +10,7 @@
  * appear true, because the peers' counts may be a second old. It remains wrong until a majority has its state, even if
  * it is cut off from the masters that proved it wrong. A disconnected master still counts for those with which it last
  * agreed, so a single peer is enough to tell a restarted master that it is wrong. */
-#ifndef LOGSHIP_MASTER_MEMBERS_STATE_CHECK_H
-#define LOGSHIP_MASTER_MEMBERS_STATE_CHECK_H
+#pragma once
 
 #include "master/members/members.h"
 
@@ -52,5 +51,3 @@ void state_check_forget(struct state_check *c, uint64_t slot);
 /* Returns the number of masters that have this master's state, including itself. */
 unsigned state_check_agreeing(const struct state_check *c);
 enum state_verdict state_check_evaluate(struct state_check *c, const struct members *m);
-
-#endif

@@ -1,7 +1,6 @@
 /* Validates the documents that a node agent reports, just as the API validates a client's write, and converts them to
  * the stored form. This ensures that every client can read what is stored. This code does no I/O. */
-#ifndef LOGSHIP_MASTER_NODES_NODE_CHECK_H
-#define LOGSHIP_MASTER_NODES_NODE_CHECK_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/object/doc.h"
@@ -15,5 +14,3 @@ int node_check_status(struct str name, struct str status, struct doc **out, stru
 int node_check_pod_status(struct str status, struct doc **out, struct error *err);
 int node_check_event(struct str ns, struct str name, struct str body, struct doc **out,
                      struct error *err);
-
-#endif

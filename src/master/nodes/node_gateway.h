@@ -7,8 +7,7 @@
  * If the core is slow, reports queue up here, and nodes that share a connection are asked to send fewer. A node with a
  * dedicated connection that sends too many in that situation is disconnected, and reports its whole state when it
  * reconnects. Everything runs on the loop's thread. Several gateways may listen on the same address (reuse_port). */
-#ifndef LOGSHIP_MASTER_NODES_NODE_GATEWAY_H
-#define LOGSHIP_MASTER_NODES_NODE_GATEWAY_H
+#pragma once
 
 #include "actors/remote_nodes/remotes.h"
 #include "actors/system/gate.h"
@@ -50,5 +49,3 @@ int node_gateway_start(struct node_gateway **out, const struct node_gateway_opti
                        struct error *err);
 /* Closes the listener and all links, detaches from the core, and then calls `stopped`. */
 void node_gateway_stop(struct node_gateway *g, void (*stopped)(void *arg), void *arg);
-
-#endif

@@ -1,8 +1,7 @@
 /* The internals of the node gateway, shared by node_gateway.c (the listener, the links and the exchange with the core),
  * node_link.c (the protocol with one node), node_access.c (the nodes' access to the API) and node_tunnel.c (tunnels
  * from masters to nodes). */
-#ifndef LOGSHIP_MASTER_NODES_NODE_GATEWAY_INTERNAL_H
-#define LOGSHIP_MASTER_NODES_NODE_GATEWAY_INTERNAL_H
+#pragma once
 
 #include "base/rate_limit.h"
 #include "master/nodes/node_gateway.h"
@@ -103,5 +102,3 @@ void node_tunnel_request(struct node_link *nl, const struct node_message *m);
 void node_tunnel_dialed(struct node_link *nl, const struct node_message *m);
 /* Withdraws the link's request for a tunnel, if it has one. */
 void node_tunnel_cancel(struct node_link *nl);
-
-#endif

@@ -1,8 +1,7 @@
 /* Checks the tokens with which nodes join against a text file in the format of proto/node/token_lines.h. The file is
  * reread when its modification time or size changes, so tokens can be added and revoked by editing it. An instance must
  * be used by only one thread. */
-#ifndef LOGSHIP_MASTER_NODES_NODE_TOKENS_H
-#define LOGSHIP_MASTER_NODES_NODE_TOKENS_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -14,5 +13,3 @@ int node_tokens_open(struct node_tokens **out, const char *file, struct error *e
  * is allowed. */
 bool node_tokens_allow(struct node_tokens *t, struct str token);
 void node_tokens_close(struct node_tokens *t);
-
-#endif

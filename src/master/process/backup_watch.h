@@ -1,7 +1,6 @@
 /* Reports scheduled backups about which the leader has no current result. The threads of a backup run report their
  * failures themselves, but say nothing while they hang. Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_BACKUP_WATCH_H
-#define LOGSHIP_MASTER_PROCESS_BACKUP_WATCH_H
+#pragma once
 
 #include "master/backups/backup_job.h"
 
@@ -11,5 +10,3 @@ struct backup_watch {
 };
 /* Call this after backup_job_tick. */
 void backup_watch_tick(struct backup_watch *w, const struct backup_job *job, struct core *core);
-
-#endif

@@ -1,7 +1,6 @@
 /* Runs the core's bulk jobs on libuv's thread pool. The edge threads use the same pool for OpenAPI documents and large
  * lists, so the core's jobs, some of which take minutes, never get all of its threads. */
-#ifndef LOGSHIP_MASTER_PROCESS_BULK_POOL_H
-#define LOGSHIP_MASTER_PROCESS_BULK_POOL_H
+#pragma once
 
 #include "master/core.h"
 
@@ -16,5 +15,3 @@ struct bulk_pool {
 
 /* Call this before the process starts threads, because it sets the size of the pool in the environment. */
 void bulk_pool_init(struct bulk_pool *pool, uv_loop_t *loop);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reloads renewed certificates without a restart of the master, and reports their expiry times to the core. Use it only
  * on the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_CERTIFICATE_FILES_H
-#define LOGSHIP_MASTER_PROCESS_CERTIFICATE_FILES_H
+#pragma once
 
 #include "master/core.h"
 
@@ -17,5 +16,3 @@ struct certificate_files {
 
 /* Call this on every heartbeat. */
 void certificate_files_tick(struct certificate_files *f, struct core *core);
-
-#endif

@@ -3,8 +3,7 @@
  *   kubernetes.io/kube-apiserver-client           Client certificates for the API, except for system:masters.
  *   kubernetes.io/kube-apiserver-client-kubelet   Client certificates with which nodes call the API.
  *   kubernetes.io/kubelet-serving                 Serving certificates for nodes. */
-#ifndef LOGSHIP_MASTER_PROCESS_CERTIFICATE_ISSUER_H
-#define LOGSHIP_MASTER_PROCESS_CERTIFICATE_ISSUER_H
+#pragma once
 
 #include "actors/admission/issuers/certificates.h"
 
@@ -17,5 +16,3 @@ struct master_certificate_issuer {
 
 int master_certificate_issuer_open(struct master_certificate_issuer *m, const char *ca_file,
                                    const char *ca_key_file, struct error *err);
-
-#endif

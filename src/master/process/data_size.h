@@ -1,7 +1,6 @@
 /* Once a minute, measures the size of a master's data directory on a bulk thread, predicts when its disk will be full,
  * and reports both to the core. */
-#ifndef LOGSHIP_MASTER_PROCESS_DATA_SIZE_H
-#define LOGSHIP_MASTER_PROCESS_DATA_SIZE_H
+#pragma once
 
 #include "master/core.h"
 #include "master/members/disk_forecast.h"
@@ -18,5 +17,3 @@ struct data_size {
 };
 
 void data_size_tick(struct data_size *d, struct bulk *bulk); /* Call this on every heartbeat. */
-
-#endif

@@ -1,7 +1,6 @@
 /* Reports failing webhooks, unavailable aggregated APIs and members of the cluster set that are not ready as a health
  * problem. Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_EXTENSION_WATCH_H
-#define LOGSHIP_MASTER_PROCESS_EXTENSION_WATCH_H
+#pragma once
 
 #include "api/webhooks/webhook_client.h"
 #include "api/webhooks/webhook_failures.h"
@@ -16,5 +15,3 @@ struct extension_watch {
     bool led; /* This master was the leader at the last check. */
 };
 void extension_watch_tick(struct extension_watch *w, struct core *core);
-
-#endif

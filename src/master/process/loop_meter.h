@@ -1,6 +1,5 @@
 /* Measures the turns of one event loop. A turn is one iteration of the loop, without its wait for events. */
-#ifndef LOGSHIP_MASTER_PROCESS_LOOP_METER_H
-#define LOGSHIP_MASTER_PROCESS_LOOP_METER_H
+#pragma once
 
 #include "base/activity.h"
 
@@ -44,5 +43,3 @@ void loop_meter_start(struct loop_meter *m, uv_loop_t *loop);
 /* Samples the loop's activity from another thread, and describes its current turn. Of a turn that is shorter than
  * `min_us`, only `us` and `work_counter` are set. */
 struct loop_turn loop_meter_sample(struct loop_meter *m, uint64_t min_us);
-
-#endif

@@ -1,7 +1,6 @@
 /* The state of the master process: its core, its event loop, and the components that it shares with the edge
  * threads. */
-#ifndef LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
-#define LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
+#pragma once
 
 #include "master/address/cluster_address.h"
 #include "master/backups/backup_job.h"
@@ -101,5 +100,3 @@ void edge_change(struct edge *e, bool has_new_tokens);
 /* Asks the edge to let its running requests finish. The master's loop exits once the requests of all edges have
  * finished. */
 void edge_stop(struct edge *e);
-
-#endif

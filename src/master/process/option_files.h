@@ -1,7 +1,6 @@
 /* Keeps master_options.given in step with the files that the options name. It reports invalid files, and problems with
  * the issuers of logins, as health problems of this master. It runs on the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_OPTION_FILES_H
-#define LOGSHIP_MASTER_PROCESS_OPTION_FILES_H
+#pragma once
 
 #include "master/master.h"
 
@@ -17,5 +16,3 @@ int option_files_open(struct option_files *f, struct master_options *options, st
 /* Reloads the AuthenticationConfiguration and the audit policy, and returns whether one of them has changed. After an
  * invalid edit, the last valid value stays. */
 bool option_files_tick(struct option_files *f, struct core *core);
-
-#endif

@@ -2,8 +2,7 @@
  * clients and for nodes. The leader also probes the nodes' servers, and reports nodes that have not connected to it
  * yet. At most one additional node is probed per heartbeat, so the cost does not grow with the cluster. Use it only on
  * the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_REACH_WATCH_H
-#define LOGSHIP_MASTER_PROCESS_REACH_WATCH_H
+#pragma once
 
 #include "actors/system/gate_status.h"
 #include "master/members/peer_status.h"
@@ -33,5 +32,3 @@ struct reach_watch {
     uint64_t round_due_ms, awaited_due_ms;
 };
 void reach_watch_tick(struct reach_watch *w, struct core *core);
-
-#endif

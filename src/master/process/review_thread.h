@@ -1,8 +1,7 @@
 /* The thread that calls admission webhooks (actors/objects/command/review.h), aggregated APIs and kubelets
  * (actors/system/api_call.h) on behalf of the core. It is started by the first call, so it does not exist in clusters
  * that make none. */
-#ifndef LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
-#define LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
+#pragma once
 
 #include "actors/objects/command/review.h"
 #include "actors/system/gate.h"
@@ -26,5 +25,3 @@ struct review_thread_options {
 /* Creates the reviewer without starting its thread. It is never freed, and lives until the process exits. */
 struct reviewer *review_thread_new(const struct review_thread_options *options);
 struct api_caller *review_thread_caller(struct reviewer *thread);
-
-#endif

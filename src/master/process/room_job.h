@@ -1,7 +1,6 @@
 /* Frees disk space by running make_room (history/retention/make_room.h) on a bulk thread, repeatedly for as long as the
  * disk is nearly full. */
-#ifndef LOGSHIP_MASTER_PROCESS_ROOM_JOB_H
-#define LOGSHIP_MASTER_PROCESS_ROOM_JOB_H
+#pragma once
 
 #include "master/core.h"
 
@@ -15,5 +14,3 @@ struct room_job {
 };
 
 void room_job_tick(struct room_job *r, struct bulk *bulk); /* Call this on every heartbeat. */
-
-#endif

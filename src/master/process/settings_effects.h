@@ -1,6 +1,5 @@
 /* Puts settings into effect in all parts of a master. It runs on the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_SETTINGS_EFFECTS_H
-#define LOGSHIP_MASTER_PROCESS_SETTINGS_EFFECTS_H
+#pragma once
 
 #include "master/settings/settings.h"
 #include "proto/log/past_drop.h"
@@ -24,5 +23,3 @@ int settings_effects_start(struct master *m, const struct settings *s, struct er
 int settings_effects_change(struct master *m, const struct settings *s, struct error *err);
 /* Returns the current value, in the spelling of the master's option if that has the same meaning. */
 const char *settings_effects_spelling(const struct master *m, enum setting which);
-
-#endif

@@ -1,7 +1,6 @@
 /* Carries the core's calls to the masters of other sites over HTTPS, with one connection for each master. It runs on
  * the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_SITE_CLIENT_H
-#define LOGSHIP_MASTER_PROCESS_SITE_CLIENT_H
+#pragma once
 
 #include "master/sites/sites.h"
 #include "net/tls/tls.h"
@@ -16,5 +15,3 @@ struct site_client {
 };
 
 void site_client_init(struct site_client *c, uv_loop_t *loop, struct tls_config *tls);
-
-#endif

@@ -1,8 +1,7 @@
 /* Tests the ports that a follower's site would use for Raft if it took over. The follower listens on its own port,
  * which also keeps other programs from taking it, and probes those of the other masters of its site. Nothing is sent
  * on these connections. Use it only on the core thread. */
-#ifndef LOGSHIP_MASTER_PROCESS_SITE_PORTS_H
-#define LOGSHIP_MASTER_PROCESS_SITE_PORTS_H
+#pragma once
 
 #include "master/sites/sites.h"
 
@@ -14,5 +13,3 @@ struct site_ports *site_ports_new(struct core *core, struct uv_loop_s *loop, con
 /* These two functions accept NULL, which stands for a voter. */
 void site_ports_tick(struct site_ports *w);
 void site_ports_describe(const struct site_ports *w, struct site_fitness *out);
-
-#endif

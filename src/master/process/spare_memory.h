@@ -5,8 +5,7 @@
  * and only once per burst.
  *
  * In addition, the log pages that were read are unmapped every few seconds (store_unmap_pages). */
-#ifndef LOGSHIP_MASTER_PROCESS_SPARE_MEMORY_H
-#define LOGSHIP_MASTER_PROCESS_SPARE_MEMORY_H
+#pragma once
 
 #include "master/core.h"
 
@@ -28,5 +27,3 @@ void spare_memory_tick(struct spare_memory *s, struct bulk *bulk, uint64_t now_m
 /* Records the current resident size and returns whether the heap should be trimmed now. Only spare_memory_tick and
  * tests call it. */
 bool spare_memory_due(struct spare_memory *s, size_t resident);
-
-#endif

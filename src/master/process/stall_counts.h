@@ -1,6 +1,5 @@
 /* Counts the stalls of event loops by their culprits, for /metrics. This code does no I/O and is not thread-safe. */
-#ifndef LOGSHIP_MASTER_PROCESS_STALL_COUNTS_H
-#define LOGSHIP_MASTER_PROCESS_STALL_COUNTS_H
+#pragma once
 
 #include "base/buf.h"
 #include "master/process/loop_meter.h"
@@ -20,5 +19,3 @@ struct stall_counts {
 /* `thread` is "core" or "api". */
 void stall_counts_add(struct stall_counts *c, const char *thread, const struct loop_turn *turn);
 void stall_counts_put(const struct stall_counts *c, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Issues service account tokens with this master's keys, and inspects encrypted Secrets on behalf of the core
  * (actors/admission/issuers/account_tokens.h). */
-#ifndef LOGSHIP_MASTER_PROCESS_TOKEN_ISSUER_H
-#define LOGSHIP_MASTER_PROCESS_TOKEN_ISSUER_H
+#pragma once
 
 #include "actors/admission/issuers/account_tokens.h"
 #include "base/buf.h"
@@ -20,5 +19,3 @@ struct master_token_issuer {
 int master_token_issuer_open(struct master_token_issuer *m, const struct jwt_key *key,
                              const struct seal_keys *seal_key, const char *ca_file,
                              struct error *err);
-
-#endif

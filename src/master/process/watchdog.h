@@ -1,8 +1,7 @@
 /* The watchdog is a thread that watches the event loops of a master. It names what stalls them, in the process log and
  * in metrics, and sends stall notices to the other masters while the core thread cannot send heartbeats
  * (raft/wire/stall_notice.h). */
-#ifndef LOGSHIP_MASTER_PROCESS_WATCHDOG_H
-#define LOGSHIP_MASTER_PROCESS_WATCHDOG_H
+#pragma once
 
 #include "raft/quorum.h"
 
@@ -19,5 +18,3 @@ void watchdog_tick(struct watchdog *w);
 /* Ends all reports, because the core's loop has ended. */
 void watchdog_stop(struct watchdog *w);
 void watchdog_put_metrics(struct watchdog *w, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Queries for earlier changes and earlier states of the cluster. They are served on bulk threads, by replaying the log
  * from a keyframe. */
-#ifndef LOGSHIP_MASTER_QUERIES_HISTORY_H
-#define LOGSHIP_MASTER_QUERIES_HISTORY_H
+#pragma once
 
 #include "master/core.h"
 
@@ -23,5 +22,3 @@ void past_query_start(struct gate *gate, struct past_query *q);
 /* Releases the state `past` that a past_query returned. Any thread may call it. */
 void replayed_state_release(struct gate *gate, struct gate *past);
 void replayed_states_tick(struct core *core, uint64_t now_ms);
-
-#endif

@@ -7,8 +7,7 @@
  * A client usually sends many requests about the same point in time, so a state is kept for a while after its last
  * reader has finished. States without readers are evicted when other states are needed. Everything runs on the core
  * thread, except for the jobs on bulk threads. */
-#ifndef LOGSHIP_MASTER_QUERIES_REPLAYED_STATES_H
-#define LOGSHIP_MASTER_QUERIES_REPLAYED_STATES_H
+#pragma once
 
 #include "history/replay/checkpoints.h"
 #include "master/core.h"
@@ -60,5 +59,3 @@ void replayed_states_return_checkpoints(struct core *core, struct checkpoints c,
 
 /* Completes the queries of disconnected clients, and cancels the replays for which nobody is waiting. */
 void past_queries_tick(struct core *core);
-
-#endif

@@ -1,7 +1,6 @@
 /* The settings of a cluster: the options of a master that should be equal on all masters. One table describes them
  * (settings_table.c). This code does no I/O. */
-#ifndef LOGSHIP_MASTER_SETTINGS_SETTINGS_H
-#define LOGSHIP_MASTER_SETTINGS_SETTINGS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -149,5 +148,3 @@ int settings_check_limits(const struct settings *s, const struct settings *curre
 /* Appends the command-line words that give a setting this value, each followed by a NUL. An empty value needs none.
  * The setting must not be a file. */
 void setting_put_words(enum setting which, const char *text, struct buf *words);
-
-#endif

@@ -1,6 +1,5 @@
 /* Converts valid settings into the forms in which the parts of a master take them. This code does no I/O. */
-#ifndef LOGSHIP_MASTER_SETTINGS_SETTINGS_OPTIONS_H
-#define LOGSHIP_MASTER_SETTINGS_SETTINGS_OPTIONS_H
+#pragma once
 
 #include "master/settings/settings.h"
 #include "proto/scalar/address.h"
@@ -21,5 +20,3 @@ unsigned settings_ranges(const struct settings *s, enum setting which, struct ip
 uint32_t settings_terminated_pods_max(const struct settings *s);
 /* Returns whether an audit log at this path, relative to the data directory, stays clear of the master's own files. */
 bool settings_log_fits_data_dir(const char *relative);
-
-#endif

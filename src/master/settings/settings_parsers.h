@@ -1,7 +1,6 @@
 /* The parsers that the table of settings names. Each validates a value and appends its canonical text, or nothing if
  * the value stands for the default. */
-#ifndef LOGSHIP_MASTER_SETTINGS_SETTINGS_PARSERS_H
-#define LOGSHIP_MASTER_SETTINGS_SETTINGS_PARSERS_H
+#pragma once
 
 #include "master/settings/settings.h"
 
@@ -25,5 +24,3 @@ setting_parser setting_parse_tokens, setting_parse_certificates, setting_parse_a
 
 /* Sorts an array of struct str, and returns its length. */
 size_t setting_sort_texts(struct buf *texts);
-
-#endif

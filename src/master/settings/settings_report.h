@@ -1,7 +1,6 @@
 /* What a master tells the other masters of all sites about its options. Together with the stored settings, a report
  * determines which values that master uses (settings_rules.h). This code does no I/O. */
-#ifndef LOGSHIP_MASTER_SETTINGS_SETTINGS_REPORT_H
-#define LOGSHIP_MASTER_SETTINGS_SETTINGS_REPORT_H
+#pragma once
 
 #include "master/members/peer_status.h"
 #include "master/settings/settings.h"
@@ -24,5 +23,3 @@ uint64_t setting_digest(const char *text);
 void settings_report_write(const struct settings_report *r, char out[SETTINGS_REPORT_TEXT]);
 /* Returns false if the text is damaged, or empty like that of a version without cluster settings. */
 bool settings_report_read(struct str text, struct settings_report *out);
-
-#endif

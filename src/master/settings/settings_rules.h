@@ -2,8 +2,7 @@
  *
  * The later decision wins. Applying a setting supersedes the options that the masters have at that time. An option that
  * is added, changed or removed afterwards counts on its own master, and is adopted once all masters agree on it. */
-#ifndef LOGSHIP_MASTER_SETTINGS_SETTINGS_RULES_H
-#define LOGSHIP_MASTER_SETTINGS_SETTINGS_RULES_H
+#pragma once
 
 #include "master/settings/settings_report.h"
 #include "master/settings/stored_settings.h"
@@ -51,5 +50,3 @@ void settings_adopt(struct stored_settings *s, const struct settings_masters *al
  * applied before, or are in `nulls`. */
 void settings_apply(struct stored_settings *s, const struct settings_masters *all,
                     const struct settings *document, uint64_t nulls);
-
-#endif

@@ -1,7 +1,6 @@
 /* The settings as the log stores them: each value, and how it came about. They are the value of a Secret
  * (actors/system/reserved_secrets.h) that only the masters can read. This code does no I/O. */
-#ifndef LOGSHIP_MASTER_SETTINGS_STORED_SETTINGS_H
-#define LOGSHIP_MASTER_SETTINGS_STORED_SETTINGS_H
+#pragma once
 
 #include "history/archive/private_secret.h"
 #include "master/settings/settings.h"
@@ -46,5 +45,3 @@ uint64_t stored_settings_adopted(const struct stored_settings *s);
  * setting without showing a value. */
 struct doc *stored_settings_to_secret(const struct stored_settings *s,
                                       const struct seal_keys *keys);
-
-#endif

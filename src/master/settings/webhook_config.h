@@ -1,7 +1,6 @@
 /* The kubeconfig of the audit webhook, as a setting. It must be self-contained, because a master must never read a file
  * or run a program that a document names. This code does no I/O. */
-#ifndef LOGSHIP_MASTER_SETTINGS_WEBHOOK_CONFIG_H
-#define LOGSHIP_MASTER_SETTINGS_WEBHOOK_CONFIG_H
+#pragma once
 
 #include "net/http_client/server_url.h"
 #include "net/tls/tls.h"
@@ -25,5 +24,3 @@ struct webhook_config {
 /* Parses and validates YAML or JSON. The caller must free *out even after a failure. */
 int webhook_config_parse(struct str text, struct webhook_config *out, struct error *err);
 void webhook_config_free(struct webhook_config *c);
-
-#endif

@@ -14,12 +14,9 @@
  * POST is restricted to the group system:masters, and with &dryRun=All it only checks the change. Its response has the
  * "site", the ID of the new "branch", the revision "afterRevision" at which it forks, and the number of its
  * "founders". The client may retry after 409 with the reason "Busy". */
-#ifndef LOGSHIP_MASTER_SITE_ENDPOINTS_SITES_ENDPOINT_H
-#define LOGSHIP_MASTER_SITE_ENDPOINTS_SITES_ENDPOINT_H
+#pragma once
 
 struct request;
 
 void site_link_serve(struct request *r);
 void sites_endpoint_serve(struct request *r);
-
-#endif

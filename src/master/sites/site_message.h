@@ -4,8 +4,7 @@
  * Both carry the sender's report, and its view of the sites if the receiver may have another one. A follower also asks
  * one master, its source, for the entries after its last one. The source holds that request until it has such entries,
  * for at most SITE_HOLD_MS, so that the follower can tell an idle cluster from a silent one. */
-#ifndef LOGSHIP_MASTER_SITES_SITE_MESSAGE_H
-#define LOGSHIP_MASTER_SITES_SITE_MESSAGE_H
+#pragma once
 
 #include "history/sites/site_file.h"
 #include "master/members/peer_status.h"
@@ -92,5 +91,3 @@ struct site_message {
 void site_problems_fit(struct str lines, char out[SITE_PROBLEMS_MAX]);
 void site_message_write(const struct site_message *m, struct buf *out);
 int site_message_read(struct str bytes, struct site_message *out, struct error *err);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * Like the rest of the core, this code has no socket or thread of its own. All functions run on the core thread, and
  * those that a core calls on its own accept NULL, which stands for a master without sites. */
-#ifndef LOGSHIP_MASTER_SITES_SITES_H
-#define LOGSHIP_MASTER_SITES_SITES_H
+#pragma once
 
 #include "history/sites/site_start.h"
 #include "master/core.h"
@@ -173,5 +172,3 @@ struct site_change {
 };
 /* `done` may be called before this function returns. */
 void sites_change(struct sites *s, struct site_change *c);
-
-#endif

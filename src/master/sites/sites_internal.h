@@ -1,6 +1,5 @@
 /* The state that the files of this directory share. The simulation reads it too. */
-#ifndef LOGSHIP_MASTER_SITES_SITES_INTERNAL_H
-#define LOGSHIP_MASTER_SITES_SITES_INTERNAL_H
+#pragma once
 
 #include "history/replay/keyframe_masters.h"
 #include "master/sites/site_message.h"
@@ -179,5 +178,3 @@ void site_fitness_put_problems(struct sites *s, struct buf *lines);
 /* --- site_changes.c --- */
 /* On the leader, writes the sites Secret if the masters or the branch have changed. */
 void site_changes_tick(struct sites *s);
-
-#endif

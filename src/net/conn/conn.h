@@ -5,8 +5,7 @@
  * the owner makes. Writes are buffered and passed to TLS and the kernel once per loop iteration, so ten small writes
  * cost one TLS record and one system call. Data that the kernel does not accept stays queued as plaintext
  * (conn_queued), and the owner must limit how much it queues. */
-#ifndef LOGSHIP_NET_CONN_CONN_H
-#define LOGSHIP_NET_CONN_CONN_H
+#pragma once
 
 #include "base/buf.h"
 #include "net/tls/tls.h"
@@ -148,5 +147,3 @@ const char *conn_listener_address(const struct conn_listener *l);
 void conn_listener_accept_socket(struct conn_listener *l, int fd, const char *address);
 /* Stops listening, and later calls `closed` unless it is NULL. Connections that were already accepted stay open. */
 void conn_listener_close(struct conn_listener *l, void (*closed)(void *arg), void *arg);
-
-#endif

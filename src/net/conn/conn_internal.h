@@ -1,7 +1,6 @@
 /* Declarations shared by the files in src/net/conn: conn.c (states and deadlines), conn_connect.c, conn_listen.c,
  * conn_io.c (reading and writing), conn_tls.c, conn_pair.c (in-process connections) and conn_address.c. */
-#ifndef LOGSHIP_NET_CONN_CONN_INTERNAL_H
-#define LOGSHIP_NET_CONN_CONN_INTERNAL_H
+#pragma once
 
 #include "net/conn/conn.h"
 #include "net/conn/conn_loop.h"
@@ -131,5 +130,3 @@ bool address_from_ip(const char *host, const char *port, struct sockaddr_storage
 int address_lookup(uv_loop_t *loop, uv_getaddrinfo_t *request, uv_getaddrinfo_cb done,
                    const char *host, const char *port);
 void address_format(const struct sockaddr *sa, char out[64]);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * The state is created for the first user of a loop and freed after the last one. Any thread may call conn_loop_get.
  * All other functions must be called on the loop's thread. */
-#ifndef LOGSHIP_NET_CONN_CONN_LOOP_H
-#define LOGSHIP_NET_CONN_CONN_LOOP_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/list.h"
@@ -46,5 +45,3 @@ void conn_loop_lend_buffer(struct conn_loop *cl, struct buf *b);
 /* Empties `b` and takes its memory. The memory is wiped and kept as a spare, or freed if it exceeds the limits for
  * spares. */
 void conn_loop_reclaim_buffer(struct conn_loop *cl, struct buf *b);
-
-#endif

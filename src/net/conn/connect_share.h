@@ -1,5 +1,4 @@
-#ifndef LOGSHIP_NET_CONN_CONNECT_SHARE_H
-#define LOGSHIP_NET_CONN_CONNECT_SHARE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -12,5 +11,3 @@ static inline uint64_t connect_share_ms(uint64_t left_ms, unsigned addresses)
     if (share < LEAST_MS) share = LEAST_MS;
     return share < left_ms ? share : left_ms;
 }
-
-#endif

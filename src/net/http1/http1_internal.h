@@ -4,8 +4,7 @@
  *   http1_line_ends.c     validates the bytes between the parts of a request
  *   http1_llhttp.c        connects llhttp, if the build defines LOGSHIP_LLHTTP
  *   http1_http_parser.c   connects http_parser otherwise */
-#ifndef LOGSHIP_NET_HTTP1_HTTP1_INTERNAL_H
-#define LOGSHIP_NET_HTTP1_HTTP1_INTERNAL_H
+#pragma once
 
 #include "base/mem.h"
 #include "net/http1/http1_parser.h"
@@ -32,5 +31,3 @@ bool http1_line_ends_skip(struct http1_line_ends *l, const char *to);
 /* Validates the separator bytes before the piece, and then moves the cursor past it. Returns false if the request is
  * malformed. */
 bool http1_line_ends_content(struct http1_line_ends *l, enum http1_part part, struct str piece);
-
-#endif

@@ -3,8 +3,7 @@
  * The syntax is read by llhttp, or by its predecessor http_parser on systems that lack llhttp. Everything that decides
  * where a request ends is checked in the same way for both. Responses may have bare line feeds and folded headers,
  * because the small servers that probes and proxies talk to send them. */
-#ifndef LOGSHIP_NET_HTTP1_HTTP1_PARSER_H
-#define LOGSHIP_NET_HTTP1_HTTP1_PARSER_H
+#pragma once
 
 #include "base/str.h"
 
@@ -81,5 +80,3 @@ void http1_begin(struct http1_parser *p, enum http1_kind kind, const struct http
 enum http1_result http1_parse(struct http1_parser *p, const char *bytes, size_t n, size_t *used);
 /* Returns the method's name as a static string, or NULL if the method is unknown. */
 const char *http1_method(struct str text);
-
-#endif

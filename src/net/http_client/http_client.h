@@ -1,7 +1,6 @@
 /* A small HTTP/1.1 client on a libuv loop. It is used between masters and nodes, by the command-line tools and by the
  * benchmarks. Responses are streamed to callbacks on the loop's thread. */
-#ifndef LOGSHIP_NET_HTTP_CLIENT_HTTP_CLIENT_H
-#define LOGSHIP_NET_HTTP_CLIENT_HTTP_CLIENT_H
+#pragma once
 
 #include "net/tls/tls.h"
 
@@ -102,5 +101,3 @@ int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const ch
                       struct buf *out, struct error *err);
 /* Returns the header lines of the last response, as http_call_headers does. They are valid until the next call. */
 struct str http_fetcher_headers(const struct http_fetcher *fetcher);
-
-#endif

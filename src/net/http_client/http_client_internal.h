@@ -1,7 +1,6 @@
 /* Declarations shared by the files in src/net/http_client: http_client.c (the connection and its queue of calls),
  * http_call.c (one call), http_dial.c (tunneled connections) and http_response.c (the response parser). */
-#ifndef LOGSHIP_NET_HTTP_CLIENT_HTTP_CLIENT_INTERNAL_H
-#define LOGSHIP_NET_HTTP_CLIENT_HTTP_CLIENT_INTERNAL_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/list.h"
@@ -80,5 +79,3 @@ void http_response_begin(struct http_response *r, struct http_call *call);
 /* Parses `n` bytes of the response, where n == 0 signals the end of the stream. Returns false if the response is
  * malformed. If r->complete is set afterward, the response ended after *used bytes. */
 bool http_response_parse(struct http_response *r, const char *bytes, size_t n, size_t *used);
-
-#endif

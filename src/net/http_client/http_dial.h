@@ -4,8 +4,7 @@
  *
  * A dialer chooses the routes (struct http_route). It tries them one at a time until one succeeds or it gives up.
  * Everything runs on the event loop's thread. */
-#ifndef LOGSHIP_NET_HTTP_CLIENT_HTTP_DIAL_H
-#define LOGSHIP_NET_HTTP_CLIENT_HTTP_DIAL_H
+#pragma once
 
 #include "net/tls/tls.h"
 
@@ -60,5 +59,3 @@ void http_dial_fail(struct http_dial *d, int code, const char *text);
 /* Gives a new client an open connection to its server, which the caller has established in some other way. The client
  * takes ownership of the connection, and its first call must follow immediately. */
 void http_client_adopt(struct http_client *hc, struct conn *c);
-
-#endif

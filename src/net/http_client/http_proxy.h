@@ -1,7 +1,6 @@
 /* Lets an HTTPS client reach its server through an HTTP proxy, with the CONNECT method. TLS runs end to end, so the
  * proxy sees only the server's address. */
-#ifndef LOGSHIP_NET_HTTP_CLIENT_HTTP_PROXY_H
-#define LOGSHIP_NET_HTTP_CLIENT_HTTP_PROXY_H
+#pragma once
 
 #include "base/buf.h"
 #include "net/http_client/http_dial.h"
@@ -25,5 +24,3 @@ void http_proxy_free(struct http_proxy *p);
 bool http_proxy_exempts(struct str no_proxy, const char *address);
 /* Returns the value of HTTPS_PROXY, or NULL if that is not set or NO_PROXY exempts the server. */
 const char *http_proxy_from_environment(const char *address);
-
-#endif

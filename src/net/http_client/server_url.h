@@ -1,6 +1,5 @@
 /* Splits the URL of an HTTP server into what a client needs. This code does no I/O. */
-#ifndef LOGSHIP_NET_HTTP_CLIENT_SERVER_URL_H
-#define LOGSHIP_NET_HTTP_CLIENT_SERVER_URL_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -20,5 +19,3 @@ const char *server_url_target(const char *text);
 bool server_url_is_plain(const char *text);
 /* Appends a header line for Basic authentication. `login` is the percent-encoded USER:PASSWORD from a URL. */
 void server_url_put_login(const char *header, struct str login, struct buf *headers);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * Hop-by-hop headers are not forwarded. Neither are the client's credentials, which were meant for this server. All
  * calls and callbacks run on the event loop's thread, and callbacks come from the loop. */
-#ifndef LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_H
-#define LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_H
+#pragma once
 
 #include "net/http_server/http_server.h"
 
@@ -91,5 +90,3 @@ void http_forward_bytes(struct http_exchange *x, const struct http_forward_optio
 
 /* Returns whether the client requests a protocol upgrade, and stores the protocol's name in *to. */
 bool http_wants_upgrade(const struct http_exchange *x, struct str *to);
-
-#endif

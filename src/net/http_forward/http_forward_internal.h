@@ -4,8 +4,7 @@
  *   http_join.c       copies between the two connections after a protocol upgrade
  *   http_bytes.c      connects a client to a TCP port that does not speak HTTP
  *   http_headers.c    decides which headers are forwarded */
-#ifndef LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_INTERNAL_H
-#define LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_INTERNAL_H
+#pragma once
 
 #include "net/conn/conn.h"
 #include "net/http_client/http_client.h"
@@ -53,5 +52,3 @@ bool http_name_is_among(const char *const *names, struct str name);
 void http_headers_filter(struct str lines, const char *const *without, struct buf *out);
 /* Returns whether the comma-separated list contains the word, ignoring case. */
 bool http_list_has(struct str list, struct str word);
-
-#endif

@@ -9,8 +9,7 @@
  * RST_STREAM, SETTINGS and CONTINUATION frames. A handler's output is buffered in its stream until the client can
  * accept it. Frames are generated only in the connection's callbacks, so an exchange never ends inside a call that its
  * handler makes. */
-#ifndef LOGSHIP_NET_HTTP_SERVER_HTTP2_H
-#define LOGSHIP_NET_HTTP_SERVER_HTTP2_H
+#pragma once
 
 #include "net/http_server/http_server_internal.h"
 
@@ -108,5 +107,3 @@ void http2_stream_end(struct http_exchange *x);
 void http2_stream_break(struct http_exchange *x);
 void http2_abort(struct http_exchange *x);
 size_t http2_queued(const struct http_exchange *x);
-
-#endif

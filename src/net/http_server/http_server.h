@@ -27,8 +27,7 @@
  *
  * A malformed request gets 400, and its connection is closed. Errors that the server generates itself have a Kubernetes
  * Status object as their body. */
-#ifndef LOGSHIP_NET_HTTP_SERVER_HTTP_SERVER_H
-#define LOGSHIP_NET_HTTP_SERVER_HTTP_SERVER_H
+#pragma once
 
 #include "base/buf.h"
 #include "net/tls/tls.h"
@@ -215,5 +214,3 @@ void http_raw_close(struct http_raw *r);
 
 /* Returns a Kubernetes Status object for a failure, as one line of JSON. The caller frees the result with mem_free. */
 char *http_failure_body(int status, const char *reason, const char *message);
-
-#endif

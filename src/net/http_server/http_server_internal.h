@@ -12,8 +12,7 @@
  *   http_websocket.c   streams responses over WebSockets
  *   http_raw.c         handles connections that a handler has taken over
  *   http2_*.c          handle HTTP/2 connections (http2.h) */
-#ifndef LOGSHIP_NET_HTTP_SERVER_HTTP_SERVER_INTERNAL_H
-#define LOGSHIP_NET_HTTP_SERVER_HTTP_SERVER_INTERNAL_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/list.h"
@@ -225,5 +224,3 @@ int http_incomplete_grow(struct http_session *s);
 int http_incomplete_set(struct http_session *s, size_t bytes);
 /* Removes the session from the accounting of incomplete requests. It may be called more than once. */
 void http_incomplete_end(struct http_session *s);
-
-#endif

@@ -1,6 +1,5 @@
 /* Lets the HTTP server take part in tunnels (net/conn/conn.h). */
-#ifndef LOGSHIP_NET_HTTP_SERVER_HTTP_TUNNEL_H
-#define LOGSHIP_NET_HTTP_SERVER_HTTP_TUNNEL_H
+#pragma once
 
 struct conn;
 struct http_raw;
@@ -11,5 +10,3 @@ struct http_server;
 void http_server_accept_tunnel(struct http_server *s, struct conn *tunnel);
 /* Applies conn_set_tunneled to a connection that a handler has taken over. */
 void http_raw_set_tunneled(struct http_raw *r);
-
-#endif

@@ -1,7 +1,6 @@
 /* The WebSocket handshake, for handlers that take over a connection (http_hijack) and implement the WebSocket protocol
  * on it themselves. */
-#ifndef LOGSHIP_NET_HTTP_SERVER_HTTP_WEBSOCKET_H
-#define LOGSHIP_NET_HTTP_SERVER_HTTP_WEBSOCKET_H
+#pragma once
 
 #include "net/http_server/http_server.h"
 
@@ -9,5 +8,3 @@
  * empty for none. */
 void http_websocket_put_handshake(const struct http_exchange *x, struct str protocol,
                                   struct buf *out);
-
-#endif

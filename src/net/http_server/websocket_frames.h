@@ -1,7 +1,6 @@
 /* Reads and writes WebSocket frames (RFC 6455) on the server side. The reader returns the payload of a message in
  * pieces as it arrives, so it does not have to buffer messages, however long they are. This code does no I/O. */
-#ifndef LOGSHIP_NET_HTTP_SERVER_WEBSOCKET_FRAMES_H
-#define LOGSHIP_NET_HTTP_SERVER_WEBSOCKET_FRAMES_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -53,5 +52,3 @@ struct websocket_event websocket_read(struct websocket_reader *r, struct str *in
 void websocket_put_header(enum websocket_opcode opcode, size_t length, struct buf *out);
 void websocket_put_frame(enum websocket_opcode opcode, struct str payload, struct buf *out);
 void websocket_put_close(int code, struct buf *out);
-
-#endif

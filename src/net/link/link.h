@@ -19,8 +19,7 @@
  *   - A frame that holds only the number closes that link.
  *   - The accepting side may ask its peer to send fewer frames, with a frame for number 0 that holds the byte 1.
  *     The byte 0 lifts the request. Urgent frames may always be sent. */
-#ifndef LOGSHIP_NET_LINK_LINK_H
-#define LOGSHIP_NET_LINK_LINK_H
+#pragma once
 
 #include "net/tls/tls.h"
 
@@ -123,5 +122,3 @@ void link_listener_throttle(struct link_listener *ll, bool hold);
 /* Stops listening, and calls `closed` later. With options->shared, that call comes only after all accepted connections
  * have ended. */
 void link_listener_close(struct link_listener *ll, void (*closed)(void *arg), void *arg);
-
-#endif

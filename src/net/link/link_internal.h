@@ -1,7 +1,6 @@
 /* Declarations shared by link.c (frames on a connection), link_bundle.c (multiplexing many links over one connection)
  * and link_pool.c (choosing the connection for an outgoing link). */
-#ifndef LOGSHIP_NET_LINK_INTERNAL_H
-#define LOGSHIP_NET_LINK_INTERNAL_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/list.h"
@@ -114,5 +113,3 @@ bool link_pool_join(struct link_pool *p, struct link *l, const char *address,
                     const struct link_options *options);
 /* Gives each link of the bundle a dedicated connection, because the peer does not support multiplexing. */
 void link_pool_fall_back(struct link_bundle *b);
-
-#endif

@@ -1,7 +1,6 @@
 /* A blocking client for one S3 bucket. It uses only the four operations that every S3-compatible server has:
  * PutObject, GetObject, DeleteObject and ListObjectsV2. Any thread may use a client, but only one at a time. */
-#ifndef LOGSHIP_NET_S3_S3_CLIENT_H
-#define LOGSHIP_NET_S3_S3_CLIENT_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -48,5 +47,3 @@ int s3_delete(struct s3_client *s, const char *key, struct error *err);
  * neither the prefix nor a trailing slash. `stamp` is a hash of the object's size, ETag and time. */
 int s3_list(struct s3_client *s, const char *prefix,
             void (*each)(void *ctx, struct str name, uint64_t stamp), void *ctx, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Decides what a response of S3 means, and whether and when to repeat the request. This code does no I/O. */
-#ifndef LOGSHIP_NET_S3_S3_RETRY_H
-#define LOGSHIP_NET_S3_S3_RETRY_H
+#pragma once
 
 #include "base/str.h"
 
@@ -25,5 +24,3 @@ struct s3_attempts {
 };
 /* Returns the pause before the next attempt, or 0 if there is none. `random` spreads parallel requests over time. */
 unsigned s3_retry_pause_ms(enum s3_outcome last, const struct s3_attempts *a, uint32_t random);
-
-#endif

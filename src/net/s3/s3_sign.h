@@ -1,6 +1,5 @@
 /* Signs requests to S3 with AWS Signature Version 4. This code does no I/O. */
-#ifndef LOGSHIP_NET_S3_S3_SIGN_H
-#define LOGSHIP_NET_S3_S3_SIGN_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -19,5 +18,3 @@ struct s3_request {
 
 /* Appends the header lines that authenticate the request. The caller sends the Host header itself. */
 void s3_sign(const struct s3_request *r, const struct s3_credentials *c, struct buf *headers);
-
-#endif

@@ -1,7 +1,6 @@
 /* Extracts values from the XML documents with which S3 answers. Those use only plain elements and character references,
  * so this is not a general XML parser. It does no I/O. */
-#ifndef LOGSHIP_NET_S3_S3_XML_H
-#define LOGSHIP_NET_S3_S3_XML_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -11,5 +10,3 @@ bool s3_xml_next(struct str *rest, const char *name, struct str *content);
 /* Appends the text of the first element with this name, with its character references resolved, and terminates `out`
  * with a NUL. Returns false if there is no such element. */
 bool s3_xml_text(struct str document, const char *name, struct buf *out);
-
-#endif

@@ -7,8 +7,7 @@
  * trusts only the new CA rejects certificates that the old CA signed.
  *
  * Only one thread at a time may use a struct authority. */
-#ifndef LOGSHIP_NET_TLS_AUTHORITY_H
-#define LOGSHIP_NET_TLS_AUTHORITY_H
+#pragma once
 
 #include "net/tls/key_list.h"
 #include "net/tls/pki.h"
@@ -66,5 +65,3 @@ int authority_change_names(const struct authority *a, struct key_list *holder,
  *   - Its certificate is in the last third of its lifetime or in its last 45 days, and the CA expires later. */
 bool authority_needs_reissue(const struct key_list *trusted, const struct key_list *holder,
                              int64_t now_s);
-
-#endif

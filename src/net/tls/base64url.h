@@ -1,6 +1,5 @@
 /* The URL-safe Base64 without padding that JSON Web Tokens and JSON Web Keys use. */
-#ifndef LOGSHIP_NET_TLS_BASE64URL_H
-#define LOGSHIP_NET_TLS_BASE64URL_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -8,5 +7,3 @@
 void base64url_encode(const void *bytes, size_t n, struct buf *out);
 /* Appends the decoded bytes. Returns false, and appends nothing, unless the text is their one valid encoding. */
 bool base64url_decode(struct str text, struct buf *out);
-
-#endif

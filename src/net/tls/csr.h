@@ -1,6 +1,5 @@
 /* Reads, creates and signs certificate signing requests (CSRs, PKCS #10 in PEM format). */
-#ifndef LOGSHIP_NET_TLS_CSR_H
-#define LOGSHIP_NET_TLS_CSR_H
+#pragma once
 
 #include "base/buf.h"
 #include "net/tls/key_list.h"
@@ -48,5 +47,3 @@ struct csr_grant {
 /* Issues a certificate with the subject and alternative names of the CSR, and appends it in PEM format. */
 int csr_sign(const struct csr_ca *ca, const struct csr *c, const struct csr_grant *grant,
              struct buf *pem, struct error *err);
-
-#endif

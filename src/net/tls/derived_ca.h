@@ -3,8 +3,7 @@
  * stored or distributed.
  *
  * Neither certificate expires. The client key is generated each time and exists only in memory. */
-#ifndef LOGSHIP_NET_TLS_DERIVED_CA_H
-#define LOGSHIP_NET_TLS_DERIVED_CA_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -26,5 +25,3 @@ static inline const struct derived_ca *derived_ca_latest(const struct derived_ca
 int derived_ca_make(struct derived_ca *out, struct str secret, const char *name, const char *client,
                     struct error *err);
 void derived_ca_free(struct derived_ca *ca);
-
-#endif

@@ -1,8 +1,7 @@
 /* Verifies JSON Web Tokens that somebody else has signed, with the keys that the issuer publishes as a JSON Web Key Set
  * (RFC 7515, 7517 and 7518). Only the asymmetric algorithms that Kubernetes accepts are supported. This code does no
  * I/O. */
-#ifndef LOGSHIP_NET_TLS_JWKS_H
-#define LOGSHIP_NET_TLS_JWKS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -34,5 +33,3 @@ size_t jwks_count(const struct jwks *keys);
 void jwks_free(struct jwks *keys); /* The argument may be NULL. */
 /* Returns whether one of the keys has signed the token. */
 bool jwks_verify(const struct jwks *keys, const struct jws *t);
-
-#endif

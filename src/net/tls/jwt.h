@@ -2,8 +2,7 @@
  *
  * A key file may hold several keys. The first one signs, and tokens signed by any of them are valid. Any thread may use
  * a jwt_key, even while another thread reloads it. */
-#ifndef LOGSHIP_NET_TLS_JWT_H
-#define LOGSHIP_NET_TLS_JWT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -32,5 +31,3 @@ void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out);
 bool jwt_verify(const struct jwt_key *k, struct str token, struct buf *claims);
 /* Returns the index of the key that the token's header names, or -1 if there is none. It does not verify the token. */
 int jwt_key_index(const struct jwt_key *k, struct str token);
-
-#endif

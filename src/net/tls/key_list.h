@@ -1,8 +1,7 @@
 /* The contents of a PEM file, as a list of private keys and a list of certificates, both in file order. If a file has
  * several keys, the first one signs and the others are still accepted. A zeroed key_list is empty. Only one thread at a
  * time may use a list. */
-#ifndef LOGSHIP_NET_TLS_KEY_LIST_H
-#define LOGSHIP_NET_TLS_KEY_LIST_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -46,5 +45,3 @@ void key_list_insert_certificate(struct key_list *l, unsigned at, struct x509_st
 void key_list_drop_certificate(struct key_list *l, unsigned at);
 /* Returns the index of the first certificate for this key, or -1 if there is none. */
 int key_list_find_certificate(const struct key_list *l, const struct evp_pkey_st *key);
-
-#endif

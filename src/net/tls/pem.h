@@ -1,6 +1,5 @@
 /* Reads and writes certificates and private keys in PEM files. This header is internal to src/net/tls. */
-#ifndef LOGSHIP_NET_TLS_PEM_H
-#define LOGSHIP_NET_TLS_PEM_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -28,5 +27,3 @@ bool pem_write(int fd, X509 *cert, EVP_PKEY *key);
 /* Appends the DNS names and common names of the first certificate in the PEM text, in lowercase and separated by
  * spaces. */
 void pem_put_host_names(struct str certificate, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Creates the cluster's CA and issues certificates from it (X.509 v3, in PEM files). Issued certificates are valid
  * for both server and client authentication. */
-#ifndef LOGSHIP_NET_TLS_PKI_H
-#define LOGSHIP_NET_TLS_PKI_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -48,5 +47,3 @@ bool pki_is_for_host(struct str certificate, struct str host);
 /* Returns true if both PEM texts hold a certificate and the certificates show that different keys signed them. Returns
  * false if that cannot be determined. */
 bool pki_issuers_differ(struct str one, struct str other);
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers for building certificates, shared by pki.c, csr.c, authority.c and derived_ca.c. */
-#ifndef LOGSHIP_NET_TLS_PKI_INTERNAL_H
-#define LOGSHIP_NET_TLS_PKI_INTERNAL_H
+#pragma once
 
 #include <openssl/x509v3.h>
 #include <stdbool.h>
@@ -28,5 +27,3 @@ X509 *pki_ca_new(const X509_NAME *subject, EVP_PKEY *key, X509 *issuer, EVP_PKEY
  * failure. */
 X509 *pki_leaf_new(const X509_NAME *subject, GENERAL_NAMES *names, EVP_PKEY *key, unsigned days,
                    X509 *issuer, EVP_PKEY *issuer_key);
-
-#endif

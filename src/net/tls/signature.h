@@ -1,7 +1,6 @@
 /* Signs and verifies short texts, using keys in PEM files as `openssl genpkey` writes them. Ed25519 is the usual
  * choice. RSA and ECDSA keys sign with SHA-256. */
-#ifndef LOGSHIP_NET_TLS_SIGNATURE_H
-#define LOGSHIP_NET_TLS_SIGNATURE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -20,5 +19,3 @@ int signature_make(const struct signature_key *k, struct str text, struct buf *o
                    struct error *err);
 /* Returns whether `base64` is a valid signature of `text` by this key. */
 bool signature_check(const struct signature_key *k, struct str text, struct str base64);
-
-#endif

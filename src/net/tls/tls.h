@@ -2,8 +2,7 @@
  *
  * A tls_config holds a certificate, its key, and the CA that peers are verified against, which need not be a root CA.
  * Any thread may use it, even while another thread refreshes it. pki.h issues the certificates. */
-#ifndef LOGSHIP_NET_TLS_TLS_H
-#define LOGSHIP_NET_TLS_TLS_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -83,5 +82,3 @@ enum { TLS_ORGANIZATIONS_MAX = 1000 };
  * call tls_peer_clear on *out, even after a failure. */
 int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err);
 void tls_peer_clear(struct tls_peer *peer);
-
-#endif

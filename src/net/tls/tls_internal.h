@@ -1,6 +1,5 @@
 /* Creates TLS sessions for connections, and converts OpenSSL errors. This header is internal to src/net. */
-#ifndef LOGSHIP_NET_TLS_TLS_INTERNAL_H
-#define LOGSHIP_NET_TLS_TLS_INTERNAL_H
+#pragma once
 
 #include "net/tls/tls.h"
 
@@ -43,5 +42,3 @@ int tls_error(struct error *err, int code, const char *what);
 /* Sets `err` after OpenSSL has failed to read a file. The message says whether the file is missing, is unreadable, or
  * does not contain `wanted`, such as "certificate" or "private key". */
 int tls_file_error(struct error *err, const char *path, const char *wanted);
-
-#endif

@@ -32,8 +32,7 @@
  *
  * Unless a comment says otherwise, everything here is used only on the agent's loop thread. A job on a worker thread
  * has its own copy of the data that it needs. */
-#ifndef LOGSHIP_NODE_AGENT_H
-#define LOGSHIP_NODE_AGENT_H
+#pragma once
 
 #include "base/histogram.h"
 #include "base/map.h"
@@ -474,5 +473,3 @@ void agent_event_start_failed(const struct agent_pod *p, const struct worker_con
 /* Makes the container's status show what its start is waiting for. Any thread may call it. */
 void agent_pod_waits(struct agent *a, const struct pod_brief *p, const char *container,
                      const char *text);
-
-#endif

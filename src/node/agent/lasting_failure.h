@@ -1,7 +1,6 @@
 /* Tells a failure that lasts from one that the next attempt resolves, for work that is repeated about once a minute.
  * These functions do no I/O. */
-#ifndef LOGSHIP_NODE_AGENT_LASTING_FAILURE_H
-#define LOGSHIP_NODE_AGENT_LASTING_FAILURE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -14,5 +13,3 @@ struct lasting_failure {
 /* Records an attempt. `error` is empty if it has succeeded. `now_ms` must not be 0. */
 void lasting_failure_note(struct lasting_failure *f, const char *error, uint64_t now_ms);
 void lasting_failure_free(struct lasting_failure *f);
-
-#endif

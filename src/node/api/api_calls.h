@@ -3,8 +3,7 @@
  *
  * The error carries the masters' message. Its code is E_NOTFOUND for 404, E_DENIED for 401 and 403, E_CONFLICT for 409,
  * E_INVALID for 422, and E_IO otherwise. If `api` is NULL, the calls return E_UNSUPPORTED. */
-#ifndef LOGSHIP_NODE_API_API_CALLS_H
-#define LOGSHIP_NODE_API_API_CALLS_H
+#pragma once
 
 #include "node/api/node_api.h"
 #include "proto/codec/mp.h"
@@ -26,5 +25,3 @@ struct api_token_request {
 /* Requests a service account token. On success, `answer` holds a TokenRequest whose status.token is set. */
 int api_request_token(struct node_api *api, const struct api_token_request *token_request,
                       struct buf *answer, struct error *err);
-
-#endif

@@ -4,8 +4,7 @@
  * After each welcome message, and again before a token expires, the masters send the node a bearer token and the
  * addresses of their API servers. The loop thread passes these on with node_api_welcome. API calls block, so they are
  * meant for worker threads; any number of them may run concurrently. */
-#ifndef LOGSHIP_NODE_API_NODE_API_H
-#define LOGSHIP_NODE_API_NODE_API_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -42,5 +41,3 @@ int node_api_call(struct node_api *api, const char *method, const char *path, st
  * the masters have not granted the node access yet. */
 bool node_api_access(struct node_api *api, unsigned turn, struct buf *address, struct buf *headers);
 struct tls_config *node_api_tls(struct node_api *api);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * The containerd process outlives the agent, because containers write their logs through it. The next agent with the
  * same directory finds it again. All functions block. */
-#ifndef LOGSHIP_NODE_CRI_CONTAINERD_H
-#define LOGSHIP_NODE_CRI_CONTAINERD_H
+#pragma once
 
 #include "base/error.h"
 #include "node/host/pod_network/pod_device.h"
@@ -41,5 +40,3 @@ int containerd_set_network(const struct containerd_options *options, struct erro
 void containerd_trim_log(const char *dir);
 /* Stops the node's containerd with all of its containers, and removes its mounts. The images are kept. */
 int containerd_stop(const char *dir, struct error *err);
-
-#endif

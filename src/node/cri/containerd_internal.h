@@ -8,8 +8,7 @@
  *                     the path of a socket must be short
  *
  * On an installed node, STABLE_SOCKET is a link to the socket. */
-#ifndef LOGSHIP_NODE_CRI_CONTAINERD_INTERNAL_H
-#define LOGSHIP_NODE_CRI_CONTAINERD_INTERNAL_H
+#pragma once
 
 #include "base/buf.h"
 #include "node/cri/containerd.h"
@@ -53,5 +52,3 @@ int containerd_configure(const struct containerd *c, const struct containerd_opt
  * the node, which routes between the pods. The network is named after the node's device (pod_device.h), so that nodes
  * on the same machine have separate networks. The function does no I/O. */
 void network_conf(const struct pod_network *n, const char *addresses_dir, struct buf *json);
-
-#endif

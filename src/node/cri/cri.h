@@ -4,8 +4,7 @@
  * Each call blocks its thread, and any number of threads may call concurrently. When a call is interrupted by its
  * deadline or by `cancel`, the runtime also abandons the work, so each method has a long default deadline. List,
  * Status, Stop and Remove calls are safe to retry. After a failed Run, Create or Start call, check the lists first. */
-#ifndef LOGSHIP_NODE_CRI_CRI_H
-#define LOGSHIP_NODE_CRI_CRI_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -80,5 +79,3 @@ void cri_answer_free(void *answer); /* `answer` may be NULL. */
 /* Appends the number, failures and durations of this process's CRI calls, under the kubelet's metric names
  * (base/metric_text.h). Any thread may call it. */
 void cri_put_metrics(struct buf *out);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Each call opens its own connection, which costs a fraction of a millisecond. A call blocks its thread, and any number
  * of calls may run concurrently. Closing the connection tells the server to abandon the work. */
-#ifndef LOGSHIP_NODE_CRI_GRPC_H
-#define LOGSHIP_NODE_CRI_GRPC_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -35,5 +34,3 @@ struct grpc_request {
  * E_DENIED, E_TOOBIG and E_UNSUPPORTED (no such method) reflect the server's status, and carry its message. Every other
  * failure is E_IO. */
 int grpc_call(const struct grpc_request *request, struct buf *answer, struct error *err);
-
-#endif

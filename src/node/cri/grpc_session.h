@@ -1,7 +1,6 @@
 /* The protocol state of one gRPC call. It produces the bytes to send and interprets the bytes that are received. It
  * does no I/O, so that tests and the fuzzer can feed it arbitrary bytes in arbitrary chunks. */
-#ifndef LOGSHIP_NODE_CRI_GRPC_SESSION_H
-#define LOGSHIP_NODE_CRI_GRPC_SESSION_H
+#pragma once
 
 #include "node/cri/grpc.h"
 
@@ -22,5 +21,3 @@ int grpc_session_status(const struct grpc_session *s);
 /* Appends the response message, or returns an error as described for grpc_call. If the session is not done yet, the
  * error says that the server disconnected. */
 int grpc_session_result(const struct grpc_session *s, struct buf *answer, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* The pause image, whose process (tools/pause.c) holds a pod's namespaces. It is a tar archive of an OCI layout that
  * the build embeds, so that nodes do not need a registry for it. */
-#ifndef LOGSHIP_NODE_CRI_PAUSE_IMAGE_H
-#define LOGSHIP_NODE_CRI_PAUSE_IMAGE_H
+#pragma once
 
 #include <stddef.h>
 
@@ -9,5 +8,3 @@
 extern const char pause_image_name[];
 extern const unsigned char pause_image[];
 extern const size_t pause_image_size;
-
-#endif

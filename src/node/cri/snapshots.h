@@ -1,7 +1,6 @@
 /* Mounts the root file system of a container that containerd has created, read-only and without starting the container.
  * CRI cannot do that, so this uses containerd's native API on the same socket. The call blocks. */
-#ifndef LOGSHIP_NODE_CRI_SNAPSHOTS_H
-#define LOGSHIP_NODE_CRI_SNAPSHOTS_H
+#pragma once
 
 #include "node/cri/cri.h"
 
@@ -22,5 +21,3 @@ struct overlay_layers {
 int overlay_layers_read(const Cri__SnapshotMount *mount, const char *prefix,
                         struct overlay_layers *out, struct error *err);
 void overlay_layers_free(struct overlay_layers *layers);
-
-#endif

@@ -10,8 +10,7 @@
  * Whatever a driver may have done is therefore undone, if necessary by a later agent.
  *
  * Any thread may call these functions. */
-#ifndef LOGSHIP_NODE_CSI_CSI_H
-#define LOGSHIP_NODE_CSI_CSI_H
+#pragma once
 
 #include "base/error.h"
 #include "base/map.h"
@@ -115,5 +114,3 @@ bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi
 /* Removes the node's own files from its kubelet directory, after csi_root_wipe. Files that drivers or an earlier
  * kubelet have stored there are kept. */
 void csi_root_remove(const char *dir);
-
-#endif

@@ -11,8 +11,7 @@
  *   request.c       gathers the inputs of driver calls: API objects, Secrets and tokens
  *   call.c          performs a single call to a driver
  *   paths.c, root.c manage the files under ROOT (the kubelet directory), and ROOT itself */
-#ifndef LOGSHIP_NODE_CSI_CSI_INTERNAL_H
-#define LOGSHIP_NODE_CSI_CSI_INTERNAL_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/list.h"
@@ -322,5 +321,3 @@ int csi_job_expand(struct csi_job *j, struct error *err);
 /* Measures the volume's usage if the driver supports that, and publishes the volume again if the CSIDriver sets
  * requiresRepublish. A failure to publish is also reported in an Event. */
 int csi_job_housekeeping(struct csi_job *j, struct error *err);
-
-#endif

@@ -15,8 +15,7 @@
  * succeeded.
  *
  * A failed call or a missing driver does not change the state, because the job of the state is simply retried. */
-#ifndef LOGSHIP_NODE_CSI_USE_STATE_H
-#define LOGSHIP_NODE_CSI_USE_STATE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -56,5 +55,3 @@ extern const struct csi_use_state_info csi_use_states[CSI_USE_STATE_LIMIT];
 /* Returns the state that follows the event. An event without a transition leaves the state unchanged and is not an
  * error, because pods repeat their requests and a job can finish after its use was released. */
 enum csi_use_state csi_use_state_after(enum csi_use_state state, enum csi_use_event event);
-
-#endif

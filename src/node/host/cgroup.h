@@ -1,7 +1,6 @@
 /* Manages the cgroups of pods, with cgroup v1 or v2. A pod's cgroup is the parent of the cgroups that the runtime
  * creates for its containers. The functions block, but only briefly. */
-#ifndef LOGSHIP_NODE_CGROUP_H
-#define LOGSHIP_NODE_CGROUP_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -78,5 +77,3 @@ void cgroup_read_details(const struct cgroups *c, const char *path, struct cgrou
 
 /* Converts a cgroup v2 weight back to the CPU shares that it stands for. */
 uint64_t cgroup_shares_of_weight(uint64_t weight);
-
-#endif

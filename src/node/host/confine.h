@@ -1,6 +1,5 @@
 /* Confines a process that only serves sockets, so that a memory error in it does not give away the machine. */
-#ifndef LOGSHIP_NODE_HOST_CONFINE_H
-#define LOGSHIP_NODE_HOST_CONFINE_H
+#pragma once
 
 #include "base/error.h"
 
@@ -23,5 +22,3 @@ struct confinement {
  * when the thread that started it ends. It can allocate memory, run an event loop, and use its descriptors and new TCP
  * and UDP sockets. Every other system call fails with ENOSYS. After an error, the process must exit. */
 int confine_process(struct confinement *out, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Counts and times what the node does, for its /metrics page and under the kubelet's names. The counters belong to the
  * process, and any thread may call these functions. */
-#ifndef LOGSHIP_NODE_HOST_COUNTERS_H
-#define LOGSHIP_NODE_HOST_COUNTERS_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -36,5 +35,3 @@ void counter_add(enum node_counter counter, uint64_t value, const char *labels, 
 /* Works like counter_add for a counter without labels. */
 void counter_add_plain(enum node_counter counter, uint64_t value);
 void counters_put_metrics(struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Opens connections for blocking clients on worker threads. One deadline covers everything that a call does, and a
  * descriptor can cancel the call early. */
-#ifndef LOGSHIP_NODE_DIAL_H
-#define LOGSHIP_NODE_DIAL_H
+#pragma once
 
 #include "base/error.h"
 
@@ -25,5 +24,3 @@ int dial_wait(const struct patience *p, int fd, short events, int most_ms, short
 /* Connects to the path of a Unix socket, or to an address such as "10.1.2.3:80" or "[fd00::1]:80", and stores a
  * non-blocking socket in *fd. Returns E_CLOSED, with the system's error text, if nothing listens there. */
 int dial(const char *address, const struct patience *p, int *fd, struct error *err);
-
-#endif

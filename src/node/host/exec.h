@@ -1,8 +1,7 @@
 /* Runs a program, such as runc or ctr, and waits for it to exit. The call blocks, so it must not be made on a loop
  * thread after startup. A program that exceeds its time limit is killed. The program inherits only the three standard
  * descriptors. */
-#ifndef LOGSHIP_NODE_EXEC_H
-#define LOGSHIP_NODE_EXEC_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -28,5 +27,3 @@ int exec_run(const char *const *argv, const struct exec_options *options, struct
  * are searched too, because PATH may lack them. A name that contains a slash is treated as a path. */
 char *exec_find(const char *name);
 #define EXEC(...) ((const char *const[]){__VA_ARGS__, NULL})
-
-#endif

@@ -1,6 +1,5 @@
 /* Measures file systems, and the space that a directory takes in its file system. The functions block. */
-#ifndef LOGSHIP_NODE_HOST_FS_USAGE_H
-#define LOGSHIP_NODE_HOST_FS_USAGE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,5 +17,3 @@ bool fs_measure(const char *path, struct fs_usage *out);
  * `with_root` is set. It follows no symbolic link and enters no other mount. Its cost grows with the number of
  * files. */
 bool fs_measure_tree(const char *dir, bool with_root, struct fs_usage *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads how many huge pages the machine has set aside. The function blocks. */
-#ifndef LOGSHIP_NODE_HOST_HUGE_PAGES_H
-#define LOGSHIP_NODE_HOST_HUGE_PAGES_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -8,5 +7,3 @@
 
 /* Appends a map with a quantity for each page size, such as {"hugepages-2Mi": "1Gi"}. `dir` is HUGE_PAGES_DIR. */
 void huge_pages_put(const char *dir, struct buf *out);
-
-#endif

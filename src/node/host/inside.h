@@ -1,7 +1,6 @@
 /* Opens paths under a directory without ever leaving that directory, even if another process concurrently replaces
  * subdirectories with symlinks. The calls block. */
-#ifndef LOGSHIP_NODE_INSIDE_H
-#define LOGSHIP_NODE_INSIDE_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -16,5 +15,3 @@ enum { INSIDE_KEEP = -1 };
  * `root`, which absolute ones never do. `make` is the mode with which missing directories are created, or INSIDE_KEEP
  * to create none. Returns E_DENIED if the path leaves `root`, and E_NOTFOUND if it does not exist. */
 int inside_open(int root, struct str path, int make, struct error *err);
-
-#endif

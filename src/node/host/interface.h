@@ -1,6 +1,5 @@
 /* Looks up the machine's network interfaces, and converts between struct ip and socket addresses. */
-#ifndef LOGSHIP_NODE_HOST_INTERFACE_H
-#define LOGSHIP_NODE_HOST_INTERFACE_H
+#pragma once
 
 #include "proto/scalar/address.h"
 
@@ -20,5 +19,3 @@ struct ip ip_of_socket(const struct sockaddr *sa);
 struct sockaddr_storage ip_to_socket(struct ip ip, uint16_t port);
 /* Returns the prefix length of a netmask, such as 24 for 255.255.255.0. */
 uint8_t ip_mask_bits(struct ip mask);
-
-#endif

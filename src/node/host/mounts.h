@@ -1,6 +1,5 @@
 /* Finds and removes the mounts under a directory of the node. The functions block. */
-#ifndef LOGSHIP_NODE_MOUNTS_H
-#define LOGSHIP_NODE_MOUNTS_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -34,5 +33,3 @@ void mount_points_parse(struct str mountinfo, const char *path, struct mount_poi
 void mount_detach(const char *path);
 /* Works like mount_detach, but takes an open descriptor of the mount point. */
 void mount_detach_fd(int fd);
-
-#endif

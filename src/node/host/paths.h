@@ -1,6 +1,5 @@
 /* Reads, writes and removes whole files, directory trees and mounts. The functions block. */
-#ifndef LOGSHIP_NODE_PATHS_H
-#define LOGSHIP_NODE_PATHS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -32,5 +31,3 @@ void mounts_remove_below(const char *dir);
 /* Returns whether the path is on a different device than its parent directory, which means that it is a mount point. A
  * bind mount within one file system is not detected. */
 bool mount_is(const char *path);
-
-#endif

@@ -1,7 +1,6 @@
 /* Measures the process IDs of the machine and of cgroups, and limits those of cgroups. The functions take paths from
  * cgroup_path. They block, but only briefly. */
-#ifndef LOGSHIP_NODE_HOST_PIDS_H
-#define LOGSHIP_NODE_HOST_PIDS_H
+#pragma once
 
 #include "node/host/cgroup.h"
 
@@ -20,5 +19,3 @@ int64_t pids_cgroup_limit(const struct cgroups *c, const char *path);
  * fail. A cgroup that does not exist is ignored. */
 int pids_cgroup_set_limit(const struct cgroups *c, const char *path, int64_t limit,
                           struct error *err);
-
-#endif

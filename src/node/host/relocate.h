@@ -1,7 +1,6 @@
 /* Gives a file or directory a second path while containers use it. The entry is moved and leaves a symbolic link
  * behind, or is bind-mounted if it cannot be moved. The functions block. */
-#ifndef LOGSHIP_NODE_HOST_RELOCATE_H
-#define LOGSHIP_NODE_HOST_RELOCATE_H
+#pragma once
 
 #include "base/error.h"
 
@@ -23,5 +22,3 @@ int relocate_bind(const char *from, const char *to, struct error *err);
 /* Makes `to` show the same entry as `from`, unless it already does. If `may_move` is set, moving is preferred, because
  * a container sees a later mount only if it has asked for mount propagation. Anything else at `to` is deleted. */
 int relocate_expose(const char *from, const char *to, bool may_move, struct error *err);
-
-#endif

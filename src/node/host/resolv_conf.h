@@ -1,7 +1,6 @@
 /* Finds the machine's resolv.conf, and splits its lines into words. Words are separated by whitespace, and lines may
  * end with CRLF. */
-#ifndef LOGSHIP_NODE_RESOLV_CONF_H
-#define LOGSHIP_NODE_RESOLV_CONF_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -19,5 +18,3 @@ int resolv_conf_for_pods(const char *given, bool has_cluster_dns, struct buf *ou
 
 /* Removes the next word from *line and stores it in *word. Returns false if the line has no more words. */
 bool resolv_conf_word(struct str *line, struct str *word);
-
-#endif

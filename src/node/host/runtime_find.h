@@ -1,6 +1,5 @@
 /* Finds an OCI runtime (runc, crun) that works on this machine, by running an empty container. */
-#ifndef LOGSHIP_NODE_RUNTIME_FIND_H
-#define LOGSHIP_NODE_RUNTIME_FIND_H
+#pragma once
 
 #include "base/error.h"
 
@@ -9,5 +8,3 @@
  * and *describe is its name and version, such as "runc://1.1.5". The caller frees both with mem_free. */
 int runtime_find(const char *wanted, const char *dir, char **path, char **describe,
                  struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Converts the durations in a pod's spec to the agent's 32-bit milliseconds. */
-#ifndef LOGSHIP_NODE_HOST_SECONDS_H
-#define LOGSHIP_NODE_HOST_SECONDS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -13,5 +12,3 @@ static inline unsigned seconds_to_ms(int64_t seconds)
     if (seconds > POD_SECONDS_MAX) seconds = POD_SECONDS_MAX;
     return seconds > 0 ? (unsigned)seconds * 1000 : 0;
 }
-
-#endif

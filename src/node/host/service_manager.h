@@ -1,6 +1,5 @@
 /* Talks to systemd on behalf of the agent's unit. The functions block briefly, and do nothing without systemd. */
-#ifndef LOGSHIP_NODE_HOST_SERVICE_MANAGER_H
-#define LOGSHIP_NODE_HOST_SERVICE_MANAGER_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -11,5 +10,3 @@ void service_manager_open(void);
 bool service_manager_is_shutting_down(void);
 /* Asks systemd to wait at least this much longer before it kills the stopping unit. */
 void service_manager_extend_timeout(unsigned ms);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads and writes kernel settings (sysctls) under /proc/sys. */
-#ifndef LOGSHIP_NODE_SETTING_H
-#define LOGSHIP_NODE_SETTING_H
+#pragma once
 
 #include "base/error.h"
 
@@ -11,5 +10,3 @@ int64_t setting_read(const char *file);
 /* Writes a value to a sysctl file. The write is skipped if the file already has that value, because /proc/sys may be
  * read-only. */
 int setting_write(const char *file, const char *value, struct error *err);
-
-#endif

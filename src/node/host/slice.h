@@ -2,8 +2,7 @@
  *
  * systemd overwrites a slice's cgroup files with its own settings whenever it reloads, so limits must be set through
  * systemd. They last until the machine reboots. The functions block. */
-#ifndef LOGSHIP_NODE_HOST_SLICE_H
-#define LOGSHIP_NODE_HOST_SLICE_H
+#pragma once
 
 #include "node/host/cgroup.h"
 
@@ -21,5 +20,3 @@ int slice_limit_tasks(const char *path, int64_t limit, struct error *err);
 int slice_stop(const char *path, struct error *err);
 /* Removes the settings with which slice_start keeps the pods' slices running during a shutdown. */
 void slice_drop_ins_remove(void);
-
-#endif

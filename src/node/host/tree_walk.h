@@ -1,8 +1,7 @@
 /* Walks a directory tree that other processes may change concurrently, such as a pod's volume. The walk never follows a
  * symlink and never enters another mount, not even a mount of the same file system. It needs only two descriptors at
  * any depth. The functions block. */
-#ifndef LOGSHIP_NODE_TREE_WALK_H
-#define LOGSHIP_NODE_TREE_WALK_H
+#pragma once
 
 #include "base/error.h"
 
@@ -19,5 +18,3 @@ int tree_walk(int root, tree_visit visit, void *data, struct error *err);
 /* Removes the file or directory tree at the path. A missing path is not an error. Returns E_BUSY if the path is a mount
  * point, which is left untouched, or if the tree contains one. */
 int tree_erase(const char *path, struct error *err);
-
-#endif

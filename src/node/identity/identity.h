@@ -4,8 +4,7 @@
  * A dedicated thread queries the masters at startup, every hour, and soon after node_identity_wake. It presents no
  * client certificate, because that certificate may be what is broken. The node's key proves its identity instead
  * (master/join/join_rules.h). */
-#ifndef LOGSHIP_NODE_IDENTITY_IDENTITY_H
-#define LOGSHIP_NODE_IDENTITY_IDENTITY_H
+#pragma once
 
 #include "node/identity/site_search.h"
 
@@ -35,5 +34,3 @@ void node_identity_unlock_search(struct node_identity *i);
 enum { IDENTITY_PROBLEM = 400 };
 /* Copies the reason why the certificate cannot be renewed, or an empty string, to `out`. Any thread may call it. */
 void node_identity_problem(struct node_identity *i, char out[IDENTITY_PROBLEM]);
-
-#endif

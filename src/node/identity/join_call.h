@@ -1,7 +1,6 @@
 /* The client side of the calls with which a machine joins the cluster and later renews its certificate
  * (master/join/join_endpoint.h). The functions block. */
-#ifndef LOGSHIP_NODE_IDENTITY_JOIN_CALL_H
-#define LOGSHIP_NODE_IDENTITY_JOIN_CALL_H
+#pragma once
 
 #include "net/tls/key_list.h"
 #include "net/tls/tls.h"
@@ -38,5 +37,3 @@ struct known_masters {
     bool is_joined[KNOWN_SHARED_MAX]; /* The address comes from a "joined" line. */
 };
 int known_masters_load(struct known_masters *out, const char *file, struct error *err);
-
-#endif

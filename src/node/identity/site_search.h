@@ -5,8 +5,7 @@
  * A master's public information has the field `sites`, with its `branch`, the `addresses` of all sites, and the
  * `silent` addresses of which it has no news. Nodes poll only those, so healthy sites are not polled. The field
  * also says whether the master `follows`, and has a `slowdown` for the polls, which grows with the number of nodes. */
-#ifndef LOGSHIP_NODE_IDENTITY_SITE_SEARCH_H
-#define LOGSHIP_NODE_IDENTITY_SITE_SEARCH_H
+#pragma once
 
 #include "node/identity/join_call.h"
 #include "proto/node/branch_path.h"
@@ -42,5 +41,3 @@ unsigned site_search_pause_ms(const struct site_search *s);
 const struct search_addresses *site_search_targets(const struct site_search *s);
 /* Returns whether the node should update its files from this answer to a poll. */
 bool site_search_wants(const struct site_search *s, struct mp answer);
-
-#endif

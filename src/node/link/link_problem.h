@@ -1,8 +1,7 @@
 /* Logs why a node cannot join the masters, and how to fix that. The first failure is logged immediately, and later ones
  * every 30 seconds, or every five seconds while the cause keeps changing. These limits apply to the whole process,
  * however many nodes it runs. */
-#ifndef LOGSHIP_NODE_LINK_LINK_PROBLEM_H
-#define LOGSHIP_NODE_LINK_LINK_PROBLEM_H
+#pragma once
 
 #include "base/error.h"
 
@@ -20,5 +19,3 @@ const char *link_problem_advice(const struct error *why);
 bool link_problem_is_due(struct link_problem *t, const char *text, uint64_t now_ms);
 void link_problem_report(struct link_problem *t, const char *node, const char *address,
                          const struct error *why, uint64_t now_ms);
-
-#endif

@@ -1,6 +1,5 @@
 /* Keeps a node's link at the site that rightly leads the cluster (node/identity/site_search.h). */
-#ifndef LOGSHIP_NODE_LINK_LINK_SITES_H
-#define LOGSHIP_NODE_LINK_LINK_SITES_H
+#pragma once
 
 #include "node/link/master_link.h"
 #include "node/link/masters_seen.h"
@@ -12,5 +11,3 @@ bool link_sites_trust(struct master_link *l, struct masters_seen *seen,
 void link_sites_note_loss(struct master_link *l, const struct error *why);
 /* Closes the connection and returns true if the node has found a site that it should move to. */
 bool link_sites_move(struct master_link *l);
-
-#endif

@@ -1,6 +1,5 @@
 /* The node's side of a tunnel (proto/node/tunnel.h): it opens a connection to the leader when the leader asks. */
-#ifndef LOGSHIP_NODE_LINK_LINK_TUNNELS_H
-#define LOGSHIP_NODE_LINK_LINK_TUNNELS_H
+#pragma once
 
 #include "node/link/master_link.h"
 
@@ -8,5 +7,3 @@
 void link_tunnels_dial(struct master_link *l, const struct uid *ticket);
 /* Abandons the connections that are still being opened. */
 void link_tunnels_cancel(struct masters *m);
-
-#endif

@@ -1,6 +1,5 @@
 /* Opens a TLS connection to a master's port for nodes, by the first of several routes that works. */
-#ifndef LOGSHIP_NODE_LINK_MASTER_DIAL_H
-#define LOGSHIP_NODE_LINK_MASTER_DIAL_H
+#pragma once
 
 #include "node/link/master_routes.h"
 #include "proto/scalar/address.h"
@@ -32,5 +31,3 @@ struct master_dial_options {
 /* Starts connecting. The result is valid until `done` is called. */
 struct master_dial *master_dial_start(const struct master_dial_options *options);
 void master_dial_cancel(struct master_dial *d);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Messages that are sent while there is no connection are dropped. Only Events are lost this way, because both sides
  * send all other state again after each welcome message. */
-#ifndef LOGSHIP_NODE_MASTER_LINK_H
-#define LOGSHIP_NODE_MASTER_LINK_H
+#pragma once
 
 #include "base/list.h"
 #include "net/link/link.h"
@@ -110,5 +109,3 @@ void master_link_leave(struct master_link *l, unsigned ms);
 /* Sends the message. It is dropped if there is no connection or, except for the hello message, if the master has not
  * yet sent its welcome. */
 void master_link_send(struct master_link *l, const struct node_message *m);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides by which routes a node tries to reach a master's port for nodes: directly, or relayed by the API of any
  * master (proto/node/tunnel.h). These functions do no I/O. */
-#ifndef LOGSHIP_NODE_LINK_MASTER_ROUTES_H
-#define LOGSHIP_NODE_LINK_MASTER_ROUTES_H
+#pragma once
 
 #include "node/identity/join_call.h"
 
@@ -36,5 +35,3 @@ void master_routes_plan(const struct known_masters *known, const struct route_hi
                         const char *address, struct master_routes *out);
 /* Returns whether this API address is one of a master's own, as opposed to a shared address. */
 bool master_routes_is_own_address(const struct known_masters *known, const char *api);
-
-#endif

@@ -10,8 +10,7 @@
  * In a cluster with several sites, the node also remembers the branch of the log that it has obeyed. It ignores the
  * masters of a site that has since been replaced, and those of a site that was promoted at the same time as its own.
  * It also ignores a copy that was restored from a backup while its own site was still leading. */
-#ifndef LOGSHIP_NODE_MASTERS_SEEN_H
-#define LOGSHIP_NODE_MASTERS_SEEN_H
+#pragma once
 
 #include "proto/node/branch_path.h"
 #include "proto/node/node_message.h"
@@ -34,5 +33,3 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
 /* Loads *seen from its file in the node's directory. A missing file means that the node has seen no cluster yet. */
 int masters_seen_load(struct masters_seen *seen, const char *file, struct error *err);
 int masters_seen_save(const struct masters_seen *seen, const char *file, struct error *err);
-
-#endif

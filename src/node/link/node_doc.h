@@ -1,7 +1,6 @@
 /* Writes the Node object that the agent sends to the masters: the body with the labels, and the status with the
  * capacity, addresses and conditions. The functions do no I/O. */
-#ifndef LOGSHIP_NODE_NODE_DOC_H
-#define LOGSHIP_NODE_NODE_DOC_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/mem.h"
@@ -54,5 +53,3 @@ struct node_info {
 const char *node_allocatable(const struct node_info *f, enum reserved_resource resource);
 void node_put_body(const struct node_info *f, struct buf *out);
 void node_put_status(const struct node_info *f, struct buf *out);
-
-#endif

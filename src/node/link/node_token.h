@@ -1,7 +1,6 @@
 /* Holds the token with which a node joins the masters. The token file is read again before each join, so the token can
  * be changed while nodes are running. */
-#ifndef LOGSHIP_NODE_LINK_NODE_TOKEN_H
-#define LOGSHIP_NODE_LINK_NODE_TOKEN_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/node/token_lines.h"
@@ -22,5 +21,3 @@ struct node_token {
 int node_token_open(struct node_token *t, const char *given, const char *file, struct error *err);
 /* Returns the current token. While the file has no token, the last one that was read is returned. */
 const char *node_token_current(struct node_token *t, uint64_t now_ms);
-
-#endif

@@ -1,12 +1,9 @@
 /* Implements `logship node explain`. It explains what happens to a connection, based on what the node agent knows about
  * the cluster network, and checks whether the kernel's rules agree. */
-#ifndef LOGSHIP_NODE_NETWORK_EXPLAIN_NODE_H
-#define LOGSHIP_NODE_NETWORK_EXPLAIN_NODE_H
+#pragma once
 
 #include "node/network/explain/explain.h"
 
 /* Explains the connection that `q` describes. `dir` is the node's directory. The call blocks and needs root. */
 int explain_node(const char *dir, const struct explain_question *q, struct explain_answer *out,
                  struct error *err);
-
-#endif

@@ -8,8 +8,7 @@
  *   portmap's then take over, because the agent can write this table again.
  *
  * Any thread may call the functions. */
-#ifndef LOGSHIP_NODE_NETWORK_HOST_PORTS_H
-#define LOGSHIP_NODE_NETWORK_HOST_PORTS_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -41,5 +40,3 @@ int node_host_ports_write(struct node_host_ports *h, const char *device, struct 
 bool node_host_ports_are_written(struct node_host_ports *h, bool table_exists);
 /* Deletes the table of a stopped node. */
 void node_host_ports_remove(const char *device);
-
-#endif

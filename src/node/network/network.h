@@ -4,8 +4,7 @@
  * passes the changes to the components for routes, Services, DNS and policies. The rules that these components install
  * in the kernel stay in effect while the agent or the masters are down. In the network directory, the file `view`
  * preserves the view across restarts, and `socket` serves it to other programs. */
-#ifndef LOGSHIP_NODE_NETWORK_NETWORK_H
-#define LOGSHIP_NODE_NETWORK_NETWORK_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -47,5 +46,3 @@ void network_pod_down(struct network *n, struct ip ip);
 
 /* Removes the rules, routes and devices that a stopped node left on this machine. */
 void network_remove(const char *dir);
-
-#endif

@@ -1,8 +1,7 @@
 /* Restores the parts of the pod network that other programs on the machine undo: the sysctls after `sysctl --system`,
  * the host ports and the loopback guard after a reload of the firewall, and the rules that pods need beside Docker.
  * Services, policies and routes are restored by their own components. */
-#ifndef LOGSHIP_NODE_NETWORK_REPAIR_H
-#define LOGSHIP_NODE_NETWORK_REPAIR_H
+#pragma once
 
 #include "node/network/host_ports.h"
 
@@ -23,5 +22,3 @@ struct network_repair {
  * reads a few values from the kernel. */
 void network_repair_run(struct network_repair *r);
 void network_repair_close(struct network_repair *r);
-
-#endif

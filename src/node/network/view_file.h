@@ -1,7 +1,6 @@
 /* Saves the node's view of the cluster network to a file and loads it again, so that a node that starts while the
  * masters are down still has its last known state. */
-#ifndef LOGSHIP_NODE_NETWORK_VIEW_FILE_H
-#define LOGSHIP_NODE_NETWORK_VIEW_FILE_H
+#pragma once
 
 #include "node/network/view/view.h"
 
@@ -12,5 +11,3 @@ void view_file_read(const char *path, struct view *v);
 void view_file_parse(struct str bytes, const char *path, struct view *v);
 /* Appends the view in its file format. Appends nothing if the view has never been synced from the masters. */
 void view_file_put(const struct view *v, struct buf *out);
-
-#endif

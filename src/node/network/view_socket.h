@@ -1,7 +1,6 @@
 /* Serves the node's current view of the cluster network on a Unix socket that only root can use, for `logship node
  * explain`. Each connection receives the view in the format of view_file.h and is then closed. */
-#ifndef LOGSHIP_NODE_NETWORK_VIEW_SOCKET_H
-#define LOGSHIP_NODE_NETWORK_VIEW_SOCKET_H
+#pragma once
 
 #include "node/network/view/view.h"
 
@@ -19,5 +18,3 @@ void view_socket_close(struct view_socket *s);
 /* Fills a new view from the agent's socket, or from the file if the agent is not running. Returns false if it used the
  * file, which may be a few minutes old. The call blocks. */
 bool view_fetch(const char *socket, const char *file, struct view *v);
-
-#endif

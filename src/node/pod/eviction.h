@@ -3,8 +3,7 @@
  *
  * Each pressure is reported as a node condition. It lasts for five minutes after the shortage has ended, so that the
  * scheduler does not send new pods immediately. */
-#ifndef LOGSHIP_NODE_POD_EVICTION_H
-#define LOGSHIP_NODE_POD_EVICTION_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -72,5 +71,3 @@ int eviction_choose(const struct eviction_candidate *list, size_t count);
 const char *eviction_resource(enum eviction_signal signal);
 /* Returns the message for a pod that is evicted because of this signal. The caller frees it with mem_free. */
 char *eviction_message(enum eviction_signal signal, const struct eviction_candidate *pod);
-
-#endif

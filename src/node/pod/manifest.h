@@ -3,8 +3,7 @@
  *
  * A static pod is named NAME-NODE. Its UID is derived from the manifest, so a changed file describes a different pod.
  * In the API, it appears as a mirror pod, an object that represents the pod but does not control it. */
-#ifndef LOGSHIP_NODE_POD_MANIFEST_H
-#define LOGSHIP_NODE_POD_MANIFEST_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -23,5 +22,3 @@ struct manifest {
 int manifest_read(struct str text, const char *node, const char *file, struct manifest *out,
                   struct error *err);
 void manifest_free(struct manifest *m);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A fixed default would break workloads that need many threads. The limits therefore follow what the machine has left:
  * all pods together must leave some headroom for the system, and the largest pod as much again for the others. */
-#ifndef LOGSHIP_NODE_POD_PID_LIMITS_H
-#define LOGSHIP_NODE_POD_PID_LIMITS_H
+#pragma once
 
 #include "node/pod/eviction.h"
 
@@ -46,5 +45,3 @@ int64_t pid_limits_available(const struct pid_usage *usage);
  * is the number of IDs of all pods that could be evicted, of which this pod is the largest. */
 bool pid_limits_blames(const struct pid_policy *policy, const struct pid_usage *usage, int64_t used,
                        int64_t evictable);
-
-#endif

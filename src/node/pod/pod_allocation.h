@@ -1,7 +1,6 @@
 /* Decides whether a node has the capacity for an in-place resize of one of its pods, and describes a resize that has to
  * wait. Both real and simulated nodes use this code. It does no I/O. */
-#ifndef LOGSHIP_NODE_POD_POD_ALLOCATION_H
-#define LOGSHIP_NODE_POD_POD_ALLOCATION_H
+#pragma once
 
 #include "proto/object/pod_resize.h"
 #include "proto/record/record.h"
@@ -42,5 +41,3 @@ struct doc *allocation_keep(const struct doc *desired, struct mp allocated);
 /* Adds the condition PodResizePending, if a resize is pending. */
 void allocation_add_condition(const struct resize_pending *pending, uint64_t generation,
                               struct record_list *conditions);
-
-#endif

@@ -1,8 +1,7 @@
 /* Builds a container's environment variables from its pod's spec. They come from ConfigMaps, Secrets, literal values,
  * the downward API and the addresses of Services. This file also expands $(NAME) in values and in the command line. The
  * container runtime adds the variables that the image sets. This code does no I/O. */
-#ifndef LOGSHIP_NODE_POD_ENV_H
-#define LOGSHIP_NODE_POD_ENV_H
+#pragma once
 
 #include "node/pod/pod_field.h"
 
@@ -23,5 +22,3 @@ const char *pod_env_get(const struct pod_env *env, struct str name);
 /* Appends `text` to `out`, replacing $(NAME) with the variable's value and $$ with $. An unknown $(NAME) is left
  * unchanged. */
 void pod_env_expand(const struct pod_env *env, struct str text, struct buf *out);
-
-#endif

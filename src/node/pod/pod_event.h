@@ -1,6 +1,5 @@
 /* Builds the Event object for something that happened to a pod, in the same form as the kubelet. It does no I/O. */
-#ifndef LOGSHIP_NODE_POD_EVENT_H
-#define LOGSHIP_NODE_POD_EVENT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -28,5 +27,3 @@ const char *pod_event_list_of(struct mp spec, const char *container);
 /* Returns a name for the Event. It is unique for the pod as long as the caller increments `number` for each Event. The
  * caller frees the result with mem_free. */
 char *pod_event_name(const struct pod_event *e, uint64_t number);
-
-#endif

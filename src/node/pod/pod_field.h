@@ -1,7 +1,6 @@
 /* Resolves the references that a container can make: to the fields and resources of its pod (the downward API), and to
  * the ConfigMaps and Secrets that the pod uses. It does no I/O. */
-#ifndef LOGSHIP_NODE_POD_FIELD_H
-#define LOGSHIP_NODE_POD_FIELD_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -45,5 +44,3 @@ bool pod_field(const struct pod_context *p, struct str path, struct buf *out);
  * resource. */
 int pod_resource(const struct pod_context *p, struct mp container, struct mp ref, struct buf *out,
                  struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Builds a pod as a kubelet lists it at /pods. It does no I/O. */
-#ifndef LOGSHIP_NODE_POD_POD_LISTING_H
-#define LOGSHIP_NODE_POD_POD_LISTING_H
+#pragma once
 
 #include "node/pod/pod_status.h"
 
@@ -12,5 +11,3 @@ struct pod_listing {
     struct mp body, status;
 };
 void pod_listing_put(const struct pod_listing *pod, struct buf *out);
-
-#endif

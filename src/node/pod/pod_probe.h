@@ -3,8 +3,7 @@
  *
  * A result takes effect once it has occurred as many times in a row as the probe's success or failure threshold
  * requires. Until then, a container with probes counts as alive, but neither started nor ready. */
-#ifndef LOGSHIP_NODE_POD_POD_PROBE_H
-#define LOGSHIP_NODE_POD_POD_PROBE_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -65,5 +64,3 @@ bool container_has_started(const struct container_probes *p);
 /* Returns whether the container has passed its startup and readiness probes. The result is meaningful only while the
  * container is running. */
 bool container_is_ready(const struct container_probes *p);
-
-#endif

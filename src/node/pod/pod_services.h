@@ -1,7 +1,6 @@
 /* Generates the environment variables that give containers the addresses of Services: NAME_SERVICE_HOST,
  * NAME_SERVICE_PORT and the variables that are compatible with Docker links. It does no I/O. */
-#ifndef LOGSHIP_NODE_POD_SERVICES_H
-#define LOGSHIP_NODE_POD_SERVICES_H
+#pragma once
 
 #include "node/pod/pod_field.h"
 
@@ -9,5 +8,3 @@
  * is false, and always default/kubernetes. If a name occurs twice, the later value wins. */
 void pod_services_each(const struct pod_context *p,
                        void (*add)(void *arg, struct str name, struct str value), void *arg);
-
-#endif

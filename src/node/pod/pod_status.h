@@ -1,6 +1,5 @@
 /* Builds the status of a pod in the form in which the kubelet reports it. It does no I/O. */
-#ifndef LOGSHIP_NODE_POD_STATUS_H
-#define LOGSHIP_NODE_POD_STATUS_H
+#pragma once
 
 #include "node/pod/pod_allocation.h"
 #include "node/pod/pod_worker.h"
@@ -39,5 +38,3 @@ struct pod_info {
  * itself, such as PodScheduled and those of readiness gates. */
 void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t now_s,
                     struct buf *out);
-
-#endif

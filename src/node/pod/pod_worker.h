@@ -5,8 +5,7 @@
  * pod), and reports the result with one of the functions below. The caller passes in the time: now_ms is monotonic,
  * while names that end in _s are Unix seconds for the pod's status. The worker does no I/O and allocates only its array
  * of containers. */
-#ifndef LOGSHIP_NODE_POD_WORKER_H
-#define LOGSHIP_NODE_POD_WORKER_H
+#pragma once
 
 #include "node/pod/pod_probe.h"
 #include "proto/object/pod_resize.h"
@@ -244,5 +243,3 @@ bool pod_worker_allocate(struct pod_worker *w, struct mp spec);
 void pod_worker_resize(struct pod_worker *w, struct mp spec);
 /* Schedules a restart of each running container whose resizePolicy requires one for a changed resource. */
 void pod_worker_mark_resize_restarts(struct pod_worker *w);
-
-#endif

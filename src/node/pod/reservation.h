@@ -1,7 +1,6 @@
 /* Computes a node's allocatable resources from its capacity and from the kubelet's options --system-reserved and
  * --kube-reserved. It does no I/O. */
-#ifndef LOGSHIP_NODE_POD_RESERVATION_H
-#define LOGSHIP_NODE_POD_RESERVATION_H
+#pragma once
 
 #include "node/pod/eviction.h"
 
@@ -34,5 +33,3 @@ struct reservation_result {
 int reservation_subtract(const struct reservation *reserved, const struct eviction_limits *limits,
                          const char *const capacity[RESERVED_RESOURCES],
                          struct reservation_result *out, struct error *err);
-
-#endif

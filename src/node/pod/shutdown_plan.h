@@ -1,7 +1,6 @@
 /* Decides the stages of a graceful node shutdown, following the kubelet: regular pods terminate first, and critical
  * pods last. It does no I/O, and the caller passes in the monotonic time. */
-#ifndef LOGSHIP_NODE_POD_SHUTDOWN_PLAN_H
-#define LOGSHIP_NODE_POD_SHUTDOWN_PLAN_H
+#pragma once
 
 #include "base/error.h"
 
@@ -46,5 +45,3 @@ bool shutdown_plan_advance(struct shutdown_plan *plan, struct shutdown_pods left
 /* Returns the grace period for a pod that the current stage terminates, given the one in its spec. */
 unsigned shutdown_plan_grace_ms(const struct shutdown_plan *plan, unsigned spec_grace_ms,
                                 uint64_t now_ms);
-
-#endif

@@ -1,8 +1,7 @@
 /* A minimal blocking HTTP client for probes. Each GET uses its own connection, any TLS certificate is accepted, and
  * only the start of the body is read. Probes cannot use net/http_client, because it verifies certificates, needs an
  * event loop, and has error messages that differ from those that the kubelet puts into Events. */
-#ifndef LOGSHIP_NODE_PROBES_PROBE_HTTP_H
-#define LOGSHIP_NODE_PROBES_PROBE_HTTP_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -47,5 +46,3 @@ bool probe_address(const char *host, unsigned port, char out[PROBE_ADDRESS]);
 /* Opens a TCP connection. The error messages match those of Go. */
 int probe_dial(const char *host, unsigned port, const struct patience *p, int *fd,
                struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* Runs one probe or lifecycle hook of a container once. The action is a command in the container, an HTTP request, a
  * TCP connection, a gRPC health check or a sleep. The caller decides when to run it and how to act on the result. The
  * call blocks and is meant for worker threads; any number of calls may run concurrently. */
-#ifndef LOGSHIP_NODE_PROBES_PROBE_RUN_H
-#define LOGSHIP_NODE_PROBES_PROBE_RUN_H
+#pragma once
 
 #include "base/buf.h"
 #include "node/cri/cri.h"
@@ -26,5 +25,3 @@ struct probe_call {
 /* Runs the handler and appends the message that the kubelet would report, such as "HTTP probe failed with statuscode:
  * 500" or the command's output. The message is valid UTF-8 of at most 10 KiB. */
 enum probe_result probe_run(const struct probe_call *call, struct buf *text);
-
-#endif

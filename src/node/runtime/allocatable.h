@@ -2,8 +2,7 @@
  *
  * Several nodes can run on one machine, and they share that cgroup. Each node therefore writes its allocatable CPU and
  * memory to a file under /run, and the cgroup gets the sum. All functions block. */
-#ifndef LOGSHIP_NODE_RUNTIME_ALLOCATABLE_H
-#define LOGSHIP_NODE_RUNTIME_ALLOCATABLE_H
+#pragma once
 
 #include "base/error.h"
 
@@ -30,5 +29,3 @@ int allocatable_reserve_pids(const char *dir, const char *node, int64_t reserved
                              struct error *err);
 /* Returns the machine's `capacity` of process IDs minus the largest reservation of a node, and at least 1. */
 int64_t allocatable_pids(const char *dir, int64_t capacity);
-
-#endif

@@ -1,7 +1,6 @@
 /* Detects whether a container runtime creates its cgroups through systemd. The node must use the same cgroup driver for
  * the cgroups of pods, or no container will start. */
-#ifndef LOGSHIP_NODE_RUNTIME_CGROUP_DRIVER_H
-#define LOGSHIP_NODE_RUNTIME_CGROUP_DRIVER_H
+#pragma once
 
 #include "node/cri/cri.h"
 
@@ -9,5 +8,3 @@
  * used if the runtime does not report a driver, and is an error if the runtime reports a different one. The call
  * blocks. */
 int cgroup_driver_find(const struct cri *cri, const char *option, bool *systemd, struct error *err);
-
-#endif

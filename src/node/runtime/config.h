@@ -2,8 +2,7 @@
  * caller passes in everything that comes from the machine, the runtime or the masters. The results are allocated in the
  * caller's arena. If the spec requests something that the node does not support, the error is worded like the
  * kubelet's. */
-#ifndef LOGSHIP_NODE_RUNTIME_CONFIG_H
-#define LOGSHIP_NODE_RUNTIME_CONFIG_H
+#pragma once
 
 #include "base/arena.h"
 #include "node/cri/cri.h"
@@ -101,5 +100,3 @@ void pod_hosts_file(const struct pod_context *pod, struct str machine, const cha
  * makes it too long. */
 int pod_hostname(const struct pod_context *pod, const char *cluster_domain, struct buf *out,
                  struct error *err);
-
-#endif

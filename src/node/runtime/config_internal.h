@@ -1,6 +1,5 @@
 /* Helpers shared by the config_*.c files, which translate a pod's spec into CRI messages. */
-#ifndef LOGSHIP_NODE_RUNTIME_CONFIG_INTERNAL_H
-#define LOGSHIP_NODE_RUNTIME_CONFIG_INTERNAL_H
+#pragma once
 
 #include "node/runtime/config.h"
 
@@ -33,5 +32,3 @@ int config_security(const struct container_plan *plan, struct arena *arena,
 /* Builds the pod's DNS configuration, and appends any warnings to `warning`. It is defined in config_dns.c. */
 Cri__DNSConfig *config_dns(const struct sandbox_plan *plan, struct arena *arena,
                            struct buf *warning);
-
-#endif

@@ -1,7 +1,6 @@
 /* The node's periodic maintenance of its container runtime: rotating logs, garbage-collecting images, and measuring
  * resources for eviction. All functions block and are meant for worker threads. */
-#ifndef LOGSHIP_NODE_RUNTIME_HOUSEKEEPING_H
-#define LOGSHIP_NODE_RUNTIME_HOUSEKEEPING_H
+#pragma once
 
 #include "node/pod/eviction.h"
 #include "node/runtime/runtime.h"
@@ -43,5 +42,3 @@ int runtime_list_disk(struct runtime *r, struct container_disk **out, size_t *co
 /* Returns the bytes that a pod's emptyDir volumes and logs use on disk. *over is set to the name of the first volume
  * that exceeds its sizeLimit, or to NULL. The caller frees it with mem_free. */
 int64_t runtime_pod_disk(const struct runtime_pod *p, char **over);
-
-#endif

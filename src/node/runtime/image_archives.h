@@ -1,8 +1,7 @@
 /* Finds and imports images from the tar archives in a node's image directory, as written by `docker save`, `podman
  * save`, `ctr images export` or skopeo, with or without compression. The directory may change at any time. The
  * functions block, and several threads may call them concurrently. */
-#ifndef LOGSHIP_NODE_RUNTIME_IMAGE_ARCHIVES_H
-#define LOGSHIP_NODE_RUNTIME_IMAGE_ARCHIVES_H
+#pragma once
 
 #include "node/runtime/image_layout.h"
 #include "proto/codec/mp.h"
@@ -25,5 +24,3 @@ int image_archive_import(const char *path, const struct cri *cri, const char *sn
 
 /* Looks up an image in the manifest.json of an archive in Docker's format. It does no I/O. */
 bool image_archive_lists(struct mp manifest, const char *full, struct layout_image *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds and imports images from the node's OCI image layout, a directory that scripts/make-image, umoci or skopeo
  * writes. The directory may change at any time. All functions block. */
-#ifndef LOGSHIP_NODE_RUNTIME_IMAGE_LAYOUT_H
-#define LOGSHIP_NODE_RUNTIME_IMAGE_LAYOUT_H
+#pragma once
 
 #include "base/error.h"
 #include "node/cri/cri.h"
@@ -32,5 +31,3 @@ int layout_read_member(const char *archive, const char *name, int cancel, struct
  * exec_options. */
 int layout_import(const char *layout, const struct layout_image *image, const char *full,
                   const struct cri *cri, int cancel, struct error *err);
-
-#endif

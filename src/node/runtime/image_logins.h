@@ -1,7 +1,6 @@
 /* Reads registry credentials from a pod's imagePullSecrets, and matches them against an image by the kubelet's rules.
  * It does no I/O. */
-#ifndef LOGSHIP_NODE_RUNTIME_IMAGE_LOGINS_H
-#define LOGSHIP_NODE_RUNTIME_IMAGE_LOGINS_H
+#pragma once
 
 #include "node/pod/pod_env.h"
 
@@ -18,5 +17,3 @@ struct image_logins {
  * skipped, because the image may be public. */
 void image_logins_find(const struct pod_context *pod, const char *full, struct image_logins *out);
 void image_logins_free(struct image_logins *l);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses and normalizes image names to the form that registries and runtimes use, REGISTRY/PATH:TAG or
  * REGISTRY/PATH@DIGEST. It does no I/O. */
-#ifndef LOGSHIP_NODE_RUNTIME_IMAGE_NAME_H
-#define LOGSHIP_NODE_RUNTIME_IMAGE_NAME_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -15,5 +14,3 @@ struct str image_name_digest(const char *full);
  * '_' in place of '/' or ':', so "busybox_new" also matches "busybox:new". A locally built image matches with or
  * without the prefix "localhost/" or "docker.io/". */
 bool image_name_is_tag(const char *full, struct str tag);
-
-#endif

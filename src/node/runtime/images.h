@@ -1,8 +1,7 @@
 /* Provides the images for containers. An image comes from the runtime's image store, from the node's OCI layout
  * or the archives beside it (--images), or from a registry, according to imagePullPolicy. The functions block, and
  * several threads may call them concurrently. */
-#ifndef LOGSHIP_NODE_RUNTIME_IMAGES_H
-#define LOGSHIP_NODE_RUNTIME_IMAGES_H
+#pragma once
 
 #include "node/cri/cri.h"
 #include "node/pod/pod_env.h"
@@ -51,5 +50,3 @@ int images_list(const struct images *i, struct buf *out, struct error *err);
  * or were used in the last two minutes. Returns the number of bytes freed or a negative error code, which is E_FULL if
  * it could not free enough. */
 int64_t images_collect(struct images *i, bool force, struct error *err);
-
-#endif

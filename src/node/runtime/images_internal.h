@@ -1,6 +1,5 @@
 /* Declarations shared by the images*.c files, which manage a node's images. */
-#ifndef LOGSHIP_NODE_RUNTIME_IMAGES_INTERNAL_H
-#define LOGSHIP_NODE_RUNTIME_IMAGES_INTERNAL_H
+#pragma once
 
 #include "base/map.h"
 #include "node/runtime/image_archives.h"
@@ -59,5 +58,3 @@ struct image_use *image_use_of(struct images *i, const char *id);
 /* Records that the image is in use at this time. It takes the lock itself. */
 void images_note_use(struct images *i, const char *id);
 void images_forget_use(struct images *i, const char *id);
-
-#endif

@@ -8,8 +8,7 @@
  * The published directories may hold the files of other nodes and of kubelets. A node removes only what belongs to a
  * pod with a record DIR/published/UID. The record is written first and removed last, and contains the path of the pod's
  * logs if they are outside DIR. The functions block. */
-#ifndef LOGSHIP_NODE_RUNTIME_NODE_FILES_H
-#define LOGSHIP_NODE_RUNTIME_NODE_FILES_H
+#pragma once
 
 #include "node/runtime/runtime.h"
 
@@ -51,5 +50,3 @@ void node_files_wipe(const char *dir);
 void node_files_remove_log_dirs(void);
 /* Moves the files of all pods from ROOT back into DIR, so that the node can leave its ROOT while they run. */
 int node_files_withdraw(const char *dir, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds and removes what pods have left on this node, even if the node agent no longer knows those pods. The functions
  * block and are meant for worker threads. */
-#ifndef LOGSHIP_NODE_RUNTIME_ORPHANS_H
-#define LOGSHIP_NODE_RUNTIME_ORPHANS_H
+#pragma once
 
 #include "base/map.h"
 #include "node/runtime/runtime.h"
@@ -12,5 +11,3 @@
 void runtime_find_pods(struct runtime *r, struct map *uids);
 /* Removes everything that is left of the pod, including its logs. The data of persistent volumes is kept. */
 int runtime_remove_pod(struct runtime *r, const char *uid, struct error *err);
-
-#endif

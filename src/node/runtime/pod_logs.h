@@ -5,8 +5,7 @@
  *
  * DIR/logs/NS_POD_UID, the pod's "entry", is then a link to the pod's directory in PODS. Other programs share PODS and
  * LINKS, so only entries of the given pod are ever removed there. The functions block. */
-#ifndef LOGSHIP_NODE_RUNTIME_POD_LOGS_H
-#define LOGSHIP_NODE_RUNTIME_POD_LOGS_H
+#pragma once
 
 #include "base/error.h"
 
@@ -43,5 +42,3 @@ int pod_logs_link(const char *links, const struct pod_logs_run *run, struct erro
 void pod_logs_unlink_earlier(const char *links, const struct pod_logs_run *run);
 /* Removes the pod's directory `dir` in PODS, and all links into it. */
 void pod_logs_remove(const char *links, const char *dir);
-
-#endif

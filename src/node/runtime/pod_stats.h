@@ -1,6 +1,5 @@
 /* Tells the node's statistics where a pod's cgroups are, and measures what the pod keeps on disks. */
-#ifndef LOGSHIP_NODE_RUNTIME_POD_STATS_H
-#define LOGSHIP_NODE_RUNTIME_POD_STATS_H
+#pragma once
 
 #include "node/host/fs_usage.h"
 #include "node/runtime/runtime.h"
@@ -50,5 +49,3 @@ struct image_disk {
 };
 /* Measures the file system of the images. On failure, it returns false and clears *out. */
 bool runtime_image_disk(const struct runtime *r, struct image_disk *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses a node's registries.yaml, which lists the mirrors, CAs and passwords of image registries, and translates it
  * for containerd. The format is a subset of that of k3s. This module does no I/O. */
-#ifndef LOGSHIP_NODE_RUNTIME_REGISTRIES_H
-#define LOGSHIP_NODE_RUNTIME_REGISTRIES_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -31,5 +30,3 @@ void registries_route(struct mp file, struct str registry, struct registry_route
 /* Appends containerd's hosts.toml for a route, or nothing if containerd's defaults suffice. It contains no password.
  * Relative file names are resolved against `dir`. */
 void registries_put_hosts(const struct registry_route *route, const char *dir, struct buf *out);
-
-#endif

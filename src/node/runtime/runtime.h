@@ -11,8 +11,7 @@
  *   DIR/storage/                  dynamically provisioned persistent volumes
  *
  * Parts of the first two move to the paths of a kubelet, and leave links behind (node_files.h). */
-#ifndef LOGSHIP_NODE_RUNTIME_RUNTIME_H
-#define LOGSHIP_NODE_RUNTIME_RUNTIME_H
+#pragma once
 
 #include "node/cri/containerd.h"
 #include "node/cri/cri.h"
@@ -198,5 +197,3 @@ struct container_usage {
  * failure, for example if the container has just exited. */
 bool runtime_measure(const struct runtime *r, const struct pod_brief *p, const char *id,
                      struct container_usage *out);
-
-#endif

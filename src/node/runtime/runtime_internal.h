@@ -1,8 +1,7 @@
 /* Declarations shared by the files in src/node/runtime that implement runtime.h: runtime.c (the connection to the
  * runtime), pod_context.c (the pod's data for configuration and volumes), sandbox.c, container.c, container_stop.c,
  * termination.c and listing.c, among others. */
-#ifndef LOGSHIP_NODE_RUNTIME_RUNTIME_INTERNAL_H
-#define LOGSHIP_NODE_RUNTIME_RUNTIME_INTERNAL_H
+#pragma once
 
 #include "node/cri/containerd.h"
 #include "node/pod/pod_env.h"
@@ -124,5 +123,3 @@ int termination_file_make(const char *file, struct error *err);
  * the container failed, and the policy is FallbackToLogsOnError, it is the end of its log. */
 void termination_read(const struct pod_environment *v, struct mp container, unsigned attempt,
                       bool failed, char *out, size_t n);
-
-#endif

@@ -1,7 +1,6 @@
 /* Types for authorizing clients of the node's server other than the masters. Like the kubelet, the node delegates
  * authentication and authorization to the masters. This code does no I/O. */
-#ifndef LOGSHIP_NODE_ACCESS_H
-#define LOGSHIP_NODE_ACCESS_H
+#pragma once
 
 #include "base/str.h"
 
@@ -25,5 +24,3 @@ struct access_question {
 /* Receives the result of an access review. `status` is 200 if access is allowed, 401 if the client is not
  * authenticated, 403 if access is denied, or 503 if the masters do not respond. */
 typedef void access_then(void *arg, int status, const char *text);
-
-#endif

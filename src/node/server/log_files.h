@@ -7,8 +7,7 @@
  * To rotate a log, the node renames the current part, and the runtime opens a new one. A reader goes through all parts
  * in order, and neither misses nor repeats a line if they are renamed or compressed in the meantime. The calls block,
  * but each one reads only a small amount. */
-#ifndef LOGSHIP_NODE_SERVER_LOG_FILES_H
-#define LOGSHIP_NODE_SERVER_LOG_FILES_H
+#pragma once
 
 #include "base/error.h"
 
@@ -42,5 +41,3 @@ size_t log_reader_read(struct log_reader *r, void *to, size_t n, bool complete);
 /* Checks whether the open file has been rotated. Call it every few seconds while not reading, so that the reader learns
  * the file's new name before the file is compressed. */
 void log_reader_watch(struct log_reader *r);
-
-#endif

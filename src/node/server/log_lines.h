@@ -1,7 +1,6 @@
 /* Parses and filters the lines of container logs in the CRI format, "TIME stdout|stderr F|P TEXT". F marks a full line,
  * and P a partial line that the next entry continues. A final line without a newline remains partial. */
-#ifndef LOGSHIP_NODE_SERVER_LOG_LINES_H
-#define LOGSHIP_NODE_SERVER_LOG_LINES_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -24,5 +23,3 @@ struct log_filter {
 void log_filter(struct log_filter *f, struct buf *raw, struct buf *out);
 /* Parses the timestamp of a line, in microseconds. Returns false if it is not a valid log line. */
 bool log_line_time(struct str line, int64_t *at_us);
-
-#endif

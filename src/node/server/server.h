@@ -18,8 +18,7 @@
  * masters connect. Other clients need a bearer token or a certificate, and the masters decide what they may do
  * (access.h). The server does not depend on the node agent, which supplies its data through struct server_source. It
  * runs on the agent's event loop thread. */
-#ifndef LOGSHIP_NODE_SERVER_SERVER_H
-#define LOGSHIP_NODE_SERVER_SERVER_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -131,5 +130,3 @@ int64_t node_server_expiry(const struct node_server *s);
 void node_server_stop(struct node_server *s);
 /* Frees the server after the event loop has ended. `s` may be NULL. */
 void node_server_free(struct node_server *s);
-
-#endif

@@ -10,8 +10,7 @@
  *   log_response.c        streaming a container's log to a client
  *   log_files.c           reading the files of a log in order
  *   log_lines.c           parsing and filtering log lines */
-#ifndef LOGSHIP_NODE_SERVER_SERVER_INTERNAL_H
-#define LOGSHIP_NODE_SERVER_SERVER_INTERNAL_H
+#pragma once
 
 #include "base/list.h"
 #include "base/map.h"
@@ -73,5 +72,3 @@ server_handler serve_pods_page, serve_metrics_page, serve_health_page, serve_con
     serve_stats_page, serve_running_page;
 server_handler serve_container_log; /* This is defined in log_response.c. */
 void server_logs_abort(struct node_server *s);
-
-#endif

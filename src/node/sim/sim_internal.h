@@ -1,8 +1,7 @@
 /* The state of simulated nodes, which report pods as running without starting any containers. It is shared by sim.c
  * (the nodes and their connections), sim_pod.c (their pods), sim_status.c, sim_event.c, sim_usage.c, sim_resize.c and
  * sim_like.c. All nodes of a process run on one event loop thread. */
-#ifndef LOGSHIP_NODE_SIM_INTERNAL_H
-#define LOGSHIP_NODE_SIM_INTERNAL_H
+#pragma once
 
 #include "base/rate_limit.h"
 #include "node/link/master_link.h"
@@ -163,5 +162,3 @@ void sim_like_free(struct sim_like *like);
 void sim_like_put_body(struct mp node, struct buf *out);
 /* Advances the timer wheel, and changes the state of all pods that are due. */
 void sim_wheel_turn(struct sim *sim, uint64_t now_ms);
-
-#endif

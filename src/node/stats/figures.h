@@ -1,7 +1,6 @@
 /* Reads the usage and the limits of a cgroup, with cgroup v1 or v2, and the same figures of the whole machine. A figure
  * that the kernel does not offer stays unknown. The functions block. */
-#ifndef LOGSHIP_NODE_STATS_FIGURES_H
-#define LOGSHIP_NODE_STATS_FIGURES_H
+#pragma once
 
 #include "node/host/cgroup.h"
 #include "node/stats/kernel_text.h"
@@ -65,5 +64,3 @@ static inline bool figure_is_limit(const struct figures *f, enum figure which)
 {
     return f->known[which] && f->values[which] != KERNEL_UNLIMITED;
 }
-
-#endif

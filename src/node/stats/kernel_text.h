@@ -1,6 +1,5 @@
 /* Parses the statistics that the kernel offers as text, in cgroups and in /proc. The functions do no I/O. */
-#ifndef LOGSHIP_NODE_STATS_KERNEL_TEXT_H
-#define LOGSHIP_NODE_STATS_KERNEL_TEXT_H
+#pragma once
 
 #include "base/str.h"
 
@@ -57,5 +56,3 @@ enum io_format {
 void kernel_cgroup_io(struct str text, enum io_format format, struct device_ios *out);
 /* Takes the next device, with its name, from the rest of /proc/diskstats. */
 bool kernel_next_disk(struct str *rest, struct str *name, struct device_io *out);
-
-#endif

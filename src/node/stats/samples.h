@@ -1,6 +1,5 @@
 /* Writes samples of the pages /metrics/resource and /metrics/cadvisor. */
-#ifndef LOGSHIP_NODE_STATS_SAMPLES_H
-#define LOGSHIP_NODE_STATS_SAMPLES_H
+#pragma once
 
 #include "node/stats/figures.h"
 
@@ -10,5 +9,3 @@ void sample_add_label(struct buf *labels, const char *name, const char *value);
  * unit, and is written exactly. As in cAdvisor, a limit that is not set is written as 0. */
 void sample_put(struct buf *out, const char *name, struct str labels, struct str more,
                 uint64_t value, unsigned decimals);
-
-#endif

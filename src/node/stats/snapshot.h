@@ -2,8 +2,7 @@
  *
  * The agent describes its pods in a snapshot. A worker thread then measures them with stats_measure, and writes one
  * page. The snapshot refers to nothing that the agent changes or frees meanwhile. */
-#ifndef LOGSHIP_NODE_STATS_SNAPSHOT_H
-#define LOGSHIP_NODE_STATS_SNAPSHOT_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/map.h"
@@ -86,5 +85,3 @@ void stats_measure(struct stats_snapshot *s, enum figures_level level);
 void stats_put_summary(const struct stats_snapshot *s, bool only_cpu_and_memory, struct buf *json);
 void stats_put_resource(const struct stats_snapshot *s, struct buf *text);
 void stats_put_cadvisor(const struct stats_snapshot *s, struct buf *text);
-
-#endif

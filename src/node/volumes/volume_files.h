@@ -6,8 +6,7 @@
  *   key -> ..data/key
  *
  * An update writes a new directory and then replaces the link `..data`. */
-#ifndef LOGSHIP_NODE_VOLUME_FILES_H
-#define LOGSHIP_NODE_VOLUME_FILES_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -37,5 +36,3 @@ void volume_files_free(struct volume_files *f);
  * or NOBODY. */
 int volume_files_write(const struct volume_files *f, const char *dir, int64_t group,
                        struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Describes a pod's volumes for the node's metrics. */
-#ifndef LOGSHIP_NODE_VOLUMES_VOLUME_USAGE_H
-#define LOGSHIP_NODE_VOLUMES_VOLUME_USAGE_H
+#pragma once
 
 #include "node/host/fs_usage.h"
 #include "node/volumes/volumes.h"
@@ -17,5 +16,3 @@ void volume_count_setup(struct mp spec, int rc, uint64_t took_ms);
  * false for other volumes and on failure. *ephemeral tells whether the volume counts as ephemeral storage. The call
  * blocks while it walks the volume. */
 bool volume_measure(const struct volumes *v, struct mp spec, struct fs_usage *out, bool *ephemeral);
-
-#endif

@@ -5,8 +5,7 @@
  * writer: there is a new directory for each version, a link `..data` to it that is replaced atomically, and a link to
  * each of its files. This code runs as root, and never follows a symbolic link that a pod could have created. All
  * functions block and are meant for worker threads, with one call at a time for each pod. */
-#ifndef LOGSHIP_NODE_VOLUMES_VOLUMES_H
-#define LOGSHIP_NODE_VOLUMES_VOLUMES_H
+#pragma once
 
 #include "node/pod/pod_env.h"
 
@@ -78,5 +77,3 @@ void volumes_reclaim(struct node_api *api, const char *node, const char *storage
 /* Returns the bytes that the pod's volumes use on disk, for enforcing its ephemeral-storage limits. *over is set to the
  * name of an emptyDir that exceeds its sizeLimit, or to NULL. The caller frees it with mem_free. */
 int64_t volumes_measure(const struct volumes *v, char **over);
-
-#endif

@@ -8,8 +8,7 @@
  *   tokens/NAME.INDEX         cached tokens with their renewal and expiration times
  *
  * Pods can write only inside the volumes, not to these directories. */
-#ifndef LOGSHIP_NODE_VOLUMES_INTERNAL_H
-#define LOGSHIP_NODE_VOLUMES_INTERNAL_H
+#pragma once
 
 #include "node/volumes/volume_files.h"
 #include "node/volumes/volumes.h"
@@ -79,5 +78,3 @@ int volume_collect(const struct volumes *v, const struct volume *vol, struct vol
                    int64_t *next_s, struct error *err);
 int volume_token(const struct volumes *v, struct str volume, unsigned index, struct mp source,
                  struct buf *token, int64_t *renew_s, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Base64 that is compatible with Go's standard encoding, which is RFC 4648 with padding. The decoder skips line
  * breaks. */
-#ifndef LOGSHIP_PROTO_CODEC_BASE64_H
-#define LOGSHIP_PROTO_CODEC_BASE64_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -12,5 +11,3 @@ bool base64_decode(struct str text, struct buf *out);
 /* Decodes like base64_decode, but ignores the unused bits of the last digit as Go does, so "YR==" is read as "YQ==".
  * Use it for client data, but not for signatures, which must have only one valid encoding. */
 bool base64_decode_lenient(struct str text, struct buf *out);
-
-#endif

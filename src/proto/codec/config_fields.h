@@ -1,6 +1,5 @@
 /* Checks the field names and types of a parsed configuration file, such as an audit policy. This code does no I/O. */
-#ifndef LOGSHIP_PROTO_CODEC_CONFIG_FIELDS_H
-#define LOGSHIP_PROTO_CODEC_CONFIG_FIELDS_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -16,5 +15,3 @@ struct config_field {
  * `where` is the path of the map followed by a dot, or "" at the top level. */
 int config_check_fields(struct mp map, const struct config_field *fields, const char *where,
                         struct error *err);
-
-#endif

@@ -7,8 +7,7 @@
  * The JSON that is written is compact. Strings are escaped as Go's encoder escapes them (<, >, &, U+2028 and U+2029
  * become \u escapes), so that responses match those of Kubernetes byte for byte. Values of type bin are written as
  * Base64. json_indent.h adds line breaks and indentation. */
-#ifndef LOGSHIP_PROTO_CODEC_JSON_H
-#define LOGSHIP_PROTO_CODEC_JSON_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -33,5 +32,3 @@ enum { JSON_HOLE = 1, JSON_HOLE_LAST = 31 };
 void json_write(struct mp value, struct buf *out);
 /* Appends an escaped JSON string, including its quotes. */
 void json_write_str(struct str s, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Adds line breaks and indentation to compact JSON, with two spaces per level, as Kubernetes does for ?pretty. The text
  * may arrive in chunks that are split at any byte. */
-#ifndef LOGSHIP_PROTO_CODEC_JSON_INDENT_H
-#define LOGSHIP_PROTO_CODEC_JSON_INDENT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -14,5 +13,3 @@ struct json_indent {
 };
 /* Indents the next chunk of JSON and appends it to `out`. */
 void json_indent(struct json_indent *s, struct str json, struct buf *out);
-
-#endif

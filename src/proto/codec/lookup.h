@@ -1,7 +1,6 @@
 /* A list of key-value pairs with a fast search by key. Patches need it because they are applied to maps with thousands
  * of keys and lists with thousands of elements. The list does not copy its keys and values. */
-#ifndef LOGSHIP_PROTO_CODEC_LOOKUP_H
-#define LOGSHIP_PROTO_CODEC_LOOKUP_H
+#pragma once
 
 #include "base/map.h"
 #include "proto/codec/mp.h"
@@ -32,5 +31,3 @@ struct mp lookup_get(const struct lookup *l, const char *key);
 struct mp lookup_value(const struct lookup *l, struct str key);
 void lookup_free(struct lookup *l);
 #define lookup_auto __attribute__((cleanup(lookup_free)))
-
-#endif

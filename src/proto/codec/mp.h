@@ -9,8 +9,7 @@
  * in which the client first sent them. Integers that fit in an int64 or uint64 stay integers, and other numbers are
  * doubles. The types in use are nil, bool, int, double, str, bin, array, and map with string keys. A hole (MP_HOLE) is
  * a placeholder for a value that is stored elsewhere. Holes exist only in memory, and mp_valid rejects them. */
-#ifndef LOGSHIP_PROTO_CODEC_MP_H
-#define LOGSHIP_PROTO_CODEC_MP_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -149,5 +148,3 @@ bool mp_has_hole(const void *bytes, size_t n);
 size_t mp_begin(struct buf *b);
 void mp_end_map(struct buf *b, size_t mark, uint32_t pairs);
 void mp_end_array(struct buf *b, size_t mark, uint32_t items);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads the pairs of a msgpack map in order, for hot paths. It has less state to hold and copy than an mp_iter, and it
  * reads almost every key without a function call. */
-#ifndef LOGSHIP_PROTO_CODEC_MP_PAIRS_H
-#define LOGSHIP_PROTO_CODEC_MP_PAIRS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -70,5 +69,3 @@ static inline struct mp mp_pairs_value(struct mp_pairs *pairs)
     if (!mp_next(&pairs->at, &v)) pairs->left = 0;
     return v;
 }
-
-#endif

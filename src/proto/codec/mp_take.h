@@ -3,8 +3,7 @@
  *
  * Each function returns false if the value has another type or is damaged. The cursor may have moved in that case,
  * except with mp_take_nil and mp_take_short, which leave it in place. */
-#ifndef LOGSHIP_PROTO_CODEC_MP_TAKE_H
-#define LOGSHIP_PROTO_CODEC_MP_TAKE_H
+#pragma once
 
 #include "proto/codec/mp_pairs.h"
 
@@ -80,5 +79,3 @@ static inline bool mp_take_bool(struct mp_cursor *c, bool *out)
     *out = v.b;
     return true;
 }
-
-#endif

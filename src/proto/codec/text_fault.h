@@ -2,8 +2,7 @@
  *
  * A parser's own error points to where the grammar failed, which is often on a later line than the cause. These
  * functions are called only after such an error. */
-#ifndef LOGSHIP_PROTO_CODEC_TEXT_FAULT_H
-#define LOGSHIP_PROTO_CODEC_TEXT_FAULT_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -23,5 +22,3 @@ bool text_fault_yaml(struct str text, struct text_place at, struct error *err);
 /* If the text starts with a special character that looks like a space, returns its length in bytes. Otherwise returns
  * 0. */
 size_t text_special_space(struct str text);
-
-#endif

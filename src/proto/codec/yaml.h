@@ -8,8 +8,7 @@
  *
  * Size and depth have the same limits as for JSON. An alias counts as much as the value that it repeats, so that a
  * small text cannot expand into a huge document. */
-#ifndef LOGSHIP_PROTO_CODEC_YAML_H
-#define LOGSHIP_PROTO_CODEC_YAML_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -31,5 +30,3 @@ struct yaml_source {
     size_t size_max;
 };
 int yaml_parse_source(const struct yaml_source *source, struct buf *out, struct error *err);
-
-#endif

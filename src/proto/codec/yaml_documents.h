@@ -1,11 +1,8 @@
 /* Splits a multi-document YAML text into its documents, because yaml_parse reads only one at a time. */
-#ifndef LOGSHIP_PROTO_CODEC_YAML_DOCUMENTS_H
-#define LOGSHIP_PROTO_CODEC_YAML_DOCUMENTS_H
+#pragma once
 
 #include "base/str.h"
 
 /* Removes the next document from the front of *rest and stores it in *document, without the surrounding "---" lines.
  * Documents that contain only comments and whitespace are skipped. Returns false if no document is left. */
 bool yaml_documents_next(struct str *rest, struct str *document);
-
-#endif

@@ -1,8 +1,7 @@
 /* Collects the pairs of a YAML map while it is being parsed. The encoded values are stored consecutively in one buffer,
  * and the keys are unique. A merge key (<<) adds pairs that later pairs can override. Only yaml*.c may use this
  * header. */
-#ifndef LOGSHIP_PROTO_CODEC_YAML_PAIRS_H
-#define LOGSHIP_PROTO_CODEC_YAML_PAIRS_H
+#pragma once
 
 #include "base/map.h"
 #include "proto/codec/mp.h"
@@ -30,5 +29,3 @@ struct pair *pairs_add(struct pairs *p, struct str key);
 bool pairs_merge(struct pairs *p, struct mp from);
 void pairs_write(const struct pairs *p, struct buf *out);
 void pairs_free(struct pairs *p);
-
-#endif

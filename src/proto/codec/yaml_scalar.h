@@ -1,6 +1,5 @@
 /* Determines the type and value of a plain (unquoted) YAML scalar. Only yaml*.c may use this header. */
-#ifndef LOGSHIP_PROTO_CODEC_YAML_SCALAR_H
-#define LOGSHIP_PROTO_CODEC_YAML_SCALAR_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -8,5 +7,3 @@
 /* Appends the scalar as a msgpack null, boolean or number if it is one, and as a string otherwise. Returns false for
  * .inf and .nan, which documents cannot hold. */
 bool yaml_put_plain(struct str text, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Converts msgpack to YAML, for clients that request it. yaml_parse reads the result back as the same document. */
-#ifndef LOGSHIP_PROTO_CODEC_YAML_WRITE_H
-#define LOGSHIP_PROTO_CODEC_YAML_WRITE_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -8,5 +7,3 @@
 /* Appends the document as YAML, followed by a newline. Returns E_INVALID, and appends nothing, if one of its strings is
  * not UTF-8. */
 int yaml_write(struct mp v, struct buf *out);
-
-#endif

@@ -11,8 +11,7 @@
  *   annotations      the details for which an Event has no field
  *
  * These functions do no I/O. */
-#ifndef LOGSHIP_PROTO_LOG_ACCESS_RECORD_H
-#define LOGSHIP_PROTO_LOG_ACCESS_RECORD_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -45,5 +44,3 @@ struct doc *access_record_write(const struct access_record *a);
 /* Parses the body of an Event into *out, whose strings then point into the body. Returns false if the Event is not an
  * access record, or if it comes from an older version that wrote only the message. */
 bool access_record_read(struct mp body, struct access_record *out);
-
-#endif

@@ -4,11 +4,8 @@
  * `changedBy`: ["webhook NAME", "policy NAME" ...]. If a controller made the change, its caller has only this field.
  *
  * A rejected request changes no object, so it is recorded as a Kubernetes Event about the object. */
-#ifndef LOGSHIP_PROTO_LOG_ADMISSION_TRACES_H
-#define LOGSHIP_PROTO_LOG_ADMISSION_TRACES_H
+#pragma once
 
 #define REFUSAL_REASON "AdmissionRefused"
 #define REFUSAL_RESOURCE                                                                           \
     "logship.io/resource" /* The annotation of a rejection Event that holds the key of the object's kind. */
-
-#endif

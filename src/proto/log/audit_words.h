@@ -1,7 +1,6 @@
 /* Parses and formats the values of --audit, which select what a master records in addition to changes. These functions
  * do no I/O. */
-#ifndef LOGSHIP_PROTO_LOG_AUDIT_WORDS_H
-#define LOGSHIP_PROTO_LOG_AUDIT_WORDS_H
+#pragma once
 
 #include "proto/log/access_record.h"
 
@@ -25,5 +24,3 @@ bool audit_words_parse(const char *text, unsigned *out);
 /* Appends the bit mask as a comma-separated list of words. It never writes "all" or "none". */
 void audit_words_put(unsigned words, struct buf *out);
 unsigned audit_word_of(enum access_type type);
-
-#endif

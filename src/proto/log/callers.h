@@ -14,8 +14,7 @@
  * again.
  *
  *   callers = [document or distance ...]     an optional element near the end of an entry; see event.h */
-#ifndef LOGSHIP_PROTO_LOG_CALLERS_H
-#define LOGSHIP_PROTO_LOG_CALLERS_H
+#pragma once
 
 #include "base/map.h"
 #include "proto/object/doc.h"
@@ -58,5 +57,3 @@ struct caller_table {
 /* Reads an entry's list of callers at the cursor. Returns false if the list is damaged. */
 bool caller_table_read(struct caller_table *table, struct mp_cursor *at, uint64_t first_revision);
 void caller_table_free(struct caller_table *table);
-
-#endif

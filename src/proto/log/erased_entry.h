@@ -17,8 +17,7 @@
  *
  * The entry readers in event.h accept both the original and this encoding. Versions of Logship that know only older log
  * formats reject such an entry because of its format number. */
-#ifndef LOGSHIP_PROTO_LOG_ERASED_ENTRY_H
-#define LOGSHIP_PROTO_LOG_ERASED_ENTRY_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/object/doc.h"
@@ -63,5 +62,3 @@ int erased_entry_write(struct str bytes, const struct digest *chain, uint64_t he
 int erased_entry_write_shared(struct str bytes, const struct digest *chain, uint64_t head,
                               const struct erased_version *versions, size_t count, struct buf *out,
                               struct error *err);
-
-#endif

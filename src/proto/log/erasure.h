@@ -19,8 +19,7 @@
  *
  * --keep-past erases the bodies of expired Events and Leases, for many objects at once. Such an erasure has `expired:
  * true`, and its `versions` are plain revisions. The event at each of these revisions loses its body. */
-#ifndef LOGSHIP_PROTO_LOG_ERASURE_H
-#define LOGSHIP_PROTO_LOG_ERASURE_H
+#pragma once
 
 #include "proto/log/erased_entry.h"
 
@@ -62,5 +61,3 @@ int erasure_apply(const struct erasure *e, struct mp versions, struct str entry,
 /* Appends the encoded values of the field at the dotted path. If the path passes through a list, it is followed in
  * every element. A dot in the path may also be part of a key. */
 void field_values(struct mp document, struct str path, struct buf *out);
-
-#endif

@@ -24,8 +24,7 @@
  *
  * A log of any age must stay readable, so never change the meaning of an existing type or field. To add a field, append
  * it to the payload as an optional element and raise the event's version in event.c. */
-#ifndef LOGSHIP_PROTO_LOG_EVENT_H
-#define LOGSHIP_PROTO_LOG_EVENT_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/log/callers.h"
@@ -194,5 +193,3 @@ int entry_find(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void
 /* Returns the caller document that this revision identifies (callers.h). The type is MP_END if this entry does not hold
  * the document. */
 struct mp entry_caller(struct str bytes, uint64_t revision);
-
-#endif

@@ -1,6 +1,5 @@
 /* Describes the payload of each event type in one table, which the entry writer and the entry reader share. */
-#ifndef LOGSHIP_PROTO_LOG_EVENT_INTERNAL_H
-#define LOGSHIP_PROTO_LOG_EVENT_INTERNAL_H
+#pragma once
 
 #include "proto/log/event.h"
 
@@ -44,5 +43,3 @@ const struct event_form *event_form(unsigned type);
  * that gcc uses to clear this many bytes. */
 extern const struct event event_blank;
 extern const struct txn txn_blank;
-
-#endif

@@ -12,8 +12,7 @@
  *     in a fold, or when reading the log      level_has_feature, with the format of the entry
  *     on the core thread                      system_has_feature (actors/system/system.h)
  *     on any other thread                     gate_has_feature (actors/system/gate.h) */
-#ifndef LOGSHIP_PROTO_LOG_FEATURES_H
-#define LOGSHIP_PROTO_LOG_FEATURES_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -96,5 +95,3 @@ static inline uint32_t feature_bit(enum feature f)
 {
     return UINT32_C(1) << f;
 }
-
-#endif

@@ -9,8 +9,7 @@
  * before and after the change. Each of the two is nil or [object, body, status or nil], encoded by object_encode and
  * doc_store. `entry` is a log entry that holds only this event and its caller, with {} in place of the documents that
  * `after` contains. */
-#ifndef LOGSHIP_PROTO_LOG_KEPT_CHANGE_H
-#define LOGSHIP_PROTO_LOG_KEPT_CHANGE_H
+#pragma once
 
 #include "proto/log/event.h"
 
@@ -43,5 +42,3 @@ void kept_entry_write(uint64_t revision, int64_t time_ms, const struct txn *txn,
 /* Appends the record of a kept change. Only the revision, the time and the entry are taken from `c`. */
 void kept_change_write(const struct kept_change *c, struct object *before, struct object *after,
                        struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Faster ways to read a log entry, for starting up with a long log. Both functions skip the callers. In the header that
  * `fn` receives, event_count is only an estimate for sizing arrays; the count in *out is exact. */
-#ifndef LOGSHIP_PROTO_LOG_OUTLINE_H
-#define LOGSHIP_PROTO_LOG_OUTLINE_H
+#pragma once
 
 #include "proto/log/event.h"
 
@@ -11,5 +10,3 @@ int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry
 /* Reads only the events that `wants` accepts, like entry_find. */
 int entry_pick(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
                struct entry_head *out, struct error *err);
-
-#endif

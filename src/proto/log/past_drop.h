@@ -3,8 +3,7 @@
  *
  * A base keyframe replaces the dropped entries. It holds the state after the last of them, and the changes that are
  * kept longer than the rest (kept_change.h). */
-#ifndef LOGSHIP_PROTO_LOG_PAST_DROP_H
-#define LOGSHIP_PROTO_LOG_PAST_DROP_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/object/doc.h"
@@ -38,5 +37,3 @@ struct past_drop {
 
 void past_drop_write(const struct past_drop *d, struct buf *out);
 bool past_drop_read(struct mp value, struct past_drop *out);
-
-#endif

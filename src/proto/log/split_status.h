@@ -8,8 +8,7 @@
  *
  * An entry contains all the forms that it needs, so it can be read without any other entry. A status is split only if
  * another status in the entry has the same form. */
-#ifndef LOGSHIP_PROTO_LOG_SPLIT_STATUS_H
-#define LOGSHIP_PROTO_LOG_SPLIT_STATUS_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -33,5 +32,3 @@ bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out);
 /* Joins a form and a pod's own values, and appends the resulting status. Any input is accepted, so the result is not
  * necessarily a valid document. Returns false if the parts do not match, or if `out` would grow beyond `most` bytes. */
 bool split_status_join(struct str form, struct str own, size_t most, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* A branch is the part of a cluster's log that one site writes, from the switch or promotion that made it the leading
  * site until the next one (history/site_view/site_view.h). A path names a branch and its most recent ancestors. Masters
  * and nodes compare paths to decide who may give orders to whom. This code does no I/O. */
-#ifndef LOGSHIP_PROTO_NODE_BRANCH_PATH_H
-#define LOGSHIP_PROTO_NODE_BRANCH_PATH_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -39,5 +38,3 @@ uint64_t branch_path_at(const struct branch_path *p, uint64_t generation);
  * a path without an origin. branch_path_parse returns false if the text is malformed. */
 void branch_path_put(const struct branch_path *p, struct buf *text);
 bool branch_path_parse(struct str text, struct branch_path *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Builds the names by which masters, nodes and Kubernetes' external attachers identify a CSI volume. These functions do
  * no I/O. */
-#ifndef LOGSHIP_PROTO_NODE_CSI_NAMES_H
-#define LOGSHIP_PROTO_NODE_CSI_NAMES_H
+#pragma once
 
 #include "base/str.h"
 
@@ -23,5 +22,3 @@ static inline struct csi_hashed csi_attachment_name(struct str driver, struct st
 {
     return csi_hashed_name(handle, driver, node);
 }
-
-#endif

@@ -8,8 +8,7 @@
  *
  * The cluster stores each token as a Secret in kube-system. The Secret has no data, and holds only a digest of the
  * token. */
-#ifndef LOGSHIP_PROTO_NODE_JOIN_TOKEN_H
-#define LOGSHIP_PROTO_NODE_JOIN_TOKEN_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -67,5 +66,3 @@ bool address_is_wildcard(const char *address);
 char *address_join(struct str host, unsigned port);
 /* Works like address_join, but takes the port from the "host:port" in `address`. */
 char *address_with_host(const char *address, struct str host);
-
-#endif

@@ -1,7 +1,6 @@
 /* Determines whether a node runs Logship's agent or the Kubernetes kubelet, and parses the resource usage that a
  * kubelet reports. These functions do no I/O. */
-#ifndef LOGSHIP_PROTO_NODE_KUBELET_H
-#define LOGSHIP_PROTO_NODE_KUBELET_H
+#pragma once
 
 #include "proto/node/usage.h"
 
@@ -24,5 +23,3 @@ typedef const struct object *kubelet_pod_fn(void *ctx, struct str ns, struct str
 /* Converts a kubelet's stats summary into a new usage report, whose timestamps are not set. Containers that have no
  * metrics yet, and pods that `find_pod` does not return, are left out. */
 struct usage_report *kubelet_usage_read(struct mp summary, kubelet_pod_fn *find_pod, void *ctx);
-
-#endif

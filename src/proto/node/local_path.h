@@ -25,8 +25,7 @@
  *      object instead. They also do so for simulated nodes, which have no directories.
  *
  * These functions do no I/O. */
-#ifndef LOGSHIP_PROTO_NODE_LOCAL_PATH_H
-#define LOGSHIP_PROTO_NODE_LOCAL_PATH_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -46,5 +45,3 @@ struct str local_path_node(struct mp volume);
 /* Returns whether the volume has been released with the reclaim policy Delete, so that its directory and its object
  * should be deleted. `phase` is the volume's status.phase. */
 bool local_path_should_delete(struct mp volume, struct str phase);
-
-#endif

@@ -12,8 +12,7 @@
  * older senders omit. One struct holds the fields of all messages, and the table in node_message.c says which fields
  * each message has and in which order. The slices of a decoded message point into the frame. These functions do no
  * I/O. */
-#ifndef LOGSHIP_PROTO_NODE_NODE_MESSAGE_H
-#define LOGSHIP_PROTO_NODE_NODE_MESSAGE_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/object/object.h"
@@ -124,5 +123,3 @@ struct node_message_need {
     struct mp body; /* The object's body, or MP_NIL if the object does not exist yet. */
 };
 bool node_message_need_next(struct mp_iter *it, struct node_message_need *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Restricts the addresses that masters and nodes connect to on behalf of clients. */
-#ifndef LOGSHIP_PROTO_NODE_REACH_H
-#define LOGSHIP_PROTO_NODE_REACH_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -8,5 +7,3 @@
  * the machine itself and addresses that are meaningful only on it, such as link-local ones, because some of those serve
  * any local program without authentication. */
 bool reach_allows(const char *ip);
-
-#endif

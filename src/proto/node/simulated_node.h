@@ -1,6 +1,5 @@
 /* Builds the status that a simulated node reports when it replaces a real node. It does no I/O. */
-#ifndef LOGSHIP_PROTO_NODE_SIMULATED_NODE_H
-#define LOGSHIP_PROTO_NODE_SIMULATED_NODE_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -11,5 +10,3 @@
  * the scheduler uses. Everything that identifies the real machine is removed: its addresses, its server's port and its
  * machine IDs. `address` is the simulated node's IP address, or NULL if it has none yet. */
 void simulated_node_status(struct mp status, struct str name, const char *address, struct buf *out);
-
-#endif

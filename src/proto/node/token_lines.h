@@ -1,7 +1,6 @@
 /* Parses a file of join tokens that has been read with base/text_file.h. Each line holds one token, and surrounding
  * whitespace is ignored. Empty lines and lines that start with '#' are skipped. */
-#ifndef LOGSHIP_PROTO_NODE_TOKEN_LINES_H
-#define LOGSHIP_PROTO_NODE_TOKEN_LINES_H
+#pragma once
 
 #include "base/str.h"
 
@@ -9,5 +8,3 @@ enum { NODE_TOKEN_MAX = 256 };
 
 /* Removes the next token from the front of the file's text. Returns false if no token is left. */
 bool token_lines_next(struct str *text, struct str *token);
-
-#endif

@@ -14,8 +14,7 @@
  *
  * A node that cannot connect to a master's port for nodes has any master's API relay the connection (RELAY_PATH). TLS
  * again runs end to end, so the leader authenticates the node in the same way as on a direct connection. */
-#ifndef LOGSHIP_PROTO_NODE_TUNNEL_H
-#define LOGSHIP_PROTO_NODE_TUNNEL_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -33,5 +32,3 @@ enum { TUNNEL_FINGERPRINT_DIGITS = 64 };
 
 /* Returns the fingerprint of the certificate of the node's server, or an empty slice if the node opens no tunnels. */
 struct str tunnel_fingerprint(const struct object *node);
-
-#endif

@@ -1,7 +1,6 @@
 /* The CPU and memory usage of the containers on one node, which the node's agent reports every ten seconds. These
  * metrics are never written to the log. A report is immutable and reference-counted, and any thread may read it. */
-#ifndef LOGSHIP_PROTO_NODE_USAGE_H
-#define LOGSHIP_PROTO_NODE_USAGE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -47,5 +46,3 @@ size_t usage_find(const struct usage_report *r, const struct uid *pod,
 /* Returns the name of the sample's container from the pod's spec, or an empty slice if the spec has no such
  * container. */
 struct str usage_container_name(const struct usage_sample *sample, const struct doc *pod_body);
-
-#endif

@@ -1,6 +1,5 @@
 /* Handles Binding objects, with which a scheduler assigns a pod to a node. These functions do no I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_BINDING_H
-#define LOGSHIP_PROTO_OBJECT_BINDING_H
+#pragma once
 
 #include "proto/object/object.h"
 #include "proto/schema/causes.h"
@@ -9,5 +8,3 @@
 void binding_validate(struct mp binding, struct str pod, struct causes *errors);
 /* Returns a merge patch that adds the binding's annotations and labels to the pod, or NULL if it has none. */
 struct doc *binding_patch(struct mp binding);
-
-#endif

@@ -2,8 +2,7 @@
  * or "PodScheduled". These functions do no I/O.
  *
  * The `status` field of a condition is the string "True", "False" or "Unknown". */
-#ifndef LOGSHIP_PROTO_OBJECT_CONDITION_H
-#define LOGSHIP_PROTO_OBJECT_CONDITION_H
+#pragma once
 
 #include "proto/object/object_status.h"
 
@@ -55,5 +54,3 @@ struct doc *status_update_condition(struct doc *status, const char *type, struct
                                     struct str reason, struct str message, int64_t now_s);
 /* Takes over the reference to `status`, and returns it without the condition of this type. */
 struct doc *status_without_condition(struct doc *status, const char *type);
-
-#endif

@@ -1,7 +1,6 @@
 /* Maintains the DisruptionAllowed condition of a PodDisruptionBudget, which both the budget's controller and evictions
  * update. It does no I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_DISRUPTION_BUDGET_H
-#define LOGSHIP_PROTO_OBJECT_DISRUPTION_BUDGET_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -11,5 +10,3 @@
 /* Takes over the reference to a status, and returns the status with a DisruptionAllowed condition that matches its
  * disruptionsAllowed. `failure` explains why that number could not be computed, or is NULL if it could. */
 struct doc *budget_with_condition(struct doc *status, const char *failure, int64_t now_s);
-
-#endif

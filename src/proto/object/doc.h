@@ -8,8 +8,7 @@
  *
  * An erased document (erasure.h) contains only the bytes that may be kept, but retains the digest of the original. The
  * digests of objects and of the whole state therefore remain correct. */
-#ifndef LOGSHIP_PROTO_OBJECT_DOC_H
-#define LOGSHIP_PROTO_OBJECT_DOC_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/digest.h"
@@ -153,5 +152,3 @@ struct doc *doc_index_find(const struct doc_index *x, const struct digest *key);
  * It skips the other documents, such as most statuses, which only one object uses. */
 void doc_index_share(const struct doc_index *x, struct docs *table);
 void doc_index_free(struct doc_index *x);
-
-#endif

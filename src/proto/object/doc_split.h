@@ -6,8 +6,7 @@
  *
  * Splitting exists only in memory. A split document has the same content, length and digest as the whole one, and all
  * functions of doc.h accept it. */
-#ifndef LOGSHIP_PROTO_OBJECT_DOC_SPLIT_H
-#define LOGSHIP_PROTO_OBJECT_DOC_SPLIT_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -39,5 +38,3 @@ bool doc_is_joined(const struct doc *d);
  * copy when it is freed. */
 struct mp doc_split_path(const struct doc *d, const char *dotted);
 void doc_split_release(struct doc *d);
-
-#endif

@@ -1,7 +1,6 @@
 /* Copies msgpack maps and documents while changing some of their fields. All other fields keep their bytes and their
  * order. These functions do no I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_EDIT_H
-#define LOGSHIP_PROTO_OBJECT_EDIT_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -21,5 +20,3 @@ void edit_map(struct mp map, const struct edit *edits, size_t count, struct buf 
 void edit_put(struct buf *out, struct mp map, const char *path, struct str value);
 /* Applies edit_put to a document, and returns a new reference to the result. */
 struct doc *edit_doc(const struct doc *d, const char *path, struct str value);
-
-#endif

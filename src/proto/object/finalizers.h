@@ -1,7 +1,6 @@
 /* Reads and edits metadata.finalizers, which names the controllers that must act before a deleted object is removed.
  * These functions do no I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_FINALIZERS_H
-#define LOGSHIP_PROTO_OBJECT_FINALIZERS_H
+#pragma once
 
 #include "proto/object/doc.h"
 
@@ -11,5 +10,3 @@ bool body_has_finalizer(const struct doc *body, const char *finalizer);
  * refers to the same document. */
 struct doc *body_with_finalizer(struct doc *body, const char *finalizer);
 struct doc *body_without_finalizer(struct doc *body, const char *finalizer);
-
-#endif

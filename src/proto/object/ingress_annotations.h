@@ -1,6 +1,5 @@
 /* Detects Ingress annotations that only other ingress controllers understand. */
-#ifndef LOGSHIP_PROTO_OBJECT_INGRESS_ANNOTATIONS_H
-#define LOGSHIP_PROTO_OBJECT_INGRESS_ANNOTATIONS_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -8,5 +7,3 @@
 /* Appends a comma-separated list of the annotations that request behavior from another ingress controller, each with
  * the alternative to use if there is one. */
 void ingress_put_foreign_annotations(struct mp annotations, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Distinguishes the IPAddresses and the ServiceCIDR that the masters maintain from those that users create. These
  * functions do no I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_IP_ADDRESS_H
-#define LOGSHIP_PROTO_OBJECT_IP_ADDRESS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/address_kinds.h"
@@ -26,5 +25,3 @@ static inline bool ip_address_is_bookkeeping(const struct kind *kind, struct str
 {
     return kind == kind_ipaddress && str_is(user, IP_ADDRESS_USER);
 }
-
-#endif

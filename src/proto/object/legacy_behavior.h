@@ -4,8 +4,7 @@
  * It is enabled unless a label on the kube-system namespace disables it. The setting is stored there because that
  * namespace cannot be deleted and is created before any object that depends on the setting. These functions do no
  * I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_LEGACY_BEHAVIOR_H
-#define LOGSHIP_PROTO_OBJECT_LEGACY_BEHAVIOR_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -25,5 +24,3 @@ bool legacy_behavior_needed_for(const struct kind_version *v);
 /* Returns an API version of a built-in kind that is served whether or not legacy behavior is enabled. This is the
  * storage version if that one qualifies, and also if no version does. */
 const struct kind_version *legacy_behavior_safe_version(const struct kind *kind);
-
-#endif

@@ -19,8 +19,7 @@
  * The status is a map, or is absent. A custom resource without the status subresource keeps its status in the body. If
  * its CRD once had the subresource, an old separate status may still exist; the one in the body then takes
  * precedence. */
-#ifndef LOGSHIP_PROTO_OBJECT_OBJECT_H
-#define LOGSHIP_PROTO_OBJECT_OBJECT_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/object/object_status.h"
@@ -173,5 +172,3 @@ int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct 
 int object_from_reference(const struct object_reference *r,
                           struct doc *(*find)(void *ctx, const struct digest *), void *ctx,
                           struct object **out, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Builds documents from records (proto/record/record.h), and provides record fields that refer to objects. */
-#ifndef LOGSHIP_PROTO_OBJECT_OBJECT_FIELDS_H
-#define LOGSHIP_PROTO_OBJECT_OBJECT_FIELDS_H
+#pragma once
 
 #include "proto/object/object.h"
 #include "proto/record/record.h"
@@ -35,5 +34,3 @@ struct doc *record_doc(struct record_field record);
 struct doc *edit_field(const struct doc *d, struct record_field field);
 /* Works like edit_field, but takes over the reference to `d`. */
 struct doc *replace_field(struct doc *d, struct record_field field);
-
-#endif

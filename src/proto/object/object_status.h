@@ -9,8 +9,7 @@
  * still contain holes, so the fields listed in object_status.c must be read with status_value. A hole has the type
  * MP_HOLE, and mp_str aborts the process if it is given one. Use status_whole for a status that is passed on, compared
  * or modified as a whole. */
-#ifndef LOGSHIP_PROTO_OBJECT_OBJECT_STATUS_H
-#define LOGSHIP_PROTO_OBJECT_OBJECT_STATUS_H
+#pragma once
 
 #include "base/hash_set.h"
 #include "proto/object/doc.h"
@@ -79,5 +78,3 @@ struct status_forms {
  * values. Otherwise it only remembers the form. */
 void status_share(struct status_forms *forms, struct object_status *s);
 void status_forms_free(struct status_forms *forms);
-
-#endif

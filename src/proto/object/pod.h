@@ -1,6 +1,5 @@
 /* Helpers for inspecting pods that several modules need. They do no I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_POD_H
-#define LOGSHIP_PROTO_OBJECT_POD_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -28,5 +27,3 @@ bool pod_claim_name(struct str pod, struct mp volume, char out[CLAIM_NAME]);
 const char *pod_qos_class(struct mp spec);
 /* Returns the pod template in a document of a built-in kind, or MP_END. */
 struct mp pod_template_in(const struct kind *kind, struct mp doc);
-
-#endif

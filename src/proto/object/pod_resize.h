@@ -4,8 +4,7 @@
  * Three amounts can differ while a pod is being resized: the desired amount in its spec, the amount that its node has
  * allocated (allocatedResources in the status), and the actual amount of the running container (resources in the
  * status). */
-#ifndef LOGSHIP_PROTO_OBJECT_POD_RESIZE_H
-#define LOGSHIP_PROTO_OBJECT_POD_RESIZE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -42,5 +41,3 @@ static inline bool resize_may_have_occurred(const struct object *pod)
 {
     return pod->generation > 0;
 }
-
-#endif

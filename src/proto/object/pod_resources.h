@@ -1,8 +1,7 @@
 /* Computes a pod's total request or limit for a resource the way Kubernetes does, so that scheduling, quotas, limit
  * ranges and defaulting all agree. Amounts are in thousandths of a unit, and sums saturate at INT64_MAX. These
  * functions do no I/O. */
-#ifndef LOGSHIP_PROTO_OBJECT_POD_RESOURCES_H
-#define LOGSHIP_PROTO_OBJECT_POD_RESOURCES_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -32,5 +31,3 @@ bool resource_is_pod_level(struct str resource);
 /* Returns whether spec.resources sets a pod-level resource. If so, it takes precedence over the containers'
  * resources. */
 bool pod_has_resources(struct mp spec);
-
-#endif

@@ -3,8 +3,7 @@
  * Folding an Unschedulable event stores no generation, and that must not change, or old logs and older masters would
  * arrive at other digests. A condition without one therefore stands for the pod's first generation, and clients are
  * shown that. For later generations, the log has the whole status. */
-#ifndef LOGSHIP_PROTO_OBJECT_UNSCHEDULABLE_H
-#define LOGSHIP_PROTO_OBJECT_UNSCHEDULABLE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -16,5 +15,3 @@ bool unschedulable_is_current(const struct object *pod);
 struct doc *unschedulable_with_generation(struct object_status status, uint32_t generation);
 /* Returns a new reference to the status that clients see, or NULL if that is the stored one. */
 struct doc *unschedulable_shown_status(const struct object *o);
-
-#endif

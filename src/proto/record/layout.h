@@ -9,8 +9,7 @@
  *     int rc = record_read(&seat_layout, value, &seat, err);
  *
  * The compiler infers the type of each member. To read JSON, convert it with json_parse first. */
-#ifndef LOGSHIP_PROTO_RECORD_LAYOUT_H
-#define LOGSHIP_PROTO_RECORD_LAYOUT_H
+#pragma once
 
 #include "base/error.h"
 #include "base/mem.h"
@@ -121,5 +120,3 @@ int record_read(const struct record_layout *layout, struct mp value, void *to, s
              struct str *: MEMBER_IS_STR, char (*)[]: MEMBER_IS_CHARS,                             \
              struct mp *: MEMBER_IS_VALUE)
 // clang-format on
-
-#endif

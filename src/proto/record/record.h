@@ -15,8 +15,7 @@
  * strings and lists without copying them. A nested table lives only until the end of the enclosing block, so a function
  * may return a field, but not one that contains a table. C evaluates the values of a table in an unspecified order, so
  * they must not have side effects on each other. */
-#ifndef LOGSHIP_PROTO_RECORD_RECORD_H
-#define LOGSHIP_PROTO_RECORD_RECORD_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -191,5 +190,3 @@ static inline struct str record_str_of_value(struct mp v)
     _Generic((x), struct str: record_str_of_str, struct mp: record_str_of_value,                   \
              struct buf *: buf_str, const struct buf *: buf_str)(x)
 // clang-format on
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers that the msgpack writer and the JSON writer of records share. */
-#ifndef LOGSHIP_PROTO_RECORD_RECORD_INTERNAL_H
-#define LOGSHIP_PROTO_RECORD_RECORD_INTERNAL_H
+#pragma once
 
 #include "proto/record/layout.h"
 #include "proto/scalar/timefmt.h"
@@ -31,5 +30,3 @@ static inline struct record_field record_struct_at(const struct record_field *f,
 {
     return FIELD_STRUCT(NULL, f->layout, (const char *)f->at + (size_t)index * f->layout->size);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Parsing, formatting and arithmetic for IPv4 and IPv6 addresses and CIDR ranges. */
-#ifndef LOGSHIP_PROTO_SCALAR_ADDRESS_H
-#define LOGSHIP_PROTO_SCALAR_ADDRESS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -50,5 +49,3 @@ bool ip_is_loopback(struct ip ip);
 /* Returns the address at offset n in the range. Offset 0 is the first address. */
 struct ip ip_range_at(struct ip_range range, uint32_t n);
 struct ip ip_range_last(struct ip_range range);
-
-#endif

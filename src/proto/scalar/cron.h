@@ -4,8 +4,7 @@
  * ("jan", "mon") and ranges with steps, such as "*", "5", "1-5" or "10/15" (every 15, starting at 10). If either day
  * field has a "*" or "?" without a step above 1, both day fields have to match; otherwise one of the two is enough. A
  * schedule may also be a descriptor: @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m". */
-#ifndef LOGSHIP_PROTO_SCALAR_CRON_H
-#define LOGSHIP_PROTO_SCALAR_CRON_H
+#pragma once
 
 #include "proto/scalar/time_zone.h"
 
@@ -28,5 +27,3 @@ int cron_parse(struct str text, struct cron *out, struct error *err);
  * Daylight saving changes are handled as in Kubernetes: a local time that is skipped is never due, and a local time
  * that occurs twice is due twice. */
 int64_t cron_next(const struct cron *c, const struct time_zone *zone, int64_t after_s);
-
-#endif

@@ -1,6 +1,5 @@
 /* Converts between calendar dates and days since 1970-01-01, without the C library's time zones. It does no I/O. */
-#ifndef LOGSHIP_PROTO_SCALAR_DATE_H
-#define LOGSHIP_PROTO_SCALAR_DATE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -12,5 +11,3 @@ struct date {
 /* Returns the number of days since 1970-01-01. A day beyond the end of the month counts into the next month. */
 int64_t date_to_days(struct date d);
 struct date date_from_days(int64_t days);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * A time without such an ending is in UTC, unless an IANA time zone follows it: "00:05@Europe/Berlin". In URL
  * paths, that zone is written "Europe~Berlin". The parser does no I/O. */
-#ifndef LOGSHIP_PROTO_SCALAR_MOMENT_H
-#define LOGSHIP_PROTO_SCALAR_MOMENT_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -34,5 +33,3 @@ bool moment_parse_age(struct str text, int64_t *out_s);
  * as `zone`, or NULL for UTC. Returns E_INVALID if the text has none of the supported forms. */
 int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, struct moment *out,
                  struct error *err);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Each name_check function returns NULL if the text is valid. Otherwise it returns the message that Kubernetes puts
  * into the cause of a Status. Several messages are separated by newlines. */
-#ifndef LOGSHIP_PROTO_SCALAR_NAMES_H
-#define LOGSHIP_PROTO_SCALAR_NAMES_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -28,5 +27,3 @@ void name_suffix(const unsigned char random[8], char out[6]);
 /* Writes the suffix of a name that is derived from a hash of content, such as a pod template: ten characters and a
  * NUL. */
 void name_of_hash(uint64_t hash, char out[11]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Parses and formats Kubernetes resource quantities, such as "100m", "1.5Gi" and "2e3". */
-#ifndef LOGSHIP_PROTO_SCALAR_QUANTITY_H
-#define LOGSHIP_PROTO_SCALAR_QUANTITY_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -17,5 +16,3 @@ bool quantity_canonical(struct str text, struct buf *out);
 /* Appends the canonical form of `milli` thousandths, using the same suffix family (decimal, binary or exponent) as the
  * quantity `like`. */
 void quantity_format_like(int64_t milli, struct str like, struct buf *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * glibc selects time zones only through the process environment, which all threads share. This module therefore parses
  * the compiled zone files (RFC 8536) itself. A zone is immutable once it has been loaded. */
-#ifndef LOGSHIP_PROTO_SCALAR_TIME_ZONE_H
-#define LOGSHIP_PROTO_SCALAR_TIME_ZONE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -26,5 +25,3 @@ int32_t time_zone_offset(const struct time_zone *z, int64_t unix_s);
 /* Converts a local time, given in seconds since 1970-01-01 on the zone's clocks, to Unix time. If a clock change
  * repeats or skips that local time, the result is the same as that of Go's time.Date. */
 int64_t time_zone_to_unix(const struct time_zone *z, int64_t local_s);
-
-#endif

@@ -1,7 +1,6 @@
 /* The rule that gives a time zone's UTC offset after its last listed transition. It is written in the notation of the
  * TZ variable: "CET-1CEST,M3.5.0,M10.5.0/3". This module does no I/O. */
-#ifndef LOGSHIP_PROTO_SCALAR_TIME_ZONE_RULE_H
-#define LOGSHIP_PROTO_SCALAR_TIME_ZONE_RULE_H
+#pragma once
 
 #include "base/str.h"
 
@@ -23,5 +22,3 @@ struct zone_rule {
 
 bool zone_rule_parse(struct str text, struct zone_rule *out);
 int32_t zone_rule_offset(const struct zone_rule *r, int64_t unix_s);
-
-#endif

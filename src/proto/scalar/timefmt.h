@@ -1,7 +1,6 @@
 /* Formats and parses RFC 3339 times, like metav1.Time ("2026-11-23T16:31:02Z") and metav1.MicroTime. Times are always
  * formatted in UTC. This module also formats ages as kubectl shows them. */
-#ifndef LOGSHIP_PROTO_SCALAR_TIMEFMT_H
-#define LOGSHIP_PROTO_SCALAR_TIMEFMT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -22,5 +21,3 @@ int64_t time_parse_s(struct str text);
 #define TIME_AGE_INVALID "<invalid>"
 /* Appends an age as kubectl shows it (HumanDuration): "3d4h", "5m", "17s". */
 void time_put_age(int64_t seconds, struct buf *out);
-
-#endif

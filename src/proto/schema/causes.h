@@ -1,7 +1,6 @@
 /* A list of validation errors for a document, worded as in Kubernetes. Each error becomes a cause in the details of a
  * Status with the reason Invalid. The list grows up to a limit and owns its strings. {0} is an empty list. */
-#ifndef LOGSHIP_PROTO_SCHEMA_CAUSES_H
-#define LOGSHIP_PROTO_SCHEMA_CAUSES_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -34,5 +33,3 @@ void causes_put_message(const struct causes *c, const char *group, const char *k
 /* Keeps the first `count` causes and frees the rest. */
 void causes_cut(struct causes *c, size_t count);
 void causes_free(struct causes *c);
-
-#endif

@@ -1,7 +1,6 @@
 /* Builds the path of a field in a document, such as "spec.containers[0].limits[cpu]". Code that walks a document
  * appends one step at a time. Each step returns a mark, which path_cut takes to remove the step again. */
-#ifndef LOGSHIP_PROTO_SCHEMA_FIELD_PATH_H
-#define LOGSHIP_PROTO_SCHEMA_FIELD_PATH_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -45,5 +44,3 @@ static inline const char *path_text(const struct buf *path)
 {
     return path->data ? path->data : "";
 }
-
-#endif

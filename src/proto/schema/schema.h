@@ -3,8 +3,7 @@
  * tools/schemagen.py compiles these tables from the tsv files in this directory, which README.md documents. Generic
  * code interprets the tables for validation, defaulting, conversion, patches, protobuf, OpenAPI and table output.
  * Adding a kind therefore takes a few lines in the tsv files and no code. */
-#ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_H
-#define LOGSHIP_PROTO_SCHEMA_SCHEMA_H
+#pragma once
 
 #include "base/str.h"
 
@@ -241,5 +240,3 @@ extern const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicase
     *kind_nodemetrics, *kind_podmetrics, *kind_csr, *kind_networkpolicy;
 /* Sets the kind_ pointers. Call it when the process starts; further calls do nothing. */
 void schema_init(void);
-
-#endif

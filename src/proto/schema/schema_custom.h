@@ -1,7 +1,6 @@
 /* The table of custom resource identities, which are the permanent struct kind values behind the lookups in schema.h.
  * This header is private to schema*.c. */
-#ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_CUSTOM_H
-#define LOGSHIP_PROTO_SCHEMA_SCHEMA_CUSTOM_H
+#pragma once
 
 #include "proto/schema/schema.h"
 
@@ -10,5 +9,3 @@ const struct kind *schema_custom_at(unsigned i);
 bool schema_custom_known(struct str key);
 /* Returns the identity with this key, creating it if necessary. Returns NULL in the same cases as kind_by_key. */
 const struct kind *schema_custom(struct str key);
-
-#endif

@@ -1,6 +1,5 @@
 /* Normalizes documents to the form in which Kubernetes itself serializes them. It does no I/O. */
-#ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_PLAIN_H
-#define LOGSHIP_PROTO_SCHEMA_SCHEMA_PLAIN_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -12,5 +11,3 @@ enum plain_form { PLAIN_CURRENT, PLAIN_LEGACY };
  * null and, for most types, "", 0, false and empty lists. A missing field that Kubernetes always serializes is written
  * as its zero value. Equivalent documents produce identical bytes, unless one of them lacks a default. */
 void schema_plain(const struct type *type, struct mp doc, enum plain_form form, struct buf *out);
-
-#endif

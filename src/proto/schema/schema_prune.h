@@ -1,7 +1,6 @@
 /* Checks a client's document against its type in the schema, and normalizes it. This is the first step for the body of
  * every write, and defaulting and validation rely on it. It does no I/O. */
-#ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_PRUNE_H
-#define LOGSHIP_PROTO_SCHEMA_SCHEMA_PRUNE_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/schema/causes.h"
@@ -13,5 +12,3 @@
  * E_INVALID ("spec.replicas: expected an integer, got a string"). */
 int schema_prune(const struct type *type, struct mp doc, struct buf *out, struct causes *unknown,
                  struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* Declares the tables that tools/schemagen.py generates, and the types of the functions that defaults.tsv, rules.tsv
  * and conversions.tsv refer to. Only code that interprets these tables, such as defaulting, validation and conversion,
  * needs this header. All other code uses schema.h. */
-#ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_TABLES_H
-#define LOGSHIP_PROTO_SCHEMA_SCHEMA_TABLES_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -115,5 +114,3 @@ extern const struct path_entry schema_paths[];
 extern const unsigned schema_path_count;
 extern const struct gvk_entry schema_gvks[];
 extern const unsigned schema_gvk_count;
-
-#endif

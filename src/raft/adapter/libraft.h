@@ -4,8 +4,7 @@
  * With every version, the adapter calls a raft_io and a raft_fsm, and passes its tick and receive functions to
  * raft_io.start. Version 0.15 does that itself (callbacks.c). Version 0.22 is a pure state machine, which step.c
  * drives. The functions are not reentrant, and only the core thread may call them. */
-#ifndef LOGSHIP_RAFT_ADAPTER_LIBRAFT_H
-#define LOGSHIP_RAFT_ADAPTER_LIBRAFT_H
+#pragma once
 
 #include "base/error.h"
 
@@ -141,5 +140,3 @@ void libraft_send_soon(struct libraft *r, uint64_t id);
 void libraft_probe_from_end(struct libraft *r, uint64_t id);
 /* Works like libraft_probe_from_end, and also forgets all responses of the server. */
 void libraft_forget_progress(struct libraft *r, uint64_t id);
-
-#endif

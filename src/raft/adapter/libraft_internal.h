@@ -4,8 +4,7 @@
  *   progress.c        changes the configuration and a leader's replication progress
  *   callbacks.c       implements the rest for version 0.15
  *   step*.c           implement the rest for version 0.22 (step.h) */
-#ifndef LOGSHIP_RAFT_ADAPTER_LIBRAFT_INTERNAL_H
-#define LOGSHIP_RAFT_ADAPTER_LIBRAFT_INTERNAL_H
+#pragma once
 
 #include "base/mem.h"
 #include "raft/adapter/libraft.h"
@@ -36,5 +35,3 @@ struct raft_progress *libraft_find_progress(const struct libraft *r, uint64_t id
 struct raft_progress libraft_new_progress(const struct libraft *r);
 /* Copies the configuration. The caller closes the copy. */
 struct raft_configuration libraft_copy_configuration(const struct libraft *r);
-
-#endif

@@ -9,8 +9,7 @@
  *   step_layout.c     verifies the declaration of struct raft_progress
  *
  * Include libraft_internal.h instead of this header. */
-#ifndef LOGSHIP_RAFT_ADAPTER_STEP_H
-#define LOGSHIP_RAFT_ADAPTER_STEP_H
+#pragma once
 
 #include "base/list.h"
 #include "raft/adapter/libraft.h"
@@ -87,5 +86,3 @@ void step_snapshot_close(struct raft_snapshot *snapshot);
 /* --- step_layout.c --- */
 /* Fails if the library's struct raft_progress differs from the declaration above. */
 int step_check_layout(struct error *err);
-
-#endif

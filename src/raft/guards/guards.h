@@ -16,8 +16,7 @@
  *
  * quorum_options.guards_off disables individual guards. The simulation uses that to prove that it detects each defect
  * when its guard is missing. */
-#ifndef LOGSHIP_RAFT_GUARDS_GUARDS_H
-#define LOGSHIP_RAFT_GUARDS_GUARDS_H
+#pragma once
 
 #include "base/str.h"
 
@@ -80,5 +79,3 @@ enum {
 };
 /* Returns whether the rule is enforced, which it is unless its bit is set in guards_off. */
 bool guard_rule_is_enabled(const struct quorum *q, uint32_t rule);
-
-#endif

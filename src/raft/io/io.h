@@ -3,8 +3,7 @@
  *
  * A submitted write never fails (store/disk.h), and a message that cannot be sent is reported in a later iteration of
  * the event loop. libraft's error paths, which are broken, are therefore never taken. */
-#ifndef LOGSHIP_RAFT_IO_IO_H
-#define LOGSHIP_RAFT_IO_IO_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -56,5 +55,3 @@ static inline struct quorum *io_quorum(const struct raft_io *io)
 {
     return io->impl;
 }
-
-#endif

@@ -8,8 +8,7 @@
  * An empty master still follows a leader, and votes for a candidate that has entries. That is safe because their
  * handshake has shown that it lacks nothing that the candidate has seen from it (stale_disk.h). This code runs on the
  * core thread. */
-#ifndef LOGSHIP_RAFT_MEMBERS_FOUNDING_H
-#define LOGSHIP_RAFT_MEMBERS_FOUNDING_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -18,5 +17,3 @@ enum { FIRST_ENTRY = 1 };
 
 /* Returns whether this master has an empty log and must still wait for quorum_allow_founding. */
 bool founding_waits(const struct quorum *q);
-
-#endif

@@ -4,8 +4,7 @@
  * A peer remembers which start ID it saw for which start number. If this directory generated a different ID for that
  * start, it is a stale copy, even if it has since started more often or reached a later term. This code runs on the
  * core thread. */
-#ifndef LOGSHIP_RAFT_MEMBERS_INCARNATIONS_H
-#define LOGSHIP_RAFT_MEMBERS_INCARNATIONS_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -14,5 +13,3 @@
 void incarnations_record(struct quorum *q);
 /* Returns the ID of the start with this number, or 0 if it is unknown. */
 uint64_t incarnations_start_id(const struct quorum *q, uint64_t incarnation);
-
-#endif

@@ -10,8 +10,7 @@
  *
  * A new master starts as a learner. Once it has caught up with the log, the leader promotes it to a voter in a separate
  * change. This code runs on the core thread. */
-#ifndef LOGSHIP_RAFT_MEMBERS_MEMBER_CHANGE_H
-#define LOGSHIP_RAFT_MEMBERS_MEMBER_CHANGE_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -19,5 +18,3 @@ void member_change_tick(struct quorum *q); /* Promotes learners that have caught
 /* Implements quorum_replace for a cluster that uses member lists. The successor starts as a learner. */
 int member_change_replace(struct quorum *q, uint64_t lost, int64_t time_ms, uint64_t *out_member,
                           quorum_done_fn *done, void *arg, struct error *err);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * A directory that has never taken part in a cluster adopts the new list, because someone has corrected a mistake
  * before the cluster was created. This code runs on the core thread. */
-#ifndef LOGSHIP_RAFT_MEMBERS_MEMBER_COUNT_H
-#define LOGSHIP_RAFT_MEMBERS_MEMBER_COUNT_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -20,5 +19,3 @@ int member_count_check(struct quorum *q, const struct stale_disk_evidence *store
  * options. */
 int member_count_check_loaded(const struct quorum *q, const struct raft_configuration *conf,
                               struct error *err);
-
-#endif

@@ -24,8 +24,7 @@
  *
  * All of this applies until a master is first added, removed or moved. From then on, the log holds member lists, which
  * roster.h describes. This code runs on the core thread. */
-#ifndef LOGSHIP_RAFT_MEMBERS_MEMBERSHIP_H
-#define LOGSHIP_RAFT_MEMBERS_MEMBERSHIP_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -65,5 +64,3 @@ bool membership_is_admitted(const struct quorum *q, const struct peer *p);
 /* Discards what is known about the slot's previous master, after the slot has passed to another master or become
  * free. */
 void membership_forget_master(struct quorum *q, struct peer *p);
-
-#endif

@@ -15,8 +15,7 @@
  *
  * docs/internals/consensus.md explains why this is safe, and member_change.h makes the changes. This code runs on the
  * core thread. */
-#ifndef LOGSHIP_RAFT_MEMBERS_ROSTER_H
-#define LOGSHIP_RAFT_MEMBERS_ROSTER_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -63,5 +62,3 @@ int roster_admit(struct quorum *q, uint64_t from, struct str bytes, struct error
 
 bool roster_may_campaign(const struct quorum *q);
 void roster_tick(struct quorum *q);
-
-#endif

@@ -25,8 +25,7 @@
  * entries within about a second. Every copy from before the last start is therefore detected, and a copy taken from the
  * running process is detected as soon as a peer remembers more than the copy has. A copy goes undetected if none of the
  * peers that it connects to remembers more. This code runs on the core thread. */
-#ifndef LOGSHIP_RAFT_MEMBERS_STALE_DISK_H
-#define LOGSHIP_RAFT_MEMBERS_STALE_DISK_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -40,5 +39,3 @@ void stale_disk_observe(struct quorum *q, const struct peer *p, uint64_t term, u
 void stale_disk_tick(struct quorum *q); /* Saves new observations, at most once a second. */
 /* Saves the evidence synchronously and durably. */
 int stale_disk_save(struct quorum *q, struct error *err);
-
-#endif

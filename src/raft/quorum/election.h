@@ -1,7 +1,6 @@
 /* Starts elections early to shorten the time without a leader, where libraft alone would wait for its election timers.
  * None of this is needed for safety. */
-#ifndef LOGSHIP_RAFT_QUORUM_ELECTION_H
-#define LOGSHIP_RAFT_QUORUM_ELECTION_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -15,5 +14,3 @@ void election_peer_found(struct quorum *q);
 void election_start_founding(struct quorum *q);
 void election_vote_refused(struct quorum *q, uint64_t term);
 void election_tick(struct quorum *q);
-
-#endif

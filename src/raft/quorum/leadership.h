@@ -1,6 +1,5 @@
 /* Reacts when this server gains or loses the leadership, and records and announces the commit index. */
-#ifndef LOGSHIP_RAFT_QUORUM_LEADERSHIP_H
-#define LOGSHIP_RAFT_QUORUM_LEADERSHIP_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -9,5 +8,3 @@
 void leadership_observe(struct quorum *q);
 /* Writes the commit index to the store if it has advanced. It runs after every event. */
 void leadership_note_commit(struct quorum *q);
-
-#endif

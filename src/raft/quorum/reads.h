@@ -10,8 +10,7 @@
  * A nonce is never reused, not even for a retry, so a late response confirms nothing.
  *
  * reads.c maintains the lists of reads, and read_index.c runs the rounds. */
-#ifndef LOGSHIP_RAFT_QUORUM_READS_H
-#define LOGSHIP_RAFT_QUORUM_READS_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -45,5 +44,3 @@ void reads_expire(struct quorum *q);
 void reads_begin_round(struct quorum *q);
 /* Causes an event, at whose end the reads are served. */
 void reads_serve_soon(struct quorum *q);
-
-#endif

@@ -1,6 +1,5 @@
 /* Keeps a long turn of a master's core thread from causing an election (wire/stall_notice.h). */
-#ifndef LOGSHIP_RAFT_QUORUM_STALLS_H
-#define LOGSHIP_RAFT_QUORUM_STALLS_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -10,5 +9,3 @@ void stalls_publish_role(struct quorum *q);
 bool stalls_tick(struct quorum *q);
 /* Returns whether the leader of the current term has recently said that it is busy. */
 bool stalls_leader_is_busy(const struct quorum *q);
-
-#endif

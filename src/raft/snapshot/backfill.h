@@ -23,8 +23,7 @@
  * libraft's log.
  *
  * All functions run on the core thread, except for backfill_store and backfill_run_end. */
-#ifndef LOGSHIP_RAFT_SNAPSHOT_BACKFILL_H
-#define LOGSHIP_RAFT_SNAPSHOT_BACKFILL_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -82,5 +81,3 @@ int backfill_at_start(struct quorum *q, uint64_t keyframe_index, uint64_t *out_l
 
 /* Responds to a FETCH request on the leader (backfill_source.c). */
 void backfill_receive_fetch(struct quorum *q, struct peer *from, const struct wire *w);
-
-#endif

@@ -10,8 +10,7 @@
  * The leader has one stream for each follower, and a follower receives one keyframe at a time. A follower that hears
  * nothing for a long time gives up. A leader that hears nothing fails libraft's request, so that libraft retries
  * immediately. */
-#ifndef LOGSHIP_RAFT_SNAPSHOT_INSTALL_H
-#define LOGSHIP_RAFT_SNAPSHOT_INSTALL_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -44,5 +43,3 @@ void install_target_abandon(struct quorum *q);
 void install_try_deliver(struct quorum *q);
 /* Called when libraft writes the log, so that the backfill determines the end of the log again. */
 void install_log_changed(struct quorum *q);
-
-#endif

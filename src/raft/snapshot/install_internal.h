@@ -1,6 +1,5 @@
 /* The state of a keyframe that this follower is receiving, shared by install_target.c and install_deliver.c. */
-#ifndef LOGSHIP_RAFT_SNAPSHOT_INSTALL_INTERNAL_H
-#define LOGSHIP_RAFT_SNAPSHOT_INSTALL_INTERNAL_H
+#pragma once
 
 #include "raft/snapshot/backfill.h"
 #include "raft/snapshot/install.h"
@@ -43,5 +42,3 @@ void install_target_free(struct keyframe_target *t);
 void install_target_next(struct quorum *q, struct keyframe_target *t);
 /* Requests the next records or chunk from the leader. It also repeats a request whose response was lost. */
 void install_target_send_request(struct quorum *q, struct keyframe_target *t);
-
-#endif

@@ -1,8 +1,7 @@
 /* Implements libraft's snapshots with keyframes. The application writes the keyframes, and libraft holds only a
  * descriptor with the revision. Once a keyframe is written, libraft frees the earlier entries from memory. The log on
  * disk is kept, because it is the cluster's history. */
-#ifndef LOGSHIP_RAFT_SNAPSHOT_KEYFRAMES_H
-#define LOGSHIP_RAFT_SNAPSHOT_KEYFRAMES_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -16,5 +15,3 @@ void keyframes_replace_unreadable(struct quorum *q);
 /* Restores the newest undamaged keyframe. A damaged one is logged and the previous one is used, at the cost of
  * replaying more of the log. */
 int keyframes_restore_at_start(struct quorum *q, struct error *err);
-
-#endif

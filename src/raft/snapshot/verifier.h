@@ -1,6 +1,5 @@
 /* Opens the keyframes that a leader sends, and remembers which large ones were verified (raft/verification.h). */
-#ifndef LOGSHIP_RAFT_SNAPSHOT_VERIFIER_H
-#define LOGSHIP_RAFT_SNAPSHOT_VERIFIER_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -9,5 +8,3 @@
 int verifier_open_keyframe(struct quorum *q, uint64_t at_most, struct keyframe **out,
                            struct error *err);
 void verifier_close(struct quorum *q);
-
-#endif

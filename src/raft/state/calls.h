@@ -1,6 +1,5 @@
 /* The rules for calling libraft, and for completing its requests. */
-#ifndef LOGSHIP_RAFT_STATE_CALLS_H
-#define LOGSHIP_RAFT_STATE_CALLS_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -17,5 +16,3 @@
 /* Completes one of libraft's send requests at the end of the current event. `cb` may be NULL. */
 void calls_complete_send(struct quorum *q, struct raft_io_send *req, raft_io_send_cb cb,
                          int status);
-
-#endif

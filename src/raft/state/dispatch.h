@@ -9,8 +9,7 @@
  *
  * libraft's callbacks and the application's callbacks therefore never nest. libraft requires this, because its
  * functions are not reentrant. */
-#ifndef LOGSHIP_RAFT_STATE_DISPATCH_H
-#define LOGSHIP_RAFT_STATE_DISPATCH_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -24,5 +23,3 @@ void dispatch_defer(struct quorum *q, struct deferred *d,
  * dispatch_job_done. This lets a closing quorum wait for all jobs. */
 void dispatch_submit_job(struct quorum *q, struct disk_job *job);
 void dispatch_job_done(struct quorum *q);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A test proves something about a branch only if that branch ran, so the simulation reports which marks its seeds
  * reach. S1 to S9 and L1 are the guards in guards/guards.h. */
-#ifndef LOGSHIP_RAFT_STATE_MARKS_H
-#define LOGSHIP_RAFT_STATE_MARKS_H
+#pragma once
 
 /* clang-format off */
 #define MARKS(X) \
@@ -31,5 +30,3 @@ enum mark {
 #undef X
         MARK_COUNT
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* Tracks the member lists in this master's log: the one in effect at the last applied entry, and all later ones. Raft
  * uses the last list in the log, committed or not. If that list's entry is truncated, the previous list takes effect
  * again. These functions do no I/O. */
-#ifndef LOGSHIP_RAFT_STATE_MEMBER_HISTORY_H
-#define LOGSHIP_RAFT_STATE_MEMBER_HISTORY_H
+#pragma once
 
 #include "raft/wire/member_list.h"
 
@@ -24,5 +23,3 @@ void member_history_cut(struct member_history *h, uint64_t from);
 /* Removes the lists that are older than the one in effect at the applied `index`. */
 void member_history_applied(struct member_history *h, uint64_t index);
 void member_history_free(struct member_history *h);
-
-#endif

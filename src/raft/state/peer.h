@@ -1,6 +1,5 @@
 /* Looks up the other masters by member slot, and sends frames to them. */
-#ifndef LOGSHIP_RAFT_STATE_PEER_H
-#define LOGSHIP_RAFT_STATE_PEER_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -10,5 +9,3 @@ struct peer *peer_find(struct quorum *q, uint64_t id);
 void peer_send(struct quorum *q, const struct peer *to, const struct wire *message);
 /* Records that the peer has sent a frame that only a leader sends. */
 void peer_note_leading(struct quorum *q, struct peer *p);
-
-#endif

@@ -1,6 +1,5 @@
 /* Tracks one entry that this leader proposes, from raft_apply until its completion callback. */
-#ifndef LOGSHIP_RAFT_STATE_PROPOSAL_H
-#define LOGSHIP_RAFT_STATE_PROPOSAL_H
+#pragma once
 
 #include "raft/state/quorum_state.h"
 
@@ -10,5 +9,3 @@
  * committed. */
 void proposal_begin(struct quorum *q, struct proposal *p, struct raft_buffer entry,
                     quorum_done_fn *done, void *arg);
-
-#endif

@@ -1,7 +1,6 @@
 /* The in-memory state of a quorum, which the files in src/raft share. Only src/raft and the tests may include this
  * header, and only the core thread may use the state. */
-#ifndef LOGSHIP_RAFT_STATE_QUORUM_STATE_H
-#define LOGSHIP_RAFT_STATE_QUORUM_STATE_H
+#pragma once
 
 #include "base/list.h"
 #include "base/rate_limit.h"
@@ -278,5 +277,3 @@ static inline bool is_ready(const struct quorum *q)
 {
     return is_leader(q) && q->leads && q->leads_term == libraft_current_term(q->raft);
 }
-
-#endif

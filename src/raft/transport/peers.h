@@ -13,8 +13,7 @@
  * disconnected.
  *
  * The listener also accepts connections that carry stall notices instead of a hello (stall_sender.h). */
-#ifndef LOGSHIP_RAFT_TRANSPORT_PEERS_H
-#define LOGSHIP_RAFT_TRANSPORT_PEERS_H
+#pragma once
 
 #include "raft/quorum.h"
 
@@ -43,5 +42,3 @@ struct quorum_net *peers_net(struct peers *p);
  * frames and state changes are then dropped. */
 void peers_attach(struct peers *p, struct quorum *q);
 void peers_close(struct peers *p, void (*closed)(void *arg), void *arg);
-
-#endif

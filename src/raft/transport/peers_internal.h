@@ -1,7 +1,6 @@
 /* Declarations shared by the files of the network transport between masters: peers.c, peers_out.c, peers_in.c and
  * hello.c. */
-#ifndef LOGSHIP_RAFT_TRANSPORT_PEERS_INTERNAL_H
-#define LOGSHIP_RAFT_TRANSPORT_PEERS_INTERNAL_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/digest.h"
@@ -139,5 +138,3 @@ void outgoing_watch(struct outgoing *o, uint64_t now);
 int incoming_listen(struct peers *p, const char *address, struct error *err);
 void incoming_watch(struct peers *p, uint64_t now);
 void incoming_close(struct peers *p, uint64_t slot, const char *why);
-
-#endif

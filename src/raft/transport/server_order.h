@@ -1,8 +1,7 @@
 /* Explains to the operator how another master's list of masters differs from ours. A hello message carries only a
  * digest of the list. The usual mistake is to list the same masters in a different order, so this code tries the
  * permutations of our own list until one matches the digest. It does no I/O. */
-#ifndef LOGSHIP_RAFT_TRANSPORT_SERVER_ORDER_H
-#define LOGSHIP_RAFT_TRANSPORT_SERVER_ORDER_H
+#pragma once
 
 #include "base/digest.h"
 #include "raft/quorum.h"
@@ -11,5 +10,3 @@
  * list has different addresses. */
 int server_order_explain(const struct quorum_server *own, unsigned count,
                          const struct digest *theirs, struct error *err);
-
-#endif

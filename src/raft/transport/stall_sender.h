@@ -3,8 +3,7 @@
  * The core's own connections are unusable during a stall, so the sender opens another one to the same port, with the
  * same certificate. The receiver closes it a few seconds after the last notice. A version without stall notices closes
  * it at once, because the first frame is not a hello. */
-#ifndef LOGSHIP_RAFT_TRANSPORT_STALL_SENDER_H
-#define LOGSHIP_RAFT_TRANSPORT_STALL_SENDER_H
+#pragma once
 
 #include "raft/wire/stall_notice.h"
 
@@ -24,5 +23,3 @@ struct stall_sender {
 
 /* Notices may be lost. */
 void stall_sender_send(struct stall_sender *s, const char *address, const struct stall_notice *n);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads the fields of a msgpack array in sequence, for parsing the frames that masters exchange. The first missing or
  * invalid field clears `ok` and all later reads return 0, so the caller checks `ok` only once, at the end. */
-#ifndef LOGSHIP_RAFT_WIRE_FIELDS_H
-#define LOGSHIP_RAFT_WIRE_FIELDS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -59,5 +58,3 @@ static inline struct str fields_bin(struct fields *f, size_t max)
     if (v.type != MP_BIN || v.s.n > max) f->ok = false;
     return f->ok ? v.s : (struct str){NULL, 0};
 }
-
-#endif

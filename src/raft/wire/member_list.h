@@ -4,8 +4,7 @@
  * Each master holds one of nine member slots and has an ID that is never reused. A learner receives the log but does
  * not vote yet. The list changes in steps, and each step adds or removes at most one voter. Every majority of the
  * voters before a step therefore overlaps with every majority after it (docs/internals/consensus.md). */
-#ifndef LOGSHIP_RAFT_WIRE_MEMBER_LIST_H
-#define LOGSHIP_RAFT_WIRE_MEMBER_LIST_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -85,5 +84,3 @@ bool member_list_is_step(const struct member_list *l, const struct member_list *
 void member_list_write(const struct member_list *l, struct buf *out);
 /* Returns E_INVALID if the bytes are not a valid list. */
 int member_list_read(struct str bytes, struct member_list *out, struct error *err);
-
-#endif

@@ -2,8 +2,7 @@
  * whether they should wait for it. A watchdog thread sends it, because the core cannot. This code does no I/O.
  *
  * A notice only postpones timeouts. It acknowledges no entry and confirms no read, so safety does not depend on it. */
-#ifndef LOGSHIP_RAFT_WIRE_STALL_NOTICE_H
-#define LOGSHIP_RAFT_WIRE_STALL_NOTICE_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -27,5 +26,3 @@ struct stall_notice {
 void stall_notice_write(const struct stall_notice *n, struct buf *out);
 /* Returns false if the frame is of another type or is damaged. */
 bool stall_notice_read(struct str frame, struct stall_notice *out);
-
-#endif

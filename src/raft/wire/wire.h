@@ -24,8 +24,7 @@
  * Peers are authenticated, and the checks protect against bugs and corruption as much as against attacks. The protocol
  * omits libraft's TimeoutNow message and its "disrupt leader" flag, because leadership is never transferred (guard S5
  * in raft/guards/guards.h). */
-#ifndef LOGSHIP_RAFT_WIRE_WIRE_H
-#define LOGSHIP_RAFT_WIRE_WIRE_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -149,5 +148,3 @@ int configuration_read_list(struct str bytes, struct member_list *out);
 /* Encodes a configuration into memory from raft_malloc. The padding is zeroed, so that equal configurations have
  * identical bytes. */
 void *configuration_write(const struct raft_configuration *conf, size_t *out_n);
-
-#endif

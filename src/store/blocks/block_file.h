@@ -12,8 +12,7 @@
  * Fields use the machine's byte order, like LMDB's pages.
  *
  * A block file never changes. Any number of threads may read through one handle. */
-#ifndef LOGSHIP_STORE_BLOCKS_BLOCK_FILE_H
-#define LOGSHIP_STORE_BLOCKS_BLOCK_FILE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -137,5 +136,3 @@ int block_read_exactly(int fd, void *bytes, size_t n, uint64_t offset, const cha
 int block_range_crc(int fd, uint64_t from, uint64_t to, uint32_t *out, const char *name,
                     struct error *err);
 uint32_t block_trailer_crc(const struct block_trailer *t);
-
-#endif

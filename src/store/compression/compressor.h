@@ -8,8 +8,7 @@
  * Any thread may use a compressor, but only one at a time. compressor_compress and compressor_expand must not run
  * concurrently with other functions that rewrite or delete old files, such as store_rewrite and keyframe_prune. The
  * store must outlive the compressor. */
-#ifndef LOGSHIP_STORE_COMPRESSION_COMPRESSOR_H
-#define LOGSHIP_STORE_COMPRESSION_COMPRESSOR_H
+#pragma once
 
 #include "store/store.h"
 
@@ -39,5 +38,3 @@ int compressor_compress(struct compressor *c, bool recent_keyframes, struct erro
 /* Expands a compressed file, or removes the directory's mark if none is left. Returns E_NOTFOUND if the directory is
  * not marked. After a failure, the next call tries another file. */
 int compressor_expand(struct compressor *c, struct error *err);
-
-#endif

@@ -3,8 +3,7 @@
  * Compression waits until the master is quiet, so that it takes no CPU time from a burst of writes. A quiet master also
  * seals its newest segment early, because that segment cannot be compressed. A master that stays busy, or whose disk is
  * nearly full, compresses its sealed segments anyway. */
-#ifndef LOGSHIP_STORE_COMPRESSION_SCHEDULE_H
-#define LOGSHIP_STORE_COMPRESSION_SCHEDULE_H
+#pragma once
 
 #include "store/compression/compressor.h"
 
@@ -38,5 +37,3 @@ enum compression_action compression_choose(const struct compression_limits *limi
                                            const struct compression_load *load,
                                            const struct compression_inventory *inventory,
                                            uint64_t now_ms, bool disk_is_low);
-
-#endif

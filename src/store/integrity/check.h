@@ -1,7 +1,6 @@
 /* Checks log segments for damage. The checks can run in a child process, because LMDB trusts its pages and a damaged
  * page may crash the process that reads it. */
-#ifndef LOGSHIP_STORE_INTEGRITY_CHECK_H
-#define LOGSHIP_STORE_INTEGRITY_CHECK_H
+#pragma once
 
 #include "store/log/log_internal.h"
 
@@ -44,5 +43,3 @@ int check_log(struct store *s, store_report_fn *report, void *ctx);
 typedef int probe_fn(struct store *s, const void *ctx, struct check_result *out, struct error *err);
 int store_probe_run(struct store *s, const char *name, probe_fn *fn, const void *ctx,
                     struct check_result *out, struct error *err);
-
-#endif

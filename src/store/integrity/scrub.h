@@ -6,8 +6,7 @@
  * Once a segment has been found damaged, only its undamaged records are served.
  *
  * Any thread may use a scrub, but only one at a time. The store must outlive it. */
-#ifndef LOGSHIP_STORE_INTEGRITY_SCRUB_H
-#define LOGSHIP_STORE_INTEGRITY_SCRUB_H
+#pragma once
 
 #include "store/store.h"
 
@@ -34,5 +33,3 @@ void scrub_free(struct scrub *c);
 uint64_t scrub_step(struct scrub *c);
 /* Returns the results so far. It must not be called while a step is running. */
 const struct scrub_report *scrub_report(const struct scrub *c);
-
-#endif

@@ -7,8 +7,7 @@
  * Compression replaces the file, but keyframe_file_size and keyframe_file_read still yield the original bytes.
  *
  * Any thread may use a handle, but only one at a time. */
-#ifndef LOGSHIP_STORE_KEYFRAME_KEYFRAME_H
-#define LOGSHIP_STORE_KEYFRAME_KEYFRAME_H
+#pragma once
 
 #include "store/store.h"
 
@@ -89,5 +88,3 @@ int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error
 int keyframe_drop_before(struct store *s, uint64_t revision, struct error *err);
 /* Returns the total disk space of the keyframes up to and including `revision`. */
 uint64_t keyframe_bytes_up_to(struct store *s, uint64_t revision);
-
-#endif

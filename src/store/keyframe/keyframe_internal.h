@@ -1,8 +1,7 @@
 /* The format of keyframe files. A file is an LMDB environment with the meta record at key 0 and the records at keys 1,
  * 2 and so on. A trailer follows LMDB's last page and holds the checksum of all preceding bytes. LMDB trusts its pages,
  * so that checksum is verified before LMDB opens the file. */
-#ifndef LOGSHIP_STORE_KEYFRAME_KEYFRAME_INTERNAL_H
-#define LOGSHIP_STORE_KEYFRAME_KEYFRAME_INTERNAL_H
+#pragma once
 
 #include "base/buf.h"
 #include "store/keyframe/keyframe.h"
@@ -63,5 +62,3 @@ int keyframe_open_file(const char *path, struct keyframe **out, struct error *er
 /* Verifies all keyframes and reports on each. If `by_log` is set, it also compares their hash chain values with the
  * log's. */
 int keyframe_check_all(struct store *s, bool by_log, store_report_fn *report, void *ctx);
-
-#endif

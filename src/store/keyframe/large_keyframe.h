@@ -1,7 +1,6 @@
 /* Verifying a large keyframe takes seconds, and freeing its blocks can take nearly as long. These functions let the
  * core thread leave both to another thread. */
-#ifndef LOGSHIP_STORE_KEYFRAME_LARGE_KEYFRAME_H
-#define LOGSHIP_STORE_KEYFRAME_LARGE_KEYFRAME_H
+#pragma once
 
 #include "base/buf.h"
 #include "store/keyframe/keyframe.h"
@@ -32,5 +31,3 @@ int large_keyframe_open(const struct large_keyframe *file, struct keyframe **out
 int large_keyframes_prune(struct store *s, unsigned keep, uint64_t spacing, struct buf *held,
                           struct error *err);
 void large_keyframes_release(struct buf *held);
-
-#endif

@@ -3,8 +3,7 @@
  *         the free space (2 + 2) or the number of overflow pages (4). The 16-bit offsets of the nodes follow.
  *   node  An 8-byte header: data size (4), flags (2), key length (2). In a branch page, the first 6 bytes are a
  *         page number instead. The key and the data follow. */
-#ifndef LOGSHIP_STORE_LOG_LMDB_FORMAT_H
-#define LOGSHIP_STORE_LOG_LMDB_FORMAT_H
+#pragma once
 
 #include <assert.h>
 #include <stdbool.h>
@@ -53,5 +52,3 @@ static inline bool page_size_is_valid(size_t size)
 {
     return size >= 512 && size <= 65536 && !(size & (size - 1));
 }
-
-#endif

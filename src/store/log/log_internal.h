@@ -1,7 +1,6 @@
 /* Declarations that the log's source files share with each other and with the integrity checks. They cover the table of
  * segments and reading records within one LMDB transaction. */
-#ifndef LOGSHIP_STORE_LOG_LOG_INTERNAL_H
-#define LOGSHIP_STORE_LOG_LOG_INTERNAL_H
+#pragma once
 
 #include "store/blocks/block_file.h"
 #include "store/log/record_block.h"
@@ -186,5 +185,3 @@ int clock_steps_read(struct store *s, uint64_t steps[], size_t max, size_t *coun
 
 /* Opens the file `committed` and loads the committed index from it (committed.c). */
 int committed_open(struct store *s, struct error *err);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * On a fault, the guarded function is left by longjmp. It may therefore only read through LMDB and compute. It must not
  * write through LMDB, hold a lock, or own memory that its caller cannot free. Any thread may use the guard. */
-#ifndef LOGSHIP_STORE_LOG_MAP_GUARD_H
-#define LOGSHIP_STORE_LOG_MAP_GUARD_H
+#pragma once
 
 #include <lmdb.h>
 #include <stdbool.h>
@@ -18,5 +17,3 @@ void map_guard_attach(MDB_env *env);
 
 /* Calls `read` and stores its result in *out. Returns false if it was interrupted by a fault. */
 bool map_guard_run(int (*read)(void *arg), void *arg, int *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Fields use the machine's byte order, like LMDB's own pages, so a data directory cannot move to another
  * architecture. */
-#ifndef LOGSHIP_STORE_LOG_RECORD_H
-#define LOGSHIP_STORE_LOG_RECORD_H
+#pragma once
 
 #include "store/store.h"
 
@@ -56,5 +55,3 @@ void record_chains(struct chain_link *links, size_t n);
 
 void record_base_seal(struct record_base *base);
 int record_base_decode(const void *bytes, size_t n, struct record_base *out);
-
-#endif

@@ -7,8 +7,7 @@
  * Hash chain values cannot be compressed, and would take more space than the rest of a small record. Only the first
  * record of each run of about RECORD_RUN_BYTES therefore stores the value that it continues, directly before its
  * payload. Readers compute the other values, as they must do anyway to verify the chain. */
-#ifndef LOGSHIP_STORE_LOG_RECORD_BLOCK_H
-#define LOGSHIP_STORE_LOG_RECORD_BLOCK_H
+#pragma once
 
 #include "store/log/record.h"
 
@@ -42,5 +41,3 @@ bool record_block_is_at_run(const struct record_block *b);
 /* Reads the next record, which must exist. The payload points into the block. It sets out->previous if the record
  * starts a run, and out->follows otherwise. */
 void record_block_next(struct record_block *b, struct chain_link *out);
-
-#endif

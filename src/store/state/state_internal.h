@@ -1,7 +1,6 @@
 /* Internal functions for a master's small state files, which store_open, store_verify and the tests need in addition to
  * store.h. */
-#ifndef LOGSHIP_STORE_STATE_STATE_INTERNAL_H
-#define LOGSHIP_STORE_STATE_STATE_INTERNAL_H
+#pragma once
 
 #include "store/store_internal.h"
 
@@ -28,5 +27,3 @@ int identity_read(const char *dir, struct store_identity *out, struct error *err
  * cannot be read counts as marked. */
 int identity_set_compressed(struct store *s, bool compressed, struct error *err);
 bool identity_is_compressed(const struct store *s);
-
-#endif

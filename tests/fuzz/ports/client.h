@@ -1,6 +1,5 @@
 /* The client's end of a connection to a port of the machine (machine.h). */
-#ifndef LOGSHIP_TESTS_FUZZ_PORTS_CLIENT_H
-#define LOGSHIP_TESTS_FUZZ_PORTS_CLIENT_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -35,5 +34,3 @@ void client_receive(struct client *c);
 void client_finish(struct client *c);
 /* Closes the socket. What was received stays, and the caller frees it. */
 void client_close(struct client *c);
-
-#endif

@@ -6,8 +6,7 @@
  *             also the jobs for libuv's pool.
  *   Network   Each TCP port is a Unix socket of this process, whatever the host is, and no name resolves. So an address
  *             in an input leads nowhere else. */
-#ifndef LOGSHIP_TESTS_FUZZ_PORTS_MACHINE_H
-#define LOGSHIP_TESTS_FUZZ_PORTS_MACHINE_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -33,5 +32,3 @@ void machine_settle(void);
 void machine_wait(unsigned ms);
 /* Returns a nonblocking socket that is connected to the port. */
 int machine_connect(unsigned port);
-
-#endif

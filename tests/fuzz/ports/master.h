@@ -1,7 +1,6 @@
 /* A real master on the fuzzers' machine (machine.h), started from its command line. It is the only one of its cluster.
  * RBAC, OpenID Connect, the audit log, joins and a cluster set are on. */
-#ifndef LOGSHIP_TESTS_FUZZ_PORTS_MASTER_H
-#define LOGSHIP_TESTS_FUZZ_PORTS_MASTER_H
+#pragma once
 
 #include "visit.h"
 
@@ -23,5 +22,3 @@ const struct jwt_key *master_account_key(void);
 uint64_t master_state(void);
 /* Plays the visit, and then deletes the objects that it has created. Other changes, such as a new master, stay. */
 void master_visit(const struct port *port, struct str input);
-
-#endif

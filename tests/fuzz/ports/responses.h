@@ -1,7 +1,6 @@
 /* Checks that what a server has sent is well-formed. The checks share no code with the server's HTTP and framing, and
  * abort if they fail. */
-#ifndef LOGSHIP_TESTS_FUZZ_PORTS_RESPONSES_H
-#define LOGSHIP_TESTS_FUZZ_PORTS_RESPONSES_H
+#pragma once
 
 #include "base/str.h"
 
@@ -10,5 +9,3 @@ void responses_check_http1(struct str received, bool has_head);
 void responses_check_http2(struct str received);
 /* Checks frames of a link (net/link/link.h). */
 void responses_check_frames(struct str received);
-
-#endif

@@ -18,8 +18,7 @@
  *
  * A visitor who uses none of the port's credentials is a stranger. If SHOW_RESPONSES is set in the environment,
  * everything that the visitor receives is printed. */
-#ifndef LOGSHIP_TESTS_FUZZ_PORTS_VISIT_H
-#define LOGSHIP_TESTS_FUZZ_PORTS_VISIT_H
+#pragma once
 
 #include "base/str.h"
 
@@ -48,5 +47,3 @@ void visit_play(const struct port *port, struct str input);
 bool visit_is_by_stranger(void);
 /* Aborts if the bytes contain a mark that the visitor may not receive. */
 void visit_check_marks(struct str bytes);
-
-#endif

@@ -1,7 +1,6 @@
 /* Test fixture (a scene): one node with real containers, and a fake master that sends it pods and
  * records their statuses. */
-#ifndef LOGSHIP_TESTS_NODE_NODE_FIXTURE_H
-#define LOGSHIP_TESTS_NODE_NODE_FIXTURE_H
+#pragma once
 
 #include "node/fake_master.h"
 
@@ -266,5 +265,3 @@ static inline void fixture_environment_close(void)
     if (system(clean) != 0) print_message("%s stays\n", fixture_root); // NOLINT
     mem_free(fixture_dir);
 }
-
-#endif

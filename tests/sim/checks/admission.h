@@ -6,8 +6,7 @@
  *   checks/webhook_rules.c      defines the webhook rules, and tracks which of them exist in the cluster
  *   checks/verdicts.c           all that the webhooks have answered
  *   checks/admission_rules.c    compares the log with these answers */
-#ifndef LOGSHIP_TESTS_SIM_CHECKS_ADMISSION_H
-#define LOGSHIP_TESTS_SIM_CHECKS_ADMISSION_H
+#pragma once
 
 #include "sim.h"
 
@@ -97,5 +96,3 @@ void admission_check_question(struct master_process *proc, const struct review *
 
 /* --- masters/webhooks.c --- */
 void sim_webhooks_review(struct master_process *proc, struct review *r);
-
-#endif

@@ -3,8 +3,7 @@
  * Most of them run when an event of the log is applied for the first time by any master; the rest
  * run after every event of a master, or at the end of the run. A violation ends the run
  * (sim_fail). */
-#ifndef LOGSHIP_TESTS_SIM_CHECKS_CHECKS_H
-#define LOGSHIP_TESTS_SIM_CHECKS_CHECKS_H
+#pragma once
 
 #include "masters/process.h"
 
@@ -139,5 +138,3 @@ void scrub_checks_start(struct sim *s);
 void scrub_set_round_pause(struct sim *s, unsigned ms); /* for running and future masters */
 const char *scrub_unreported(struct sim *s);
 bool scrub_reported(const struct sim_master *m, const char *name); /* as of the last check */
-
-#endif

@@ -1,8 +1,7 @@
 /* Falsified observations, which show that the checkers can fail. A run has at most one (--lie).
  * The checker that it is meant for falsifies its own input, either once (lie_now) or always (it
  * tests s->lie). */
-#ifndef LOGSHIP_TESTS_SIM_CHECKS_LIES_H
-#define LOGSHIP_TESTS_SIM_CHECKS_LIES_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -56,5 +55,3 @@ enum lie {
 enum lie lie_find(const char *name); /* LIE_NONE: unknown name */
 const char *lie_name(enum lie lie);
 bool lie_now(struct sim *s, enum lie which); /* true at the third call only */
-
-#endif

@@ -13,8 +13,7 @@
  *   admission_client.c    the rules of webhooks, in the profile `admission`
  *
  * What they see is compared with the committed log (checks/truth.c). */
-#ifndef LOGSHIP_TESTS_SIM_CLIENTS_API_CLIENT_H
-#define LOGSHIP_TESTS_SIM_CLIENTS_API_CLIENT_H
+#pragma once
 
 #include "network/vnet.h"
 
@@ -84,5 +83,3 @@ const char *workload_clients_busy(struct sim *s);
 const char *ownership_clients_busy(struct sim *s);
 const char *quota_clients_busy(struct sim *s);
 const char *custom_clients_busy(struct sim *s);
-
-#endif

@@ -1,7 +1,6 @@
 /* Everything that uses the cluster: clients of the core and of the HTTP API, nodes, and a listener
  * on the feed of each master. */
-#ifndef LOGSHIP_TESTS_SIM_CLIENTS_CLIENTS_H
-#define LOGSHIP_TESTS_SIM_CLIENTS_CLIENTS_H
+#pragma once
 
 #include "checks/checks.h"
 
@@ -71,5 +70,3 @@ void kubelet_edge_init(struct master_process *proc);
 unsigned kubelets_running(struct sim *s);
 
 void feed_check_start(struct master_process *proc);
-
-#endif

@@ -1,7 +1,6 @@
 /* Shared by watch_clients.c, which opens the watches, and checks/watches.c, which checks their
  * events. */
-#ifndef LOGSHIP_TESTS_SIM_CLIENTS_WATCH_CLIENTS_H
-#define LOGSHIP_TESTS_SIM_CLIENTS_WATCH_CLIENTS_H
+#pragma once
 
 #include "clients/api_client.h"
 
@@ -24,5 +23,3 @@ struct watcher {
 bool watcher_wants(const struct watcher *w, const struct fact *f);
 /* Checks one line of the stream. */
 void watcher_receive_line(struct watcher *w, const char *json, size_t n);
-
-#endif

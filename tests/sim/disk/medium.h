@@ -16,8 +16,7 @@
  * The medium guarantees what POSIX does, and no more: a synced page stays, a synced write
  * (O_DSYNC) is durable at once, an entry of a directory is durable after an fsync of the
  * directory, and changes of one directory become durable in order. */
-#ifndef LOGSHIP_TESTS_SIM_DISK_MEDIUM_H
-#define LOGSHIP_TESTS_SIM_DISK_MEDIUM_H
+#pragma once
 
 #include "sim.h"
 
@@ -117,5 +116,3 @@ void disk_restore_older_copy(struct sim *s, struct sim_master *m);
 /* --- file_calls.c --- */
 void file_calls_begin(struct sim *s);
 void file_calls_close_all(struct medium *md); /* closes the files of a dead process */
-
-#endif

@@ -3,8 +3,7 @@
  *
  * The trace hash covers the frames between masters, the applied state, and everything that clients
  * and nodes receive, with the time of each. Two runs of a seed have the same hash. */
-#ifndef LOGSHIP_TESTS_SIM_ENGINE_EVENTS_H
-#define LOGSHIP_TESTS_SIM_ENGINE_EVENTS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -48,5 +47,3 @@ void sim_fail(struct sim *s, const char *format, ...)
 void sim_log_print(struct sim *s, FILE *out);
 void sim_catch_signals(struct sim *s); /* abort() and memory faults end in sim_fail */
 extern struct sim *sim_current;
-
-#endif

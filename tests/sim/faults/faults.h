@@ -1,7 +1,6 @@
 /* Faults: their kinds, the profiles that choose them for a seed, scenarios that inject them in a
  * certain order, invalid requests, and the operator who repairs the cluster. */
-#ifndef LOGSHIP_TESTS_SIM_FAULTS_FAULTS_H
-#define LOGSHIP_TESTS_SIM_FAULTS_FAULTS_H
+#pragma once
 
 #include "masters/process.h"
 
@@ -90,5 +89,3 @@ void misuse_begin(struct sim_master *m, struct sim_master *other, enum fault kin
 void misuse_junk(struct sim_master *m, struct sim_master *from);
 /* True: a guard has stopped the master, as it should. */
 bool misuse_explains_exit(const struct sim *s, const char *why);
-
-#endif

@@ -6,8 +6,7 @@
  * times.
  *
  * In the comments below, X is the master in `role`, and Y the one in `other`. */
-#ifndef LOGSHIP_TESTS_SIM_FAULTS_SCENARIO_H
-#define LOGSHIP_TESTS_SIM_FAULTS_SCENARIO_H
+#pragma once
 
 #include "sim.h"
 
@@ -100,5 +99,3 @@ void stalls_play(struct sim *s);
 extern const struct scenario scenarios[];
 extern const unsigned scenario_count;
 const struct scenario *scenario_find(const char *name);
-
-#endif

@@ -3,8 +3,7 @@
  * A struct sim_master is one position in the cluster with its disk. Each incarnation of its
  * process is a struct master_process. A crash marks the process dead and drops its events. Its
  * memory is never freed, as after kill -9. */
-#ifndef LOGSHIP_TESTS_SIM_MASTERS_PROCESS_H
-#define LOGSHIP_TESTS_SIM_MASTERS_PROCESS_H
+#pragma once
 
 #include "engine/events.h"
 
@@ -163,5 +162,3 @@ void api_server_turn(struct master_process *proc); /* after the tasks of the edg
 void api_server_process_ended(struct master_process *proc);
 struct api *api_server_api(struct master_process *proc);
 void vnet_draw(struct sim *s);
-
-#endif

@@ -9,8 +9,7 @@
  * A loop belongs to a process of a master, which drops its events when it ends, or to the clients.
  * Callbacks run only from events of the simulation, never inside a call. After each event of a
  * loop its prepare and check handles run once. */
-#ifndef LOGSHIP_TESTS_SIM_NETWORK_VNET_H
-#define LOGSHIP_TESTS_SIM_NETWORK_VNET_H
+#pragma once
 
 #include "sim.h"
 
@@ -93,5 +92,3 @@ static inline struct vloop *vloop_of(uv_loop_t *uv)
 {
     return container_of(uv, struct vloop, uv);
 }
-
-#endif

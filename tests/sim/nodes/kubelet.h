@@ -3,8 +3,7 @@
  *   kubelet.c             pods, and messages from the master
  *   kubelet_reports.c     messages to the master
  *   kubelet_connection.c  connections, heartbeats and faults of nodes */
-#ifndef LOGSHIP_TESTS_SIM_NODES_KUBELET_H
-#define LOGSHIP_TESTS_SIM_NODES_KUBELET_H
+#pragma once
 
 #include "sim.h"
 
@@ -45,5 +44,3 @@ void kubelet_report_pod(struct kubelet *k, const struct kubelet_pod *p, bool gon
 
 /* kubelet_connection.c */
 void kubelet_connect_later(struct kubelet *k, uint64_t us);
-
-#endif

@@ -5,8 +5,7 @@
  *   report.c   totals and summaries
  *   marks.c    which rare branches were reached
  *   shrink.c   the smallest run that still fails */
-#ifndef LOGSHIP_TESTS_SIM_RUNNER_RUNNER_H
-#define LOGSHIP_TESTS_SIM_RUNNER_RUNNER_H
+#pragma once
 
 #include "sim.h"
 
@@ -77,5 +76,3 @@ bool marks_unreached(const struct run *run); /* prints which required marks are 
 /* --- shrink.c --- */
 void shrink(const struct run *run, uint64_t seed, const struct trial *failed);
 void without_parse(struct run *run, const char *ranges); /* "3,5-9" */
-
-#endif

@@ -1,6 +1,5 @@
 /* The calls with which the engine and the master processes hand over to the profiles with several sites. */
-#ifndef LOGSHIP_TESTS_SIM_SITES_SITE_HOOKS_H
-#define LOGSHIP_TESTS_SIM_SITES_SITE_HOOKS_H
+#pragma once
 
 #include "masters/process.h"
 
@@ -23,5 +22,3 @@ void site_process_opened(struct master_process *proc);
 void site_process_started(struct master_process *proc);
 /* Runs the checks that follow every event of a master. */
 void site_process_check(struct master_process *proc);
-
-#endif

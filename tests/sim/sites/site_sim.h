@@ -2,8 +2,7 @@
  *
  * The masters, their disks and the event queue are those of the other profiles. Everything else is separate, because
  * the other checkers assume a single log, and the other links assume that a master never changes its member slot. */
-#ifndef LOGSHIP_TESTS_SIM_SITES_SITE_SIM_H
-#define LOGSHIP_TESTS_SIM_SITES_SITE_SIM_H
+#pragma once
 
 #include "disk/medium.h"
 #include "sites/site_hooks.h"
@@ -197,5 +196,3 @@ void site_faults_cut_site(struct sim *s, unsigned site, uint64_t us);
 void site_faults_cut_machine(struct master_process *proc, uint64_t us); /* It accepts NULL. */
 /* Ends the faults, acts as an operator would, and returns the branch on which all masters have converged. */
 struct branch *site_repair(struct sim *s);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * It reads and writes protobuf by field numbers and shares no definition with the agent, so a wrong number in
  * either shows. */
-#ifndef LOGSHIP_TESTS_SUPPORT_CSI_DRIVER_DRIVER_H
-#define LOGSHIP_TESTS_SUPPORT_CSI_DRIVER_DRIVER_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -78,5 +77,3 @@ struct method {
     const char *fields;
 };
 extern const struct method controller_methods[], node_methods[]; /* each ends with an empty one */
-
-#endif

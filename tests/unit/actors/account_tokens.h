@@ -1,6 +1,5 @@
 /* A fixture whose service accounts get tokens. */
-#ifndef LOGSHIP_TESTS_ACTORS_ACCOUNT_TOKENS_H
-#define LOGSHIP_TESTS_ACTORS_ACCOUNT_TOKENS_H
+#pragma once
 
 #include "actors/fixture.h"
 
@@ -52,5 +51,3 @@ static inline struct object *token_of(struct fixture *s, const char *account)
     }
     return found;
 }
-
-#endif

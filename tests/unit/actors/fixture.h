@@ -1,8 +1,7 @@
 /* The fixture for tests of actors and controllers: one world and its system under a virtual clock,
  * a quorum that commits at once, and simulated nodes. fixture_close folds the whole log again and
  * compares the result with the world. */
-#ifndef LOGSHIP_TESTS_ACTORS_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_FIXTURE_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -480,5 +479,3 @@ static inline void fixture_run(struct fixture *s, uint64_t ms)
         fixture_advance(s, 50);
     }
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* A second master: folds the log of a fixture and never leads. Its scheduler must choose the same
  * nodes as the first one at any moment, whenever it was started. */
-#ifndef LOGSHIP_TESTS_ACTORS_FOLLOWER_H
-#define LOGSHIP_TESTS_ACTORS_FOLLOWER_H
+#pragma once
 
 #include "actors/scheduler_fixture.h"
 
@@ -151,5 +150,3 @@ static inline void follower_compare(struct follower *f, struct scheduler *here)
         probe(here, there, text);
     }
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers for tests of Jobs: pods that end as the test says. */
-#ifndef LOGSHIP_TESTS_ACTORS_JOB_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_JOB_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 #include "proto/object/finalizers.h"
@@ -125,5 +124,3 @@ static inline void job_assert_failed(struct fixture *s, const char *why)
     assert_int_equal(job_count(s, "active"), 0);
     job_assert_released(s);
 }
-
-#endif

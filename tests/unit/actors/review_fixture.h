@@ -1,6 +1,5 @@
 /* For tests of admission: a reviewer that the test answers for, and the rules that make the system ask it. */
-#ifndef LOGSHIP_TESTS_ACTORS_REVIEW_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_REVIEW_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 #include "actors/objects/command/review.h"
@@ -94,5 +93,3 @@ static inline void allow_for(struct fixture *s, struct asked *a, uint64_t ms)
         while (a->count) allow(s, a);
     }
 }
-
-#endif

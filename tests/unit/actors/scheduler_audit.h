@@ -1,7 +1,6 @@
 /* The audit of a scheduler: builds its indexes anew from the world and compares them with those
  * that it updates with every change. */
-#ifndef LOGSHIP_TESTS_ACTORS_SCHEDULER_AUDIT_H
-#define LOGSHIP_TESTS_ACTORS_SCHEDULER_AUDIT_H
+#pragma once
 
 #include "actors/fixture.h"
 #include "actors/scheduler/scheduler_internal.h"
@@ -276,5 +275,3 @@ static inline void audit(struct scheduler *s, struct world *w)
     placer_free(fresh);
     mem_free(fresh);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* A fixture with the real scheduler. */
-#ifndef LOGSHIP_TESTS_ACTORS_SCHEDULER_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_SCHEDULER_FIXTURE_H
+#pragma once
 
 #include "actors/scheduler_audit.h"
 #include "proto/object/condition.h"
@@ -113,5 +112,3 @@ static inline unsigned sched_count_events(struct sched_fixture *p, const char *p
     }
     return n;
 }
-
-#endif

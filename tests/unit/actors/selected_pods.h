@@ -1,6 +1,5 @@
 /* Many running pods, for tests of the controllers that select pods by their labels. */
-#ifndef LOGSHIP_TESTS_ACTORS_SELECTED_PODS_H
-#define LOGSHIP_TESTS_ACTORS_SELECTED_PODS_H
+#pragma once
 
 #include "actors/fixture.h"
 
@@ -77,5 +76,3 @@ static inline void selected_assert_quiet_failover(struct fixture *s)
     selected_settle(s);
     assert_int_equal(s->world->revision, revision);
 }
-
-#endif

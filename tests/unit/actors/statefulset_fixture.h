@@ -1,6 +1,5 @@
 /* What the tests of stateful sets share: a set, its pods and its status. */
-#ifndef LOGSHIP_TESTS_ACTORS_STATEFULSET_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_STATEFULSET_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 
@@ -102,5 +101,3 @@ static inline int64_t count_events(struct fixture *s, const char *reason)
 #define CLAIMS                                                                                     \
     "'volumeClaimTemplates':[{'metadata':{'name':'data','labels':{'a':'b'}},'spec':{"              \
     "'accessModes':['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}}}}],"
-
-#endif

@@ -1,6 +1,5 @@
 /* What tests of claims and volumes share. */
-#ifndef LOGSHIP_TESTS_ACTORS_VOLUME_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_VOLUME_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 
@@ -73,5 +72,3 @@ static inline bool was_told(struct fixture *s, const char *about, const char *re
     }
     return false;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Helpers for tests of one large Job, StatefulSet or DaemonSet, which is named "w". */
-#ifndef LOGSHIP_TESTS_ACTORS_WORKLOAD_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_WORKLOAD_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 
@@ -93,5 +92,3 @@ static inline void workload_report_all(struct fixture *s, const char *status)
         if (fixture_pod_active(a->object)) workload_report(s, a->object, status);
     workload_settle(s);
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* A cluster in one thread: a world, its system, and a gate to them, so that the API is tested
  * through real HTTP without masters, disks or peers. Log entries are kept in memory, for reads of
  * past revisions. */
-#ifndef LOGSHIP_TESTS_API_LOCAL_CLUSTER_H
-#define LOGSHIP_TESTS_API_LOCAL_CLUSTER_H
+#pragma once
 
 #include "actors/system/gate_status.h"
 #include "api/local_past.h"
@@ -283,5 +282,3 @@ static inline void local_cluster_free(struct local_cluster *c)
     inbox_close(&c->inbox);
     mem_free(c);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* HTTP requests to a local cluster, on its own loop: a test waits by running the loop. */
-#ifndef LOGSHIP_TESTS_API_LOCAL_HTTP_H
-#define LOGSHIP_TESTS_API_LOCAL_HTTP_H
+#pragma once
 
 #include "api/local_cluster.h"
 #include "net/http_client/http_client.h"
@@ -218,5 +217,3 @@ static inline void assert_event(const struct response *a, unsigned line, const c
     assert_text(event, "type", type);
     assert_text(event, "object.metadata.name", name);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads of past revisions in a local cluster; a part of local_cluster.h. */
-#ifndef LOGSHIP_TESTS_API_LOCAL_PAST_H
-#define LOGSHIP_TESTS_API_LOCAL_PAST_H
+#pragma once
 
 #include "actors/system/gate.h"
 #include "api/api.h"
@@ -162,5 +161,3 @@ static void local_snapshot(struct gate *g, struct snapshot_query *p)
 {
     local_query_post(g, &p->task, local_snapshot_run);
 }
-
-#endif

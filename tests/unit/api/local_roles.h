@@ -1,6 +1,5 @@
 /* Roles and bindings in a local cluster, whose clients authenticate over TLS. */
-#ifndef LOGSHIP_TESTS_API_LOCAL_ROLES_H
-#define LOGSHIP_TESTS_API_LOCAL_ROLES_H
+#pragma once
 
 #include "actors/controllers/default_roles.h"
 #include "api/local_tls.h"
@@ -57,5 +56,3 @@ static inline int status_of(struct local_cluster *c, const char *token, const ch
     response_free(c, a);
     return status;
 }
-
-#endif

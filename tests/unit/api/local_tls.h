@@ -1,6 +1,5 @@
 /* Certificates and a tokens file in a temporary directory, for tests over TLS. */
-#ifndef LOGSHIP_TESTS_API_LOCAL_TLS_H
-#define LOGSHIP_TESTS_API_LOCAL_TLS_H
+#pragma once
 
 #include "api/local_http.h"
 #include "net/tls/pki.h"
@@ -58,5 +57,3 @@ static void tls_files_remove(void)
     tls_config_free(server_tls);
     tls_config_free(anonymous_tls);
 }
-
-#endif

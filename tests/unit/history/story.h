@@ -1,6 +1,5 @@
 /* A past for trials and capsules: what the real controllers and scheduler make of a test's requests. */
-#ifndef LOGSHIP_TESTS_HISTORY_STORY_H
-#define LOGSHIP_TESTS_HISTORY_STORY_H
+#pragma once
 
 #include "actors/scheduler_fixture.h"
 
@@ -138,5 +137,3 @@ static inline int story_read(void *ctx, entry_wants_fn *wants, entry_event_fn *f
     map_free(&r.callers);
     return rc;
 }
-
-#endif

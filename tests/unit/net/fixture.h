@@ -1,7 +1,6 @@
 /* Shared by the tests of src/net: an event loop, a temporary CA with certificates, and plain
  * sockets that send exact bytes. */
-#ifndef LOGSHIP_TESTS_NET_FIXTURE_H
-#define LOGSHIP_TESTS_NET_FIXTURE_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -189,5 +188,3 @@ static inline int socket_accept(uv_loop_t *loop, int listener)
     fail_msg("no client connected");
     return -1;
 }
-
-#endif

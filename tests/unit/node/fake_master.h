@@ -1,7 +1,6 @@
 /* A fake master for tests of nodes. It accepts real TLS connections; the test handles each message
  * from a node. The nodes run in a child process. */
-#ifndef LOGSHIP_TESTS_NODE_FAKE_MASTER_H
-#define LOGSHIP_TESTS_NODE_FAKE_MASTER_H
+#pragma once
 
 #include "base/mem.h"
 #include "net/link/link.h"
@@ -148,5 +147,3 @@ static inline void fake_close(struct fake_master *f)
     mem_auto char *rm = mem_printf("rm -rf %s", f->dir);
     assert_int_equal(system(rm), 0); // NOLINT: the test's own directory
 }
-
-#endif

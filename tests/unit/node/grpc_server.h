@@ -1,7 +1,6 @@
 /* A gRPC server for tests: answers every call on a unix socket or a loopback port as the test wants
  * it, on a thread of its own, one connection at a time. */
-#ifndef LOGSHIP_TESTS_NODE_GRPC_SERVER_H
-#define LOGSHIP_TESTS_NODE_GRPC_SERVER_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/mem.h"
@@ -203,5 +202,3 @@ static inline void grpc_server_end(struct grpc_server *s)
     buf_free(&s->body);
     buf_free(&s->request);
 }
-
-#endif

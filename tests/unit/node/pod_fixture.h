@@ -1,6 +1,5 @@
 /* A pod for tests of what its node makes of it. Objects are written as JSON with single quotes. */
-#ifndef LOGSHIP_TESTS_NODE_POD_FIXTURE_H
-#define LOGSHIP_TESTS_NODE_POD_FIXTURE_H
+#pragma once
 
 #include "base/arena.h"
 #include "node/pod/pod_env.h"
@@ -38,5 +37,3 @@ static inline struct pod_context pod_of(struct arena *arena, const char *body)
         .allocatable = {.cpu_milli = 4000, .memory = (int64_t)8 << 30, .storage = 1000},
     };
 }
-
-#endif

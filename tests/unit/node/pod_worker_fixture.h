@@ -1,6 +1,5 @@
 /* A pod's state machine for tests, which set the time and report the results of its steps. */
-#ifndef LOGSHIP_TESTS_NODE_POD_WORKER_FIXTURE_H
-#define LOGSHIP_TESTS_NODE_POD_WORKER_FIXTURE_H
+#pragma once
 
 #include "node/pod/pod_worker.h"
 
@@ -90,5 +89,3 @@ static inline void stopped(struct fixture *f, int code)
 #define TWO_INIT_CONTAINERS                                                                        \
     "{\"restartPolicy\":\"%s\",\"initContainers\":[{\"name\":\"i\"},{\"name\":\"k\"}],"            \
     "\"containers\":[{\"name\":\"a\"}]}"
-
-#endif

@@ -1,6 +1,5 @@
 /* Documents for tests, written as JSON with ' in place of ". */
-#ifndef LOGSHIP_TESTS_PROTO_DOCUMENT_HELPER_H
-#define LOGSHIP_TESTS_PROTO_DOCUMENT_HELPER_H
+#pragma once
 
 #include "base/mem.h"
 #include "proto/codec/json.h"
@@ -46,5 +45,3 @@ static inline void causes_print(const struct causes *c, struct buf *out)
     for (size_t i = 0; i < c->count; i++)
         buf_printf(out, "%s|%s|%s\n", c->items[i].field, c->items[i].reason, c->items[i].message);
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* A cluster of masters in one process under virtual time. Checked after every event: one leader in
  * each term, equal entries at equal indexes. cluster_converge checks that no acknowledged entry is
  * lost. */
-#ifndef LOGSHIP_TESTS_RAFT_CLUSTER_H
-#define LOGSHIP_TESTS_RAFT_CLUSTER_H
+#pragma once
 
 #include "raft/master_process.h"
 
@@ -208,5 +207,3 @@ static inline void cluster_isolate(struct cluster *c, unsigned position, bool cu
     for (unsigned i = 0; i < c->count; i++)
         if (i != position) cluster_cut(c, position, i, cut);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* A disk in virtual time over the real store: jobs run in order, each after a delay. A job that has
  * not run at a crash leaves nothing on the disk. */
-#ifndef LOGSHIP_TESTS_RAFT_FAKE_DISK_H
-#define LOGSHIP_TESTS_RAFT_FAKE_DISK_H
+#pragma once
 
 #include "raft/fake_net.h"
 
@@ -100,5 +99,3 @@ static inline void fake_disk_init(struct fake_disk *d, struct fake_world *w, str
     d->disk = (struct disk){.submit = fake_disk_submit, .stuck_ms = fake_disk_stuck_ms, .store = s};
     list_init(&d->jobs);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* Virtual time, and a network inside the process. Frames may be delayed, lost, repeated or
  * reordered, and links cut in one direction or both. Everything follows from one seed. */
-#ifndef LOGSHIP_TESTS_RAFT_FAKE_NET_H
-#define LOGSHIP_TESTS_RAFT_FAKE_NET_H
+#pragma once
 
 #include "base/mem.h"
 #include "raft/quorum.h"
@@ -194,5 +193,3 @@ static inline void fake_net_init(struct fake_net *net, struct fake_world *w, uns
                                .self = i,
                                .off = true};
 }
-
-#endif

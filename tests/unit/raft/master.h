@@ -1,8 +1,7 @@
 /* One master of a cluster in this process: what it holds, its clock, and a state machine that is a
  * list of the applied numbers. Values and terms are compared with those of the other masters at
  * every index, as they are applied. */
-#ifndef LOGSHIP_TESTS_RAFT_MASTER_H
-#define LOGSHIP_TESTS_RAFT_MASTER_H
+#pragma once
 
 #include "raft/fake_disk.h"
 
@@ -191,5 +190,3 @@ static inline void master_receive(void *ctx, uint64_t from, struct str bytes)
     (void)from;
     ((struct master *)ctx)->received += bytes.n;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* How masters live: they hear, tick, start, and die as by kill -9. One leader a term is checked
  * after each event. */
-#ifndef LOGSHIP_TESTS_RAFT_MASTER_PROCESS_H
-#define LOGSHIP_TESTS_RAFT_MASTER_PROCESS_H
+#pragma once
 
 #include "raft/master.h"
 
@@ -155,5 +154,3 @@ static inline void master_crash(struct master *m)
     mem_free(m->disk);
     m->disk = NULL;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* A single master of three. The test plays the other two and sends it their frames. */
-#ifndef LOGSHIP_TESTS_RAFT_SINGLE_MASTER_H
-#define LOGSHIP_TESTS_RAFT_SINGLE_MASTER_H
+#pragma once
 
 #include "raft/cluster.h"
 
@@ -74,5 +73,3 @@ static inline void single_append(struct single *l, uint64_t from, uint64_t term,
     wire_write_append(&frame, &w, entries, n);
     quorum_deliver(l->m->q, from, frame.data, frame.len);
 }
-
-#endif

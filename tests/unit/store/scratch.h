@@ -1,6 +1,5 @@
 /* What the store's tests share: a temporary directory, a log with known content, random numbers. */
-#ifndef LOGSHIP_TESTS_STORE_SCRATCH_H
-#define LOGSHIP_TESTS_STORE_SCRATCH_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -221,5 +220,3 @@ __attribute__((unused)) static uint64_t dice(uint64_t *seed, uint64_t sides)
 }
 
 #define story(name) cmocka_unit_test_setup_teardown(name, scratch_setup, scratch_teardown)
-
-#endif

@@ -4,8 +4,7 @@
  * specify their own. The ranges of two nodes never overlap, and a node keeps its ranges for as long as it exists. The
  * ranges of a command that is decided but not folded yet are reserved, like the addresses of Services
  * (service_allocations.h). Admission owns this state, and only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_NODE_RANGES_H
-#define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_NODE_RANGES_H
+#pragma once
 
 #include "actors/objects/command/decision.h"
 #include "base/tree.h"
@@ -43,5 +42,3 @@ void node_ranges_release(struct command *c);
 bool node_ranges_find(const struct node_ranges *n, struct ip_range range, istr *node);
 /* Finds the next free node range within n->cluster[i], without reserving it. Returns false if none is left. */
 bool node_ranges_choose(struct node_ranges *n, unsigned i, struct ip_range *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The state of one Service while admission allocates its cluster IPs (service_allocate.c) and its node ports
  * (service_ports.c). */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATE_H
-#define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATE_H
+#pragma once
 
 #include "actors/admission/addresses/service_allocations.h"
 #include "actors/admission/addresses/service_families.h"
@@ -44,5 +43,3 @@ bool allocation_admit_ports(struct allocation *n);
 bool allocation_admit_health_port(struct allocation *n);
 /* Releases the node ports that this admission took, and frees the buffers of `n`. */
 void allocation_cleanup(struct allocation *n);
-
-#endif

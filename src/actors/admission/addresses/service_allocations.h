@@ -3,8 +3,7 @@
  * The state is updated on every change, and rebuilt from the world after a keyframe is loaded. The addresses and ports
  * of a command that is decided but not folded yet are reserved, so that two Services never get the same one, however
  * many are being created concurrently. Admission owns this state, and only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATIONS_H
-#define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATIONS_H
+#pragma once
 
 #include "actors/admission/addresses/service_range.h"
 #include "actors/objects/command/decision.h"
@@ -41,5 +40,3 @@ void service_allocations_restored(struct service_allocations *a);
 void service_allocations_hold(struct service_allocations *a, struct command *c, struct doc *body);
 /* Releases the command's reserved addresses and ports, if it has any. */
 void service_allocations_release(struct command *c);
-
-#endif

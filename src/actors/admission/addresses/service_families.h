@@ -1,8 +1,7 @@
 /* Applies the Kubernetes dual-stack rules to the spec.ipFamilyPolicy, spec.ipFamilies and spec.clusterIPs of a Service.
  * It fills in missing fields, and rejects values that conflict with each other, with the cluster's ranges or with the
  * previous version of the Service. It does no I/O. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_FAMILIES_H
-#define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_FAMILIES_H
+#pragma once
 
 #include "base/str.h"
 #include "proto/codec/mp.h"
@@ -36,5 +35,3 @@ const char *service_family_name(uint8_t family); /* Returns "IPv4" or "IPv6". */
 bool service_families_settle(struct service_families *now, const struct service_families *old,
                              const uint8_t *cluster, unsigned cluster_count,
                              struct families_fault *fault);
-
-#endif

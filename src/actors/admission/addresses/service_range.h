@@ -1,8 +1,7 @@
 /* The ranges from which Services get their cluster IPs (of one or both IP families) and their node ports (30000 to
  * 32767). The log records the values that were allocated, so a range can be changed and existing Services keep their
  * addresses. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_RANGE_H
-#define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_RANGE_H
+#pragma once
 
 #include "base/number_pool.h"
 #include "proto/scalar/address.h"
@@ -39,5 +38,3 @@ static inline uint32_t service_port_index(int64_t port)
     bool within = port >= SERVICE_PORT_FIRST && port < SERVICE_PORT_FIRST + SERVICE_PORT_COUNT;
     return within ? (uint32_t)(port - SERVICE_PORT_FIRST) : NUMBER_POOL_NONE;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* The interface through which admission and controllers obtain service account tokens. To them, a token is a Secret
  * whose content an issuer generates. They see neither keys nor plaintext, which keeps them deterministic. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ISSUERS_ACCOUNT_TOKENS_H
-#define LOGSHIP_ACTORS_ADMISSION_ISSUERS_ACCOUNT_TOKENS_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -45,5 +44,3 @@ static inline bool token_is_generated(struct mp secret)
 /* Returns whether the Secret holds a token for this ServiceAccount. The UID is compared too, so a token for another
  * account with the same name does not match. */
 bool token_is_of(const struct object *secret, const struct object *account);
-
-#endif

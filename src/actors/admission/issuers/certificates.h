@@ -1,7 +1,6 @@
 /* The interface through which a controller approves and signs CertificateSigningRequests. The implementation holds the
  * CA's key, so the controller never sees it. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_ISSUERS_CERTIFICATES_H
-#define LOGSHIP_ACTORS_ADMISSION_ISSUERS_CERTIFICATES_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
@@ -31,5 +30,3 @@ struct certificate_issuer {
      * roles in the world. It is called on the core thread. */
     enum certificate_approval (*approval)(struct world *w, struct mp spec);
 };
-
-#endif

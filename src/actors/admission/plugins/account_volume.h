@@ -1,7 +1,6 @@
 /* Adds the volume that gives a pod's containers access to the API. It contains the pod's service account token, the
  * cluster's CA certificate and the name of the namespace. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_PLUGINS_ACCOUNT_VOLUME_H
-#define LOGSHIP_ACTORS_ADMISSION_PLUGINS_ACCOUNT_VOLUME_H
+#pragma once
 
 #include "actors/admission/plugins/plugin.h"
 
@@ -14,5 +13,3 @@ bool account_volume_mount(struct admission_request *r, const struct object *acco
  * While such a node exists and legacy behavior is enabled, new pods mount the account's token Secret instead. Returns
  * false if `node` is NULL. */
 bool node_needs_token_secrets(const struct object *node);
-
-#endif

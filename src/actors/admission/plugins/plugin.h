@@ -1,7 +1,6 @@
 /* The interface of the admission plugins. It defines the request that they check and modify, and the helpers that they
  * share. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_PLUGINS_PLUGIN_H
-#define LOGSHIP_ACTORS_ADMISSION_PLUGINS_PLUGIN_H
+#pragma once
 
 #include "actors/objects/command/decision.h"
 #include "proto/record/record.h"
@@ -53,5 +52,3 @@ admission_fn admit_limits, admit_limits_check, admit_account, admit_priority, ad
     admit_ingress_class, admit_resize, admit_seccomp, admit_apparmor, admit_supported,
     admit_service_allocation, admit_node_ranges, admit_pod_security, admit_resize_defaults,
     admit_resize_on_node, admit_ip_address;
-
-#endif

@@ -5,8 +5,7 @@
  * until its events are folded or have failed. A quota is therefore never exceeded, however many creations are in
  * flight. A large namespace is counted over several turns, during which the writes that the quota limits wait.
  * Admission owns this state, and only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
-#define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
+#pragma once
 
 #include "actors/admission/quotas/quota_measure.h"
 #include "actors/objects/command/decision.h"
@@ -121,5 +120,3 @@ void quota_put_amount(struct buf *out, quota_sum milli, struct str like);
 struct doc *quota_body_with_status(const struct object *o, struct doc *body);
 /* Sets each entry's `amount` to the usage of an object with this body, assuming that the object has not finished. */
 void quota_measure(struct quota *q, const struct kind *kind, const struct doc *body);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses the resource names of a ResourceQuota, such as "count/jobs.batch" or "limits.memory", and computes how much of
  * such a resource an object uses. It does no I/O. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_MEASURE_H
-#define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_MEASURE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -44,5 +43,3 @@ struct str measure_like(const struct measure *m, struct mp body);
 /* Returns whether the measure refers to something that can be counted. A custom resource can be counted only while its
  * CRD exists, and Events are never counted. */
 bool measure_is_known(const struct measure *m);
-
-#endif

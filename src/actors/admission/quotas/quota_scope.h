@@ -1,7 +1,6 @@
 /* Evaluates the scopes of a ResourceQuota, which restrict the pods or PersistentVolumeClaims that it counts. It does no
  * I/O. */
-#ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_SCOPE_H
-#define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_SCOPE_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -11,5 +10,3 @@ bool scope_is_restricted(struct mp quota);
 /* Returns whether an object with this body matches all scopes of the quota. `quota` is the spec of the
  * ResourceQuota. */
 bool scope_matches(struct mp quota, const struct kind *kind, struct mp body);
-
-#endif

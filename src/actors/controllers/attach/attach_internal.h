@@ -10,8 +10,7 @@
  * both there and in volumesAttached. The controller removes a volume from volumesAttached only with a conditional write
  * to a Node version that does not have the volume in use, and deletes the attachment only after that. This wait has no
  * timeout, and only the out-of-service taint overrides it. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_ATTACH_ATTACH_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_ATTACH_ATTACH_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
@@ -58,5 +57,3 @@ void detach_from_node(struct attacher *a, struct work_item *item);
  * status.volumesAttached. */
 void detach_report_attached(struct attacher *a, const struct object *before,
                             const struct object *after);
-
-#endif

@@ -13,8 +13,7 @@
  * All state, including metrics, past recommendations and past scaling steps, exists only in the leader's memory. A new
  * leader waits for reports from all nodes that run the pods (scaler_knows_nodes), and starts the stabilization windows
  * with the current replica count. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_AUTOSCALER_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_AUTOSCALER_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/autoscaler/replica_count.h"
 #include "actors/controllers/autoscaler/scale_target.h"
@@ -148,5 +147,3 @@ enum evaluation_result {
 /* Evaluates one HPA (evaluation.c). */
 enum evaluation_result evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa,
                                 struct work_item *item);
-
-#endif

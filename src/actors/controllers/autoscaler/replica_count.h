@@ -4,8 +4,7 @@
  * Pods without metrics must not cause scaling in either direction. They count as fully busy if the available metrics
  * suggest scaling down, and as idle if they suggest scaling up. Amounts are in thousandths of the resource's unit
  * (cores or bytes). */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_REPLICA_COUNT_H
-#define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_REPLICA_COUNT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -61,5 +60,3 @@ const char *replica_count(const struct replica_target *target, const struct repl
  * the ratio of value to target scales the number of `ready` pods. */
 int32_t replica_count_of_total(const struct replica_target *target, bool each, int64_t value,
                                int32_t current, size_t ready);
-
-#endif

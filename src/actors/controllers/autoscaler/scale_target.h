@@ -1,7 +1,6 @@
 /* Reads and updates the object that a HorizontalPodAutoscaler scales. It may be of any built-in kind or custom resource
  * that has a scale subresource. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALE_TARGET_H
-#define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALE_TARGET_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "kube/selector/selector.h"
@@ -27,5 +26,3 @@ void scale_target_free(struct scale_target *t);
 /* Returns a new reference to the target's body with the given replica count. Its managedFields are updated as for a
  * write to the scale subresource. */
 struct doc *scale_target_body(const struct scale_target *t, int32_t replicas);
-
-#endif

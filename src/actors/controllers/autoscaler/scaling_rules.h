@@ -4,8 +4,7 @@
  * The recommendation is stabilized first: scaling down uses the highest recommendation within its stabilization window,
  * and scaling up uses the lowest. The scaling policies then limit the size of the step, taking into account the scaling
  * that was already done within their periods. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALING_RULES_H
-#define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALING_RULES_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -50,5 +49,3 @@ struct scaling_decision scaling_decide(struct scaling_history *h, const struct s
                                        int32_t current, int32_t recommendation, uint64_t now_ms);
 /* Records in the history that the target was scaled. */
 void scaling_done(struct scaling_history *h, int32_t from, int32_t to, uint64_t now_ms);
-
-#endif

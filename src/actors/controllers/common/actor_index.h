@@ -2,8 +2,7 @@
  *
  * The index stores the actors of the objects, so it needs no update for a change that keeps an object's keys. When an
  * object is removed, the caller must remove it from all of its keys. Only the core thread may use the index. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_ACTOR_INDEX_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_ACTOR_INDEX_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "base/map.h"
@@ -32,5 +31,3 @@ void actor_index_clear(struct actor_index *index);
 void actor_list_sort(struct actor_list *list);
 void actor_list_free(struct actor_list *list);
 #define actor_list_auto __attribute__((cleanup(actor_list_free)))
-
-#endif

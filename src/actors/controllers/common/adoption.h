@@ -3,8 +3,7 @@
  *
  * An owner searches in passes, which can be interrupted after every step. A command may be rejected, so a pass that has
  * found something is followed by another one. Only the core thread may use these functions. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_ADOPTION_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_ADOPTION_H
+#pragma once
 
 #include "actors/controllers/common/orphans.h"
 #include "actors/controllers/common/selector_index.h"
@@ -54,5 +53,3 @@ struct adoption_step {
 bool adopter_step(struct adoption *a, struct adopter *owner, struct adoption_step *out);
 /* Returns whether a pass may find something. */
 bool adopter_has_work(const struct adopter *owner);
-
-#endif

@@ -1,7 +1,6 @@
 /* Lets a controller create objects from templates that were not validated together with their owner, such as the pods
  * and PersistentVolumeClaims of a StatefulSet. These objects are defaulted and validated like those of a client. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_CHECKED_CREATE_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_CHECKED_CREATE_H
+#pragma once
 
 #include "actors/controllers/common/work_queue.h"
 
@@ -9,5 +8,3 @@
  * invalid, returns NULL and appends the error message that Kubernetes would give to `why`. */
 struct command *checked_create(const struct work_item *item, const struct kind *kind,
                                struct mp whole, struct buf *why);
-
-#endif

@@ -1,6 +1,5 @@
 /* Builds the commands that controllers and the scheduler send to existing objects. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_COMMANDS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_COMMANDS_H
+#pragma once
 
 #include "actors/system/system.h"
 
@@ -22,5 +21,3 @@ struct command *command_claim(const struct object *o, istr user, uint64_t select
 struct command *command_condition(const struct object *o, istr user, uint64_t cause,
                                   const char *type, const char *status, const char *reason,
                                   const char *message);
-
-#endif

@@ -1,7 +1,6 @@
 /* Declares what all controllers share: the descriptor that registers a controller, the timing settings, the clocks, and
  * the limit on commands per turn. actors/controllers/controllers.h explains how to write a controller. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_CONTROLLER_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_CONTROLLER_H
+#pragma once
 
 #include "actors/system/system.h"
 
@@ -127,5 +126,3 @@ static inline const struct object *change_object(const struct change *c)
 {
     return c->after ? c->after : c->before;
 }
-
-#endif

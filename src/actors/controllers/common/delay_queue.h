@@ -2,8 +2,7 @@
  *
  * Items are embedded in the caller's structs, so the queue allocates nothing. Delays have a resolution of 20 ms, which
  * is enough for retries and rate limits. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_DELAY_QUEUE_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_DELAY_QUEUE_H
+#pragma once
 
 #include "base/list.h"
 
@@ -30,5 +29,3 @@ bool delay_queue_has_delayed(const struct delay_queue *q);
 void delay_queue_remove(struct delay_queue_item *item);
 /* Removes and returns the next item that is due. Returns NULL if no item is due. */
 struct delay_queue_item *delay_queue_take(struct delay_queue *q, uint64_t now_ms);
-
-#endif

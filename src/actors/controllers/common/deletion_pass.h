@@ -1,6 +1,5 @@
 /* One pass over the contents of a namespace or CRD that is being deleted. It may take many turns. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_DELETION_PASS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_DELETION_PASS_H
+#pragma once
 
 #include "actors/controllers/common/work_queue.h"
 
@@ -18,5 +17,3 @@ bool deletion_pass_continue(struct deletion_pass *pass, struct work_item *item,
                             const struct kind *kind, istr ns);
 /* Returns the extra pause before the next pass, which limits the cost of polling many objects. */
 uint64_t deletion_pass_pause_ms(const struct deletion_pass *pass);
-
-#endif

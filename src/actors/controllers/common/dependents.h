@@ -8,8 +8,7 @@
  * call updates the index and adds the affected owners to the work queue. In `reconcile`, the controller first calls
  * dependents_claim and then compares the owner with the list of its dependents. Only the core thread may use the
  * index. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_DEPENDENTS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_DEPENDENTS_H
+#pragma once
 
 #include "actors/controllers/common/adoption.h"
 #include "actors/controllers/common/reconciler.h"
@@ -75,5 +74,3 @@ unsigned dependents_claim(struct dependents *d, struct work_item *item, const st
  * loss of a dependent. After a restart, it returns the owner's last revision. Store the result in the item's `cause`
  * before sending commands, so that `logship log` can trace a pod back to a request. */
 uint64_t dependents_cause(const struct dependents *d, const struct object *owner);
-
-#endif

@@ -1,7 +1,6 @@
 /* Holds a reconciler back during an upgrade until the cluster has a feature (proto/log/features.h), because older
  * masters would not know the kinds that it writes. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_FEATURE_GATE_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_FEATURE_GATE_H
+#pragma once
 
 #include "actors/controllers/common/reconciler.h"
 
@@ -19,5 +18,3 @@ static inline void feature_gate_check(struct feature_gate *gate, struct reconcil
     gate->open = system_has_feature(r->system, needed);
     if (gate->open && !was_open) r->type->add_all(r);
 }
-
-#endif

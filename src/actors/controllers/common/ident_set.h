@@ -3,8 +3,7 @@
  * The set borrows the idents of its objects, so a new version needs no update. The caller must take an object out when
  * it is removed. Objects are ordered by a key, and then by age. The default key is the revision of the creation,
  * so a single number is enough to continue a walk, whatever has changed in between. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_IDENT_SET_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_IDENT_SET_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -52,5 +51,3 @@ const struct ident_entry *ident_set_previous(const struct ident_entry *e);
 struct object *ident_set_step(const struct ident_set *s, struct world *w, int64_t *position);
 /* Returns the current version of an object, or NULL if it has been removed. */
 struct object *ident_object(struct world *w, const struct ident *id);
-
-#endif

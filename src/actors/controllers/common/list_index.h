@@ -1,7 +1,6 @@
 /* Intrusive lists by key. Each list keeps the order in which its items were added, and exists only while it has
  * items. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_LIST_INDEX_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_LIST_INDEX_H
+#pragma once
 
 #include "base/list.h"
 #include "base/map.h"
@@ -15,5 +14,3 @@ void list_index_add(struct list_index *index, const void *key, size_t n, struct 
 void list_index_remove(struct list_index *index, struct list *link);
 /* Returns the head of the key's list, or NULL if it has no items. */
 struct list *list_index_find(const struct list_index *index, const void *key, size_t n);
-
-#endif

@@ -1,7 +1,6 @@
 /* An ordered set of non-negative numbers, such as the ordinals of pods. It stores runs of consecutive numbers, so the
  * next gap is found as quickly as the next member. Every operation except clearing takes logarithmic time. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_NUMBER_SET_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_NUMBER_SET_H
+#pragma once
 
 #include "base/tree.h"
 
@@ -22,5 +21,3 @@ int64_t number_set_ceiling(const struct number_set *s, int64_t from);
 int64_t number_set_floor(const struct number_set *s, int64_t from);
 /* Returns the lowest number that is at least `from` and is not a member. */
 int64_t number_set_gap(const struct number_set *s, int64_t from);
-
-#endif

@@ -1,7 +1,6 @@
 /* Helpers for the parts of object bodies that several controllers read or write: owner references and generated
  * names. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_OBJECT_BODY_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_OBJECT_BODY_H
+#pragma once
 
 #include "actors/system/system.h"
 
@@ -30,5 +29,3 @@ static inline bool owner_reference_uid(struct mp reference, struct uid *out)
 {
     return uid_parse(mp_str(mp_get(reference, "uid")), out);
 }
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Most orphans are never adopted, and several controllers each have an index. The labels in a namespace are therefore
  * indexed only from the first search on, one orphan in each step of that search. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_ORPHANS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_ORPHANS_H
+#pragma once
 
 #include "actors/controllers/common/ident_set.h"
 #include "kube/selector/selector.h"
@@ -21,5 +20,3 @@ void orphans_clear(struct orphans *index);
  * is complete when *position is IDENT_SET_END. */
 struct object *orphans_step(struct orphans *index, struct world *w, istr ns,
                             const struct selector *selector, int64_t *position);
-
-#endif

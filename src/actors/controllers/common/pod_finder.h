@@ -3,8 +3,7 @@
  * An index of all labels would cost memory for every pod in the cluster. A namespace is therefore indexed only after it
  * has been scanned several times while it had many pods. Its index is dropped when maintaining it has cost more than
  * rebuilding it would. Only the core thread may use a finder. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_FINDER_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_FINDER_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "base/map.h"
@@ -45,5 +44,3 @@ bool pod_search_continue(struct pod_search **search, struct work_item *item, pod
                          void *ctx);
 /* Frees the search, if there is one, and sets *search to NULL. */
 void pod_search_end(struct pod_search **search);
-
-#endif

@@ -1,7 +1,6 @@
 /* Keeps pods in the order of pods_rank (pods.h) while they change, so that finding the next pod to delete does not
  * require reading all of them. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_RANK_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_RANK_H
+#pragma once
 
 #include "base/tree.h"
 #include "proto/object/object.h"
@@ -19,5 +18,3 @@ void pod_ranking_remove(struct pod_ranking *r, const struct object *pod);
 /* Returns the first pod that has not been taken yet, or NULL. It still counts for its node until it is removed. */
 struct object *pod_ranking_take(struct pod_ranking *r);
 void pod_ranking_clear(struct pod_ranking *r);
-
-#endif

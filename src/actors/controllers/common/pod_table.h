@@ -3,8 +3,7 @@
  * Each pod has a row with a numeric key. A change of the pod only marks its row as unread. When the owner is
  * reconciled, the controller reads the marked rows and assigns their groups. It can then count a group, or walk it in
  * the order of the keys, without touching the other pods. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_TABLE_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_TABLE_H
+#pragma once
 
 #include "actors/controllers/common/number_set.h"
 #include "base/map.h"
@@ -50,5 +49,3 @@ static inline bool pod_row_is_in(const struct pod_row *row, unsigned group)
 {
     return row->groups >> group & 1;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Builds pods from pod templates, and compares and hashes templates. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_TEMPLATE_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_TEMPLATE_H
+#pragma once
 
 #include "proto/object/object.h"
 #include "proto/schema/schema_plain.h"
@@ -25,5 +24,3 @@ void pod_template_plain(struct mp template, enum plain_form form, struct buf *ou
  * the size of the buffer for it. */
 enum { POD_TEMPLATE_HASH = 11 };
 void pod_template_hash(const struct object *owner, char out[POD_TEMPLATE_HASH]);
-
-#endif

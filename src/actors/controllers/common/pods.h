@@ -1,6 +1,5 @@
 /* Pod predicates and sort orders that several controllers share. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_PODS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_PODS_H
+#pragma once
 
 #include "proto/object/condition.h"
 #include "proto/object/finalizers.h"
@@ -31,5 +30,3 @@ void pods_sort_by_age(struct object **pods, size_t count);
 /* Sorts the pods into the order in which Kubernetes deletes them when it scales down, with the least useful pods
  * first. */
 void pods_rank(struct object **pods, size_t count);
-
-#endif

@@ -1,7 +1,6 @@
 /* Tracks the ready nodes that act as proxies for Ingresses and Gateways. The addresses of these nodes are published in
  * the status of each Ingress and Gateway. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_PROXY_NODES_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_PROXY_NODES_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "base/map.h"
@@ -18,5 +17,3 @@ bool proxy_nodes_follow(struct proxy_nodes *p, const struct change *change);
 /* Returns the sorted addresses. The strings point into the current versions of the nodes and are valid as long as those
  * are. The caller frees the array with mem_free. */
 struct str *proxy_nodes_addresses(const struct proxy_nodes *p, uint32_t *count);
-
-#endif

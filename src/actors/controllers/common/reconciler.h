@@ -4,8 +4,7 @@
  * the loop that runs in each turn. The controller queues the names of objects that may need work. For each name, its
  * `reconcile` callback compares the desired state with the actual state and sends commands to remove the difference.
  * Only the core thread may use a reconciler. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECONCILER_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECONCILER_H
+#pragma once
 
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/work_queue.h"
@@ -64,5 +63,3 @@ struct subscriber *reconciler_start(const struct reconciler_type *type, struct s
 void reconciler_stop(struct subscriber *s);
 /* Stores the disabled duties in the reconciler's `left` field. */
 void reconciler_leave(struct subscriber *s, unsigned duties);
-
-#endif

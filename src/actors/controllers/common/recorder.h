@@ -3,8 +3,7 @@
  * If an event repeats within ten minutes with the same object, reason and message, the count of the existing Event is
  * incremented. Events that exceed the rate limit are dropped. Only the leader records events, and only the core thread
  * may use a recorder. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECORDER_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECORDER_H
+#pragma once
 
 #include "actors/system/system.h"
 
@@ -18,5 +17,3 @@ void recorder_free(struct recorder *r);
 void recorder_event(struct recorder *r, const struct object *about, const char *type,
                     const char *reason, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
-
-#endif

@@ -6,8 +6,7 @@
  *
  * Templates are compared by content. Revisions that Kubernetes or another Logship version has written are therefore
  * recognized and do not trigger a rollout. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_REVISIONS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_REVISIONS_H
+#pragma once
 
 #include "actors/controllers/common/dependents.h"
 #include "actors/controllers/common/tally.h"
@@ -56,5 +55,3 @@ bool revisions_is_used(const struct revisions *r, const struct object *revision)
  * counts as used. */
 void revisions_trim(const struct revisions *r, struct work_item *item, const struct object *owner,
                     const struct object *kept);
-
-#endif

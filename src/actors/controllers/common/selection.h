@@ -1,7 +1,6 @@
 /* Interprets the `--controllers` flag, which has the same syntax as in kube-controller-manager. The flag selects which
  * controllers run and which are left to an external implementation. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTION_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTION_H
+#pragma once
 
 #include "actors/controllers/common/controller.h"
 
@@ -14,5 +13,3 @@ bool controller_has_name(const struct controller *c, struct str word);
 bool controller_is_selected(const struct controller *c, const char *selection);
 /* Returns the duties that the selection disables, as a mask in which bit k stands for duties[k]. */
 unsigned controller_duties_disabled(const struct controller *c, const char *selection);
-
-#endif

@@ -4,8 +4,7 @@
  * thousands of them share finds only a few. Selectors that require no label are always tested. The cost of a pod change
  * therefore depends on the number of its labels, and not on the number of selectors in its namespace. Only the core
  * thread may use the index. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTOR_INDEX_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTOR_INDEX_H
+#pragma once
 
 #include "base/list.h"
 #include "base/map.h"
@@ -39,5 +38,3 @@ void selector_index_each(const struct selector_index *index, istr ns, struct mp 
  * match both versions can be visited twice. Either version may be NULL. */
 void selector_index_each_changed(const struct selector_index *index, const struct object *before,
                                  const struct object *after, selector_index_fn *fn, void *ctx);
-
-#endif

@@ -1,7 +1,6 @@
 /* Works like actor_index.h, but keeps the objects of each key ordered by namespace and name. A controller can therefore
  * read only the first few, or continue a walk in a later turn. The objects of one key must have the same kind. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_SORTED_INDEX_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_SORTED_INDEX_H
+#pragma once
 
 #include "actors/controllers/common/work_queue.h"
 
@@ -28,5 +27,3 @@ const struct sorted_entry *sorted_index_next(const struct sorted_entry *e);
 void sorted_index_queue(const struct sorted_index *index, struct str key, struct work_queue *q,
                         uint64_t cause);
 void sorted_index_clear(struct sorted_index *index);
-
-#endif

@@ -1,6 +1,5 @@
 /* Counts how often each key occurs, for indexes that only need to know whether some object has a key. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_TALLY_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_TALLY_H
+#pragma once
 
 #include "base/map.h"
 #include "base/str.h"
@@ -13,5 +12,3 @@ struct tally { /* A zeroed tally is empty. */
 void tally_add(struct tally *t, struct str key, int sign);
 unsigned tally_get(const struct tally *t, struct str key);
 void tally_clear(struct tally *t);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * When a resource becomes available, a work item with its name queues the waiting objects one at a time, longest
  * waiting first. The controller stops as soon as the resource is taken, so the other objects cost nothing. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_WAIT_LISTS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_WAIT_LISTS_H
+#pragma once
 
 #include "actors/controllers/common/work_queue.h"
 
@@ -21,5 +20,3 @@ void wait_lists_offer(struct wait_lists *w, struct str resource, struct work_que
  * and queues the item again behind it. */
 void wait_lists_wake_next(struct wait_lists *w, struct work_item *item);
 void wait_lists_clear(struct wait_lists *w);
-
-#endif

@@ -1,6 +1,5 @@
 /* Lets a reconciliation that consists of many cheap steps yield between batches of them. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_WORK_BATCH_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_WORK_BATCH_H
+#pragma once
 
 #include "actors/controllers/common/work_queue.h"
 
@@ -17,5 +16,3 @@ static inline bool work_batch_yields(struct work_batch *b)
 {
     return ++b->steps % WORK_BATCH_STEPS == 0 && work_item_yields(b->item);
 }
-
-#endif

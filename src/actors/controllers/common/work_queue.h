@@ -10,8 +10,7 @@
  *
  * Only the core thread may use the queue. Free it after the actor system, which still delivers its last results to the
  * queue. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_WORK_QUEUE_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_WORK_QUEUE_H
+#pragma once
 
 #include "actors/controllers/common/delay_queue.h"
 #include "actors/system/system.h"
@@ -120,5 +119,3 @@ static inline struct str work_item_name(const struct work_item *item)
 {
     return (struct str){item->key + item->name_at, item->key_len - item->name_at};
 }
-
-#endif

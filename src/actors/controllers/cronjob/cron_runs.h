@@ -1,6 +1,5 @@
 /* Computes which run of a cron schedule is due. It does no I/O. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRON_RUNS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRON_RUNS_H
+#pragma once
 
 #include "proto/scalar/cron.h"
 
@@ -13,5 +12,3 @@ struct cron_runs {
 };
 struct cron_runs cron_runs_find(const struct cron *c, const struct time_zone *zone, int64_t after_s,
                                 int64_t now_s);
-
-#endif

@@ -3,8 +3,7 @@
  *   cronjob_index.c   sorts the Jobs of each CronJob by their state
  *   cronjob_status.c  computes the status: the active Jobs, and the times of the last start and the last success
  *   cron_runs.c       computes which run of a schedule is due */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRONJOB_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRONJOB_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/dependents.h"
 #include "actors/controllers/common/recorder.h"
@@ -41,5 +40,3 @@ int64_t cronjob_scheduled_time(const struct object *job);
 int64_t cronjob_status_s(const struct object *o, const char *field);
 /* Returns "Complete" or "Failed" for a finished Job, and NULL for a Job that is still running. */
 const char *cronjob_finished_condition(const struct object *job);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Without maxSurge, a node has at most one pod, so the old pod is deleted before the new one is created. With maxSurge,
  * the new pod starts alongside the old one, which is deleted when the new one is available. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMON_PLAN_H
-#define LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMON_PLAN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -44,5 +43,3 @@ enum daemon_need {
 
 /* Returns the next action that the node needs, and sets `doomed` on the pods that must be deleted. */
 enum daemon_need daemon_plan(const struct daemon_view *v);
-
-#endif

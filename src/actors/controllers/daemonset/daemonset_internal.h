@@ -6,8 +6,7 @@
  * These determine which nodes get a pod (daemon_pod.c), how a rolling update proceeds, and the status (daemonset.c).
  *
  * A new leader or a new spec requires a scan of all nodes, which can take many turns. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMONSET_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMONSET_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/revisions.h"
@@ -136,5 +135,3 @@ bool daemon_look(struct daemon_turn *t);
 struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node);
 struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc *body, istr node,
                                   const struct daemon_node *n);
-
-#endif

@@ -9,8 +9,7 @@
  *   halt.c               halts a rollout when admission changes the template of its ReplicaSet
  *   deployment_status.c  computes the Deployment's status and conditions
  *   progress.c           computes the Progressing condition */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_DEPLOYMENT_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_DEPLOYMENT_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/dependents.h"
 #include "actors/controllers/deployment/rollout.h"
@@ -98,5 +97,3 @@ struct doc *progress_update(const struct object *deployment, const struct rollou
                             struct doc *status, int64_t now_s, int64_t *check_s);
 /* Returns whether all desired pods are available and all pods have the current template. */
 bool progress_is_complete(const struct rollout *r, const struct doc *status);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * rollout_plan decides the next size of each ReplicaSet. It does no I/O and plans one step at a time. The controller
  * applies that step, and plans again when the status of the ReplicaSets reflects it. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_ROLLOUT_H
-#define LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_ROLLOUT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -50,5 +49,3 @@ static inline struct rollout_set *rollout_current(const struct rollout *r)
 }
 
 void rollout_plan(struct rollout *r);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * disruption_index.c counts the pods that each budget selects, disruption_scale.c determines how many pods are
  * expected, and disruption_status.c writes the result. disruption.c defines the reconciler. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/list_index.h"
 #include "actors/controllers/common/pod_finder.h"
@@ -74,5 +73,3 @@ bool budget_scale(const struct budget *b, int64_t *out, struct error *why);
 
 /* Writes the budget's status if it has changed, and records an Event for a new problem (disruption_status.c). */
 void budget_write_status(struct budget *b, struct work_item *item);
-
-#endif

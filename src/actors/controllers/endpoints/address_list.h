@@ -2,8 +2,7 @@
  *
  * The object holds at most 1,000 addresses, and prefers ready ones. A listed address stays listed for as long as it
  * may, also under a new leader, so most changes in a larger Service do not rewrite the object. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ADDRESS_LIST_H
-#define LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ADDRESS_LIST_H
+#pragma once
 
 #include "actors/controllers/endpoints/slices.h"
 #include "proto/record/record.h"
@@ -28,5 +27,3 @@ struct address *address_list_set(struct address_list *l, struct address *old,
 /* Fills the list. An empty list starts with the addresses in `stored`, which is the object's body or NULL. */
 void address_list_choose(struct address_list *l, const struct doc *stored);
 void address_list_put_subsets(const struct address_list *l, struct record_list *out);
-
-#endif

@@ -4,8 +4,7 @@
  * service_index.c tracks which pods each Service selects, and notes those that change. service_write.c then makes a
  * pass over the Service: it turns the changed pods into endpoints (service_pods.c), and writes the objects that these
  * affect (address_list.h, slices.h). A pass can take many turns. Pods that change meanwhile wait for the next one. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/list_index.h"
 #include "actors/controllers/common/pod_finder.h"
@@ -135,5 +134,3 @@ void endpoint_reader_finish(struct endpoint_reader *r);
 void service_write(struct service *s, struct work_item *item);
 /* Returns whether only the controller has written these Endpoints. */
 bool endpoints_are_of_controller(const struct object *endpoints);
-
-#endif

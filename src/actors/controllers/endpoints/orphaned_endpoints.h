@@ -2,8 +2,7 @@
  *
  * Endpoints have no owner reference, and the state does not show whether those of a user ever had a Service. Every
  * master therefore keeps this set, so that a new leader can finish the deletion. The set is not part of a keyframe. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ORPHANED_ENDPOINTS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ORPHANED_ENDPOINTS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -13,5 +12,3 @@ struct orphaned_endpoints;
 struct orphaned_endpoints *orphaned_endpoints_ref(struct world *w);
 void orphaned_endpoints_unref(struct orphaned_endpoints *all);
 bool orphaned_endpoints_has(const struct orphaned_endpoints *all, const struct object *endpoints);
-
-#endif

@@ -5,8 +5,7 @@
  * thousands of pods. slice_plan.c distributes the endpoints, and slice_write.c sends the commands.
  *
  * The set never assumes that a command has succeeded. It compares a slice with the stored one after every write. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_SLICES_H
-#define LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_SLICES_H
+#pragma once
 
 #include "actors/controllers/common/work_queue.h"
 
@@ -105,5 +104,3 @@ bool slice_set_write(struct slice_set *set, const struct slice_job *job);
 /* Returns `d` with the last-change-trigger-time annotation set to `when`, or removed if `when` is empty. It consumes
  * the reference to `d` and returns a new one. It works for Endpoints bodies too. */
 struct doc *slice_with_trigger_time(struct doc *d, struct str when);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * owner_index.c tracks the dependents of each owner, and garbage_collector.c acts on them. absent_owner.c and
  * ownership_cycle.c handle two special cases. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_GARBAGE_COLLECTOR_GARBAGE_COLLECTOR_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_GARBAGE_COLLECTOR_GARBAGE_COLLECTOR_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/delay_queue.h"
@@ -84,5 +83,3 @@ void owner_kinds_update(struct collector *c, const struct object *crd, int sign)
 bool ownership_cycle_suspected(const struct collector *c, const struct object *o);
 /* Returns a copy of the object's body with blockOwnerDeletion set to false in every owner reference. */
 struct doc *ownership_cycle_broken(const struct object *o);
-
-#endif

@@ -1,7 +1,6 @@
 /* Declarations that the files of the Gateway API controller share. The controller writes the status of GatewayClasses,
  * Gateways and HTTPRoutes. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_GATEWAY_GATEWAY_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_GATEWAY_GATEWAY_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/proxy_nodes.h"
 #include "actors/controllers/common/reconciler.h"
@@ -106,5 +105,3 @@ void gateway_status(struct gateway_controller *c, const struct object *gateway, 
                     struct buf *out);
 void gateway_route_status(struct gateway_controller *c, const struct object *route, int64_t now_s,
                           struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Declarations that the files of the Ingress status controller share. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_INGRESS_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_INGRESS_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/proxy_nodes.h"
 #include "actors/controllers/common/reconciler.h"
@@ -32,5 +31,3 @@ void ingress_recent_forget(struct ingress_controller *c, const struct uid *ingre
 void ingress_recent_free(struct ingress_controller *c);
 void ingress_send_events(struct ingress_controller *c, const struct object *o,
                          struct work_item *item);
-
-#endif

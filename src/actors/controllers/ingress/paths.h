@@ -1,7 +1,6 @@
 /* An index that finds Ingresses with the same host and path, of which the proxies serve only the oldest. It contains
  * the Ingresses of all classes, because an IngressClass can change without any change to its Ingresses. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "base/map.h"
@@ -28,5 +27,3 @@ void ingress_paths_free(struct ingress_paths *p);
  * Ingresses for which `serves` returns true are considered. */
 void ingress_paths_taken(const struct ingress_paths *p, const struct object *ingress,
                          ingress_visit *serves, void *arg, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Records warning Events for Ingresses that the proxies cannot fully serve. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_WARNINGS_H
-#define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_WARNINGS_H
+#pragma once
 
 #include "actors/controllers/common/recorder.h"
 
@@ -11,5 +10,3 @@ void ingress_warn_ignored(struct recorder *r, const struct object *ingress,
 /* Warns about Services and certificates that do not exist or cannot be used. They may be created after the Ingress, so
  * call this some time after the Ingress last changed. */
 void ingress_warn_missing(struct recorder *r, struct system *s, const struct object *ingress);
-
-#endif

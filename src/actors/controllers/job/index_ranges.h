@@ -1,6 +1,5 @@
 /* Sets of completion indexes, which the status of a Job stores as text such as "1,3-5,7". This module does no I/O. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_JOB_INDEX_RANGES_H
-#define LOGSHIP_ACTORS_CONTROLLERS_JOB_INDEX_RANGES_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -29,5 +28,3 @@ int64_t index_ranges_common(const struct index_ranges *a, const struct index_ran
 /* Adds the indexes, which may contain duplicates, to the set. The `indexes` array is sorted in place. */
 void index_ranges_add(struct index_ranges *r, int32_t *indexes, size_t count);
 void index_ranges_add_all(struct index_ranges *r, const struct index_ranges *other);
-
-#endif

@@ -18,8 +18,7 @@
  * Pods that have been counted are dropped from the index (dependents.h), and a sync does not touch pods that just keep
  * running. It handles at most JOB_RESULTS_MAX results. While more are waiting, it creates no pods and does not declare
  * success, because both decisions depend on all results. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_JOB_JOB_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_JOB_JOB_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/dependents.h"
 #include "actors/controllers/common/pod_table.h"
@@ -263,5 +262,3 @@ void job_strays_job_removed(struct jobs *j, const struct job_pods *pods, uint64_
 void job_strays_turn(struct jobs *j);
 void job_strays_add_all(struct jobs *j);
 void job_strays_reconcile(struct jobs *j, struct work_item *item);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses and iterates over the pool of addresses for Services of type LoadBalancer. An administrator writes the pool as
  * text, such as "192.0.2.10-192.0.2.20, 198.51.100.0/28, 2001:db8::5". This module does no I/O. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_LOAD_BALANCER_ADDRESS_POOL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_LOAD_BALANCER_ADDRESS_POOL_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
@@ -33,5 +32,3 @@ bool address_pool_next(const struct address_pool *p, struct pool_place *at);
 
 /* Moves `at` back to the address if the pool has it at an earlier place. */
 void address_pool_rewind(const struct address_pool *p, struct pool_place *at, struct ip ip);
-
-#endif

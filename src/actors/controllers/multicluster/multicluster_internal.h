@@ -1,7 +1,6 @@
 /* The state of the multi-cluster controller (multicluster.c), which its files share. It lives only in the leader's
  * memory. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_MULTICLUSTER_MULTICLUSTER_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_MULTICLUSTER_MULTICLUSTER_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/actor_index.h"
 #include "actors/controllers/common/reconciler.h"
@@ -132,5 +131,3 @@ void multicluster_write_status(struct work_item *item, const struct object *o, s
 void multicluster_delete(struct work_item *item, const struct object *o);
 /* Returns a new reference to the object's status, which is an empty map if it has none. */
 struct doc *multicluster_status_of(const struct object *o);
-
-#endif

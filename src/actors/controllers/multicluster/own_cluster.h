@@ -1,7 +1,6 @@
 /* What a cluster says about itself in a cluster set. The controller and the API's handlers both read it, on the core
  * thread. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_MULTICLUSTER_OWN_CLUSTER_H
-#define LOGSHIP_ACTORS_CONTROLLERS_MULTICLUSTER_OWN_CLUSTER_H
+#pragma once
 
 #include "actors/system/system.h"
 #include "kube/multicluster/import.h"
@@ -22,5 +21,3 @@ struct pod_range_walk {
 bool own_cluster_walk_pod_ranges(struct system *s, struct pod_range_walk *walk,
                                  struct import_ranges *out);
 struct import_ranges own_cluster_service_ranges(const struct system *s);
-
-#endif

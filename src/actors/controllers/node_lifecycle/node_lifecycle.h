@@ -1,7 +1,6 @@
 /* The interface of the node lifecycle controller, which detects nodes that have stopped sending heartbeats and evicts
  * their pods. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_H
-#define LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -11,5 +10,3 @@ void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms);
 /* Returns the number of ready nodes that have not sent a heartbeat to this leader yet, and appends the first few names
  * to `names`. */
 size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names);
-
-#endif

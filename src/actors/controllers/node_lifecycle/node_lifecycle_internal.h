@@ -1,8 +1,7 @@
 /* Declarations that the files of the node lifecycle controller share. The controller detects nodes that have stopped
  * sending heartbeats (silent nodes), taints nodes according to their conditions, and removes pods from nodes that are
  * unhealthy or no longer exist. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
@@ -169,5 +168,3 @@ void node_evict_pods(struct watched_node *n);
 void node_abandon_pods(struct watched_node *n);
 /* Force-deletes the pods of a node that does not exist, once it has been missing for gone_node_ms. */
 void node_delete_pods(struct watched_node *n);
-
-#endif

@@ -1,6 +1,5 @@
 /* The interface that the controller of ReplicaSets and ReplicationControllers offers to other controllers. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_H
-#define LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -8,5 +7,3 @@
  * pods, which status.replicas does not count, and pods whose creation is in flight. It also returns true while the
  * controller has not caught up with the existing pods. */
 bool replicaset_has_pods(const struct world *w, const struct uid *set);
-
-#endif

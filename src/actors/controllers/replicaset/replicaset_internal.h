@@ -4,8 +4,7 @@
  * replica_index.c tracks the pods of each set as they change, has them counted (replica_count.c), and queues the
  * affected set. In its turn, the controller (replicaset.c) then adopts and releases pods (replica_claim.c), creates and
  * deletes pods (replica_scale.c), and writes the set's status (replica_status.c). */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/adoption.h"
 #include "actors/controllers/common/controller.h"
@@ -161,5 +160,3 @@ void replica_write_status(struct replica_set *s);
 /* Returns true if the backoff is still running, and then requeues the set for the time when it ends
  * (replica_claim.c). */
 bool replica_in_backoff(struct replica_set *s, const struct replica_backoff *b);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * The plan has three stages. First, missing and failed pods are replaced. Second, surplus pods are deleted. Third, pods
  * with an old template are replaced, starting at the highest ordinal. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFUL_PLAN_H
-#define LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFUL_PLAN_H
+#pragma once
 
 #include "actors/controllers/common/pod_table.h"
 
@@ -68,5 +67,3 @@ struct stateful_plan {
 void stateful_plan_classify(const struct stateful_view *v, struct stateful_pod *pod);
 /* Computes the next steps, which can all be taken at once. The set must be planned again when they have completed. */
 void stateful_plan_make(const struct stateful_view *v, struct stateful_plan *out);
-
-#endif

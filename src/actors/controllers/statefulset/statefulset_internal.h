@@ -7,8 +7,7 @@
  *   stateful_pod.c      creates a pod with its stable identity, and restores its identity labels
  *   stateful_claims.c   creates a pod's PersistentVolumeClaims, and applies their retention policy
  *   stateful_status.c   computes the set's status */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFULSET_INTERNAL_H
-#define LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFULSET_INTERNAL_H
+#pragma once
 
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/revisions.h"
@@ -106,5 +105,3 @@ void stateful_claim_name(const struct object *set, struct mp template, int64_t o
 
 /* Returns the set's new status (stateful_status.c). The caller releases it with doc_unref. */
 struct doc *stateful_status(const struct stateful_set *s);
-
-#endif

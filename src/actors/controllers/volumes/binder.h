@@ -5,8 +5,7 @@
  * A claim and its volume refer to each other through the volume's claimRef and the claim's volumeName. The volume is
  * written first, with a precondition on its version, so only one of two competing claims can get it. All later steps
  * are derived from the two objects, which lets a new leader continue where the previous one stopped. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_VOLUMES_BINDER_H
-#define LOGSHIP_ACTORS_CONTROLLERS_VOLUMES_BINDER_H
+#pragma once
 
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
@@ -66,5 +65,3 @@ void claim_provision(const struct binder_work *w, const struct object *class);
 void claim_provision_failed(const struct binder_work *w, const char *why);
 /* Applies the reclaim policy to a released volume. */
 void volume_reclaim(const struct binder_work *w);
-
-#endif

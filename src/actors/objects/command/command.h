@@ -1,7 +1,6 @@
 /* Commands and their results. A command is a request from a client, a controller or a node to change one object. The
  * object's actor decides the command, and may reject it. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_COMMAND_COMMAND_H
-#define LOGSHIP_ACTORS_OBJECTS_COMMAND_COMMAND_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "base/inbox.h"
@@ -192,5 +191,3 @@ void result_encode(const struct result *r, struct buf *out);
 int result_decode(struct str bytes, struct result *out, struct error *err);
 void result_refuse(struct result *r, int http, const char *reason, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-
-#endif

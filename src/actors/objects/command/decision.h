@@ -2,8 +2,7 @@
  * command addresses.
  *
  * Rejection messages use the same wording as Kubernetes, because clients compare them. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_COMMAND_DECISION_H
-#define LOGSHIP_ACTORS_OBJECTS_COMMAND_DECISION_H
+#pragma once
 
 #include "actors/objects/command/command.h"
 
@@ -33,5 +32,3 @@ void decision_forbidden(struct decision *d, const struct actor *a, const char *f
 /* Rejects the command with 422 and a message like `Pod "x" is invalid: ...`. */
 void decision_invalid(struct decision *d, const struct actor *a, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-
-#endif

@@ -7,8 +7,7 @@
  *
  * The API starts the reviews of objects that a client has sent (api/admission/admit.h). The leader starts the reviews
  * that depend on its decision, and those of the cluster's internal writes (actors/system/command_admission.c). */
-#ifndef LOGSHIP_ACTORS_OBJECTS_COMMAND_REVIEW_H
-#define LOGSHIP_ACTORS_OBJECTS_COMMAND_REVIEW_H
+#pragma once
 
 #include "actors/objects/command/command.h"
 #include "kube/admission/webhook/rules.h"
@@ -115,5 +114,3 @@ void command_review_free(struct command_review *v);
 void command_review_record_mutators(struct command *c);
 /* Merges the notes of another review into v->notes. */
 void command_review_note(struct command_review *v, struct doc *notes);
-
-#endif

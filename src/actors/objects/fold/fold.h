@@ -3,8 +3,7 @@
  * A fold is deterministic, does no I/O and cannot fail, so every master and every replay derives the same objects from
  * the same log. Events are folded in the same way for most kinds (fold.c); pods, namespaces and Jobs have additional
  * rules. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_FOLD_FOLD_H
-#define LOGSHIP_ACTORS_OBJECTS_FOLD_FOLD_H
+#pragma once
 
 #include "proto/log/event.h"
 
@@ -33,5 +32,3 @@ struct fold_effect {
     unsigned replaces;
 };
 struct fold_effect fold_effect_of(const struct event *e);
-
-#endif

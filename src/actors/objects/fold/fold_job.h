@@ -1,5 +1,4 @@
-#ifndef LOGSHIP_ACTORS_OBJECTS_FOLD_FOLD_JOB_H
-#define LOGSHIP_ACTORS_OBJECTS_FOLD_FOLD_JOB_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -7,5 +6,3 @@
  * set, the labels are also written with the prefix "batch.kubernetes.io/", and the selector uses only the prefixed
  * label. */
 void fold_job_uid(struct object *job, bool prefixed);
-
-#endif

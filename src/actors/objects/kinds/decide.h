@@ -4,8 +4,7 @@
  * While an actor has uncommitted events, its further commands wait (actors/system/system.h). object.c implements the
  * behavior of most kinds. Kinds with special behavior override parts of it in their own files, such as pod.c and
  * node.c. The effect of the events on the object is defined by the fold (fold.h). */
-#ifndef LOGSHIP_ACTORS_OBJECTS_KINDS_DECIDE_H
-#define LOGSHIP_ACTORS_OBJECTS_KINDS_DECIDE_H
+#pragma once
 
 #include "actors/objects/command/decision.h"
 
@@ -13,5 +12,3 @@
  * have. */
 void decide_command(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
                     struct decision *out);
-
-#endif

@@ -4,13 +4,10 @@
  * Only metadata and spec are tracked. managedFields is stored in the body, so tracking the status would write the whole
  * object to the log again for most status changes. Objects that controllers create have no managedFields, and none are
  * added here. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_KINDS_FIELD_OWNERS_H
-#define LOGSHIP_ACTORS_OBJECTS_KINDS_FIELD_OWNERS_H
+#pragma once
 
 #include "actors/objects/command/decision.h"
 
 /* Updates managedFields in the bodies of the decision's events, if the command names a field manager. */
 void field_owners_record(const struct actor *a, const struct command *c, int64_t now_s,
                          struct decision *d);
-
-#endif

@@ -1,8 +1,7 @@
 /* Code that all kinds share for deciding commands: the default behavior, its building blocks, and the checks that every
  * command must pass. A check returns true if the command may proceed; otherwise it stores the rejection in the
  * decision. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_KINDS_KINDS_INTERNAL_H
-#define LOGSHIP_ACTORS_OBJECTS_KINDS_KINDS_INTERNAL_H
+#pragma once
 
 #include "actors/admission/admission.h"
 
@@ -43,5 +42,3 @@ void object_decide_delete(const struct actor *a, const struct command *c, int32_
 /* Decides a deletion that specifies no propagation policy, for a kind whose default is to orphan its dependents. */
 void object_decide_orphaning(const struct actor *a, const struct command *c, int64_t now_ms,
                              struct decision *out);
-
-#endif

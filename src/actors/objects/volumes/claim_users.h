@@ -2,8 +2,7 @@
  *
  * The actor system owns a single shared instance (system_claim_users). It subscribes to the world before the
  * subscribers that use it, so it is already up to date when they see a pod change. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIM_USERS_H
-#define LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIM_USERS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -34,5 +33,3 @@ const struct claim_user *claim_users_from(const struct claim_users *u, istr ns, 
 /* Returns the claim's first user that is bound to a node, or NULL. */
 const struct claim_user *claim_users_placed(const struct claim_users *u, istr ns, struct str claim);
 const struct claim_user *claim_users_next(const struct claim_user *user);
-
-#endif

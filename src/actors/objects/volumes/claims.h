@@ -1,7 +1,6 @@
 /* Helpers for reading and matching PersistentVolumeClaims, PersistentVolumes and StorageClasses. They are shared by the
  * scheduler and by the controller that binds claims to volumes. Only the core thread may call them. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIMS_H
-#define LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIMS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -80,5 +79,3 @@ struct str attributes_class_of(const struct object *o);
 /* Checks a volume that a claim requests by name. Returns the reason why the volume does not meet the claim's needs, in
  * Kubernetes' wording, or NULL if it meets them. */
 const char *claim_needs_unmet(const struct claim_needs *w, const struct object *volume);
-
-#endif

@@ -1,7 +1,6 @@
 /* Helpers for reading the objects that belong to the Container Storage Interface (CSI), shared by the controllers and
  * the scheduler. Only the core thread may call them. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_DRIVERS_H
-#define LOGSHIP_ACTORS_OBJECTS_VOLUMES_DRIVERS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -20,5 +19,3 @@ struct object *volume_of_claim(struct world *w, const struct object *claim);
 /* Returns the node's out-of-service taint, with which an operator confirms that the machine is powered off. The result
  * has the type MP_END if there is no such taint. */
 struct mp node_out_of_service(const struct object *node);
-
-#endif

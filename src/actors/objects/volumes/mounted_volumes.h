@@ -1,8 +1,7 @@
 /* Tracks which nodes may have each CSI volume mounted, by indexing status.volumesInUse of all Nodes. A node with the
  * out-of-service taint counts as having no mounts, because its machine is powered off. Only the core thread may use the
  * index. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_MOUNTED_VOLUMES_H
-#define LOGSHIP_ACTORS_OBJECTS_VOLUMES_MOUNTED_VOLUMES_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -19,5 +18,3 @@ bool mounted_volumes_changed(struct mounted_volumes *m, const struct change *cha
 /* Returns the alphabetically first node that has the PersistentVolume in use, or NULL if there is none. If there is
  * one, mounted_volumes_changed later reports when the volume is unmounted everywhere. */
 istr mounted_volumes_await(struct mounted_volumes *m, const struct object *volume);
-
-#endif

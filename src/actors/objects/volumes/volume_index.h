@@ -4,8 +4,7 @@
  * and access modes. A search starts at the smallest volume that is large enough, and almost always takes that one. As
  * in Kubernetes, volumes with fewer access modes are preferred. Volumes that have a claimRef are indexed by the claim's
  * name. Only the core thread may use the index. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_VOLUME_INDEX_H
-#define LOGSHIP_ACTORS_OBJECTS_VOLUMES_VOLUME_INDEX_H
+#pragma once
 
 #include "actors/objects/volumes/claims.h"
 
@@ -38,5 +37,3 @@ void volume_index_named(const struct volume_index *x, istr ns, struct str claim,
                         volume_index_fn *fn, void *ctx);
 /* Hides an available volume from searches until `until_ms`, because a command that claims it is in flight. */
 void volume_index_hold(struct volume_index *x, const struct object *volume, uint64_t until_ms);
-
-#endif

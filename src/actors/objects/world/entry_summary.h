@@ -1,7 +1,6 @@
 /* An entry summary holds what fast replay (fast_replay.h) needs to know about the events of one log entry. Decoding an
  * entry costs more than scanning its summary, and needs only the entry's bytes, so any thread can do it. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_ENTRY_SUMMARY_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_ENTRY_SUMMARY_H
+#pragma once
 
 #include "actors/objects/fold/fold.h"
 
@@ -26,5 +25,3 @@ struct entry_summary {
  * but does not validate the documents. */
 int entry_summary_read(struct entry_summary **out, struct str entry, struct error *err);
 void entry_summary_free(struct entry_summary *s);
-
-#endif

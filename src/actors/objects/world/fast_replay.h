@@ -7,8 +7,7 @@
  * hash chain protect the rest.
  *
  * It needs about 200 bytes of memory for each existing object, plus one bit for each event and each entry. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_FAST_REPLAY_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_FAST_REPLAY_H
+#pragma once
 
 #include "actors/objects/world/entry_summary.h"
 #include "actors/objects/world/selected_events.h"
@@ -35,5 +34,3 @@ int fast_replay_select(const struct fast_replay *s, struct selected_events **out
 /* Folds one result of fast_replay_select and frees it. The results must be passed in log order. */
 void fast_replay_fold(struct fast_replay *s, struct selected_events *entry);
 void fast_replay_end(struct fast_replay *s); /* Completes the world and frees the replay. */
-
-#endif

@@ -1,7 +1,6 @@
 /* Restores a world from a keyframe in pieces, each of which is a batch of records. Decoding a piece is half of the work
  * and needs only its bytes, so another thread can do it. world_restore runs all of these steps on one thread. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_IMAGE_READ_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_IMAGE_READ_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -27,5 +26,3 @@ typedef int image_piece_fn(void *ctx, struct image_piece **out, struct error *er
 int world_restore_pieces(struct world *w, uint64_t revision, uint64_t index, int64_t time_ms,
                          image_piece_fn *next, void *ctx, const struct digest *expect,
                          struct error *err);
-
-#endif

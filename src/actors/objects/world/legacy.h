@@ -1,6 +1,5 @@
 /* Reads the cluster's legacy behavior setting (proto/object/legacy_behavior.h) from a world. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_LEGACY_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_LEGACY_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "proto/object/legacy_behavior.h"
@@ -18,5 +17,3 @@ static inline bool legacy_is_changed_by(const struct change *c)
     return !c->before ||
            legacy_behavior_is_enabled(c->before) != legacy_behavior_is_enabled(c->after);
 }
-
-#endif

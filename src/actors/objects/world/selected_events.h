@@ -1,6 +1,5 @@
 /* Decodes a chosen subset of the events of one log entry, ready to be folded. Any thread can do the decoding. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_SELECTED_EVENTS_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_SELECTED_EVENTS_H
+#pragma once
 
 #include "proto/log/event.h"
 
@@ -22,5 +21,3 @@ typedef bool event_filter_fn(const void *ctx, uint64_t revision);
 int selected_events_read(struct selected_events **out, struct str entry, event_filter_fn *chosen,
                          const void *ctx, struct error *err);
 void selected_events_free(struct selected_events *p);
-
-#endif

@@ -6,8 +6,7 @@
  * and the revision that created the object, so it takes no space in the log and is the same everywhere.
  *
  * A world belongs to one thread, but any thread may hold references to the object versions in it. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_H
+#pragma once
 
 #include "actors/actor.h"
 #include "base/hash_set.h"
@@ -207,5 +206,3 @@ int world_restore(struct world *w, uint64_t revision, uint64_t index, int64_t ti
                   world_source_fn *next, void *ctx, const struct digest *expect, struct error *err);
 /* Replaces the state of `w` with that of `other`, frees `other`, and notifies the subscribers as world_restore does. */
 void world_adopt(struct world *w, struct world *other);
-
-#endif

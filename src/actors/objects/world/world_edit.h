@@ -1,7 +1,6 @@
 /* Edits a world directly instead of following a log exactly. This is used to build a subset of a cluster, or an
  * alternative history. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_EDIT_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_EDIT_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -11,5 +10,3 @@ bool world_put(struct world *w, struct object *o);
 /* Folds one event at the given revision, regardless of the world's current revision. */
 void world_fold_event(struct world *w, const struct entry_head *head, const struct txn *txn,
                       uint64_t revision, const struct event *e);
-
-#endif

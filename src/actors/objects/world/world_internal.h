@@ -1,6 +1,5 @@
 /* Internals of the world, shared only by the files in this directory. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_INTERNAL_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_INTERNAL_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "base/hash.h"
@@ -110,5 +109,3 @@ void requests_add(struct requests *r, const struct request_id *id, uint64_t revi
 uint64_t requests_find(const struct requests *r, const struct request_id *id);
 void requests_encode(const struct requests *r, struct buf *out);
 int requests_decode(struct requests *r, struct mp v, struct error *err);
-
-#endif

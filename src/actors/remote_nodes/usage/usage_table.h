@@ -1,7 +1,6 @@
 /* Holds the latest CPU and memory usage report of each node. Nodes report only to the leader, so a new leader starts
  * with an empty table. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_USAGE_USAGE_TABLE_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_USAGE_USAGE_TABLE_H
+#pragma once
 
 #include "base/map.h"
 #include "proto/node/usage.h"
@@ -20,5 +19,3 @@ void usage_table_put(struct usage_table *t, istr node, struct usage_report *repo
 /* Returns a borrowed pointer to the node's report, or NULL if there is no fresh one. */
 struct usage_report *usage_table_get(const struct usage_table *t, istr node, uint64_t now_ms);
 void usage_table_clear(struct usage_table *t);
-
-#endif

@@ -1,8 +1,7 @@
 /* Groups nodes into topology domains. A domain is the set of nodes that have the same value for a label, such as a
  * zone. There is one struct domains for each topology key that some scheduling rule uses. Domains are numbered, and
  * nodes are identified by their index in the node table. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_DOMAINS_H
-#define LOGSHIP_ACTORS_SCHEDULER_NODES_DOMAINS_H
+#pragma once
 
 #include "actors/scheduler/nodes/node_table.h"
 
@@ -56,5 +55,3 @@ static inline uint32_t domain_next(const struct domains *d, uint32_t node)
 {
     return d->nodes[node].next;
 }
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Checks that depend on the Node object are separate from checks that depend on the node's pods. The pods change with
  * every placement, while the Node object hardly ever changes. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_FIT_H
-#define LOGSHIP_ACTORS_SCHEDULER_NODES_FIT_H
+#pragma once
 
 #include "actors/scheduler/nodes/node_table.h"
 
@@ -37,5 +36,3 @@ static inline bool fit_short_of_extended(const struct node_row *row, const struc
 {
     return p->extended.at[i].amount > fit_extended_left(row, p->extended.at[i].id);
 }
-
-#endif

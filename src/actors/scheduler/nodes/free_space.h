@@ -4,8 +4,7 @@
  * above the node's, so the maximum of each lane over a set of nodes can rule out the whole set with one comparison. The
  * summary never rules out a node that has space, but only fit_room (fit.h) confirms that it has. This code does no
  * I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_FREE_SPACE_H
-#define LOGSHIP_ACTORS_SCHEDULER_NODES_FREE_SPACE_H
+#pragma once
 
 #include "actors/scheduler/nodes/node_table.h"
 
@@ -60,5 +59,3 @@ static inline void space_lower(struct space *restrict s, const struct space *res
     for (unsigned i = 0; i < SPACE_LANES; i++)
         s->lane[i] = (int16_t)(to->lane[i] < s->lane[i] ? to->lane[i] : s->lane[i]);
 }
-
-#endif

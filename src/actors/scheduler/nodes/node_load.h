@@ -4,8 +4,7 @@
  * The load is the sum of a part that depends only on the node, and a part that depends only on the pod's requests and
  * the node's rounded size. Nodes of about the same size are therefore in the same order for all pods, so that pods with
  * different requests can share a ranking. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_NODE_LOAD_H
-#define LOGSHIP_ACTORS_SCHEDULER_NODES_NODE_LOAD_H
+#pragma once
 
 #include "actors/scheduler/nodes/node_table.h"
 
@@ -23,5 +22,3 @@ struct node_size node_size_of(const struct node_row *row);
 int32_t load_of_node(const struct node_row *row);
 /* Returns the part of the load that the pod's requests add to a node of this size. */
 int32_t load_of_requests(const struct node_size *size, const struct pod_view *pod);
-
-#endif

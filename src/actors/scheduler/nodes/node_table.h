@@ -4,8 +4,7 @@
  * it. The index of every row that changes is appended to a change log, so that data derived from the table
  * (node_ranking.h) can catch up in time proportional to the number of changes. This code does no I/O and runs on the
  * core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_NODE_TABLE_H
-#define LOGSHIP_ACTORS_SCHEDULER_NODES_NODE_TABLE_H
+#pragma once
 
 #include "actors/scheduler/pods/pod_view.h"
 #include "proto/object/object.h"
@@ -92,5 +91,3 @@ struct same_pods *node_row_same(const struct node_row *row, const struct pod_vie
 int64_t node_table_index(const struct node_table *t, istr name);
 /* Returns whether node `a` is preferred to node `b` when all else is equal. The result is the same on every master. */
 bool node_table_before(const struct node_table *t, uint32_t a, uint32_t b);
-
-#endif

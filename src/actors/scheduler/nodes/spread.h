@@ -2,8 +2,7 @@
  *
  * It is a hash table from (owner, where) to a count. `where` is either the index of a node or one of the SPREAD_
  * constants. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_SPREAD_H
-#define LOGSHIP_ACTORS_SCHEDULER_NODES_SPREAD_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -36,5 +35,3 @@ uint32_t spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t 
  * owner is 0 are not counted. Returns the new count for the node. */
 uint32_t spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign);
 void spread_free(struct spread *s);
-
-#endif

@@ -1,7 +1,6 @@
 /* Handles PersistentVolumeClaims that are bound only when their pod is scheduled (WaitForFirstConsumer). It determines
  * on which nodes a suitable volume exists or can be provisioned. Only the core thread may call these functions. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_DELAYED_CLAIMS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_DELAYED_CLAIMS_H
+#pragma once
 
 #include "actors/objects/volumes/volume_index.h"
 #include "actors/scheduler/pods/driver_index.h"
@@ -51,5 +50,3 @@ bool delayed_claims_allow(const struct delayed_claim *claims, uint32_t count,
  * capacity there. */
 bool delayed_claim_lacks_capacity(const struct delayed_claim *c, const struct object *node);
 struct digest delayed_claim_digest(const struct delayed_claim *c);
-
-#endif

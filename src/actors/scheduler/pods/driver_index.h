@@ -1,7 +1,6 @@
 /* The scheduler's index of CSI drivers. It tracks which nodes have each driver, how many volumes each node allows and
  * uses, and where there is capacity for new volumes. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_DRIVER_INDEX_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_DRIVER_INDEX_H
+#pragma once
 
 #include "actors/objects/volumes/drivers.h"
 
@@ -48,5 +47,3 @@ enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct 
 bool driver_reports_capacity(const struct driver_index *x, const struct object *class);
 bool driver_has_capacity(const struct driver_index *x, const struct object *class, int64_t bytes,
                          const struct object *node);
-
-#endif

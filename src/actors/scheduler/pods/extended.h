@@ -2,8 +2,7 @@
  *
  * Each pod and node lists only its own resources, so there is no table of names that could fill up. This code does no
  * I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_EXTENDED_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_EXTENDED_H
+#pragma once
 
 #include "base/str.h"
 
@@ -35,5 +34,3 @@ void extended_add(struct extended *sum, const struct extended *more, int sign);
 bool extended_covers(const struct extended *offered, const struct extended *wanted);
 bool extended_equal(const struct extended *a, const struct extended *b);
 void extended_free(struct extended *list);
-
-#endif

@@ -1,6 +1,5 @@
 /* Tracks the host ports that a pod requests and those that are in use on a node. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_HOST_PORTS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_HOST_PORTS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -25,5 +24,3 @@ void host_ports_drop(struct host_ports *taken, const struct host_ports *gone);
  * addresses are equal or either one stands for all addresses. */
 bool host_ports_collide(const struct host_ports *taken, const struct host_ports *wanted);
 void host_ports_free(struct host_ports *p);
-
-#endif

@@ -1,7 +1,6 @@
 /* Lists the node label keys that a pod's node selector and node affinity mention. Two nodes with the same values for
  * these keys are selected and preferred equally by the pod. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_NODE_KEYS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_NODE_KEYS_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -19,5 +18,3 @@ istr node_key_find(struct str text);
 /* These work like istr_retain and istr_release, but also accept NULL and node_key_name. */
 void node_key_retain(istr key);
 void node_key_release(istr key);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Each rule selects a set of pods, called its peers, and has a topology key. Nodes that have the same value for that
  * label form a topology domain. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_RULES_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_RULES_H
+#pragma once
 
 #include "kube/selector/selector.h"
 #include "proto/object/object.h"
@@ -75,5 +74,3 @@ static inline bool rule_attracts(const struct pod_rule *r)
 
 /* Returns whether a pod with this namespace and these labels is one of the peers. */
 bool peers_include(const struct peers *p, istr ns, struct mp ns_labels, struct mp labels);
-
-#endif

@@ -1,8 +1,7 @@
 /* Maps the revision that created a pod to the pod's UID. The scheduler identifies pods by that revision, from which the
  * UID can normally be computed. In a fork, however, older pods have UIDs from the original cluster, so those are stored
  * here. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_UIDS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_UIDS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -17,5 +16,3 @@ void pod_uids_remove(struct pod_uids *u, const struct object *pod);
 void pod_uids_clear(struct pod_uids *u);
 struct uid pod_uids_find(const struct pod_uids *u, const struct world *w,
                          uint64_t created_revision);
-
-#endif

@@ -1,8 +1,7 @@
 /* A pod view holds the parsed fields of a pod that the scheduler needs. It is computed once for each distinct
  * spec, and is shared between pods (pod_views.h), so ten thousand pods from one template are parsed only once. Only the
  * core thread may use it. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_VIEW_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_VIEW_H
+#pragma once
 
 #include "actors/scheduler/pods/host_ports.h"
 #include "actors/scheduler/pods/node_keys.h"
@@ -60,5 +59,3 @@ struct pod_source pod_source_of(istr ns, const struct doc *body);
 void pod_view_read(struct pod_view *p, const struct pod_source *from,
                    const struct resource_row *requests);
 void pod_view_free(struct pod_view *p);
-
-#endif

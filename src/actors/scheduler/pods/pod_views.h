@@ -1,8 +1,7 @@
 /* The table of pod views (pod_view.h). Pods with the same namespace, labels, owner and spec share one view, even if
  * their bodies differ, for example in an annotation. Each body caches a reference to its view (`view` in doc.h), so a
  * view stays valid for as long as the body and the table exist. Only the core thread may use the table. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_VIEWS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_VIEWS_H
+#pragma once
 
 #include "actors/scheduler/pods/pod_view.h"
 
@@ -19,5 +18,3 @@ const struct pod_view *pod_views_get(struct pod_views *t, istr ns, struct doc *b
 const struct pod_view *pod_views_get_bound(struct pod_views *t, const struct object *pod);
 /* Checks the next `slots` slots of the table, and frees the views that no body uses any longer. */
 void pod_views_sweep(struct pod_views *t, size_t slots);
-
-#endif

@@ -5,8 +5,7 @@
  * unschedulable pods therefore cost a single pass over the nodes. Pods with a nominated node are grouped separately. At
  * any time, a pending pod is in its group, waits in `claiming` for its volumes, has a binding in flight, or waits in
  * `later` for a retry. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_QUEUE_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_QUEUE_H
+#pragma once
 
 #include "actors/scheduler/pods/pod_view.h"
 #include "actors/scheduler/pods/reason_history.h"
@@ -109,5 +108,3 @@ void queue_wake_group(struct queue *q, struct pod_group *group);
 struct pending *pod_group_first(const struct pod_group *group);
 /* Returns the group's first pod whose order is greater than `order`, or NULL. */
 struct pending *pod_group_after(const struct pod_group *group, uint64_t order);
-
-#endif

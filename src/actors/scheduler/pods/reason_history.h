@@ -2,8 +2,7 @@
  *
  * Numbers of nodes, values of taints and the part about preemption are ignored, because they change all the time in a
  * busy cluster. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_REASON_HISTORY_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_REASON_HISTORY_H
+#pragma once
 
 #include "base/str.h"
 
@@ -31,5 +30,3 @@ struct reason_difference {
 struct reason_difference reason_history_compare(const struct reason_history *h, struct str message);
 /* Returns the message without its part about preemption. */
 struct str reason_first_half(struct str message);
-
-#endif

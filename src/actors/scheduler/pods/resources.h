@@ -2,8 +2,7 @@
  *
  * CPU, memory and ephemeral storage have fixed columns. All other resources are listed separately
  * (extended.h). */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_RESOURCES_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_RESOURCES_H
+#pragma once
 
 #include "actors/scheduler/pods/extended.h"
 #include "proto/codec/mp.h"
@@ -29,5 +28,3 @@ struct resource_row resource_row_of_node(struct mp quantities, struct extended *
 struct resource_row resource_row_of_pod(struct mp spec, struct extended *extended);
 /* Returns a quantity in whole units, or 0 if it is invalid or negative. */
 int64_t resource_count(struct mp quantity);
-
-#endif

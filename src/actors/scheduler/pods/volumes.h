@@ -2,8 +2,7 @@
  * where the PersistentVolume's node affinity and its zone and region labels allow. With a WaitForFirstConsumer claim,
  * it can run where a suitable volume exists or can be provisioned. This code reads the world and runs on the core
  * thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_VOLUMES_H
-#define LOGSHIP_ACTORS_SCHEDULER_PODS_VOLUMES_H
+#pragma once
 
 #include "actors/scheduler/pods/delayed_claims.h"
 #include "actors/scheduler/pods/pod_view.h"
@@ -60,5 +59,3 @@ struct pod_with_claims {
 struct pod_with_claims *pod_with_claims_new(const struct volume_source *from,
                                             const struct object *pod, const struct pod_view *view);
 void pod_with_claims_free(struct pod_with_claims *c); /* `c` may be NULL. */
-
-#endif

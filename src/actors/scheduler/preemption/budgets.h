@@ -1,7 +1,6 @@
 /* Tracks PodDisruptionBudgets for preemption: which pods each budget covers, and how many of them may be evicted.
  * Preemption tries to respect budgets, but may violate them. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_BUDGETS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_BUDGETS_H
+#pragma once
 
 #include "actors/controllers/common/selector_index.h"
 #include "actors/scheduler/nodes/spread.h"
@@ -71,5 +70,3 @@ static inline int64_t budget_left(const struct budget_cover *c)
     int64_t spare = c->running - c->desired;
     return spare < c->allowed ? spare : c->allowed;
 }
-
-#endif

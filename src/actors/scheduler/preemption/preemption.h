@@ -5,8 +5,7 @@
  * the cost of their victims (victims.h). A change costs one pass over the pods of the affected node, plus O(log nodes).
  * Like the placer, it uses only integer arithmetic and breaks ties by node name, so equal worlds give equal results on
  * every master. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_PREEMPTION_H
-#define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_PREEMPTION_H
+#pragma once
 
 #include "actors/scheduler/preemption/victims.h"
 #include "actors/scheduler/ranking/placer.h"
@@ -70,5 +69,3 @@ bool preemption_may_help_now(struct preemption *e, const struct pod_view *pod, u
 /* Appends the reason why preemption does not help, in Kubernetes' wording: " preemption: 0/5 nodes are available: ...".
  * This examines all pods of lower priority. */
 void preemption_explain(struct preemption *e, const struct pod_view *pod, struct buf *out);
-
-#endif

@@ -4,8 +4,7 @@
  * The most important pods come first, ordered by priority and then by start time. Sums for each priority show whether
  * preemption could free enough capacity, without examining individual pods. Nodes are identified by their index in the
  * node table. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_RESIDENTS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_RESIDENTS_H
+#pragma once
 
 #include "actors/scheduler/pods/pod_view.h"
 
@@ -87,5 +86,3 @@ static inline struct node_residents residents_on(const struct residents *r, uint
     if (r->nodes[node].sorted < r->nodes[node].count) node_residents_sort(&r->nodes[node]);
     return r->nodes[node];
 }
-
-#endif

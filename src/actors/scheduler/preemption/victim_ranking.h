@@ -1,8 +1,7 @@
 /* Ranks the nodes by the cost of their preemption victims, for pods with the same scheduling requirements and priority.
  * The best node has the lowest cost. The ranking is a tournament tree in which each match stores its winner, so a
  * changed node costs one comparison for each level. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIM_RANKING_H
-#define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIM_RANKING_H
+#pragma once
 
 #include "actors/scheduler/preemption/victims.h"
 
@@ -38,5 +37,3 @@ uint64_t victim_ranking_catch_up(struct victim_ranking *c, const struct preempti
                                  const struct pod_view *pod, struct victims *scratch);
 /* Returns the index of the best node, or -1 if preemption frees enough capacity on no node. */
 int64_t victim_ranking_best(const struct victim_ranking *c);
-
-#endif

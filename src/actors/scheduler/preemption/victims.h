@@ -2,8 +2,7 @@
  * same algorithm as Kubernetes. First, all pods of lower priority are hypothetically removed. Then as many as possible
  * are put back, starting with those whose eviction would violate a PodDisruptionBudget, and within each category with
  * the most important. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIMS_H
-#define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIMS_H
+#pragma once
 
 #include "actors/scheduler/nodes/node_table.h"
 #include "actors/scheduler/preemption/budgets.h"
@@ -55,5 +54,3 @@ enum obstacle victims_obstacle(const struct preemption_input *in, uint32_t node,
 bool victims_are_gone(const struct preemption_input *in, uint32_t node,
                       const struct resident *coming);
 void victims_free(struct victims *v);
-
-#endif

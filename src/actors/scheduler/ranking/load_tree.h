@@ -3,8 +3,7 @@
  *
  * The items are in one array that is indexed by node, and several trees can share that array. A tree is identified by
  * its root, which is NO_NODE if it is empty. This code does no I/O. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_LOAD_TREE_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_LOAD_TREE_H
+#pragma once
 
 #include "actors/scheduler/nodes/domains.h"
 #include "actors/scheduler/nodes/free_space.h"
@@ -27,5 +26,3 @@ uint32_t load_tree_insert(struct load_item *items, uint32_t root, uint32_t node)
 uint32_t load_tree_remove(struct load_item *items, uint32_t root, uint32_t node);
 /* Returns the first node of a tree that is not empty. */
 uint32_t load_tree_first(const struct load_item *items, uint32_t root);
-
-#endif

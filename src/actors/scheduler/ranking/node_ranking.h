@@ -8,8 +8,7 @@
  *
  * For pods with affinity or spread constraints about other pods, the heaps are further divided by topology domain
  * (ranking_partition.h), and node_search.h finds the best node. Only the core thread may use a ranking. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_RANKING_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_RANKING_H
+#pragma once
 
 #include "actors/scheduler/nodes/fit.h"
 #include "actors/scheduler/ranking/ranking_partition.h"
@@ -90,5 +89,3 @@ struct partition_key ranking_partition_key(uint64_t key);
  * ranking's own, or have at most SMALL_OWNER pods. In the second case, the search steps over the few nodes that already
  * have pods of that owner. */
 int64_t ranking_best(const struct ranking *r, const struct nodes_and_pods *w, uint64_t owner);
-
-#endif

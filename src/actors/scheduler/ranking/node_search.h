@@ -1,7 +1,6 @@
 /* Finds the best node for a pod that is subject to affinity or spread constraints about other pods (demands.h). Only
  * the core thread may call these functions. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_SEARCH_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_SEARCH_H
+#pragma once
 
 #include "actors/scheduler/ranking/node_ranking.h"
 
@@ -41,5 +40,3 @@ bool search_by_steps(struct node_search *s);
 /* Stores the best node in s->best. The ranking must have a fine partition (ranking_partition.h), in which all nodes of
  * a heap satisfy the same affinity and spread constraints, so only the top of each heap is examined. */
 void search_tops(struct node_search *s);
-
-#endif

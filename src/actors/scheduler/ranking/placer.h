@@ -9,8 +9,7 @@
  *
  * The placer uses only integer arithmetic and breaks ties by node name, so equal worlds give equal placements on every
  * master, regardless of earlier events. It does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_PLACER_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_PLACER_H
+#pragma once
 
 #include "actors/scheduler/pods/pod_views.h"
 #include "actors/scheduler/ranking/node_ranking.h"
@@ -76,5 +75,3 @@ bool placer_put_node(struct placer *p, struct object *node);
 void placer_drop_node(struct placer *p, istr name);
 /* Adds or updates a namespace, or removes it if `after` is NULL. */
 void placer_put_namespace(struct placer *p, istr name, struct object *after);
-
-#endif

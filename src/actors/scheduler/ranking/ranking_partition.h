@@ -5,8 +5,7 @@
  * constraints once for each heap. If the key has many domains, such as hostnames, the search skips nodes in unsuitable
  * domains one at a time. When there are too many such nodes, the pods get a fine partition, which also divides the
  * nodes by the constraints with many domains. Only the core thread may use a partition. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_RANKING_PARTITION_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_RANKING_PARTITION_H
+#pragma once
 
 #include "actors/scheduler/topology/topology.h"
 
@@ -38,5 +37,3 @@ bool partition_forbids(const struct ranking_partition *p, uint32_t node);
 /* Returns the node's cost under the preferred constraints whose topology keys have many domains, or 0 if the partition
  * is not fine. */
 int64_t partition_cost(const struct ranking_partition *p, uint32_t node);
-
-#endif

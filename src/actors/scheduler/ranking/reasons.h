@@ -1,6 +1,5 @@
 /* Counts the reasons why nodes cannot take a pod, and formats them in Kubernetes' wording. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_REASONS_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_REASONS_H
+#pragma once
 
 #include "base/buf.h"
 
@@ -22,5 +21,3 @@ void reasons_add(struct reasons *r, const char *format, ...) __attribute__((form
 void reasons_add_nodes(struct reasons *r, uint32_t nodes, const char *text);
 /* Appends a message such as "0/5 nodes are available: 2 node(s) were unschedulable, 3 Insufficient cpu." */
 void reasons_put(const struct reasons *r, uint32_t nodes, struct buf *out);
-
-#endif

@@ -6,8 +6,7 @@
  * into buckets by size, zone, and the domains of topology keys that have few domains. Within a bucket, the order by
  * load is the same for every pod (node_load.h), and a tree maintains it (load_tree.h). shared_search.h finds the best
  * node. Only the core thread may use a shared ranking. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_SHARED_RANKING_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_SHARED_RANKING_H
+#pragma once
 
 #include "actors/scheduler/nodes/node_load.h"
 #include "actors/scheduler/ranking/load_tree.h"
@@ -105,5 +104,3 @@ static inline uint32_t node_class_any(const struct node_class *class)
 enum { CLASS_REJECTED = UINT16_MAX };
 uint32_t node_class_penalty(const struct shared_ranking *r, struct node_class *class,
                             const struct pod_view *pod);
-
-#endif

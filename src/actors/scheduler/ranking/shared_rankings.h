@@ -1,7 +1,6 @@
 /* A cache of shared rankings (shared_ranking.h), with one for each combination of label keys that pods have used
  * recently. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_SHARED_RANKINGS_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_SHARED_RANKINGS_H
+#pragma once
 
 #include "actors/scheduler/ranking/shared_ranking.h"
 
@@ -26,5 +25,3 @@ struct shared_ranking *shared_rankings_get(struct shared_rankings *all,
                                            const struct node_table *nodes,
                                            enum scoring_strategy strategy, struct str keys,
                                            uint32_t otherwise);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds the best node for a pod in a shared ranking (shared_ranking.h). Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_SHARED_SEARCH_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_SHARED_SEARCH_H
+#pragma once
 
 #include "actors/scheduler/ranking/node_search.h"
 #include "actors/scheduler/ranking/shared_ranking.h"
@@ -9,5 +8,3 @@
  * to date and have the pod's keys. s->demands may be NULL, and s->ranking is not used. */
 bool shared_search(const struct shared_ranking *r, const struct pod_view *pod,
                    struct node_search *s);
-
-#endif

@@ -1,7 +1,6 @@
 /* Counts the nodes that lack space for a pod, for the message that explains why it is unschedulable. The summaries in a
  * shared ranking usually decide this for whole subtrees of nodes. Only the core thread may use it. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_SHORTAGES_H
-#define LOGSHIP_ACTORS_SCHEDULER_RANKING_SHORTAGES_H
+#pragma once
 
 #include "actors/scheduler/ranking/reasons.h"
 #include "actors/scheduler/ranking/shared_ranking.h"
@@ -31,5 +30,3 @@ struct shortage_count {
 };
 /* Adds the shortages of all nodes of a class, and returns the number of nodes that have none. */
 uint32_t shortages_add_class(struct shortage_count *c, const struct node_class *class);
-
-#endif

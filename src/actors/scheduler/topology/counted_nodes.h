@@ -4,8 +4,7 @@
  * also match the pod's node selector and node affinity, and have no taint that the pod does not tolerate. A domain
  * without any counted node is ignored too. Pods with equal constraints share one set. This code does no I/O and runs on
  * the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_COUNTED_NODES_H
-#define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_COUNTED_NODES_H
+#pragma once
 
 #include "actors/scheduler/nodes/domains.h"
 #include "actors/scheduler/pods/pod_rules.h"
@@ -44,5 +43,3 @@ static inline bool counted_nodes_has(const struct counted_nodes *n, uint32_t nod
 {
     return node < n->has_cap && n->has[node];
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* A pod's demands are the constraints that other pods put on its placement: its own inter-pod affinity, anti-affinity
  * and topology spread rules, and the rules of running pods that select it. The pods that a rule selects are called its
  * peers. Pods with equal demands are placed in the same way. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_DEMANDS_H
-#define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_DEMANDS_H
+#pragma once
 
 #include "actors/scheduler/topology/term.h"
 
@@ -66,5 +65,3 @@ static inline const struct domain_count *demand_domain(const struct demand *d, u
     uint32_t domain = domain_of(d->term->domains, node);
     return domain == NO_DOMAIN ? NULL : domain_counts_get(&d->term->counts, domain);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* A hash table of the pod counts in each domain of a topology key, such as each zone. Most domains have no counts at
  * all, so only those that do are stored. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_DOMAIN_COUNTS_H
-#define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_DOMAIN_COUNTS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -28,5 +27,3 @@ static inline bool domain_count_is_zero(const struct domain_count *e)
 {
     return !e->pods && !e->repelling && !e->preference;
 }
-
-#endif

@@ -4,8 +4,7 @@
  * All equivalent rules share one term, so adding or removing a pod updates only a few counters, no matter how many pods
  * have rules that select it. A term also counts the pods that have the rules, because required anti-affinity and
  * preferences constrain both sides. This code does no I/O and runs on the core thread. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TERM_H
-#define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TERM_H
+#pragma once
 
 #include "actors/controllers/common/selector_index.h"
 #include "actors/scheduler/topology/counted_nodes.h"
@@ -59,5 +58,3 @@ void term_count(struct term *t, const struct term_change *c);
 uint32_t term_least(const struct term *t);
 /* Returns whether a pod with this namespace and these labels is one of the term's peers. */
 bool term_selects(const struct term *t, istr ns, struct mp ns_labels, struct mp labels);
-
-#endif

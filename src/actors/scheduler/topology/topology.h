@@ -7,8 +7,7 @@
  * is used only on the core thread.
  *
  * topology.c tracks pods and nodes, rule_groups.c maintains the groups, and term.c maintains the counters. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_H
-#define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_H
+#pragma once
 
 #include "actors/scheduler/nodes/spread.h"
 #include "actors/scheduler/topology/demands.h"
@@ -79,5 +78,3 @@ struct demands *topology_keep_demands(const struct demands *d);
 void topology_drop_demands(struct topology *t, struct demands *d);
 struct domains *topology_domains(struct topology *t, istr key);
 void topology_drop_domains(struct topology *t, struct domains *d);
-
-#endif

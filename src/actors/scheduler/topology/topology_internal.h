@@ -1,6 +1,5 @@
 /* Internal declarations that topology.c, rule_groups.c and terms.c share. */
-#ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_INTERNAL_H
-#define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_INTERNAL_H
+#pragma once
 
 #include "actors/scheduler/topology/topology.h"
 
@@ -46,5 +45,3 @@ void rule_group_list_term(struct rule_group *g, struct term *term);
 void rule_group_drop_retired(struct topology *t, struct rule_group *g);
 void rule_group_count_labels(struct topology *t, const struct rule_group *g, int by);
 struct mp topology_namespace_labels(const struct topology *t, istr ns);
-
-#endif

@@ -3,8 +3,7 @@
  * As in Kubernetes, there are two forms. A legacy token is stored in a Secret and is valid as long as that Secret
  * exists. A bound token comes from a TokenRequest and is valid until it expires, or until the object that it is bound
  * to is deleted. */
-#ifndef LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_CLAIMS_H
-#define LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_CLAIMS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "api/auth/credentials/account_issuer.h"
@@ -46,5 +45,3 @@ void account_claims_username(const struct account_claims *c, struct buf *out);
 /* Appends the groups that every service account in the namespace belongs to, as msgpack strings, and returns their
  * number. */
 uint32_t account_put_groups(struct str ns, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The issuer of service account tokens, and the audiences that denote this API server. They are settings of the whole
  * process. The default issuer is always accepted, as issuer and as audience, so that old tokens stay valid. */
-#ifndef LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_ISSUER_H
-#define LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_ISSUER_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -24,5 +23,3 @@ bool account_audience_denotes_us(struct str audience);
 void account_put_our_audience(struct buf *out);
 /* Appends an array of those `wanted` audiences that denote this API server, or of all of them if `wanted` is empty. */
 void account_put_wanted_audience(struct mp wanted, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* Authenticates tokens that the masters signed for a service account or for a node (node_claims.h). The signature is
  * verified on the edge thread. A query to the core then checks that the account or Node, and any object that the token
  * is bound to, still exist. */
-#ifndef LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_TOKEN_H
-#define LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_TOKEN_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -33,5 +32,3 @@ bool account_identify(struct request *r, struct str token, struct mp audiences,
 
 /* Returns whether this cluster signed the token, even if it has since expired. */
 bool account_token_is_signed(const struct api *a, struct str token);
-
-#endif

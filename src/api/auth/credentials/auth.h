@@ -1,7 +1,6 @@
 /* Authenticates the credentials that do not depend on cluster state: client certificates and the static tokens file. A
  * certificate's common name is the user, and its organizations are the groups. */
-#ifndef LOGSHIP_API_AUTH_CREDENTIALS_AUTH_H
-#define LOGSHIP_API_AUTH_CREDENTIALS_AUTH_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -42,5 +41,3 @@ uint32_t auth_put_peer_groups(const struct tls_peer *peer, struct buf *out);
 /* Adds the group system:authenticated. As in Kubernetes, it is not added if the user's name or groups already state
  * whether the user is authenticated. */
 void auth_add_authenticated(struct str name, struct record_list *groups);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The masters sign these tokens with the same key as service account tokens. They have a separate issuer and audience,
  * so that neither this API server nor any other verifier of service account tokens can confuse the two. */
-#ifndef LOGSHIP_API_AUTH_CREDENTIALS_NODE_CLAIMS_H
-#define LOGSHIP_API_AUTH_CREDENTIALS_NODE_CLAIMS_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "base/buf.h"
@@ -23,5 +22,3 @@ bool node_claims_read(struct str json, struct buf *memory, struct node_claims *o
 bool node_claims_are_valid(const struct node_claims *c, struct world *w, int64_t now_s);
 /* Appends the user name, which has the form "system:node:NAME". */
 void node_claims_username(const struct node_claims *c, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* Parses one line of the --tokens file, which has the Kubernetes format token,user,uid,"groups". Files saved by
  * spreadsheets are accepted too, so the separator may be a comma, semicolon or tab, and there may be spaces around
  * fields, a header and empty rows. This code does no I/O. */
-#ifndef LOGSHIP_API_AUTH_CREDENTIALS_TOKEN_LINE_H
-#define LOGSHIP_API_AUTH_CREDENTIALS_TOKEN_LINE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -21,5 +20,3 @@ struct token_line {
 int token_line_read(struct str line, unsigned number, struct token_line *out, bool *names,
                     struct error *err);
 void token_line_free(struct token_line *l);
-
-#endif

@@ -1,7 +1,6 @@
 /* Bearer tokens for WebSocket requests. Browser code cannot set headers on a WebSocket, so Kubernetes also accepts the
  * token as one of the offered subprotocols, in the form "base64url.bearer.authorization.k8s.io.TOKEN". */
-#ifndef LOGSHIP_API_AUTH_CREDENTIALS_WEBSOCKET_TOKEN_H
-#define LOGSHIP_API_AUTH_CREDENTIALS_WEBSOCKET_TOKEN_H
+#pragma once
 
 struct http_exchange;
 
@@ -9,5 +8,3 @@ struct http_exchange;
  * Call it before anything else reads the request. Returns an error message if the offer is invalid, and NULL
  * otherwise. */
 const char *websocket_token_move(struct http_exchange *x);
-
-#endif

@@ -1,8 +1,7 @@
 /* The handlers for token reviews, access reviews and service account tokens.
  *
  * Each handler sends the response, either immediately or later. */
-#ifndef LOGSHIP_API_AUTH_ENDPOINTS_HANDLERS_H
-#define LOGSHIP_API_AUTH_ENDPOINTS_HANDLERS_H
+#pragma once
 
 struct request;
 
@@ -11,5 +10,3 @@ void serve_review(struct request *r);
 void serve_token(struct request *r); /* Serves POST serviceaccounts/NAME/token. */
 void openid_configuration(struct request *r);
 void openid_keys(struct request *r);
-
-#endif

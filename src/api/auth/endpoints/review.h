@@ -1,7 +1,6 @@
 /* Declarations shared by the files that validate and answer review requests, such as TokenReview and
  * SubjectAccessReview (review.c). */
-#ifndef LOGSHIP_API_AUTH_ENDPOINTS_REVIEW_H
-#define LOGSHIP_API_AUTH_ENDPOINTS_REVIEW_H
+#pragma once
 
 #include "api/server/request.h"
 
@@ -17,5 +16,3 @@ void review_access(struct request *r);
 /* Answers an access review for the user who made the request. */
 void review_own_access(struct request *r);
 void review_own_rules(struct request *r);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * The index does no I/O, reads no clock, and is used by one thread. A query about a node examines only that node's
  * pods. */
-#ifndef LOGSHIP_API_AUTH_NODES_NODE_INDEX_H
-#define LOGSHIP_API_AUTH_NODES_NODE_INDEX_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -30,5 +29,3 @@ bool node_index_uses(const struct node_index *x, struct str node, const struct k
 bool node_index_is_attached(const struct node_index *x, struct str node, struct str attachment);
 /* Returns the PersistentVolume with this name, or NULL. */
 const struct object *node_index_volume(const struct node_index *x, struct str name);
-
-#endif

@@ -9,8 +9,7 @@
  *
  * Restrictions that depend on the content of a written object are checked later (write/node_restriction.h). This code
  * does no I/O. */
-#ifndef LOGSHIP_API_AUTH_NODES_NODE_PERMISSIONS_H
-#define LOGSHIP_API_AUTH_NODES_NODE_PERMISSIONS_H
+#pragma once
 
 #include "api/auth/nodes/node_index.h"
 #include "api/auth/roles/rbac.h"
@@ -21,5 +20,3 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
 /* Returns whether a node's permission for this access depends on its relationship to the object, such as having a pod
  * that uses it. */
 bool node_permission_is_scoped(const struct rbac_access *a);
-
-#endif

@@ -1,8 +1,7 @@
 /* A compiled AuthenticationConfiguration of Kubernetes, which says whose JSON Web Tokens identify users, and how their
  * claims become a user name and groups. It is immutable and reference-counted, so threads can share it. This code does
  * no I/O. */
-#ifndef LOGSHIP_API_AUTH_OIDC_AUTHENTICATION_CONFIG_H
-#define LOGSHIP_API_AUTH_OIDC_AUTHENTICATION_CONFIG_H
+#pragma once
 
 #include "api/auth/oidc/claim_expression.h"
 
@@ -63,5 +62,3 @@ void authentication_config_unref(struct authentication_config *c);
 bool authentication_config_allows_anonymous(const struct authentication_config *c, struct str path);
 /* Returns the reason why the text cannot be the URL of an issuer, or NULL if it can. */
 const char *issuer_url_mistake(struct str url);
-
-#endif

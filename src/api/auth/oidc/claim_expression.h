@@ -1,7 +1,6 @@
 /* The CEL expressions of an AuthenticationConfiguration. Each has one variable, which is either the token's `claims` or
  * the `user` that they were mapped to. This code does no I/O. */
-#ifndef LOGSHIP_API_AUTH_OIDC_CLAIM_EXPRESSION_H
-#define LOGSHIP_API_AUTH_OIDC_CLAIM_EXPRESSION_H
+#pragma once
 
 #include "kube/cel/cel.h"
 
@@ -23,5 +22,3 @@ int claim_expression_evaluate(const struct claim_expression *e, struct cel_run *
                               struct mp input, struct cel_value *out, struct error *err);
 /* Returns whether the text of the expression selects this field of `claims`. */
 bool claim_expression_uses(const struct claim_expression *e, const char *claim);
-
-#endif

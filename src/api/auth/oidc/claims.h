@@ -1,7 +1,6 @@
 /* Decides which user the claims of a token stand for, by the same rules as Kubernetes. The caller has verified the
  * token's signature. This code does no I/O. */
-#ifndef LOGSHIP_API_AUTH_OIDC_CLAIMS_H
-#define LOGSHIP_API_AUTH_OIDC_CLAIMS_H
+#pragma once
 
 #include "api/auth/oidc/authentication_config.h"
 
@@ -13,5 +12,3 @@ int64_t claims_expiry(struct mp claims);
  * failure, it appends nothing, and the message says what is wrong with the token. */
 int claims_to_user(const struct jwt_authenticator *a, struct mp claims, int64_t now_s,
                    struct buf *out, struct error *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* Fetches the signing keys of one OpenID Connect issuer, and keeps them current. The last keys stay in use while the
  * issuer is unreachable, so that valid tokens keep working during an outage. All functions must be called on the
  * thread of the event loop. */
-#ifndef LOGSHIP_API_AUTH_OIDC_ISSUER_KEYS_H
-#define LOGSHIP_API_AUTH_OIDC_ISSUER_KEYS_H
+#pragma once
 
 #include "api/auth/oidc/authentication_config.h"
 #include "base/list.h"
@@ -51,5 +50,3 @@ struct key_waiter {
  * instead if too many requests are waiting. Anybody can send tokens with unknown keys, so these fetches start at most
  * once a second. */
 bool issuer_keys_await(struct issuer_keys *k, struct key_waiter *w);
-
-#endif

@@ -1,7 +1,6 @@
 /* Authenticates the ID tokens of OpenID Connect providers for one API instance, on that instance's thread. A verified
  * token is cached until it expires, or until the configuration or an issuer's keys change. */
-#ifndef LOGSHIP_API_AUTH_OIDC_OIDC_H
-#define LOGSHIP_API_AUTH_OIDC_OIDC_H
+#pragma once
 
 #include "api/auth/credentials/account_token.h"
 
@@ -27,5 +26,3 @@ bool oidc_identify(struct request *r, struct str token, struct mp audiences, acc
 bool oidc_admits_body(struct oidc *o, struct str token, struct str content_length);
 /* Returns whether the configuration lets clients without credentials use this path. */
 bool oidc_allows_anonymous(const struct oidc *o, struct str path);
-
-#endif

@@ -1,7 +1,6 @@
 /* Holds the OpenID Connect state that a master's threads share. The core thread publishes the current configuration,
  * and the API threads report their problems with issuers. Any thread may call these functions. */
-#ifndef LOGSHIP_API_AUTH_OIDC_OIDC_SHARED_H
-#define LOGSHIP_API_AUTH_OIDC_OIDC_SHARED_H
+#pragma once
 
 #include "api/auth/oidc/authentication_config.h"
 
@@ -23,5 +22,3 @@ struct authentication_config *oidc_shared_config(struct oidc_shared *s);
  * the problems of the first `reporter` that calls this function are kept. */
 void oidc_shared_set_problems(struct oidc_shared *s, const void *reporter, struct str lines);
 void oidc_shared_put_problems(struct oidc_shared *s, struct buf *lines);
-
-#endif

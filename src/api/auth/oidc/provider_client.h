@@ -1,6 +1,5 @@
 /* Prepares an HTTP client for a URL of an OpenID Connect provider. */
-#ifndef LOGSHIP_API_AUTH_OIDC_PROVIDER_CLIENT_H
-#define LOGSHIP_API_AUTH_OIDC_PROVIDER_CLIENT_H
+#pragma once
 
 #include "net/http_client/http_client.h"
 #include "net/http_client/http_proxy.h"
@@ -15,5 +14,3 @@ bool provider_url_is_valid(const char *url);
 struct http_client *provider_client_new(struct uv_loop_s *loop, const char *url,
                                         struct tls_config *tls, struct http_proxy *proxy,
                                         struct buf *target);
-
-#endif

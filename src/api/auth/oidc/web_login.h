@@ -7,8 +7,7 @@
  * The master redeems the code, so that the page never exchanges data with another origin and the provider needs no CORS
  * settings. It adds the client's secret if there is one, which only the provider ever sees. It keeps no session: the ID
  * token is verified with each request like any other. */
-#ifndef LOGSHIP_API_AUTH_OIDC_WEB_LOGIN_H
-#define LOGSHIP_API_AUTH_OIDC_WEB_LOGIN_H
+#pragma once
 
 #include "base/list.h"
 #include "base/rate_limit.h"
@@ -36,5 +35,3 @@ struct web_login_provider {
 };
 /* `w` may be NULL if there is no authenticator. */
 void web_login_serve(struct web_login *w, const struct web_login_provider *p, struct request *r);
-
-#endif

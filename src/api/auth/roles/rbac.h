@@ -4,8 +4,7 @@
  * The table does no I/O, reads no clock, and is used by one thread. Bindings are indexed by subject, so a decision
  * takes microseconds no matter how many there are. Permissions are purely additive, so anything that no rule allows is
  * denied. If a user has very many or very large roles, only some of them are evaluated, and the rest grant nothing. */
-#ifndef LOGSHIP_API_AUTH_ROLES_RBAC_H
-#define LOGSHIP_API_AUTH_ROLES_RBAC_H
+#pragma once
 
 #include "api/auth/roles/rbac_rule.h"
 #include "proto/object/object.h"
@@ -41,5 +40,3 @@ size_t rbac_each_rule(const struct rbac *r, const struct rbac_user *u, struct st
 /* Finds the rules of the role that a binding in this namespace refers to. Returns false if there is no such role. */
 bool rbac_find_role(const struct rbac *r, struct mp role_ref, struct str ns,
                     const struct rbac_rule **rules, size_t *count);
-
-#endif

@@ -1,7 +1,6 @@
 /* Declarations shared by rbac.c, which maintains the table of roles and bindings, and rbac_decide.c, which evaluates it
  * for a user. */
-#ifndef LOGSHIP_API_AUTH_ROLES_RBAC_INTERNAL_H
-#define LOGSHIP_API_AUTH_ROLES_RBAC_INTERNAL_H
+#pragma once
 
 #include "api/auth/roles/rbac.h"
 #include "base/list.h"
@@ -69,5 +68,3 @@ static inline void *key_find(const struct map *m, const struct buf *text)
 {
     return map_get(m, text->data, text->len);
 }
-
-#endif

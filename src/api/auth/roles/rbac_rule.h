@@ -2,8 +2,7 @@
  *
  * The same matching logic decides whether a rule grants an access and whether it covers another rule. A user may write
  * a role only if they are allowed every individual access that it grants, where "*" is treated as a literal value. */
-#ifndef LOGSHIP_API_AUTH_ROLES_RBAC_RULE_H
-#define LOGSHIP_API_AUTH_ROLES_RBAC_RULE_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -44,5 +43,3 @@ bool rbac_rule_allows(const struct rbac_rule *r, const struct rbac_access *a);
  * and returns false as soon as `fn` returns false, and returns true otherwise. */
 typedef bool rbac_access_fn(void *ctx, const struct rbac_access *a);
 bool rbac_rule_each(const struct rbac_rule *r, rbac_access_fn *fn, void *ctx);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * A replay stays apart from everything else in its cluster. Its objects have the label ARRIVAL_LABEL and names that
  * start with "replay-". Its pods select its nodes, and a taint keeps other pods off them. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_ARRIVAL_OBJECTS_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_ARRIVAL_OBJECTS_H
+#pragma once
 
 #include "cli/bench/arrivals/arrivals.h"
 
@@ -39,5 +38,3 @@ const struct arrival_node_state *arrival_node_state_of(struct arrivals *a,
 void arrival_put_pod(const struct arrivals *a, uint32_t index, struct buf *out);
 void arrival_put_node(const struct arrival_node *node, const struct arrival_node_state *state,
                       struct buf *out);
-
-#endif

@@ -2,8 +2,7 @@
  * cluster's log are both converted to this form. This code does no I/O.
  *
  * All times are seconds since the start of the trace. Documents are msgpack, and live in the arena. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_ARRIVALS_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_ARRIVALS_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/error.h"
@@ -123,5 +122,3 @@ void arrivals_reschedule(struct arrivals *a);
 int arrivals_skip_nodes(struct arrivals *a, const char *which, struct error *err);
 /* Leaves out or copies nodes, evenly across the list, until there are `count`. */
 void arrivals_resize(struct arrivals *a, size_t count);
-
-#endif

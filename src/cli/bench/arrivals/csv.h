@@ -1,6 +1,5 @@
 /* Splits CSV text into records and fields (RFC 4180), with any delimiter and any line ending. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_CSV_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_CSV_H
+#pragma once
 
 #include "base/error.h"
 #include "base/str.h"
@@ -19,5 +18,3 @@ struct csv {
  * for a misplaced quote. */
 int csv_next(struct csv *c, struct error *err);
 void csv_free(struct csv *c);
-
-#endif

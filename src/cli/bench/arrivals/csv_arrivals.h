@@ -1,6 +1,5 @@
 /* Reads the pods and nodes of a trace from CSV text (docs/guides/replay-arrivals.md). This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_CSV_ARRIVALS_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_CSV_ARRIVALS_H
+#pragma once
 
 #include "cli/bench/arrivals/arrivals.h"
 #include "cli/bench/arrivals/csv_columns.h"
@@ -16,5 +15,3 @@ int csv_arrivals_read_pods(struct arrivals *a, const char *file, struct str text
 /* Adds `count` equal nodes that exist from the start. They are named by their position. */
 int arrivals_add_nodes(struct arrivals *a, size_t count, struct mp labels, struct mp allocatable,
                        struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds the header of a trace's CSV file, decides what its columns mean, and parses its rows. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_CSV_COLUMNS_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_CSV_COLUMNS_H
+#pragma once
 
 #include "base/buf.h"
 #include "cli/bench/arrivals/csv.h"
@@ -56,5 +55,3 @@ int csv_table_next(struct csv_table *t, struct error *err);
 int csv_table_refuse(const struct csv_table *t, enum csv_field field, const char *problem,
                      struct error *err);
 void csv_table_free(struct csv_table *t);
-
-#endif

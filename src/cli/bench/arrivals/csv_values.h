@@ -1,7 +1,6 @@
 /* Parses the values in the cells of a trace. Each parser returns NULL on success, and otherwise a phrase that says what
  * is wrong and how to fix it. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_CSV_VALUES_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_CSV_VALUES_H
+#pragma once
 
 #include "base/str.h"
 
@@ -22,5 +21,3 @@ csv_parser csv_parse_whole;    /* A whole number that is not negative. */
 csv_parser csv_parse_priority; /* A whole number in the range of a PriorityClass. */
 csv_parser csv_parse_time;     /* A number, or a date and time, which results in Unix seconds. */
 csv_parser csv_parse_duration; /* A number, "1h30m" or "01:30:00", which results in seconds. */
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads the nodes and pods of a period from a cluster's log. The log is only read, so its master may be running. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_LOG_ARRIVALS_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_LOG_ARRIVALS_H
+#pragma once
 
 #include "cli/bench/arrivals/arrivals.h"
 
@@ -10,5 +9,3 @@ struct store;
  * of the log. */
 int log_arrivals_read(struct store *s, const char *since, const char *until, struct arrivals *out,
                       struct error *err);
-
-#endif

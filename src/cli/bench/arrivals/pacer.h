@@ -7,8 +7,7 @@
  * - A deletion waits until each earlier pod has been bound or found unschedulable.
  * - A creation waits until the earlier deletions have taken effect.
  * - If a waiting pod fits into the space that became free, the clock stops until the scheduler has bound it. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_PACER_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_PACER_H
+#pragma once
 
 #include "cli/bench/arrivals/arrivals.h"
 
@@ -47,5 +46,3 @@ void pacer_gone(struct pacer *p, uint32_t pod);
 size_t pacer_undecided(const struct pacer *p);
 /* Returns one element for each pod, which is valid until the pacer is freed. */
 const struct arrival_stay *pacer_stays(const struct pacer *p);
-
-#endif

@@ -1,6 +1,5 @@
 /* Computes how well pods were placed, from when and where each of them ran. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_ARRIVALS_PLACEMENT_QUALITY_H
-#define LOGSHIP_CLI_BENCH_ARRIVALS_PLACEMENT_QUALITY_H
+#pragma once
 
 #include "cli/bench/arrivals/arrivals.h"
 
@@ -29,5 +28,3 @@ struct placement_quality {
 /* `stays` has one element for each pod. If it is NULL, the recorded stays of the trace are used. */
 void placement_quality_of(const struct arrivals *a, const struct arrival_stay *stays,
                           struct placement_quality *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Implements `logship bench replay`, which sends recorded arrivals to a cluster and measures how well and how fast its
  * scheduler places them. */
-#ifndef LOGSHIP_CLI_BENCH_REPLAY_BENCH_REPLAY_H
-#define LOGSHIP_CLI_BENCH_REPLAY_BENCH_REPLAY_H
+#pragma once
 
 #include "cli/bench/arrivals/placement_quality.h"
 #include "cli/bench/servers/test_cluster.h"
@@ -46,5 +45,3 @@ void replay_report(const struct bench_replay *replay, const struct replay_result
                    struct bench_recorder *recorder);
 /* Adds what really happened to the report, if the trace says so. */
 void replay_report_recorded(const struct bench_replay *replay);
-
-#endif

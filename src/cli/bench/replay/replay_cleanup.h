@@ -1,6 +1,5 @@
 /* Deletes the objects of replays from a cluster that outlives them. */
-#ifndef LOGSHIP_CLI_BENCH_REPLAY_REPLAY_CLEANUP_H
-#define LOGSHIP_CLI_BENCH_REPLAY_REPLAY_CLEANUP_H
+#pragma once
 
 #include "cli/bench/run/api_jobs.h"
 
@@ -10,5 +9,3 @@
  * gone. It needs neither kubelets nor a controller manager. Unless `await_namespaces` is set, the emptied namespaces
  * are left to the cluster's namespace controller, which takes a few seconds. */
 int replay_cleanup(struct api_client *api, unsigned connections, bool await_namespaces);
-
-#endif

@@ -9,8 +9,7 @@
  *
  * `report` is NULL without --report, and a recorder then only shows progress. Runs with the same name share a section
  * of the report, in which each side has its own color. Memory use and file size do not depend on the number of pods. */
-#ifndef LOGSHIP_CLI_BENCH_REPORT_BENCH_REPORT_H
-#define LOGSHIP_CLI_BENCH_REPORT_BENCH_REPORT_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/record/record.h"
@@ -44,5 +43,3 @@ void bench_recorder_series(struct bench_recorder *r, const char *key, const doub
 /* Ends the progress output, adds the run to the report, and frees the recorder. `figures` is a RECORD whose fields
  * become the rows of the summary table. Pass FIELD_NONE to leave a failed run out of the report. */
 void bench_recorder_finish(struct bench_recorder *r, struct record_field figures);
-
-#endif

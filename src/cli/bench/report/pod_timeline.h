@@ -1,7 +1,6 @@
 /* Counts pod creations, bindings and latencies over time in a fixed amount of memory. Whenever a run outgrows the time
  * slots, neighboring slots are merged. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_REPORT_POD_TIMELINE_H
-#define LOGSHIP_CLI_BENCH_REPORT_POD_TIMELINE_H
+#pragma once
 
 #include "proto/record/record.h"
 
@@ -30,5 +29,3 @@ void pod_timeline_bound(struct pod_timeline *t, double at_s, double waited_s);
 /* Adds the series "created", "bound", "p50", "p99" and "distribution" of report_page.h. Latencies are accurate to
  * 5%. */
 void pod_timeline_series(const struct pod_timeline *t, struct record_list *series);
-
-#endif

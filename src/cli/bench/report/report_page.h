@@ -8,8 +8,7 @@
  *     distribution                The percentage of bound pods, by latency in seconds.
  *     cpu, memory, gpu            The requested percentage of the capacity, by seconds of trace time.
  *     nodes, pending              The number of nodes in use and of waiting pods, by seconds of trace time. */
-#ifndef LOGSHIP_CLI_BENCH_REPORT_REPORT_PAGE_H
-#define LOGSHIP_CLI_BENCH_REPORT_REPORT_PAGE_H
+#pragma once
 
 #include "proto/record/record.h"
 
@@ -21,5 +20,3 @@ struct str report_page_data(struct str page);
 /* Adds a series to a list of pairs, unless it has no points. */
 void report_series_add(struct record_list *series, const char *key, const double *xy,
                        size_t points);
-
-#endif

@@ -1,6 +1,5 @@
 /* Draws line plots as SVG. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_REPORT_REPORT_PLOT_H
-#define LOGSHIP_CLI_BENCH_REPORT_REPORT_PLOT_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -24,5 +23,3 @@ struct plot_line {
 
 void report_plot(struct plot_axis x, struct plot_axis y, const struct plot_line *lines,
                  size_t count, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* Sends the API requests of a benchmark run. A job is a numbered series of tasks, and a task is a chain of requests,
  * such as creating a volume, its claim and their pod. Jobs run concurrently on one event loop, and each running task
  * has its own connection. */
-#ifndef LOGSHIP_CLI_BENCH_RUN_API_JOBS_H
-#define LOGSHIP_CLI_BENCH_RUN_API_JOBS_H
+#pragma once
 
 #include "base/list.h"
 #include "cli/bench/bench.h"
@@ -96,5 +95,3 @@ int api_call(struct api_client *api, const char *method, const char *path, struc
              struct buf *out);
 /* Returns the text of a failed request's Status, which the caller frees with mem_free. */
 char *api_rejection(const struct api_task *t);
-
-#endif

@@ -1,6 +1,5 @@
 /* Removes the namespaces of a benchmark from a cluster that has no namespace controller. */
-#ifndef LOGSHIP_CLI_BENCH_RUN_NAMESPACE_REMOVAL_H
-#define LOGSHIP_CLI_BENCH_RUN_NAMESPACE_REMOVAL_H
+#pragma once
 
 #include "cli/bench/run/api_jobs.h"
 
@@ -11,5 +10,3 @@ enum { NAMESPACE_CONTROLLER_S = 8 };
 /* Prepares the task's next request for finalizing a terminating namespace that has no pods left. The namespace keeps
  * the label `label`, so that a later cleanup finds it if this one fails. */
 void namespace_removal_next(struct api_task *t, struct str name, const char *label);
-
-#endif

@@ -1,6 +1,5 @@
 /* Follows the pods of a run's namespaces through a watch, and the EndpointSlices that show when they serve. */
-#ifndef LOGSHIP_CLI_BENCH_RUN_POD_TRACKER_H
-#define LOGSHIP_CLI_BENCH_RUN_POD_TRACKER_H
+#pragma once
 
 #include "base/map.h"
 #include "cli/bench/run/api_jobs.h"
@@ -83,5 +82,3 @@ static inline bool tracked_pod_is(const struct tracked_pod *pod, enum pod_stage 
 }
 /* Starts counting the existing pods of a namespace that match the selector and have reached the stage. */
 void pod_tracker_set_goal(struct pod_tracker *t, struct pod_goal goal);
-
-#endif

@@ -1,6 +1,5 @@
 /* Runs one workload on one cluster, and measures it. */
-#ifndef LOGSHIP_CLI_BENCH_RUN_RUN_H
-#define LOGSHIP_CLI_BENCH_RUN_RUN_H
+#pragma once
 
 #include "cli/bench/run/step_templates.h"
 #include "cli/bench/servers/test_cluster.h"
@@ -31,5 +30,3 @@ struct run_result {
 void run_workload(const struct loaded_workload *w, const struct run_options *options,
                   struct test_cluster *cluster, const char *side, struct run_result *out);
 void run_result_free(struct run_result *result);
-
-#endif

@@ -1,6 +1,5 @@
 /* The state of a run, which the files of this directory share. */
-#ifndef LOGSHIP_CLI_BENCH_RUN_RUN_INTERNAL_H
-#define LOGSHIP_CLI_BENCH_RUN_RUN_INTERNAL_H
+#pragma once
 
 #include "cli/bench/run/pod_tracker.h"
 #include "cli/bench/run/run.h"
@@ -140,5 +139,3 @@ bool run_has_time(struct api_job *job);
 
 /* --- run_cleanup.c --- */
 int run_cleanup(struct run *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds, reads and parses the template files of a workload's steps. */
-#ifndef LOGSHIP_CLI_BENCH_RUN_STEP_TEMPLATES_H
-#define LOGSHIP_CLI_BENCH_RUN_STEP_TEMPLATES_H
+#pragma once
 
 #include "cli/bench/workload/workload_objects.h"
 
@@ -31,5 +30,3 @@ struct loaded_workload {
 /* Plans the workload and loads its templates into the arena. */
 int workload_load(struct arena *arena, const struct workload *w, const struct plan_options *options,
                   struct loaded_workload *out, struct error *err);
-
-#endif

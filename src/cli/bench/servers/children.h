@@ -1,6 +1,5 @@
 /* Starts the programs of a temporary cluster, and turns termination signals into a request to stop them. */
-#ifndef LOGSHIP_CLI_BENCH_SERVERS_CHILDREN_H
-#define LOGSHIP_CLI_BENCH_SERVERS_CHILDREN_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -25,5 +24,3 @@ void child_kill(pid_t pid);
 bool child_is_on_path(const char *program);
 /* Appends the first line that the program prints for --version. */
 void child_put_version(const char *program, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Runs a Kubernetes control plane from the programs on PATH, on loopback addresses only. It is tuned for throughput: no
  * component has a client-side rate limit, and only the controllers that create pods and endpoints run. */
-#ifndef LOGSHIP_CLI_BENCH_SERVERS_KUBERNETES_H
-#define LOGSHIP_CLI_BENCH_SERVERS_KUBERNETES_H
+#pragma once
 
 #include "cli/bench/bench.h"
 
@@ -28,5 +27,3 @@ int kubernetes_start_api(struct kubernetes *k, const char *dir, struct error *er
 int kubernetes_start_rest(struct kubernetes *k, struct bench_target *target, bool controllers,
                           struct error *err);
 void kubernetes_stop(struct kubernetes *k);
-
-#endif

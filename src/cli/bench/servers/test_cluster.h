@@ -1,6 +1,5 @@
 /* Provides the cluster on which a workload runs, by starting one or connecting to one that is already running. */
-#ifndef LOGSHIP_CLI_BENCH_SERVERS_TEST_CLUSTER_H
-#define LOGSHIP_CLI_BENCH_SERVERS_TEST_CLUSTER_H
+#pragma once
 
 #include "base/arena.h"
 #include "cli/access/credentials.h"
@@ -72,5 +71,3 @@ struct cluster_usage {
     double disk_mb; /* The disk space that an average Logship master uses. */
 };
 struct cluster_usage test_cluster_usage(const struct test_cluster *c);
-
-#endif

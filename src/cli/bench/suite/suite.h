@@ -1,6 +1,5 @@
 /* Selects workloads from files, and runs them on one or more clusters for several rounds. */
-#ifndef LOGSHIP_CLI_BENCH_SUITE_SUITE_H
-#define LOGSHIP_CLI_BENCH_SUITE_SUITE_H
+#pragma once
 
 #include "cli/bench/run/run.h"
 
@@ -48,5 +47,3 @@ void suite_free(struct suite *s);
 size_t suite_measurements(const struct suite_entry *e, size_t side, uint32_t which, struct mp *out);
 /* Returns "ok", "misses threshold", "unsupported", "failed" or "not run". Only the first side must meet a threshold. */
 const char *suite_verdict(const struct suite_entry *e);
-
-#endif

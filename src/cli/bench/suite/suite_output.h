@@ -1,6 +1,5 @@
 /* Formats the workloads and results of a suite as text, JSON and Markdown. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_SUITE_SUITE_OUTPUT_H
-#define LOGSHIP_CLI_BENCH_SUITE_SUITE_OUTPUT_H
+#pragma once
 
 #include "cli/bench/suite/suite.h"
 
@@ -18,5 +17,3 @@ void suite_put_json(const struct suite *s, const char *command, const char *desc
 
 /* Appends a Markdown table with the median and range of each side. The second side is the baseline of the ratios. */
 void suite_put_markdown(const struct suite *s, const char *caption, struct buf *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * It supports fields, variables, pipelines, comments, whitespace trimming, `if`, `with` and `range`, the comparison and
  * logic functions, `len`, `index`, `printf`, and the arithmetic functions of scheduler_perf. */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_GO_TEMPLATE_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_GO_TEMPLATE_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/error.h"
@@ -19,5 +18,3 @@ bool go_template_is_constant(const struct go_template *t);
 /* Appends the expansion for `data`, which is the template's ".". Unlike Go, it rejects printing a missing value. */
 int go_template_expand(const struct go_template *t, struct mp data, struct buf *out,
                        struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* The syntax tree and the functions of a template, which its parser and its evaluator share. */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_GO_TEMPLATE_INTERNAL_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_GO_TEMPLATE_INTERNAL_H
+#pragma once
 
 #include "cli/bench/workload/go_template.h"
 
@@ -54,5 +53,3 @@ struct go_template {
     struct template_expression *value;
     struct go_template *body, *otherwise, *next;
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* Computes scheduling throughput from the times at which pods were seen to be bound. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_THROUGHPUT_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_THROUGHPUT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,5 +21,3 @@ double throughput_summary(struct throughput_samples samples, unsigned percentile
 /* Returns whether a measurement with a time limit may create more pods now. It may as long as the pods that it has
  * `created` are likely to be `done` within the limit, or so few are waiting that the scheduler could become idle. */
 bool throughput_has_time(uint64_t created, uint64_t done, double elapsed_s, double limit_s);
-
-#endif

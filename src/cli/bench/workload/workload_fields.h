@@ -1,7 +1,6 @@
 /* Reads the maps of a workload file into structs, from tables of fields. As in scheduler_perf, field names are not
  * case-sensitive, and an unknown field is an error. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_FIELDS_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_FIELDS_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/error.h"
@@ -50,5 +49,3 @@ int workload_fields_read(struct settings_reader *r, const struct workload_field 
                          unsigned variant, struct mp map, void *into, struct error *err);
 /* Returns a copy of the msgpack value in `packed` that lives in the arena. */
 struct mp settings_keep(struct arena *arena, const struct buf *packed);
-
-#endif

@@ -3,8 +3,7 @@
  * A file is a list of test cases. Each test case has a list of steps, and workloads that run these steps with different
  * parameters. A mistake in one workload does not affect the others, so the steps are read only when a workload is
  * planned (workload_plan.h). */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_FILE_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_FILE_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/error.h"
@@ -28,5 +27,3 @@ bool workload_has_labels(const struct workload *w, const char *filter);
 /* Matches a name as `go test -bench` does: each slash-separated part of the pattern is a regular expression that must
  * occur in the corresponding part of the name. */
 int workload_name_matches(const char *name, const char *pattern, bool *out, struct error *err);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * scheduler_perf runs an API server without the ServiceAccount, Priority and TaintNodesByCondition admission plugins.
  * The functions here adapt its objects so that an ordinary cluster treats them in the same way. */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_OBJECTS_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_OBJECTS_H
+#pragma once
 
 #include "cli/bench/workload/go_template.h"
 #include "cli/bench/workload/workload_plan.h"
@@ -41,5 +40,3 @@ void workload_adapt_node(struct buf *node, const struct plan_step *step, uint64_
 void workload_reserve_node(struct buf *object);
 /* Appends the CSINode of a step with a nodeAllocatableStrategy. */
 void workload_csi_node(const struct plan_step *step, struct str name, struct buf *out);
-
-#endif

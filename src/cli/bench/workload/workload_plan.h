@@ -1,6 +1,5 @@
 /* Turns a workload into the list of steps to run, with all parameters and defaults filled in. This code does no I/O. */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_PLAN_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_PLAN_H
+#pragma once
 
 #include "cli/bench/workload/workload_file.h"
 
@@ -67,5 +66,3 @@ struct plan_options {
 /* Plans the workload in the arena. Returns E_UNSUPPORTED for an opcode or field that is not implemented. */
 int workload_plan(struct arena *arena, const struct workload *w, const struct plan_options *options,
                   struct workload_plan *out, struct error *err);
-
-#endif

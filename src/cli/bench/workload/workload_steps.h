@@ -1,6 +1,5 @@
 /* Reads the workloadTemplate of a test case, for workload_plan.c. */
-#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_STEPS_H
-#define LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_STEPS_H
+#pragma once
 
 #include "cli/bench/workload/workload_fields.h"
 #include "cli/bench/workload/workload_plan.h"
@@ -8,5 +7,3 @@
 /* Fills in the plan's steps. `default_pod` is the test case's defaultPodTemplatePath, or NULL. */
 int workload_steps_read(struct settings_reader *r, struct mp steps, const char *default_pod,
                         struct workload_plan *plan, struct error *err);
-
-#endif

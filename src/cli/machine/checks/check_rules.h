@@ -1,6 +1,5 @@
 /* Judges what has been measured of a machine's addresses, clock, MTU and proxy settings. It does no I/O. */
-#ifndef LOGSHIP_CLI_MACHINE_CHECKS_CHECK_RULES_H
-#define LOGSHIP_CLI_MACHINE_CHECKS_CHECK_RULES_H
+#pragma once
 
 #include "cli/machine/check_report.h"
 #include "cli/machine/range_conflict.h"
@@ -41,5 +40,3 @@ void check_rules_mtu(const struct mtu_state *s, struct check_report *r);
 /* Extracts the host and port from the value of a variable such as HTTPS_PROXY, which may omit the scheme. Returns false
  * if containerd could not use the value. */
 bool check_rules_proxy_address(struct str url, struct str *host, unsigned *port);
-
-#endif

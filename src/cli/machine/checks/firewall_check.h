@@ -1,7 +1,6 @@
 /* Warns if an administrator's firewall would drop pod traffic, and says how to allow it. Docker's rules cause no
  * warning, because the agent handles them. */
-#ifndef LOGSHIP_CLI_MACHINE_CHECKS_FIREWALL_CHECK_H
-#define LOGSHIP_CLI_MACHINE_CHECKS_FIREWALL_CHECK_H
+#pragma once
 
 #include "cli/machine/check_report.h"
 #include "proto/scalar/address.h"
@@ -10,5 +9,3 @@
 bool firewall_check(const struct ip_range *pods, unsigned count, struct check_report *r);
 /* Prints the findings for a local cluster, whose pods are in 10.N.0.0/16, and possibly in fd00:10:N::/48. */
 void firewall_check_local_cluster(unsigned n, bool has_ipv6);
-
-#endif

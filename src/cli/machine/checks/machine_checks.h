@@ -1,7 +1,6 @@
 /* Examines a machine before `logship init` or `join` changes it. The functions print their findings to stderr, and
  * write nothing to disk. */
-#ifndef LOGSHIP_CLI_MACHINE_CHECKS_MACHINE_CHECKS_H
-#define LOGSHIP_CLI_MACHINE_CHECKS_MACHINE_CHECKS_H
+#pragma once
 
 #include "cli/machine/machine.h"
 #include "net/tls/tls.h"
@@ -24,5 +23,3 @@ void machine_checks_for_restored_options(struct machine *m);
 /* Looks for the reason why no trusted connection to the token's master could be made. `failure` is the result of
  * joining_trust. */
 void machine_checks_explain(const struct join_token *token, int failure);
-
-#endif

@@ -1,7 +1,6 @@
 /* Tests the network between this machine and others. Each function blocks for at most a few seconds, apart from the
  * lookup of names. */
-#ifndef LOGSHIP_CLI_MACHINE_CHECKS_NETWORK_PROBE_H
-#define LOGSHIP_CLI_MACHINE_CHECKS_NETWORK_PROBE_H
+#pragma once
 
 #include "proto/scalar/address.h"
 
@@ -18,5 +17,3 @@ void network_probe_ports(struct port_probe *probes, size_t count);
 unsigned network_probe_path_mtu(const char *address, unsigned most);
 /* Returns whether another program has bound the port. `type` is SOCK_STREAM or SOCK_DGRAM. */
 bool network_probe_is_bound(struct ip ip, unsigned port, int type);
-
-#endif

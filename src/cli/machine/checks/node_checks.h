@@ -1,6 +1,5 @@
 /* Checks what a node with real containers needs of its machine. `node` holds the options that its agent will get. */
-#ifndef LOGSHIP_CLI_MACHINE_CHECKS_NODE_CHECKS_H
-#define LOGSHIP_CLI_MACHINE_CHECKS_NODE_CHECKS_H
+#pragma once
 
 #include "cli/machine/check_report.h"
 #include "cli/machine/machine.h"
@@ -11,5 +10,3 @@ void node_checks_ports(const struct machine *m, const struct options_file *node,
                        struct check_report *r);
 /* Returns whether the node uses the cluster's own pod network, rather than one from --cri or --cni-conf. */
 bool node_checks_has_own_network(const struct options_file *node);
-
-#endif

@@ -1,6 +1,5 @@
 /* Checks the proxy settings that `logship init` and `join` take over from the shell. */
-#ifndef LOGSHIP_CLI_MACHINE_CHECKS_PROXY_CHECK_H
-#define LOGSHIP_CLI_MACHINE_CHECKS_PROXY_CHECK_H
+#pragma once
 
 #include "cli/machine/check_report.h"
 #include "cli/machine/machine.h"
@@ -8,5 +7,3 @@
 /* All findings are warnings, and none quotes a URL, which may contain a password. */
 void proxy_check(const struct machine *m, bool as_master, bool pulls_images,
                  struct check_report *r);
-
-#endif

@@ -1,7 +1,6 @@
 /* Takes a machine's master and Node out of their cluster, with the credentials that the machine has. The functions
  * block. */
-#ifndef LOGSHIP_CLI_MACHINE_RESET_RESET_CLUSTER_H
-#define LOGSHIP_CLI_MACHINE_RESET_RESET_CLUSTER_H
+#pragma once
 
 #include "cli/access/session.h"
 #include "cli/machine/machine.h"
@@ -27,5 +26,3 @@ int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err
 /* Deletes the Node if the credentials allow it, and otherwise releases its name for a later join. It prints the
  * outcome. Call it after the agent has stopped, which would otherwise create the Node again. */
 void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_dir);
-
-#endif

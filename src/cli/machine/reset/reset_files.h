@@ -1,8 +1,7 @@
 /* Finds and deletes the files that `logship init` and `join` and their services have created. Files are recognized by
  * name, so everything that a user has put next to them is kept. No deletion follows a symbolic link or enters a mount
  * below the config directory or the directory of the master or the node. The functions block. */
-#ifndef LOGSHIP_CLI_MACHINE_RESET_RESET_FILES_H
-#define LOGSHIP_CLI_MACHINE_RESET_RESET_FILES_H
+#pragma once
 
 #include "cli/machine/machine.h"
 
@@ -25,5 +24,3 @@ int reset_files_delete(struct reset_files *f, struct error *err);
 const char *reset_files_data_dir(const struct machine *m);
 /* Returns whether a master creates an entry with this name in its data directory. */
 bool reset_files_is_masters(const char *name);
-
-#endif

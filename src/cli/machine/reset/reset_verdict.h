@@ -1,6 +1,5 @@
 /* Decides whether a machine's master may be reset, from what the cluster reports about its members. It does no I/O. */
-#ifndef LOGSHIP_CLI_MACHINE_RESET_RESET_VERDICT_H
-#define LOGSHIP_CLI_MACHINE_RESET_RESET_VERDICT_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -38,5 +37,3 @@ enum reset_verdict {
 };
 /* Returns the verdict, and appends its consequence to `why`. For RESET_REFUSED, that is the cause and the fix. */
 enum reset_verdict reset_verdict_of(const struct membership_view *view, struct buf *why);
-
-#endif

@@ -1,8 +1,7 @@
 /* The resource types that a cluster serves, according to its discovery documents. The catalog resolves the type names
  * that users enter, and builds API paths. Each point in history has its own catalog, because CRDs are created and
  * deleted over time. */
-#ifndef LOGSHIP_CLI_PAST_ASK_CATALOG_H
-#define LOGSHIP_CLI_PAST_ASK_CATALOG_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -54,5 +53,3 @@ struct mp object_controller(struct mp object);
 
 /* Appends the API path of an object, or of the collection if `name` is NULL. `ns` may be NULL or "". */
 void type_path(const struct api_type *t, const char *ns, const char *name, struct buf *out);
-
-#endif

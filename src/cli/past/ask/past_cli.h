@@ -1,7 +1,6 @@
 /* The code that all subcommands of `logship past` share: common options, the connection to the cluster, requests, and
  * the parsing of object names. */
-#ifndef LOGSHIP_CLI_PAST_ASK_PAST_CLI_H
-#define LOGSHIP_CLI_PAST_ASK_PAST_CLI_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -93,5 +92,3 @@ int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *er
 /* Appends the query parameters that identify the target: resource, name and namespace. */
 void past_cli_target_params(const struct past_cli *p, const struct past_target *t,
                             struct buf *target);
-
-#endif

@@ -1,6 +1,5 @@
 /* Fetches paginated lists for `logship past`, and checks whether an object ever existed. */
-#ifndef LOGSHIP_CLI_PAST_ASK_PAST_LIST_H
-#define LOGSHIP_CLI_PAST_ASK_PAST_LIST_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 
@@ -15,5 +14,3 @@ int past_cli_check_existed(struct past_cli *p, const struct past_target *t, stru
  * message mentions that. */
 int past_cli_error_never_existed(const struct past_cli *p, const struct past_target *t,
                                  struct mp answer, struct error *err);
-
-#endif

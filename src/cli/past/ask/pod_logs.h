@@ -1,7 +1,6 @@
 /* Adds the last log lines of failed containers to a response of /logship/past/what-broke. The client reads them itself,
  * through pods/log, so that the user's own permissions apply. */
-#ifndef LOGSHIP_CLI_PAST_ASK_POD_LOGS_H
-#define LOGSHIP_CLI_PAST_ASK_POD_LOGS_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -18,5 +17,3 @@ void pod_logs_use_as_evidence(struct session *s, const char *target, uint64_t st
                               struct buf *answer);
 /* Adds the last POD_LOG_LINES lines of `log` that are not blank, truncated and escaped. It does no I/O. */
 void pod_logs_last_lines(struct str log, struct record_list *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Warnings that a result may be incomplete. Without them, a user could conclude that nobody performed an action when
  * the masters just did not record it. */
-#ifndef LOGSHIP_CLI_PAST_ASK_UNRECORDED_H
-#define LOGSHIP_CLI_PAST_ASK_UNRECORDED_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 
@@ -11,5 +10,3 @@ void past_cli_warn_unrecorded(struct past_cli *p, unsigned words);
 /* Prints to stderr how many items the response omits because the user may not read them. `count` is the name of the
  * field with that number, and `things` starts the message, such as "Records of objects". */
 void past_cli_warn_hidden(struct mp answer, const char *count, const char *things);
-
-#endif

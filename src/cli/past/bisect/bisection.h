@@ -1,6 +1,5 @@
 /* Finds the revision between a good and a bad point in time at which a condition changed its value. */
-#ifndef LOGSHIP_CLI_PAST_BISECT_BISECTION_H
-#define LOGSHIP_CLI_PAST_BISECT_BISECTION_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 
@@ -21,5 +20,3 @@ struct bisect_question {
  * If the command could not judge the states just before that revision, the item has an "after" field with the last
  * revision that it could judge. */
 int bisect_find(const struct bisect_question *q, struct buf *out, struct error *err);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * $KUBECONFIG names a kubeconfig that points to that state and has the user's credentials. It exists only in memory.
  * $PAST_REVISION and $PAST_TIME identify the point in time. The command's output goes to stderr. */
-#ifndef LOGSHIP_CLI_PAST_BISECT_COMMAND_H
-#define LOGSHIP_CLI_PAST_BISECT_COMMAND_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 
@@ -11,5 +10,3 @@
  * if the command could not be started or was killed by a signal. */
 int bisect_run_command(struct past_cli *p, char *const *argv, struct mp moment, int *exit_code,
                        struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* Chooses the interval of revisions that a bisection tries next, allowing for states that cannot be judged and are
  * skipped. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_BISECT_SEARCH_H
-#define LOGSHIP_CLI_PAST_BISECT_SEARCH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,5 +27,3 @@ bool search_next(const struct search *s, size_t *stretch);
  * none. */
 void search_record_result(struct search *s, size_t stretch, uint64_t revision,
                           enum search_result result);
-
-#endif

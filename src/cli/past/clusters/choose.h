@@ -1,6 +1,5 @@
 /* Turns the value of --clusters into a list of sites, by reading the kubeconfig files. */
-#ifndef LOGSHIP_CLI_PAST_CLUSTERS_CHOOSE_H
-#define LOGSHIP_CLI_PAST_CLUSTERS_CHOOSE_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/clusters/sites.h"
@@ -10,5 +9,3 @@ enum { SITES_MAX = 100 };
 /* Adds the sites of p->clusters, a comma-separated list. An entry is a context, a pattern such as "prod-*", "all", or
  * NAME=FILE for the current context of another kubeconfig. */
 int sites_choose(const struct past_cli *p, struct site_list *out, struct error *err);
-
-#endif

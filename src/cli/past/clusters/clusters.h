@@ -1,7 +1,6 @@
 /* Runs a subcommand of `logship past` against the clusters that --clusters names. A subcommand supplies the work for
  * one site, and chooses how the results are combined. Each function returns an exit status or an error. */
-#ifndef LOGSHIP_CLI_PAST_CLUSTERS_CLUSTERS_H
-#define LOGSHIP_CLI_PAST_CLUSTERS_CLUSTERS_H
+#pragma once
 
 #include "cli/past/clusters/merge.h"
 #include "cli/past/clusters/workers.h"
@@ -37,5 +36,3 @@ int clusters_watch(const struct clusters_query *q, struct error *err);
  * the sites. The second prints the messages and notes of the sites, and returns sites_exit_status. */
 int clusters_open(const struct clusters_query *q, struct site_list *out, struct error *err);
 int clusters_report(const struct past_cli *p, struct site_list *l, struct error *err);
-
-#endif

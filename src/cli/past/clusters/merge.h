@@ -1,6 +1,5 @@
 /* Merges the lists of several sites into one, ordered by time. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_CLUSTERS_MERGE_H
-#define LOGSHIP_CLI_PAST_CLUSTERS_MERGE_H
+#pragma once
 
 #include "cli/past/clusters/sites.h"
 
@@ -26,5 +25,3 @@ struct merged_list {
  * member `cluster`, the name of the first site that has it, and `orderUncertain` if an item of another cluster is
  * within sites_uncertainty_ms. The result ends where an incomplete list does, so that it has no gaps. */
 void sites_merge(const struct site_list *l, const struct merge_options *o, struct merged_list *out);
-
-#endif

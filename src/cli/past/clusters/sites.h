@@ -1,8 +1,7 @@
 /* The kubeconfig contexts that `--clusters` names, and what became of the query in each. A context is called a site
  * here, because several may serve the same cluster: its masters, or followers that copy its log. This module decides
  * which sites belong together and what the combined result lacks. It does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_CLUSTERS_SITES_H
-#define LOGSHIP_CLI_PAST_CLUSTERS_SITES_H
+#pragma once
 
 #include "base/digest.h"
 #include "base/error.h"
@@ -77,5 +76,3 @@ int sites_exit_status(const struct site_list *l, struct error *err);
 void site_add_record(const struct site_list *l, const struct site *s, struct mp result,
                      struct record_list *out);
 void sites_free(struct site_list *l);
-
-#endif

@@ -1,7 +1,6 @@
 /* Runs a query against all sites at once, each in a child process. A process can be killed wherever it is stuck, even
  * in a DNS lookup or a credential plugin, and a subcommand can print there as it does for a single cluster. */
-#ifndef LOGSHIP_CLI_PAST_CLUSTERS_WORKERS_H
-#define LOGSHIP_CLI_PAST_CLUSTERS_WORKERS_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/clusters/sites.h"
@@ -20,5 +19,3 @@ size_t sites_stream(struct past_cli *p, struct site_list *l, site_work_fn *work,
 void site_print_messages(struct site *s);
 /* Writes a msgpack document as the output of the site whose work is running. */
 void site_reply(const struct buf *document);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides which objects and fields take part in a comparison of two clusters. It leaves out what differs between any
  * two clusters, even if they got the same manifests. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_COMPARE_COMPARABLE_H
-#define LOGSHIP_CLI_PAST_COMPARE_COMPARABLE_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -13,5 +12,3 @@ bool comparable_omits_type(const char *resource);
 bool comparable_omits_object(const char *resource, struct mp object);
 /* Appends the object without its status, its identity, and the values that the cluster chose. */
 void comparable_put(const char *resource, struct mp object, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* `logship past diff --clusters a,b` shows how two clusters differ at one time, and who made each difference. */
-#ifndef LOGSHIP_CLI_PAST_COMPARE_COMPARISON_H
-#define LOGSHIP_CLI_PAST_COMPARE_COMPARISON_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 
@@ -8,5 +7,3 @@
  * otherwise 0. `as_of` is NULL for the current state. */
 int comparison_run(struct past_cli *p, const struct past_target *t, const char *as_of,
                    struct error *err);
-
-#endif

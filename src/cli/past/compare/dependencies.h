@@ -1,7 +1,6 @@
 /* Finds the objects on which a workload depends, so that a comparison of the workload includes them. An object counts
  * if the workload depends on it in either cluster. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_COMPARE_DEPENDENCIES_H
-#define LOGSHIP_CLI_PAST_COMPARE_DEPENDENCIES_H
+#pragma once
 
 #include "cli/past/compare/pairs.h"
 
@@ -11,5 +10,3 @@ bool dependencies_is_workload(const char *resource);
 bool dependencies_has_type(const char *resource);
 /* Also selects what the selected pairs depend on, directly or indirectly. The list must be of one namespace. */
 void dependencies_select(struct pair_list *l);
-
-#endif

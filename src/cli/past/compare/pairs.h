@@ -1,6 +1,5 @@
 /* Matches the objects of two clusters by type and name, and lists their differences. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_COMPARE_PAIRS_H
-#define LOGSHIP_CLI_PAST_COMPARE_PAIRS_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/map.h"
@@ -53,5 +52,3 @@ struct mp pair_find_change(const struct object_pair *p, const struct pair_row *r
 void pair_add_record(const struct object_pair *p, const char *const names[SIDES],
                      struct record_list *out);
 void pair_list_free(struct pair_list *l);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads one cluster's side of a comparison. */
-#ifndef LOGSHIP_CLI_PAST_COMPARE_SNAPSHOT_H
-#define LOGSHIP_CLI_PAST_COMPARE_SNAPSHOT_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/compare/pairs.h"
@@ -19,5 +18,3 @@ int snapshot_read(struct past_cli *p, const struct past_target *t, const char *a
  * with `neverCreated` if the object has never existed, or nil if that is unknown. */
 int snapshot_read_authors(struct past_cli *p, const struct pair_list *l, int side,
                           const char *as_of, struct buf *out, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds the fields in which an object differs from its manifest, and who changed them. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_DRIFT_COMPARE_H
-#define LOGSHIP_CLI_PAST_DRIFT_COMPARE_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -21,5 +20,3 @@ bool drift_change_touches(struct mp change, struct str path);
  * new (the live value), who, time and revision. A field that the manifest does not mention counts only if a person
  * added it after the object was created. */
 uint32_t drift_compare(const struct drift_question *q, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Converts an earlier version of an object into the body of the request that restores it, by removing the fields that
  * the cluster assigns to each object. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_RESTORE_BODY_H
-#define LOGSHIP_CLI_PAST_RESTORE_BODY_H
+#pragma once
 
 #include "cli/past/ask/catalog.h"
 
@@ -20,5 +19,3 @@ void restore_changed_body(const struct api_type *t, struct mp past, struct mp li
 /* Appends a manifest for `kubectl apply`. `live` has the type MP_END if the object does not currently exist. */
 void restore_manifest(const struct api_type *t, struct mp past, struct mp live, owner_uid_fn *owner,
                       void *ctx, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Sends the API requests that perform the individual steps of a restore. */
-#ifndef LOGSHIP_CLI_PAST_RESTORE_CARRY_OUT_H
-#define LOGSHIP_CLI_PAST_RESTORE_CARRY_OUT_H
+#pragma once
 
 #include "cli/past/restore/gather.h"
 
@@ -33,5 +32,3 @@ int restore_remove(struct restore_run *r, const struct restore_item *i, struct e
 int restore_send(struct restore_run *r, const char *method, const char *path, struct mp body,
                  const char *type, struct session_answer *out, struct error *err);
 void restore_run_free(struct restore_run *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* Fetches the objects that a restore covers, both as they were at the restore point and as they are now. */
-#ifndef LOGSHIP_CLI_PAST_RESTORE_GATHER_H
-#define LOGSHIP_CLI_PAST_RESTORE_GATHER_H
+#pragma once
 
 #include "base/map.h"
 #include "cli/past/ask/past_cli.h"
@@ -29,5 +28,3 @@ int restore_gather(struct restore_from *f, const struct past_target *t, struct r
 /* Fetches one object with GET. Returns E_NOTFOUND if it does not exist. */
 int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,
                   const char *ns, const char *name, struct session_answer *out, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Fetches all objects of one type in a namespace, and indexes them by name. */
-#ifndef LOGSHIP_CLI_PAST_RESTORE_LISTING_H
-#define LOGSHIP_CLI_PAST_RESTORE_LISTING_H
+#pragma once
 
 #include "base/map.h"
 #include "cli/past/ask/catalog.h"
@@ -23,5 +22,3 @@ struct mp listing_get(const struct listing *l, struct str name);
 /* Iterates over the objects in no particular order, as in `for (size_t i = 0; listing_next(&l, &i, &object);)`. */
 bool listing_next(const struct listing *l, size_t *i, struct mp *out);
 void listing_free(struct listing *l);
-
-#endif

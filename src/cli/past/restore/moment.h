@@ -1,7 +1,6 @@
 /* Finds the point at which an object's deletion started, so that the state just before it can be restored. This module
  * does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_RESTORE_MOMENT_H
-#define LOGSHIP_CLI_PAST_RESTORE_MOMENT_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -11,5 +10,3 @@
  * The start matters because deleting a namespace, or an object with finalizers or a grace period, can take a long
  * time. */
 struct mp find_last_deletion(struct mp changes);
-
-#endif

@@ -1,7 +1,6 @@
 /* Plans a restore: which objects to create, which to update, which to leave to the cluster's controllers, and in which
  * order. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_RESTORE_PLAN_H
-#define LOGSHIP_CLI_PAST_RESTORE_PLAN_H
+#pragma once
 
 #include "cli/past/ask/catalog.h"
 
@@ -52,5 +51,3 @@ void restore_plan_free(struct restore_plan *p);
  * "old" and "new", as in GET /logship/past/changes. */
 void restore_fields(const struct restore_item *item, struct mp body,
                     void (*fn)(void *ctx, struct mp field), void *ctx);
-
-#endif

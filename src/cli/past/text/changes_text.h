@@ -1,7 +1,6 @@
 /* Formats changes as a table with one row per field, showing the time, the user, and the old and new value. This module
  * does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_CHANGES_TEXT_H
-#define LOGSHIP_CLI_PAST_TEXT_CHANGES_TEXT_H
+#pragma once
 
 #include "cli/past/text/grid.h"
 #include "proto/codec/mp.h"
@@ -29,5 +28,3 @@ void field_put(struct grid *g, struct str resource, struct mp field, bool wide);
 void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone);
 /* Appends the object's resource and name, such as "configmaps/web-config" or "deployments.apps/web". */
 void put_object_name(struct mp object, struct buf *out);
-
-#endif

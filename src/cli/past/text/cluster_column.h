@@ -1,7 +1,6 @@
 /* The cells that tables gain with --clusters, whose items have the members `cluster` and `orderUncertain`. This module
  * does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_CLUSTER_COLUMN_H
-#define LOGSHIP_CLI_PAST_TEXT_CLUSTER_COLUMN_H
+#pragma once
 
 #include "cli/past/text/grid.h"
 #include "proto/codec/mp.h"
@@ -18,5 +17,3 @@ static inline void cluster_mark_time(struct mp item, struct buf *time)
 {
     if (mp_bool(mp_get(item, "orderUncertain"), false)) buf_putc(time, '~');
 }
-
-#endif

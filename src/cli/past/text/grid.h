@@ -1,6 +1,5 @@
 /* Formats a table with aligned columns, as kubectl prints them. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_GRID_H
-#define LOGSHIP_CLI_PAST_TEXT_GRID_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -31,5 +30,3 @@ void grid_titles(struct grid *g, const char *const *titles, size_t count);
  * length. */
 void grid_write(const struct grid *g, bool colours, struct buf *out);
 void grid_free(struct grid *g);
-
-#endif

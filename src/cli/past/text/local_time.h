@@ -1,6 +1,5 @@
 /* Formats times in the user's time zone, and converts the points in time that the user enters. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_LOCAL_TIME_H
-#define LOGSHIP_CLI_PAST_TEXT_LOCAL_TIME_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -38,5 +37,3 @@ int put_moment(const struct time_zone *zone, int64_t now_ms, const char *text, s
 /* Prints a note to stderr if `moment` would mean a different time in the user's time zone than in UTC. It is for
  * commands that interpret times without a zone as UTC. `moment` may be NULL. */
 void note_utc(const char *verb, const char *option, const char *moment);
-
-#endif

@@ -1,6 +1,5 @@
 /* Shows long output as git does: through $PAGER (by default less) if stdout is a terminal. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_PAGER_H
-#define LOGSHIP_CLI_PAST_TEXT_PAGER_H
+#pragma once
 
 #include "base/str.h"
 
@@ -10,5 +9,3 @@ bool output_has_colors(void);
 void output_keep_colors(void);
 /* Writes the text to the pager or to stdout. With a pager, it returns after the user has quit the pager. */
 void output_show(struct str text);
-
-#endif

@@ -1,7 +1,6 @@
 /* Condenses a list of changes for `changes --people`: each Helm release or GitOps sync becomes one line, and the status
  * updates of controllers are left out. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_RELEASES_TEXT_H
-#define LOGSHIP_CLI_PAST_TEXT_RELEASES_TEXT_H
+#pragma once
 
 #include "proto/record/record.h"
 
@@ -25,5 +24,3 @@ int64_t release_id_of(struct mp change);
 void release_put_line(const struct mp *changes, size_t count, bool wide, struct buf *out);
 /* Appends a short name for a `release` member, such as "Helm shop v2" or "Flux shop@1a2b3c4". */
 void release_put_short(struct mp release, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Makes the commands that the output suggests name their cluster. A revision means something else in every cluster, so
  * an undo that is copied from the output of --clusters must not go to the current context. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_SUGGESTIONS_H
-#define LOGSHIP_CLI_PAST_TEXT_SUGGESTIONS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -10,5 +9,3 @@
 void suggestions_set_cluster(const char *kubeconfig, const char *context);
 /* Appends the options that select that cluster, each after a space, or nothing if none is set. */
 void suggestions_put_cluster(struct buf *out);
-
-#endif

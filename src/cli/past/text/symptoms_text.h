@@ -1,6 +1,5 @@
 /* Formats the symptoms and causes that `past what-broke` and `past outages` report as human-readable text. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_SYMPTOMS_TEXT_H
-#define LOGSHIP_CLI_PAST_TEXT_SYMPTOMS_TEXT_H
+#pragma once
 
 #include "cli/past/text/grid.h"
 #include "proto/codec/mp.h"
@@ -16,5 +15,3 @@ void put_time_before(struct mp symptom, struct mp change, struct buf *out);
 const char *unfinished_search_text(struct mp answer);
 /* Prints to stderr what the response omits. `things` is the plural noun for its items, such as "outages". */
 void mention_limits(const struct time_zone *zone, struct mp answer, const char *things);
-
-#endif

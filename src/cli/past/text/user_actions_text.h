@@ -1,6 +1,5 @@
 /* Formats the responses of /logship/past/access and /logship/past/trail as text. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_USER_ACTIONS_TEXT_H
-#define LOGSHIP_CLI_PAST_TEXT_USER_ACTIONS_TEXT_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -18,5 +17,3 @@ void accesses_put(struct mp answer, const struct user_actions_style *style, stru
 /* Appends three tables: the steps by which the person obtained other identities, the actions that are certainly theirs,
  * and the actions that someone else may have performed. */
 void trail_put(struct mp answer, const struct user_actions_style *style, struct buf *out);
-
-#endif

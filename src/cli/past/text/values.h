@@ -1,6 +1,5 @@
 /* Formats the old and new value of a field so that they fit on one line. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_VALUES_H
-#define LOGSHIP_CLI_PAST_TEXT_VALUES_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -10,5 +9,3 @@ void value_text(struct mp value, struct buf *out);
 /* Shortens both texts to about `width` bytes around the point where they first differ. For two long configuration
  * files, this shows the changed line. "..." marks the omitted parts. */
 void values_shorten(struct buf *old, struct buf *new, size_t width);
-
-#endif

@@ -1,6 +1,5 @@
 /* Classifies and formats the names of the users, nodes and controllers in the log. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_TEXT_WHO_H
-#define LOGSHIP_CLI_PAST_TEXT_WHO_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -16,5 +15,3 @@ struct str who_short(struct str who);
 void who_put(struct mp change, bool wide, struct buf *out);
 /* Appends the full service account name of the controller that who_short displays as `shown`. */
 void who_put_controller(const char *shown, struct buf *out);
-
-#endif

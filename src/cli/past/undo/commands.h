@@ -1,6 +1,5 @@
 /* Builds and prints the `past undo` commands that an undo suggests. `words` is the list of a command's arguments. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_COMMANDS_H
-#define LOGSHIP_CLI_PAST_UNDO_COMMANDS_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/undo/steps.h"
@@ -17,5 +16,3 @@ void undo_add_take_back(struct past_cli *p, const struct past_target *t, const s
                         uint64_t before, struct record_list *words);
 /* Prints a line with the purpose, and a line with the command, quoted for a shell. */
 void undo_print_command(const char *purpose, struct mp words);
-
-#endif

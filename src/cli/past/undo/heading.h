@@ -1,7 +1,6 @@
 /* Says how an undo has read the times that select its changes, because a misread time can revert a whole day's work.
  * This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_HEADING_H
-#define LOGSHIP_CLI_PAST_UNDO_HEADING_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
@@ -26,5 +25,3 @@ enum undo_doubt {
 };
 /* If the user may have meant another time than --since was read as, appends a warning that says so. */
 enum undo_doubt undo_put_doubt(const struct undo_times *t, struct buf *out);
-
-#endif

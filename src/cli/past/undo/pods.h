@@ -1,6 +1,5 @@
 /* Finds and replaces the pods that keep a value which an undo reverts (stale_pod.h). */
-#ifndef LOGSHIP_CLI_PAST_UNDO_PODS_H
-#define LOGSHIP_CLI_PAST_UNDO_PODS_H
+#pragma once
 
 #include "base/map.h"
 #include "cli/past/ask/past_cli.h"
@@ -47,5 +46,3 @@ void undo_pods_put_preview(const struct undo_pods *pods, bool unready, bool read
 /* Appends the commands that replace the pods that are left. */
 void undo_pods_put_advice(const struct undo_pods *pods, struct buf *out);
 void undo_pods_put_report(const struct undo_pods *pods, struct record_list *out);
-
-#endif

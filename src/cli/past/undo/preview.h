@@ -1,7 +1,6 @@
 /* Formats the steps of an undo as text for people, and as a document for programs. Neither includes the values of
  * Secrets. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_PREVIEW_H
-#define LOGSHIP_CLI_PAST_UNDO_PREVIEW_H
+#pragma once
 
 #include "cli/past/undo/steps.h"
 
@@ -19,5 +18,3 @@ void undo_put_preview(const struct undo_steps *s, const struct undo_style *style
 void undo_put_result(const struct undo_step *step, const struct undo_style *style, struct buf *out);
 /* Writes the planned steps and their outcomes as one msgpack document. `more` is a map of further fields. */
 void undo_put_report(const struct undo_steps *s, struct mp more, struct buf *packed);
-
-#endif

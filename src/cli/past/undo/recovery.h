@@ -1,7 +1,6 @@
 /* Waits until the symptoms that an undo should end have ended, and reports on each. The symptoms come from GET
  * /logship/past/what-broke, and from the pods that the undo has replaced. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_RECOVERY_H
-#define LOGSHIP_CLI_PAST_UNDO_RECOVERY_H
+#pragma once
 
 #include "cli/past/undo/pods.h"
 
@@ -33,5 +32,3 @@ bool undo_recovery_await(struct undo_recovery *r, struct past_cli *p, struct und
                          int64_t timeout_s, FILE *log);
 void undo_recovery_put_report(const struct undo_recovery *r, struct record_list *out);
 void undo_recovery_free(struct undo_recovery *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* Sends the requests of an undo. They are ordinary API requests, made with the user's own permissions. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_REQUESTS_H
-#define LOGSHIP_CLI_PAST_UNDO_REQUESTS_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/undo/steps.h"
@@ -20,5 +19,3 @@ uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s);
 /* Appends the user name under which the log records this client's changes. Appends nothing if the cluster does not
  * report it. */
 void undo_put_user(struct past_cli *p, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds the controllers and deployment tools that will revert an undo, and says what to change instead. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_REVERTERS_H
-#define LOGSHIP_CLI_PAST_UNDO_REVERTERS_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/undo/steps.h"
@@ -8,5 +7,3 @@
 /* Sets the `warning` of each step whose object something else keeps in its current state. It reads Argo CD's
  * Applications and the HorizontalPodAutoscalers, and does without those that the user may not read. */
 void undo_find_reverters(struct past_cli *p, struct undo_steps *s);
-
-#endif

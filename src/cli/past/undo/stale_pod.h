@@ -1,7 +1,6 @@
 /* Decides whether a pod keeps a value that an undo reverts, so that the undo has no effect on it until it is replaced.
  * This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_STALE_POD_H
-#define LOGSHIP_CLI_PAST_UNDO_STALE_POD_H
+#pragma once
 
 #include "cli/past/undo/steps.h"
 
@@ -25,5 +24,3 @@ typedef struct mp pod_template_fn(void *ctx, struct mp pod);
 /* Returns whether the pod keeps a value that the step reverts, and appends the reason if so. */
 bool undo_pod_is_stale(const struct undo_step *step, struct mp pod, pod_template_fn *template_of,
                        void *ctx, struct buf *reason);
-
-#endif

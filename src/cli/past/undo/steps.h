@@ -1,7 +1,6 @@
 /* Builds the steps of an undo from a master's plan (GET /logship/past/undo). There is one step per object, in execution
  * order. This module does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_UNDO_STEPS_H
-#define LOGSHIP_CLI_PAST_UNDO_STEPS_H
+#pragma once
 
 #include "cli/past/ask/catalog.h"
 
@@ -68,5 +67,3 @@ void undo_step_fields(const struct undo_step *step, void (*fn)(void *ctx, struct
  * For UNDO_CHANGE, `body` receives the live object with the step applied. All other fields keep their live values. */
 int undo_step_check(const struct undo_step *step, struct mp live, struct buf *body,
                     struct error *err);
-
-#endif

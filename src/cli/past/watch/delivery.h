@@ -1,6 +1,5 @@
 /* Delivers the unsent notices of `what-broke --watch` to the webhook, in order, and retries while it is down. */
-#ifndef LOGSHIP_CLI_PAST_WATCH_DELIVERY_H
-#define LOGSHIP_CLI_PAST_WATCH_DELIVERY_H
+#pragma once
 
 #include "cli/past/watch/receiver.h"
 #include "cli/past/watch/state.h"
@@ -16,5 +15,3 @@ struct notice_delivery {
 void delivery_queue(struct incident_state *s, struct str json);
 /* Makes one attempt to send the oldest notice, if one is due. Returns true if it was removed from the state. */
 bool delivery_step(struct notice_delivery *d, struct incident_state *s);
-
-#endif

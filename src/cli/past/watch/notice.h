@@ -1,6 +1,5 @@
 /* Formats the notices of `what-broke --watch` as text and as JSON. It does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_WATCH_NOTICE_H
-#define LOGSHIP_CLI_PAST_WATCH_NOTICE_H
+#pragma once
 
 #include "cli/past/watch/tracker.h"
 
@@ -16,5 +15,3 @@ void notice_put_text(const struct time_zone *zone, const struct incident_notice 
  * the cluster cannot become mentions or links in Slack. */
 void notice_put_json(const struct time_zone *zone, const struct incident_notice *n, bool for_chat,
                      struct buf *out);
-
-#endif

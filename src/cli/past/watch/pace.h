@@ -1,6 +1,5 @@
 /* Decides when `what-broke --watch` repeats the diagnosis, which is expensive for a master. It does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_WATCH_PACE_H
-#define LOGSHIP_CLI_PAST_WATCH_PACE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,5 +17,3 @@ bool pace_allows(const struct diagnosis_pace *p, uint64_t now_ms);
 bool pace_wants(const struct diagnosis_pace *p, uint64_t now_ms);
 /* Returns the time to wait after this number of consecutive failures. It doubles, from a second up to `max_ms`. */
 uint64_t pace_backoff_ms(unsigned failures, uint64_t max_ms);
-
-#endif

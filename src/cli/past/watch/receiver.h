@@ -1,7 +1,6 @@
 /* The webhook that receives the notices of `what-broke --watch`. Any part of its URL may be a secret, so no error
  * message of this module contains the URL or its host. */
-#ifndef LOGSHIP_CLI_PAST_WATCH_RECEIVER_H
-#define LOGSHIP_CLI_PAST_WATCH_RECEIVER_H
+#pragma once
 
 #include "cli/access/session.h"
 
@@ -20,5 +19,3 @@ int receiver_trust(struct notice_receiver *r, const char *ca_file, struct error 
  * and E_BUSY for any other failure. */
 int receiver_post(const struct notice_receiver *r, struct str json, struct error *err);
 void receiver_free(struct notice_receiver *r);
-
-#endif

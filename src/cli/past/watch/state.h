@@ -1,7 +1,6 @@
 /* The state that `what-broke --watch` keeps across its own restarts: the reported incidents, and the notices that the
  * webhook has not accepted yet. Both are in one file, so that a crash cannot lose a notice between them. */
-#ifndef LOGSHIP_CLI_PAST_WATCH_STATE_H
-#define LOGSHIP_CLI_PAST_WATCH_STATE_H
+#pragma once
 
 #include "base/error.h"
 #include "cli/past/watch/tracker.h"
@@ -25,5 +24,3 @@ int incident_state_open(struct incident_state *s, const char *path, struct error
 /* Replaces the file atomically. It does nothing if the state has no file. */
 int incident_state_save(const struct incident_state *s, struct error *err);
 void incident_state_free(struct incident_state *s);
-
-#endif

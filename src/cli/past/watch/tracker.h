@@ -1,7 +1,6 @@
 /* Decides which incidents `what-broke --watch` reports. The tracker compares each response of /logship/past/what-broke
  * with the incidents that it has already reported. It does no I/O. */
-#ifndef LOGSHIP_CLI_PAST_WATCH_TRACKER_H
-#define LOGSHIP_CLI_PAST_WATCH_TRACKER_H
+#pragma once
 
 #include "proto/record/record.h"
 
@@ -46,5 +45,3 @@ void tracker_update(struct incident_tracker *t, struct mp answer, int64_t now_ms
 void tracker_save(const struct incident_tracker *t, struct record_list *out);
 void tracker_load(struct incident_tracker *t, struct mp incidents);
 void tracker_free(struct incident_tracker *t);
-
-#endif

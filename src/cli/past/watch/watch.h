@@ -1,6 +1,5 @@
 /* `what-broke --watch` runs until it is stopped, and reports each incident once: on stdout, and to a webhook. */
-#ifndef LOGSHIP_CLI_PAST_WATCH_WATCH_H
-#define LOGSHIP_CLI_PAST_WATCH_WATCH_H
+#pragma once
 
 #include "cli/past/ask/past_cli.h"
 
@@ -50,5 +49,3 @@ int incident_watch_check_options(const struct incident_watch_options *o, bool ha
  * the watch cannot start or stdout is closed. */
 int incident_watch_run(struct past_cli *p, const char *ns, const char *target,
                        const struct incident_watch_options *o, struct error *err);
-
-#endif

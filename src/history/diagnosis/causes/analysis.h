@@ -1,6 +1,5 @@
 /* The state of the search for one symptom's causes, and the functions that the files of this directory share. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_CAUSES_ANALYSIS_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_CAUSES_ANALYSIS_H
+#pragma once
 
 #include "history/diagnosis/causes/verdict.h"
 
@@ -125,5 +124,3 @@ bool fork_holds(const struct kind *kind);
 /* Runs the controllers, admission and the scheduler on a copy of the state without some changes. Returns a description
  * of the subject's recovery, such as "has 2 endpoints", or NULL if it does not recover. */
 const char *fork_run(struct window *w, const struct fork_plan *plan);
-
-#endif

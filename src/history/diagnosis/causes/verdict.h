@@ -6,8 +6,7 @@
  *
  * A wrong name is worse than no name. The suspects with the best evidence are the likely cause only if one person made
  * them, or if an experiment showed that they act together. Otherwise all are listed and nobody is accused. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_CAUSES_VERDICT_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_CAUSES_VERDICT_H
+#pragma once
 
 #include "history/diagnosis/symptoms/symptom.h"
 
@@ -50,5 +49,3 @@ static inline bool is_container_failure(const struct symptom *s)
 }
 /* Returns the symptom's verdict, which is determined on the first call and lives as long as the window. */
 const struct verdict *verdict_of(struct symptoms *all, struct symptom *s);
-
-#endif

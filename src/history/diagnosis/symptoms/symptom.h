@@ -1,7 +1,6 @@
 /* Symptoms are what is or was wrong with the objects of a window. Each finder reports single observations, such as one
  * pod that is not ready. Observations of the same object and reason that overlap in time are then joined. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_SYMPTOMS_SYMPTOM_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_SYMPTOMS_SYMPTOM_H
+#pragma once
 
 #include "history/diagnosis/window/objects.h"
 
@@ -160,5 +159,3 @@ void find_broken_routes(struct symptoms *all, struct timeline *t);
 void find_blocked_connections(struct symptoms *all, struct timeline *t);
 void find_lost_permissions(struct symptoms *all, struct str ns);
 void find_outages(struct symptoms *all, struct timeline *endpoints);
-
-#endif

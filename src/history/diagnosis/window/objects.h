@@ -1,6 +1,5 @@
 /* Reads the objects and workloads in a window. The searches for symptoms and for causes both use these functions. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_WINDOW_OBJECTS_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_WINDOW_OBJECTS_H
+#pragma once
 
 #include "history/diagnosis/window/window.h"
 #include "history/diagnosis/window/words.h"
@@ -103,5 +102,3 @@ void workload_add_services(struct window *w, struct timeline *t, uint64_t revisi
                            struct timelines *out);
 /* Adds the objects that the value refers to by name, such as with `secretName` or with `kind` and `name`. */
 void value_add_references(struct window *w, struct mp value, struct str ns, struct timelines *out);
-
-#endif

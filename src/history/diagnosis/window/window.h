@@ -3,8 +3,7 @@
  * It is read backward from the log, through the index. Each kind has its own budget, so that pods that come and go do
  * not displace the changes of a Deployment. A namespace is loaded when one of its objects is first requested, which
  * lets a diagnosis follow dependencies. Everything lives as long as the window, and only one thread may use it. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_WINDOW_WINDOW_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_WINDOW_WINDOW_H
+#pragma once
 
 #include "base/arena.h"
 #include "base/mem.h"
@@ -131,5 +130,3 @@ bool event_is_status(const struct event *e);
 bool event_is_by_user(struct window *w, const struct past_event *e);
 /* Returns whether a ServiceAccount requested the change through the API, which built-in controllers do not. */
 bool event_is_by_program(const struct past_event *e);
-
-#endif

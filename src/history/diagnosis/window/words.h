@@ -1,6 +1,5 @@
 /* Searches messages, field paths and values for words and names. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_DIAGNOSIS_WINDOW_WORDS_H
-#define LOGSHIP_HISTORY_DIAGNOSIS_WINDOW_WORDS_H
+#pragma once
 
 #include "base/map.h"
 #include "proto/codec/mp.h"
@@ -19,5 +18,3 @@ void text_add_words(struct str text, struct map *words);
 struct str message_of(struct mp map);
 /* Appends all strings and integers in the value, one per line. */
 void value_put_text(struct mp value, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Tracks in which fields of which objects a text occurs, and from when until when. The caller supplies the versions of
  * each object in order. */
-#ifndef LOGSHIP_HISTORY_QUERY_SEARCH_OCCURRENCES_H
-#define LOGSHIP_HISTORY_QUERY_SEARCH_OCCURRENCES_H
+#pragma once
 
 #include "history/index/past_event.h"
 #include "history/query/search/value_match.h"
@@ -43,5 +42,3 @@ void occurrences_end_open(struct occurrences *all, const struct event *of);
 /* Adds all occurrences to `out` as JSON. Those that are still open are reported as present. */
 void occurrences_put_json(const struct occurrences *all, struct record_list *out);
 void occurrences_free(struct occurrences *all);
-
-#endif

@@ -4,8 +4,7 @@
  * Values are not indexed, because an index would be one more copy of them. A page takes at most one second, so that
  * other queries can run. Objects that the client may not read are not searched at all, because even the number of
  * matches could reveal a password. */
-#ifndef LOGSHIP_HISTORY_QUERY_SEARCH_SEARCH_H
-#define LOGSHIP_HISTORY_QUERY_SEARCH_SEARCH_H
+#pragma once
 
 #include "history/query/question.h"
 
@@ -13,5 +12,3 @@
 #define SEARCH_HEADER "Search-Text"
 
 int past_search(struct past_question *q, struct past_log *log);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds a text in documents. It searches values, keys and integers, and also finds the text under one or two layers of
  * base64. Matching ignores ASCII case. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_QUERY_SEARCH_VALUE_MATCH_H
-#define LOGSHIP_HISTORY_QUERY_SEARCH_VALUE_MATCH_H
+#pragma once
 
 #include "proto/codec/mp.h"
 
@@ -29,5 +28,3 @@ typedef void value_place_fn(void *ctx, const struct value_place *place);
 /* Calls `fn` for each match in the document. `root` is the path of the document itself, either "status" or "". */
 void value_places(struct value_matcher *m, struct mp document, const char *root, value_place_fn *fn,
                   void *ctx);
-
-#endif

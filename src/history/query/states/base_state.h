@@ -1,7 +1,6 @@
 /* Looks up objects in the state at which a truncated log starts. The log does not contain the creation of these
  * objects. Only one thread may use a base_state. */
-#ifndef LOGSHIP_HISTORY_QUERY_STATES_BASE_STATE_H
-#define LOGSHIP_HISTORY_QUERY_STATES_BASE_STATE_H
+#pragma once
 
 #include "history/index/past_log.h"
 
@@ -15,5 +14,3 @@ struct base_state {
 int base_state_get(struct base_state *b, struct past_log *log, const struct kind *kind,
                    struct str ns, struct str name, struct object **out, struct error *err);
 void base_state_free(struct base_state *b);
-
-#endif

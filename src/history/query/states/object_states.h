@@ -1,7 +1,6 @@
 /* Rebuilds single objects at any revision by folding only their own events. Only one thread may use an
  * object_states. */
-#ifndef LOGSHIP_HISTORY_QUERY_STATES_OBJECT_STATES_H
-#define LOGSHIP_HISTORY_QUERY_STATES_OBJECT_STATES_H
+#pragma once
 
 #include "history/query/states/base_state.h"
 
@@ -29,5 +28,3 @@ int object_states_around(struct object_states *s, const struct past_event *e,
 int object_states_at(struct object_states *s, const struct kind *kind, struct str ns,
                      struct str name, uint64_t revision, struct object **out, struct error *err);
 void object_states_free(struct object_states *s);
-
-#endif

@@ -1,8 +1,7 @@
 /* Rebuilds the object before and after each change on a page of results. For each change it reads only the earlier
  * events that the change builds on, and it reads each part of the log once for all objects. Only one thread may use a
  * page_states. */
-#ifndef LOGSHIP_HISTORY_QUERY_STATES_PAGE_STATES_H
-#define LOGSHIP_HISTORY_QUERY_STATES_PAGE_STATES_H
+#pragma once
 
 #include "history/index/past_log.h"
 
@@ -18,5 +17,3 @@ int page_states_read(struct page_states **out, struct past_log *log,
  * time, are only accurate enough to show what changed, and may be missing. */
 void page_states_next(struct page_states *p, struct object **before, struct object **after);
 void page_states_free(struct page_states *p);
-
-#endif

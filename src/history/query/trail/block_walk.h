@@ -1,7 +1,6 @@
 /* Iterates over the blocks of the log that may contain at least one of several index terms
  * (history/index/past_index.h). */
-#ifndef LOGSHIP_HISTORY_QUERY_TRAIL_BLOCK_WALK_H
-#define LOGSHIP_HISTORY_QUERY_TRAIL_BLOCK_WALK_H
+#pragma once
 
 #include "history/index/past_index.h"
 
@@ -23,5 +22,3 @@ static inline bool block_walk_is_done(const struct block_walk *w)
 int block_walk_read(struct block_walk *w, entry_wants_fn *wants, void *ctx, struct past_events *out,
                     struct error *err);
 void block_walk_free(struct block_walk *w);
-
-#endif

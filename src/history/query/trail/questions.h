@@ -1,7 +1,6 @@
 /* History queries (history/query/question.h) about what people did besides changing objects, and what they did under
  * other names. Both queries return pages, newest first, and count the items that the client may not see. */
-#ifndef LOGSHIP_HISTORY_QUERY_TRAIL_QUESTIONS_H
-#define LOGSHIP_HISTORY_QUERY_TRAIL_QUESTIONS_H
+#pragma once
 
 #include "history/query/question.h"
 
@@ -11,5 +10,3 @@
 int past_access(struct past_question *q, struct past_log *log);
 /* Lists what one user did with their own credentials and with the credentials that they obtained (trail_steps.h). */
 int past_trail(struct past_question *q, struct past_log *log);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads the audit Events that record accesses (proto/log/access_record.h), for use in history queries. */
-#ifndef LOGSHIP_HISTORY_QUERY_TRAIL_RECORDED_ACCESS_H
-#define LOGSHIP_HISTORY_QUERY_TRAIL_RECORDED_ACCESS_H
+#pragma once
 
 #include "history/query/permission_cache.h"
 #include "proto/log/access_record.h"
@@ -30,5 +29,3 @@ bool may_see_details(struct permission_cache *permissions);
 /* Adds the access to `items` as a JSON object that starts with the fields in `first`. */
 void access_put_json(const struct access_record *a, struct mp body, bool details,
                      struct record_field first, struct record_list *items);
-
-#endif

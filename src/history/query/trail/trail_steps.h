@@ -5,8 +5,7 @@
  * which it was made. So `--as` neither hides nor implicates anyone, and what others did with the same service account
  * is not attributed to the user. Using a credential of the trail to obtain another one adds a step. Only one thread may
  * use a trail. */
-#ifndef LOGSHIP_HISTORY_QUERY_TRAIL_TRAIL_STEPS_H
-#define LOGSHIP_HISTORY_QUERY_TRAIL_TRAIL_STEPS_H
+#pragma once
 
 #include "history/index/past_event.h"
 
@@ -79,5 +78,3 @@ void trail_steps_take(struct trail_steps *t, const struct past_event *e, struct 
 struct str trail_authenticated(const struct txn *txn, struct mp caller);
 struct tie trail_tie(const struct trail_steps *t, const struct txn *txn, struct mp caller,
                      uint64_t revision);
-
-#endif

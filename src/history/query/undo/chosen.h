@@ -1,6 +1,5 @@
 /* Reads the changes that an undo names by revision, in the parameter `revisions`. */
-#ifndef LOGSHIP_HISTORY_QUERY_UNDO_CHOSEN_H
-#define LOGSHIP_HISTORY_QUERY_UNDO_CHOSEN_H
+#pragma once
 
 #include "history/query/question.h"
 
@@ -10,5 +9,3 @@ const char *undo_obstacle(const struct txn *txn, const struct event *e);
 /* Appends the named changes to `out`, ordered by revision. A revision that only completes a deletion stands for the
  * request that began it. Returns an error that gives the reason if a revision is not a change that can be reverted. */
 int undo_read_chosen(struct past_question *q, struct past_log *log, struct past_events *out);
-
-#endif

@@ -4,8 +4,7 @@
  * programs made, or else the changes that the query names by revision. The selection includes the deletions that
  * cascaded from them: the contents of a namespace, the custom resources of a CRD, and the dependents of a deleted
  * owner. Only one thread may use a selection. */
-#ifndef LOGSHIP_HISTORY_QUERY_UNDO_SELECTION_H
-#define LOGSHIP_HISTORY_QUERY_UNDO_SELECTION_H
+#pragma once
 
 #include "history/query/question.h"
 #include "history/replay/caller_finder.h"
@@ -51,5 +50,3 @@ int undo_holds_more(struct undo_selection *s, const struct undo_object *o, uint6
 void undo_selection_free(struct undo_selection *s);
 /* Sets and returns the E_TOOBIG error for an undo that covers too many changes. */
 int undo_error_too_big(struct past_question *q);
-
-#endif

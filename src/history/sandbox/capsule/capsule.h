@@ -10,8 +10,7 @@
  *
  * The file is not compressed, so that users can check with grep what they are about to share. The digest detects
  * damage, but does not prove who wrote the file. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_CAPSULE_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_CAPSULE_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 #include "proto/record/record.h"
@@ -71,5 +70,3 @@ void capsule_write(const struct capsule *c, struct buf *out);
 /* Parses a capsule file. Returns E_INVALID if it is not a capsule, E_CORRUPT if it is damaged, and E_UNSUPPORTED if a
  * newer version wrote it. */
 int capsule_read(struct str file, struct capsule **out, struct error *err);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Revisions are renumbered without gaps. An object's uid is derived from the revision that created it, so objects
  * created during the period get new uids, and references to them are updated. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_EXTRACT_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_EXTRACT_H
+#pragma once
 
 #include "history/sandbox/capsule/capsule.h"
 
@@ -36,5 +35,3 @@ struct capsule *extract_finish(struct extract *x);
 struct period;
 int extract_period(const struct extract_options *options, const struct period *period,
                    struct capsule **out, struct error *err);
-
-#endif

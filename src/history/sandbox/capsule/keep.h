@@ -6,8 +6,7 @@
  *   TYPE/NAME:KEY   the values of this key in those objects
  *
  * The key of an annotation may look like TYPE/NAME, so every rule is tried in every form. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_KEEP_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_KEEP_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -23,5 +22,3 @@ bool keep_select(struct keep *k, const struct kind *kind, struct str name);
 bool keep_has_key(struct keep *k, struct str key);
 /* Returns a rule that has not matched anything, or NULL. */
 const char *keep_unused(const struct keep *k);
-
-#endif

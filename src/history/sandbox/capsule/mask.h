@@ -3,8 +3,7 @@
  *
  * The capsule is read three times. The first pass collects the names of its objects. The second learns the people, the
  * values and the words that stay, so that they are also recognized in earlier data. The third writes the copy. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_H
+#pragma once
 
 #include "history/sandbox/capsule/capsule.h"
 #include "history/sandbox/capsule/stand_ins.h"
@@ -22,5 +21,3 @@ struct mask_report {
 /* Returns a masked copy of the capsule. */
 struct capsule *capsule_mask(const struct capsule *c, struct mask_options options,
                              struct mask_report *report);
-
-#endif

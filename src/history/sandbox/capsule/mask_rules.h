@@ -1,7 +1,6 @@
 /* The allow-list that says how each field of a document is masked. A string stays only if a rule here says so. These
  * functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_RULES_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_RULES_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -62,5 +61,3 @@ struct mask_place mask_place_below(struct mask_place at, struct mp map, struct s
                                    struct mp value);
 /* Returns whether a label or annotation key is one that Kubernetes or Logship defines. */
 bool mask_key_is_standard(struct str key);
-
-#endif

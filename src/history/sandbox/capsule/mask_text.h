@@ -1,8 +1,7 @@
 /* Masks the people, addresses and content hashes in text that otherwise stays in a capsule, such as names and labels.
  * docs/reference/capsule-masking.md lists the rules. These functions do no I/O, and take time linear in the length of
  * the text. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_TEXT_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_TEXT_H
+#pragma once
 
 #include "history/sandbox/capsule/stand_ins.h"
 
@@ -20,5 +19,3 @@ void mask_own_address(struct stand_ins *s, struct str text, struct buf *out);
 /* Returns whether the name of a label or field suggests that its value identifies a person, as owner, created-by and
  * userName do. */
 bool mask_names_person(struct str name);
-
-#endif

@@ -1,6 +1,5 @@
 /* Masks structured documents by the rules of mask_rules.h. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_VALUE_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_VALUE_H
+#pragma once
 
 #include "history/sandbox/capsule/masker.h"
 
@@ -11,5 +10,3 @@ void mask_body(struct masker *m, const struct kind *kind, struct str name, struc
 void mask_status(struct masker *m, const struct kind *kind, struct str name, struct mp status,
                  struct buf *out);
 void mask_caller(struct masker *m, struct mp caller, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The state that masking shares across all objects of a capsule, and the masking of single values and messages. These
  * functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASKER_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASKER_H
+#pragma once
 
 #include "history/sandbox/capsule/keep.h"
 #include "history/sandbox/capsule/stand_ins.h"
@@ -44,5 +43,3 @@ static inline bool masker_set_has(const struct map *set, struct str text)
 {
     return text.n && map_get(set, text.p, text.n);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* Lists the ways in which a person's name is commonly written in object names, labels and messages. These functions do
  * no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_SPELLINGS_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_SPELLINGS_H
+#pragma once
 
 #include "base/str.h"
 
@@ -10,5 +9,3 @@ void spellings_lower(struct str text, char *out);
 /* Calls `fn` with the spellings of a lowercase name such as "jörg.meier": jörg-meier, joerg_meier, meier-jorg,
  * jorgmeier, jmeier, meier and so on. Some may be repeated. */
 void spellings_each(struct str name, void (*fn)(void *ctx, struct str spelling), void *ctx);
-
-#endif

@@ -1,8 +1,7 @@
 /* Generates the placeholders (stand-ins) that replace values, people and addresses in a masked capsule. The same
  * text always gets the same placeholder. Placeholders are numbered in order of first appearance, so they reveal nothing
  * about the original. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_STAND_INS_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_STAND_INS_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/map.h"
@@ -54,5 +53,3 @@ size_t stand_in_put_word(struct stand_ins *s, struct str text, struct buf *out);
 
 void stand_ins_keep_address(struct stand_ins *s, struct ip ip);
 bool stand_ins_keeps_address(const struct stand_ins *s, struct ip ip);
-
-#endif

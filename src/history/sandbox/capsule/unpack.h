@@ -1,6 +1,5 @@
 /* Unpacks a capsule into a master's data directory, which any tool that reads a log can open. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_UNPACK_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_UNPACK_H
+#pragma once
 
 #include "history/sandbox/capsule/capsule.h"
 #include "history/sandbox/fork/fork.h"
@@ -10,5 +9,3 @@ int capsule_unpack(const struct capsule *c, const struct fork_options *options, 
  * that fork_detach makes are applied to `at`, and appended as the last entry. */
 int capsule_fork(struct capsule *c, struct world *at, struct fork_times times,
                  const struct fork_options *options, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Fixed lists of words that reveal nothing about a particular cluster. These functions do no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_VOCABULARY_H
-#define LOGSHIP_HISTORY_SANDBOX_CAPSULE_VOCABULARY_H
+#pragma once
 
 #include "base/str.h"
 
@@ -12,5 +11,3 @@ bool word_list_ends(const char *list, struct str text);
 
 /* Returns whether the cluster's own messages use this word, ignoring case. */
 bool vocabulary_has(struct str word);
-
-#endif

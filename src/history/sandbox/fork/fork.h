@@ -3,8 +3,7 @@
  *
  * Its log also starts there, so it holds no older versions of objects. It has a new cluster ID, so that its new objects
  * get different uids than those of the original cluster. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_FORK_FORK_H
-#define LOGSHIP_HISTORY_SANDBOX_FORK_FORK_H
+#pragma once
 
 #include "history/replay/replay.h"
 
@@ -31,5 +30,3 @@ int fork_write(struct world *state, const struct fork_options *options, struct e
  * binary values. */
 int fork_write_log(struct world *state, struct mp_iter entries, const struct fork_options *options,
                    struct error *err);
-
-#endif

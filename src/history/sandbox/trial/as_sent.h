@@ -1,8 +1,7 @@
 /* Approximates an object as its client sent it. The log stores objects as they were admitted, so whatever the old
  * admission rules added must be removed before an object is admitted again under other rules. These functions do no
  * I/O, and return new references. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_AS_SENT_H
-#define LOGSHIP_HISTORY_SANDBOX_TRIAL_AS_SENT_H
+#pragma once
 
 #include "proto/object/object.h"
 
@@ -12,5 +11,3 @@ struct doc *body_as_sent(const struct kind *kind, struct doc *stored);
 /* Returns the admitted body. For a Service, it restores the cluster IPs from the stored body. */
 struct doc *body_with_addresses(const struct kind *kind, struct doc *admitted,
                                 const struct doc *stored);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides commands as a leader would, with all admission plugins and policies, but writes nothing. Everything runs
  * synchronously on the caller's thread. Webhooks are skipped, because a dry run has no network access. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_DRY_RUN_H
-#define LOGSHIP_HISTORY_SANDBOX_TRIAL_DRY_RUN_H
+#pragma once
 
 #include "actors/system/system.h"
 
@@ -24,5 +23,3 @@ void dry_answer_free(struct dry_answer *a);
 /* Runs each subscriber once, as a leader would, and applies the resulting events to the dry run's own world. Nothing is
  * written to the log. Returns whether another call may find more work without the clock advancing. */
 bool dry_run_turn(struct dry_run *d);
-
-#endif

@@ -1,8 +1,7 @@
 /* The rules that a trial changes. They are objects read from manifests, and apply for the whole trial. A Namespace or
  * Node is merged into each version of the real object, and any other object replaces the real one. These functions do
  * no I/O. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_RULES_H
-#define LOGSHIP_HISTORY_SANDBOX_TRIAL_RULES_H
+#pragma once
 
 #include "actors/objects/world/world.h"
 
@@ -42,5 +41,3 @@ struct doc *trial_rule_merge(struct doc *d, const struct doc *patch);
 /* Appends a line for each rule that is probably a mistake, mostly because it cannot have had any effect. `w` is the
  * state at the end of the trial. */
 void trial_rules_put_ineffective(const struct trial_rules *r, struct world *w, struct buf *out);
-
-#endif

@@ -8,8 +8,7 @@
  * The second pass leaves out each rejected object and everything that it owns, so these use no quota and no node.
  * Controllers do not run. Their actions are replayed as recorded, and their new objects go through admission like all
  * others. Deletions always take effect. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_TRIAL_H
-#define LOGSHIP_HISTORY_SANDBOX_TRIAL_TRIAL_H
+#pragma once
 
 #include "actors/scheduler/ranking/scoring_strategy.h"
 #include "history/sandbox/trial/rules.h"
@@ -73,5 +72,3 @@ struct trial_options {
 };
 int trial_run(const struct trial_past *past, const struct trial_options *options,
               struct trial_result *out, struct error *err);
-
-#endif

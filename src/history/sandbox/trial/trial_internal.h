@@ -1,7 +1,6 @@
 /* Internal declarations shared by trial.c, which runs the passes, and by play_request.c and play_binding.c, which
  * replay one event. */
-#ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_TRIAL_INTERNAL_H
-#define LOGSHIP_HISTORY_SANDBOX_TRIAL_TRIAL_INTERNAL_H
+#pragma once
 
 #include "history/sandbox/trial/dry_run.h"
 #include "history/sandbox/trial/trial.h"
@@ -66,5 +65,3 @@ static inline bool is_of_client(const struct txn *txn)
 {
     return request_id_is_given(&txn->request);
 }
-
-#endif

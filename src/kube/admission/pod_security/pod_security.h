@@ -6,8 +6,7 @@
  * The `enforce` mode rejects violating pods, `warn` warns the client that creates them, and `audit` marks them for
  * auditing. Each mode has a level and the Kubernetes version whose rules apply. The messages are those of Kubernetes.
  * This module does no I/O. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POD_SECURITY_POD_SECURITY_H
-#define LOGSHIP_KUBE_ADMISSION_POD_SECURITY_POD_SECURITY_H
+#pragma once
 
 #include "proto/schema/causes.h"
 
@@ -40,5 +39,3 @@ bool pod_needs_security_check(struct mp pod, struct mp old);
  * set. */
 bool pod_standard_allows(const struct pod_standard *s, struct mp metadata, struct mp spec,
                          bool detailed, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The individual Pod Security checks, and helpers that build their messages. This header is private to this
  * directory. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POD_SECURITY_VIOLATION_H
-#define LOGSHIP_KUBE_ADMISSION_POD_SECURITY_VIOLATION_H
+#pragma once
 
 #include "base/arena.h"
 #include "kube/admission/pod_security/pod_security.h"
@@ -59,5 +58,3 @@ static inline const char *plural(size_t count, const char *one, const char *many
 void texts_put_containers(const struct texts *names, struct buf *out);
 /* Appends the owners of the security contexts that set a forbidden value, as in 'pod and container "a"'. */
 void texts_put_setters(bool pod, const struct texts *names, struct buf *out);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * `object`, `oldObject` and `params` may be of any kind, so a wrong field name in them is detected only when the
  * expression runs. `request` and `namespaceObject` have declared fields. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_EXPRESSION_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_EXPRESSION_H
+#pragma once
 
 #include "base/map.h"
 #include "kube/admission/policy/policy_input.h"
@@ -57,5 +56,3 @@ int expression_evaluate(struct cel_run *run, const struct cel_program *p, struct
 
 /* Returns the type of a UserInfo, such as request.userInfo. */
 const struct cel_type *expression_user_type(void);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * The conditions are compiled once and are then immutable, so threads may share them. A condition that does not
  * compile, because a server with more features stored it, counts as an error when it is evaluated. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_MATCH_CONDITIONS_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_MATCH_CONDITIONS_H
+#pragma once
 
 #include "base/error.h"
 #include "kube/admission/policy/policy_input.h"
@@ -32,5 +31,3 @@ enum match_result match_conditions_evaluate(const struct match_conditions *m,
 /* Like match_conditions_evaluate, but appends the errors to `wrong`, so that their length is not limited. */
 enum match_result match_conditions_explain(const struct match_conditions *m,
                                            const struct policy_input *in, struct buf *wrong);
-
-#endif

@@ -11,8 +11,7 @@
  *     policy_result_free(&result);
  *
  * Mutations are applied by mutation/mutation.h. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_H
+#pragma once
 
 #include "kube/admission/policy/policy_input.h"
 #include "kube/admission/policy/policy_result.h"
@@ -37,5 +36,3 @@ void policy_validate(const struct policy *p, const struct policy_binding *b,
  * itself. */
 void policy_misconfigured(const struct policy *p, const struct policy_binding *b, const char *why,
                           struct policy_result *result);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The documents are in their API form, in the version that the policy or webhook requested. They must outlive the
  * evaluation. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INPUT_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INPUT_H
+#pragma once
 
 #include "kube/cel/authorizer.h"
 #include "proto/codec/mp.h"
@@ -18,5 +17,3 @@ struct policy_input {
     /* Checks the permissions of the requesting user. It may be NULL. */
     const struct cel_authorizer *authorizer;
 };
-
-#endif

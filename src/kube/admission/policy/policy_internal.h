@@ -1,7 +1,6 @@
 /* The representation of a compiled policy. This header is private to src/kube/admission/policy and its
  * subdirectories. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INTERNAL_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INTERNAL_H
+#pragma once
 
 #include "kube/admission/policy/match_conditions.h"
 #include "kube/admission/policy/policy.h"
@@ -60,5 +59,3 @@ void policy_refuse_validation(const struct policy *p, const struct policy_bindin
                               const char *reason, struct str why, struct policy_result *result);
 void policy_refuse_mutation(const struct policy *p, const struct policy_binding *b,
                             const char *reason, struct str why, struct policy_result *result);
-
-#endif

@@ -1,6 +1,5 @@
 /* The combined outcome of all admission policies for one request. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_RESULT_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_RESULT_H
+#pragma once
 
 #include "proto/schema/causes.h"
 
@@ -30,5 +29,3 @@ void policy_result_annotate(struct policy_result *r, struct str policy, struct s
 /* Appends all audit annotations as a map. Several values of one key are joined with ", ". */
 void policy_result_put_annotations(const struct policy_result *r, struct buf *out);
 void policy_result_free(struct policy_result *r);
-
-#endif

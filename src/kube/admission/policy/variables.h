@@ -1,7 +1,6 @@
 /* The variables that an admission policy declares. `variables.x` is evaluated on first use, and the value is reused for
  * the rest of that evaluation. Each variable can refer to those declared before it. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_VARIABLES_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_VARIABLES_H
+#pragma once
 
 #include "base/arena.h"
 #include "kube/admission/policy/expression.h"
@@ -33,5 +32,3 @@ struct variables_run {
  * the evaluation. */
 void variables_begin(struct variables_run *v, const struct variables *variables,
                      struct cel_run *run, struct cel_value *values);
-
-#endif

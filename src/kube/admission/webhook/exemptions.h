@@ -1,7 +1,6 @@
 /* The few writes that bypass admission webhooks and policies, so that a cluster can recover from a broken webhook or
  * policy. docs/concepts/admission.md lists them for users. This module does no I/O. */
-#ifndef LOGSHIP_KUBE_ADMISSION_WEBHOOK_EXEMPTIONS_H
-#define LOGSHIP_KUBE_ADMISSION_WEBHOOK_EXEMPTIONS_H
+#pragma once
 
 #include "kube/admission/webhook/rules.h"
 #include "proto/schema/causes.h"
@@ -14,5 +13,3 @@ bool exemptions_cover_own_write(const struct kind *kind, const char *subresource
 bool exemptions_cover_kind(const struct kind *kind, bool from_webhooks);
 /* Adds a warning if the document is a webhook configuration or a policy with a rule that matches exempt writes. */
 void exemptions_warn(const struct kind *kind, struct mp doc, struct causes *warnings);
-
-#endif

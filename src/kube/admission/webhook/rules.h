@@ -1,7 +1,6 @@
 /* Matches requests against the rules of admission webhooks and policies: the operations, apiGroups, apiVersions,
  * resources and scope of admissionregistration.k8s.io/v1. It does no I/O. */
-#ifndef LOGSHIP_KUBE_ADMISSION_WEBHOOK_RULES_H
-#define LOGSHIP_KUBE_ADMISSION_WEBHOOK_RULES_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -42,5 +41,3 @@ const struct kind_version *rules_choose_version(struct mp rules, bool exact,
                                                 const struct rule_request *r,
                                                 const struct kind_version *const *versions,
                                                 size_t count, const struct kind_version *used);
-
-#endif

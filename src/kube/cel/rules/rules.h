@@ -6,8 +6,7 @@
  *
  * Validation ratchets, so existing violations may remain: if a value or one that encloses it did not change, a rule
  * that fails or gives an error causes only a warning. Transition rules, which use `oldSelf`, always cause errors. */
-#ifndef LOGSHIP_KUBE_CEL_RULES_RULES_H
-#define LOGSHIP_KUBE_CEL_RULES_RULES_H
+#pragma once
 
 #include "base/map.h"
 #include "kube/cel/cel.h"
@@ -50,5 +49,3 @@ void cel_rules_check_defaults(const struct cel_rules *rules, const char *path,
  * a is a map. Returns E_INVALID if the path is malformed or refers to no field. */
 int cel_rules_field_path(const struct structural *s, struct str path, struct buf *out,
                          struct error *err);
-
-#endif

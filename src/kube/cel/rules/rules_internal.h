@@ -1,6 +1,5 @@
 /* The representation of compiled validation rules. This header is private to this directory. */
-#ifndef LOGSHIP_KUBE_CEL_RULES_RULES_INTERNAL_H
-#define LOGSHIP_KUBE_CEL_RULES_RULES_INTERNAL_H
+#pragma once
 
 #include "kube/cel/rules/rules.h"
 
@@ -35,5 +34,3 @@ struct cel_rules {
     const struct cel_rules_field *fields; /* The entries of `properties` that contain rules. */
     const struct cel_rules *additional, *items;
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* Validates the OpenAPI schema in a CustomResourceDefinition, which must be a structural schema. The error messages are
  * the same as in Kubernetes. This code does no I/O. */
-#ifndef LOGSHIP_KUBE_VALIDATION_RULES_RULES_CRD_SCHEMA_H
-#define LOGSHIP_KUBE_VALIDATION_RULES_RULES_CRD_SCHEMA_H
+#pragma once
 
 #include "proto/schema/causes.h"
 
@@ -36,5 +35,3 @@ void crd_schema_check_expressions(struct crd_schema_walk *w, struct mp schema);
 void crd_schema_check_nested(struct crd_schema_walk *w, struct mp schema);
 /* Checks that the schema's default value is valid against the schema and has no unknown fields. */
 void crd_schema_check_default(struct crd_schema_walk *w, struct mp schema);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A check_fn is called for each type or field for which proto/schema/rules.tsv names it. tools/schemagen.py generates
  * the declarations of those functions. */
-#ifndef LOGSHIP_KUBE_VALIDATION_RULES_RULES_INTERNAL_H
-#define LOGSHIP_KUBE_VALIDATION_RULES_RULES_INTERNAL_H
+#pragma once
 
 #include "kube/admission/policy/expression.h"
 #include "kube/validation/checker.h"
@@ -82,5 +81,3 @@ bool expression_is_blank(struct mp text);
 #define ISCSI_TOO_LONG                                                                             \
     "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if "           \
     "iscsi.initiatorName is specified."
-
-#endif

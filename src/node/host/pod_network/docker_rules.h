@@ -6,8 +6,7 @@
  * ports, so the chain accepts nothing that goes to one of Docker's bridges. NetworkPolicies drop packets in a table of
  * their own, and are not affected. If ufw is active or INPUT drops by default, the policy is the administrator's, and
  * the node adds nothing. */
-#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_DOCKER_RULES_H
-#define LOGSHIP_NODE_HOST_POD_NETWORK_DOCKER_RULES_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -32,5 +31,3 @@ void docker_rules_remove(const char *device);
  * is. `rules` is the output of `iptables -S`. If `pods` is NULL, the chain is removed. The function does no I/O. */
 void docker_rules_change(struct str rules, const char *device, const struct ip_range *pods,
                          struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Removes what the pods of a stopped node left in this machine's network configuration: their iptables masquerading
  * rules and the node's bridge. The functions block and require root. */
-#ifndef LOGSHIP_NODE_NETWORK_WIPE_H
-#define LOGSHIP_NODE_NETWORK_WIPE_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/map.h"
@@ -28,5 +27,3 @@ void network_wipe(const char *dir);
 /* Removes the chains that the CNI plugin for host ports shares between pods, for both IP families, unless a pod uses
  * them. A NAT table that has no effect without them is removed too. */
 void network_remove_host_port_chains(void);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * The device's name and the route metric are derived from the pod range, so that several nodes can share one machine.
  * Changing the device requires root. */
-#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_H
-#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
@@ -37,5 +36,3 @@ void pod_device_remove(const char *node, const char *name);
 /* Appends the input for `ip -batch` that creates and configures the device. It does no I/O. */
 void pod_device_commands(const struct pod_device_ranges *ranges, const char *alias, bool exists,
                          struct buf *out);
-
-#endif

@@ -2,8 +2,7 @@
  * directory. This is needed because nodes of different clusters can be assigned the same pod range, and each would then
  * remove the other's rules. A device whose owner's directory no longer exists may be taken over. The functions
  * block. */
-#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_OWNER_H
-#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_OWNER_H
+#pragma once
 
 #include "proto/scalar/address.h"
 
@@ -22,5 +21,3 @@ bool pod_device_is_used(const char *name, const struct pod_device_owner *owner,
                         const struct ip_range *pods, unsigned count);
 /* Writes the alias that marks a node as a device's owner, such as "logship-0123456789ab /var/lib/logship/node". */
 void pod_device_alias(const char *node, char out[POD_DEVICE_ALIAS]);
-
-#endif

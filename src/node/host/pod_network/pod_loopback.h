@@ -5,8 +5,7 @@
  * That setting is enabled only on the links of pods, and only after a guard rule is installed. The guard drops packets
  * that a pod itself addresses to loopback, before any rule translates addresses. Pods can therefore reach the backends
  * of Services, and nothing else on loopback. */
-#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_LOOPBACK_H
-#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_LOOPBACK_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
@@ -21,5 +20,3 @@ void pod_loopback_unguard(const char *device);
 /* Opens loopback access on the link of the pod with this address. The guard rule must already be installed. The call
  * returns quickly. */
 void pod_loopback_open(struct ip pod);
-
-#endif

@@ -1,7 +1,6 @@
 /* Sets the machine's sysctls on which the pod network depends. The functions change nothing if the values are right, so
  * the agent calls them periodically to undo the effect of `sysctl --system`. */
-#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_SETTINGS_H
-#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_SETTINGS_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
@@ -16,5 +15,3 @@ int pod_settings_forward(const struct ip_range *ranges, unsigned count, struct e
  * changed only when it is first found; `*seen` starts as 0 and remembers that. */
 #define POD_SETTINGS_CONNTRACK "/proc/sys/net/netfilter"
 void pod_settings_conntrack(const char *dir, unsigned cpus, unsigned *seen);
-
-#endif

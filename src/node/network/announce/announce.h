@@ -5,8 +5,7 @@
  * All nodes have the same view of the cluster, so each one computes independently which addresses it owns (choice.c).
  * The addresses are not assigned to any interface, so the kernel answers for them by proxy ARP or proxy NDP. A node
  * that loses contact with the masters stops announcing before they consider it lost. */
-#ifndef LOGSHIP_NODE_NETWORK_ANNOUNCE_ANNOUNCE_H
-#define LOGSHIP_NODE_NETWORK_ANNOUNCE_ANNOUNCE_H
+#pragma once
 
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
@@ -29,5 +28,3 @@ void announcer_close(struct announcer *a);
  * Local, the node must have a ready endpoint. The choice is independent of other addresses, and changes only when the
  * chosen node drops out or a new node wins the address. */
 istr announce_node(const struct view *v, const struct view_service *s, struct ip ip);
-
-#endif

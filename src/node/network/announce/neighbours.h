@@ -1,7 +1,6 @@
 /* Makes this machine answer ARP and neighbor discovery requests for an address that none of its interfaces has. The
  * functions block for a few milliseconds and need root. */
-#ifndef LOGSHIP_NODE_NETWORK_ANNOUNCE_NEIGHBOURS_H
-#define LOGSHIP_NODE_NETWORK_ANNOUNCE_NEIGHBOURS_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
@@ -18,5 +17,3 @@ void neighbours_stop_all(const char *device);
 /* Announces to all neighbors that the address is now at this interface, by gratuitous ARP or an unsolicited neighbor
  * advertisement. */
 int neighbours_announce(struct ip ip, const char *interface, struct error *err);
-
-#endif

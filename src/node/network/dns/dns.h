@@ -6,8 +6,7 @@
  * cache, servers, attempt and forward (other names); and sockets and clients (the UDP and TCP listeners). The server
  * runs in a process without privileges: process is its main function, child and supervisor are the agent's side, and
  * channel has the messages between the two. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/dns/dns_channel.h"
@@ -35,5 +34,3 @@ void dns_close(struct dns *d);
 void dns_set_servers(struct dns *d, const struct ip servers[DNS_SERVERS_MAX]);
 /* Returns what has happened since the previous call. */
 struct dns_report dns_take_report(struct dns *d);
-
-#endif

@@ -1,6 +1,5 @@
 /* Sends one DNS query to one upstream server, over UDP or TCP, and waits for the response. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_ATTEMPT_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_ATTEMPT_H
+#pragma once
 
 #include "node/network/dns/dns_message.h"
 
@@ -16,5 +15,3 @@ struct dns_attempt *dns_attempt_start(struct uv_loop_s *loop, struct ip server, 
                                       bool over_tcp, struct str message, uint16_t id,
                                       dns_attempt_done *done, void *arg);
 void dns_attempt_drop(struct dns_attempt *a);
-
-#endif

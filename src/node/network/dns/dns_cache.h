@@ -1,7 +1,6 @@
 /* Caches the responses of upstream DNS servers for at most 30 seconds. The TTLs in a cached response count down. When
  * the cache is full, the oldest entry is evicted. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_CACHE_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_CACHE_H
+#pragma once
 
 #include "node/network/dns/dns_message.h"
 
@@ -16,5 +15,3 @@ void dns_cache_key(const struct dns_question *q, struct str message, bool over_t
 void dns_cache_put(struct dns_cache *c, struct str key, struct str answer, uint64_t now_ms);
 /* Appends the cached response to `out`. Returns false if there is none or it has expired. */
 bool dns_cache_get(struct dns_cache *c, struct str key, uint64_t now_ms, struct buf *out);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * An upgrade can replace the program under a running agent, which then starts a DNS process of another version. The
  * descriptors and messages below must therefore keep their meaning, and frames of an unknown type are skipped. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_CHANNEL_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_CHANNEL_H
+#pragma once
 
 #include "node/network/view/view.h"
 
@@ -47,5 +46,3 @@ void dns_frame_write_view(const struct view *v, struct buf *out);
 bool dns_frame_next(struct str *bytes, struct dns_frame *out);
 /* Applies a record or a removal to the view, and ignores other frames. */
 void dns_frame_apply(const struct dns_frame *frame, struct view *v);
-
-#endif

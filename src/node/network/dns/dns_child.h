@@ -3,8 +3,7 @@
  *
  * libuv's processes are not used, because they would copy the agent's page tables, and their handler for SIGCHLD would
  * interrupt the system calls of all the agent's threads. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_CHILD_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_CHILD_H
+#pragma once
 
 #include "base/buf.h"
 #include "node/network/dns/dns_sockets.h"
@@ -22,5 +21,3 @@ int dns_child_start(struct dns_child *c, const struct dns_sockets *sockets, stru
 /* Kills the process. Returns false if it has not ended yet, unless `waits` is set. Otherwise it appends how the process
  * ended to `cause`, and the start of its output, as printable ASCII, to `output`. */
 bool dns_child_reap(struct dns_child *c, bool waits, struct buf *cause, struct buf *output);
-
-#endif

@@ -1,6 +1,5 @@
 /* The UDP and TCP sockets on which the DNS server receives queries and sends responses. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_CLIENTS_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_CLIENTS_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/dns/dns_sockets.h"
@@ -34,5 +33,3 @@ void dns_client_keep(struct dns_client *client);
 void dns_client_done(struct dns_client *client);
 /* Sends a response. A UDP packet that cannot be sent immediately is dropped, and the client retries. */
 void dns_client_send(struct dns_client *client, struct str message);
-
-#endif

@@ -1,8 +1,7 @@
 /* Forwards queries for names outside the cluster to the machine's name servers, and caches the responses briefly.
  * Identical concurrent queries are forwarded only once. While the servers loop our own queries back to us, only a few
  * are forwarded, to detect when the loop has ended. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_FORWARD_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_FORWARD_H
+#pragma once
 
 #include "node/network/dns/dns_message.h"
 #include "node/network/dns/dns_servers.h"
@@ -30,5 +29,3 @@ typedef void dns_forward_done(void *arg, struct str answer);
  * before this function returns. */
 void dns_forward_query(struct dns_forward *f, const struct dns_question *q, struct str message,
                        bool over_tcp, dns_forward_done *done, void *arg);
-
-#endif

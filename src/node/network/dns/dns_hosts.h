@@ -1,7 +1,6 @@
 /* Indexes the endpoints of Services for DNS, by host name and by address. The endpoints of headless Services are always
  * in the address index. Those of other Services are listed on demand, and by name only. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_HOSTS_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_HOSTS_H
+#pragma once
 
 #include "node/network/view/view.h"
 
@@ -28,5 +27,3 @@ struct dns_host *dns_hosts_find(const struct dns_hosts *h, struct str label);
  * endpoints of all headless Services. */
 void dns_hosts_update(struct view_service *s, struct map *reverse);
 void dns_hosts_drop(struct view_service *s, struct map *reverse);
-
-#endif

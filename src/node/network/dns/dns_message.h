@@ -1,7 +1,6 @@
 /* Reads and writes DNS messages (RFC 1035 and RFC 6891), to the extent that a server needs. The readers treat all input
  * as untrusted. Nothing here does I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_MESSAGE_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_MESSAGE_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/scalar/address.h"
@@ -128,5 +127,3 @@ void dns_question_extend(struct buf *message);
 /* Writes a complete response that has the given code and no records. */
 void dns_answer_empty(const struct dns_question *q, struct str message, enum dns_code code,
                       struct buf *out);
-
-#endif

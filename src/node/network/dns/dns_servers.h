@@ -1,6 +1,5 @@
 /* Finds the machine's name servers, to which the DNS server forwards. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_SERVERS_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_SERVERS_H
+#pragma once
 
 #include "proto/scalar/address.h"
 
@@ -23,5 +22,3 @@ unsigned dns_servers_read(struct str resolv_conf, const struct ip own[2],
 bool dns_servers_are_on_loopback(const struct ip *servers, unsigned count);
 /* Returns whether the response resolves its name to a loopback address. */
 bool dns_answer_is_loopback(struct str answer);
-
-#endif

@@ -1,6 +1,5 @@
 /* The listening sockets of the DNS server. The agent binds them and keeps them open, but never reads from them. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_SOCKETS_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_SOCKETS_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
@@ -19,5 +18,3 @@ struct dns_sockets {
 int dns_sockets_open(struct dns_sockets *out, const struct ip addresses[2], uint16_t port,
                      struct error *err);
 void dns_sockets_close(struct dns_sockets *s);
-
-#endif

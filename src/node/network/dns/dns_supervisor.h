@@ -4,8 +4,7 @@
  * The supervisor owns the listening sockets, so queries wait while a process is replaced. A process that ends is
  * replaced at once, and after further failures within two seconds. One that does not answer a ping for five seconds is
  * killed. Repeated failures are reported in the Node's condition until a process has served for ten seconds. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_SUPERVISOR_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_SUPERVISOR_H
+#pragma once
 
 #include "node/network/report/reporter.h"
 
@@ -31,5 +30,3 @@ void dns_supervisor_close(struct dns_supervisor *s);
 /* Returns whether one process was serving both at this time of the loop and at some later time. If so, it would have
  * answered a query that was sent then. */
 bool dns_supervisor_served_at(const struct dns_supervisor *s, uint64_t time_ms);
-
-#endif

@@ -11,8 +11,7 @@
  * cluster set, the names of Services and ports also exist in clusterset.local, where they stand for imported Services.
  * An endpoint of a headless one is HOST.CLUSTER.SERVICE.NS.svc.clusterset.local. All answers come from the node's view
  * of the cluster, without I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_ZONE_H
-#define LOGSHIP_NODE_NETWORK_DNS_DNS_ZONE_H
+#pragma once
 
 #include "node/network/dns/dns_message.h"
 #include "node/network/view/view.h"
@@ -35,5 +34,3 @@ enum dns_zone_result dns_zone_resolve(struct dns_zone *z, const struct dns_quest
                                       struct dns_answer *a, struct dns_name *alias);
 
 enum { DNS_TTL_S = 5 }; /* The TTL of all records for cluster names. */
-
-#endif

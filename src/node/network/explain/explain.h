@@ -1,8 +1,7 @@
 /* Explains in words what happens to a connection on this node: which Service owns the address, which endpoints receive
  * the connection, and which NetworkPolicy allows or denies it. It uses only the node's view of the cluster, and does no
  * I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_EXPLAIN_EXPLAIN_H
-#define LOGSHIP_NODE_NETWORK_EXPLAIN_EXPLAIN_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/services/frontends.h"
@@ -29,5 +28,3 @@ struct explain_answer {
  * the request makes no sense. */
 int explain(struct view *v, const struct network_self *self, const struct explain_question *q,
             struct explain_answer *out, struct error *err);
-
-#endif

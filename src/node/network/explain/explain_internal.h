@@ -1,7 +1,6 @@
 /* Declarations shared by the files that explain a connection. explain.c parses the request and writes the explanation.
  * path.c describes the path to a single endpoint. */
-#ifndef LOGSHIP_NODE_NETWORK_EXPLAIN_EXPLAIN_INTERNAL_H
-#define LOGSHIP_NODE_NETWORK_EXPLAIN_EXPLAIN_INTERNAL_H
+#pragma once
 
 #include "node/network/explain/explain.h"
 #include "node/network/explain/judge.h"
@@ -25,5 +24,3 @@ void put_place(const struct explaining *x, struct ip ip, struct buf *out);
 /* Returns whether the NetworkPolicies allow a connection to this endpoint, and appends the deciding policies to
  * x->out. */
 bool path_is_open(struct explaining *x, const struct target *to, uint8_t protocol);
-
-#endif

@@ -1,6 +1,5 @@
 /* Evaluates whether the NetworkPolicies allow a connection, and names the deciding policy. */
-#ifndef LOGSHIP_NODE_NETWORK_EXPLAIN_JUDGE_H
-#define LOGSHIP_NODE_NETWORK_EXPLAIN_JUDGE_H
+#pragma once
 
 #include "node/network/policies/groups.h"
 #include "node/network/policies/spec.h"
@@ -31,5 +30,3 @@ void judge_free(struct judge *j); /* This must be called before the view is free
 /* Decides whether the pod may open the connection (EGRESS) or accept it (INGRESS). */
 struct judgement judge_decide(struct judge *j, const struct view_pod *pod, enum policy_direction d,
                               const struct judged_connection *c);
-
-#endif

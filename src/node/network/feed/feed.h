@@ -4,8 +4,7 @@
  * One stream carries everything except pods. A second one carries the pods, and runs only while NetworkPolicies exist.
  * Each stream may use any master. A broken stream resumes on another master, after the last revision that it delivered
  * completely. The view keeps its contents in the meantime. */
-#ifndef LOGSHIP_NODE_NETWORK_FEED_FEED_H
-#define LOGSHIP_NODE_NETWORK_FEED_FEED_H
+#pragma once
 
 #include "node/network/view/view.h"
 
@@ -26,5 +25,3 @@ void feed_forget(struct feed *f);
 bool feed_is_refused(const struct feed *f);
 /* Stops the streams. The memory is freed once the loop has closed the handles. */
 void feed_close(struct feed *f);
-
-#endif

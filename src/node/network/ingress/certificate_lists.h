@@ -1,7 +1,6 @@
 /* Decides which TLS certificate the ingress proxy presents for each host on each port. If several objects have a
  * certificate for the same host, the oldest object with a usable certificate wins. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATE_LISTS_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATE_LISTS_H
+#pragma once
 
 #include "node/network/ingress/certificates.h"
 
@@ -24,5 +23,3 @@ void certificate_lists_make(const struct certificates *all, const char *dir, con
 void certificate_lists_free(struct certificate_lists *lists);
 /* Returns the list for this port, or NULL if the port has no certificate. */
 struct certificate_list *certificate_list_of(const struct certificate_lists *lists, uint16_t port);
-
-#endif

@@ -1,7 +1,6 @@
 /* Manages the TLS certificates of the ingress proxy. They are read from Secrets, validated by HAProxy, and written to
  * the proxy's directory. The functions block, and must not be called concurrently. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATES_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATES_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/ingress/routes.h"
@@ -37,5 +36,3 @@ const struct certificate *certificates_find(const struct certificates *all,
 void certificates_remove_unused(const struct certificates *all, const char *dir);
 /* Frees all certificates. The struct can be used again afterwards. */
 void certificates_free(struct certificates *all);
-
-#endif

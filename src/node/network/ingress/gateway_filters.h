@@ -1,7 +1,6 @@
 /* Translates the filters of HTTPRoutes into HAProxy backend directives that modify requests and responses.
  * gateway_rules.c uses it. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_FILTERS_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_FILTERS_H
+#pragma once
 
 #include "node/network/ingress/gateway_internal.h"
 
@@ -36,5 +35,3 @@ void end_line(struct rule_writer *w, const char *more);
  * request. */
 void put_filters(struct rule_writer *w, const struct rule_action *a, struct mp filters);
 bool has_redirect(struct mp filters);
-
-#endif

@@ -1,7 +1,6 @@
 /* A table of the hostnames that Gateways serve on each port, with the HTTPRoute matches that apply to each hostname. It
  * does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_HOSTS_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_HOSTS_H
+#pragma once
 
 #include "node/network/ingress/gateway_internal.h"
 
@@ -69,5 +68,3 @@ struct buf *path_line_begin(struct routes *r, const struct gateway_host *h, stru
                             bool exact);
 /* Appends the maps that HAProxy uses to look up hosts and paths (routes.h). It is implemented in gateway_paths.c. */
 void hosts_write(const struct host_table *t, const struct view_lookup *f, struct routes *r);
-
-#endif

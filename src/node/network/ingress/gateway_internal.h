@@ -1,6 +1,5 @@
 /* Declarations shared by the files that translate Gateway API objects into HAProxy's configuration. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_INTERNAL_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_INTERNAL_H
+#pragma once
 
 #include "kube/gateway/gateway.h"
 #include "node/network/ingress/routes.h"
@@ -68,5 +67,3 @@ void rule_chain_write(const struct view_lookup *f, const struct rule_chain *c, s
 /* Appends a path as clients send it, with %XX for each byte that cannot appear in a request line. This also keeps text
  * from an object from injecting a line into HAProxy's files. */
 void put_path(struct buf *out, struct str path);
-
-#endif

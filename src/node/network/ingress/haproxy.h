@@ -7,8 +7,7 @@
  *   pid                      the process ID
  *
  * The functions block, so they belong on a worker thread. They must not be called concurrently. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/ingress/certificates.h"
@@ -33,5 +32,3 @@ int haproxy_serve(struct haproxy *h, const struct routes *r, struct notices *not
 int haproxy_try(const struct haproxy *h, const struct routes *r, struct error *err);
 /* Stops HAProxy if it is running, and removes its files. */
 void haproxy_stop(const char *device);
-
-#endif

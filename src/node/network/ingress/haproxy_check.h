@@ -1,7 +1,6 @@
 /* Asks HAProxy whether it would load a configuration. The files under test go into a separate directory, so the running
  * process only ever sees a set of files that HAProxy has accepted. The functions block. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CHECK_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CHECK_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -31,5 +30,3 @@ int haproxy_check(const char *dir, const struct proxy_files *files, struct error
 /* Runs HAProxy with these arguments, of which the first is its path. Returns E_INVALID if it fails, with HAProxy's own
  * message in `err`. */
 int haproxy_run(const char *const *argv, const char *dir, struct error *err);
-
-#endif

@@ -1,6 +1,5 @@
 /* Generates haproxy.cfg, the configuration of the ingress proxy. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H
+#pragma once
 
 #include "node/network/ingress/routes.h"
 #include "node/network/view/self.h"
@@ -10,5 +9,3 @@
 void haproxy_config_write(const struct network_self *self, const char *dir,
                           const struct route_port *ports, unsigned count, const struct routes *r,
                           struct buf *out);
-
-#endif

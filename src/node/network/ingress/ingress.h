@@ -15,8 +15,7 @@
  *   refusals.c           finds the objects that make HAProxy reject a configuration (blocking)
  *   haproxy.c            manages the files and the process (blocking)
  *   ingress.c            coordinates all of these on the network thread */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_INGRESS_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_INGRESS_H
+#pragma once
 
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
@@ -36,5 +35,3 @@ void ingress_close(struct ingress *g);
 
 /* Stops the HAProxy of a node whose agent has stopped. The call blocks. */
 void ingress_remove(const char *device);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds the Ingresses, Gateways and HTTPRoutes that must be left out because HAProxy rejects a configuration that
  * contains them. An object is retried as soon as it changes. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_REFUSALS_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_REFUSALS_H
+#pragma once
 
 #include "node/network/ingress/haproxy.h"
 
@@ -10,5 +9,3 @@
  * is at fault. The call blocks, and runs HAProxy about twenty times to find one bad object among a thousand. */
 int refusals_search(struct map *refusals, struct haproxy *proxy, struct view *v, struct error *err);
 void refusals_clear(struct map *refusals);
-
-#endif

@@ -4,8 +4,7 @@
  *
  * For Ingresses, as in Kubernetes, the longest path wins, `Exact` wins over `Prefix`, and a prefix matches whole path
  * segments. If two Ingresses claim the same host and path, the older one wins. */
-#ifndef LOGSHIP_NODE_NETWORK_INGRESS_ROUTES_H
-#define LOGSHIP_NODE_NETWORK_INGRESS_ROUTES_H
+#pragma once
 
 #include "base/digest.h"
 #include "node/network/report/notices.h"
@@ -68,5 +67,3 @@ void routes_add_certificate(struct routes *r, const struct view_entry *owner, ui
                             struct str ns, struct str secret, struct str hosts);
 /* Returns whether the object is in `refusals`, and adds a notice if so. */
 bool routes_skip_refused(struct routes *r, const struct map *refusals, const struct view_entry *e);
-
-#endif

@@ -3,8 +3,7 @@
  * text to the nft program (nft_run).
  *
  * A transaction (nft_commit) is atomic. The netlink calls block, but only while the kernel is processing them. */
-#ifndef LOGSHIP_NODE_NETWORK_NETFILTER_NFT_H
-#define LOGSHIP_NODE_NETWORK_NETFILTER_NFT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
@@ -93,5 +92,3 @@ int nft_run(const struct buf *text, struct error *err);
  * for IPv6. */
 int nft_remember(struct nft *n, const char *table, const char *chain, const char *map,
                  uint8_t ip_size, uint32_t seconds, struct error *err);
-
-#endif

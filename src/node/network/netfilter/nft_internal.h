@@ -4,8 +4,7 @@
  *   nft_remember.c  encodes the rule of nft_remember as netlink attributes
  *   nft.c           sends transactions
  *   nft_read.c      lists tables and reads their sets */
-#ifndef LOGSHIP_NODE_NETWORK_NETFILTER_NFT_INTERNAL_H
-#define LOGSHIP_NODE_NETWORK_NETFILTER_NFT_INTERNAL_H
+#pragma once
 
 #include "node/network/netfilter/nft.h"
 
@@ -39,5 +38,3 @@ struct nft_batch nft_batch_new(const struct nft *n);
 int nft_batch_commit(struct nft *n, struct nft_batch *b, struct error *err);
 
 void nft_changes_write(const struct nft_changes *c, const char *table, struct nft_batch *b);
-
-#endif

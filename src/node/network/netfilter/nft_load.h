@@ -1,7 +1,6 @@
 /* Runs the nft program and then commits set elements, on a separate thread. nft takes about 30 ms and large sets take
  * longer, and the event loop must keep answering DNS queries in the meantime. */
-#ifndef LOGSHIP_NODE_NETWORK_NETFILTER_NFT_LOAD_H
-#define LOGSHIP_NODE_NETWORK_NETFILTER_NFT_LOAD_H
+#pragma once
 
 #include "node/network/netfilter/nft.h"
 
@@ -29,5 +28,3 @@ struct nft_load {
 void nft_load_begin(struct nft_load *l, uv_loop_t *loop);
 /* Waits for the thread to finish, if one is running. `done` is still called afterwards. */
 void nft_load_wait(struct nft_load *l);
-
-#endif

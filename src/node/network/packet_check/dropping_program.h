@@ -2,8 +2,7 @@
  *
  * The rules are not evaluated. A firewall counts as closed if it drops packets by default and has no rule that accepts
  * the whole pod range, so the result is a strong hint. Only the agent's test (packet_check.h) is proof. */
-#ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_DROPPING_PROGRAM_H
-#define LOGSHIP_NODE_NETWORK_PACKET_CHECK_DROPPING_PROGRAM_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/str.h"
@@ -41,5 +40,3 @@ void dropping_program_put_commands(const struct dropping_program *d, enum way wa
 /* Appends a period and a sentence that says how to keep the effect of those commands after a reboot, unless they do
  * that themselves. */
 void dropping_program_put_saving(const struct dropping_program *d, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads this machine's firewall rules, and describes what in them drops pod traffic. The calls block and need root. */
-#ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_FIREWALL_H
-#define LOGSHIP_NODE_NETWORK_PACKET_CHECK_FIREWALL_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/packet_check/dropping_program.h"
@@ -13,5 +12,3 @@ int firewall_find(struct ip_range range, struct dropping_program found[WAYS], st
  * at least one. It does no I/O. */
 void firewall_put_advice(const struct dropping_program found[WAYS], struct ip_range range,
                          struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Builds raw IPv4 UDP packets, and recognizes them without parsing, because pods can send packets to the same device.
  * It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_H
-#define LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_H
+#pragma once
 
 #include "base/buf.h"
 #include "proto/scalar/address.h"
@@ -16,5 +15,3 @@ void packet_write(const struct packet *p, struct buf *out);
 enum { PACKET_HEAD = 24 };
 /* Returns whether the bytes have the addresses and ports of `p`, at the positions where packet_write puts them. */
 bool packet_matches(const char head[PACKET_HEAD], const struct packet *p);
-
-#endif

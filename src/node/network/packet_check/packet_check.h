@@ -9,8 +9,7 @@
  *   dropping_program.c  names the program that drops the packets and suggests a fix, without I/O
  *   firewall.c          reads the machine's rules for it
  *   packet_check.c      creates the device and runs the test periodically */
-#ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_CHECK_H
-#define LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_CHECK_H
+#pragma once
 
 #include "base/buf.h"
 #include "node/network/dns/dns_supervisor.h"
@@ -32,5 +31,3 @@ void packet_check_close(struct packet_check *p);
 
 /* Appends why pod traffic is dropped and how to fix it, or nothing if the traffic passes. Any thread may call it. */
 void packet_check_put_problem(struct packet_check *p, struct buf *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Computes the pod addresses and CIDRs needed to test whether the firewall passes pod traffic, and to suggest a fix. It
  * does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_POD_RANGES_H
-#define LOGSHIP_NODE_NETWORK_PACKET_CHECK_POD_RANGES_H
+#pragma once
 
 #include "node/network/routes/peers.h"
 
@@ -15,5 +14,3 @@ enum { POD_RANGES_ENDS = 2 };
  * addresses it wrote. A firewall rule for a single CIDR that allows both addresses also allows everything between
  * them. */
 unsigned pod_ranges_ends(const struct peer_routes *peers, struct ip out[POD_RANGES_ENDS]);
-
-#endif

@@ -3,8 +3,7 @@
  * Each generation is added to the node's table on a separate thread, and has no effect until pods are mapped to its
  * chains. A namespace whose rules load slowly or are rejected therefore delays only its own pods. A policy that nft
  * rejects still isolates its pods, and allows nothing. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_GENERATION_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_GENERATION_H
+#pragma once
 
 #include "node/network/netfilter/nft_load.h"
 #include "node/network/policies/groups.h"
@@ -61,5 +60,3 @@ void generation_free(struct generation *g);
 
 /* Records that a member has joined or left a group, in the `changes` of every generation that uses the group. */
 void generations_change_member(const struct group *group, const struct group_member *m, bool added);
-
-#endif

@@ -1,8 +1,7 @@
 /* Tracks the address groups that NetworkPolicy rules refer to, each of which becomes an nftables set. A group holds
  * either the pods that a policy peer selects, or the container ports that have a given name. Its key describes what it
  * selects, so identical peers in different policies share one group. Nothing here does I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_GROUPS_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_GROUPS_H
+#pragma once
 
 #include "kube/selector/selector.h"
 #include "node/network/view/view.h"
@@ -61,5 +60,3 @@ void groups_put_namespace(struct groups *all, const struct view_namespace *ns);
 /* Frees all groups that are not `used`. */
 void groups_sweep(struct groups *all);
 void groups_free(struct groups *all);
-
-#endif

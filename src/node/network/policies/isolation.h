@@ -1,7 +1,6 @@
 /* Tracks which pods on this node are isolated, and by which NetworkPolicies. Pods that are selected by the same
  * policies share one chain for each direction. Nothing here does I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_ISOLATION_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_ISOLATION_H
+#pragma once
 
 #include "node/network/policies/spec.h"
 #include "node/network/view/view.h"
@@ -82,5 +81,3 @@ void isolation_update(struct isolation *x);
 struct isolation_namespace *isolation_namespace_of(const struct isolation *x,
                                                    const struct isolated_pod *p);
 void isolation_free(struct isolation *x, struct view *view);
-
-#endif

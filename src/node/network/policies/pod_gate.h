@@ -1,7 +1,6 @@
 /* Lets the agent's threads report starting and stopping pods to the NetworkPolicy code, which runs on the network
  * thread. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_POD_GATE_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_POD_GATE_H
+#pragma once
 
 #include "node/network/policies/policies.h"
 
@@ -17,5 +16,3 @@ void pod_gate_close(struct pod_gate *g);
 int pod_gate_up(struct pod_gate *g, const struct policies_pod *pod, unsigned timeout_ms,
                 struct error *err);
 void pod_gate_down(struct pod_gate *g, struct ip ip);
-
-#endif

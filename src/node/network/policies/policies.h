@@ -14,8 +14,7 @@
  *   generation.c  loads the sets and chains of one namespace into the kernel
  *   table.c       maintains the table in the kernel
  *   policies.c    coordinates all of these on the network thread */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/view/self.h"
@@ -53,5 +52,3 @@ void policies_pod_down(struct policies *p, struct ip ip);
 
 /* Removes a stopped node's policy rules from this machine. The call blocks. */
 void policies_remove(const char *device);
-
-#endif

@@ -1,6 +1,5 @@
 /* The state of NetworkPolicy enforcement, shared by policies.c and table.c. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_INTERNAL_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_INTERNAL_H
+#pragma once
 
 #include "node/network/policies/generation.h"
 #include "node/network/policies/policies.h"
@@ -52,5 +51,3 @@ int policies_table_drop(struct policies *p, struct error *err);
 bool policies_table_serves(const struct policies *p, const struct isolated_pod *pod);
 /* Queues the removal of the pod's elements for the next change. */
 void policies_table_forget(struct policies *p, struct isolated_pod *pod);
-
-#endif

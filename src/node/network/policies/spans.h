@@ -1,7 +1,6 @@
 /* Converts the addresses and ports that a NetworkPolicy rule allows into the form that nftables sets require: sorted
  * ranges that neither overlap nor touch. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_SPANS_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_SPANS_H
+#pragma once
 
 #include "node/network/policies/spec.h"
 
@@ -21,5 +20,3 @@ struct spans spans_of_blocks(const struct policy_rule *r, uint8_t ip_size);
 struct spans spans_of_ports(const struct policy_rule *r, uint8_t protocol);
 /* Appends the span in nft syntax, such as "80" or "10.0.0.1 - 10.0.0.9". */
 void span_write(const struct span *s, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Parses the spec of a NetworkPolicy into C structures. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_SPEC_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_SPEC_H
+#pragma once
 
 #include "base/str.h"
 #include "kube/selector/selector.h"
@@ -44,5 +43,3 @@ struct policy_spec {
  * errors. Any part that makes no sense allows nothing. */
 struct policy_spec *policy_spec_new(struct str ns, struct mp spec);
 void policy_spec_free(struct policy_spec *s);
-
-#endif

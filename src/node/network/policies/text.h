@@ -10,8 +10,7 @@
  *   nG-gN-F          is the set for address group N (groups.h)
  *
  * G is the number of a generation (generation.h), and F is the IP family, 4 or 6. */
-#ifndef LOGSHIP_NODE_NETWORK_POLICIES_TEXT_H
-#define LOGSHIP_NODE_NETWORK_POLICIES_TEXT_H
+#pragma once
 
 #include "node/network/netfilter/nft.h"
 #include "node/network/policies/groups.h"
@@ -44,5 +43,3 @@ void policy_text_rules(const struct policy_text *t, const struct policy_spec *sp
 void policy_set_name(unsigned generation, const struct group *g, bool six, char out[NFT_NAME_MAX]);
 void policy_chain_name(unsigned generation, enum policy_direction d, unsigned number,
                        char out[NFT_NAME_MAX]);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds the items that make a program reject a configuration, by bisection. The program is run on ever smaller groups
  * of items, so no knowledge of its validation rules is needed. This code does no I/O itself. */
-#ifndef LOGSHIP_NODE_NETWORK_REPORT_CULPRITS_H
-#define LOGSHIP_NODE_NETWORK_REPORT_CULPRITS_H
+#pragma once
 
 #include "base/error.h"
 
@@ -18,5 +17,3 @@ struct culprit_search {
 /* Searches `count` items. It calls `accepts` once if all items are good, and at most about 2 log2(count) more times for
  * each bad one. If the program also rejects a configuration without any items, it fails and blames nothing. */
 int culprits_find(struct culprit_search *s, size_t count, struct error *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* A notice says which part of an API object this node does not serve, and why. This file collects notices in lists, and
  * does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_REPORT_NOTICES_H
-#define LOGSHIP_NODE_NETWORK_REPORT_NOTICES_H
+#pragma once
 
 #include "node/network/view/view_object.h"
 
@@ -36,5 +35,3 @@ void notices_add(struct notices *all, enum notice_type type, const struct view_o
 void notices_append(struct notices *all, const struct notices *more);
 /* Frees the notices. The list can be used again afterwards. */
 void notices_free(struct notices *all);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reports the Ingresses, Gateway API objects and NetworkPolicies that this node cannot serve. They appear in the log,
  * in an Event for each object, and in the message of a Node condition, which `logship status` shows. */
-#ifndef LOGSHIP_NODE_NETWORK_REPORT_REPORTER_H
-#define LOGSHIP_NODE_NETWORK_REPORT_REPORTER_H
+#pragma once
 
 #include "node/network/report/notices.h"
 
@@ -23,5 +22,3 @@ void reporter_set(struct reporter *r, enum report_source source, const struct no
 
 /* Appends the message for the Node condition, or nothing if everything is served. Any thread may call it. */
 void reporter_put_summary(struct reporter *r, struct buf *out);
-
-#endif

@@ -3,8 +3,7 @@
  * A node on the same subnet gets a direct route. Other nodes are reached through a VXLAN device, which encapsulates the
  * pods' packets. The device uses neither flooding nor learning, because each node's MAC address and VXLAN network
  * identifier (VNI) are derived from its first pod CIDR. */
-#ifndef LOGSHIP_NODE_NETWORK_ROUTES_PEERS_H
-#define LOGSHIP_NODE_NETWORK_ROUTES_PEERS_H
+#pragma once
 
 #include "base/buf.h"
 #include "node/network/view/self.h"
@@ -50,5 +49,3 @@ void routes_parse(struct str listing, const struct network_self *self, struct pe
 void routes_change(const struct peer_routes *wanted, const struct peer_routes *made,
                    const struct peer_routes *listed, const struct network_self *self,
                    struct buf *ip, struct buf *bridge);
-
-#endif

@@ -3,8 +3,7 @@
  * The routes carry a protocol number and a node-specific metric (node/host/pod_network/pod_device.h), so that an agent
  * can find the routes that an earlier one left behind. Routes that disappear, for example because an interface goes
  * down, are restored within seconds. */
-#ifndef LOGSHIP_NODE_NETWORK_ROUTES_ROUTES_H
-#define LOGSHIP_NODE_NETWORK_ROUTES_ROUTES_H
+#pragma once
 
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
@@ -21,5 +20,3 @@ void routes_close(struct routes *r);
 
 /* Removes a stopped node's routes, its VXLAN device and the device's firewall rules. The call blocks. */
 void routes_remove(const struct network_self *self);
-
-#endif

@@ -1,8 +1,7 @@
 /* Manages the VXLAN device for pod traffic between nodes, and its nftables rules. VXLAN (port 8472) does not
  * authenticate senders, so one rule accepts its packets only from the addresses of nodes. Another clamps the TCP MSS to
  * the tunnel's MTU. The functions block. */
-#ifndef LOGSHIP_NODE_NETWORK_ROUTES_TUNNEL_H
-#define LOGSHIP_NODE_NETWORK_ROUTES_TUNNEL_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/routes/peers.h"
@@ -19,5 +18,3 @@ size_t own_links(struct own_link **out);
 /* Appends the tunnel's rules as input for nft. It does no I/O. */
 void tunnel_rules(const struct network_self *self, const struct peer_routes *routes,
                   struct buf *out);
-
-#endif

@@ -4,8 +4,7 @@
  * machine that has no default route could not reach Services. The rest of the Service CIDR gets no route, because hosts
  * on the surrounding network may have addresses in it. The routes outlive the agent, and are removed with the device.
  * The functions block, but only while the kernel is processing a request. */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_CLUSTER_IP_ROUTES_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_CLUSTER_IP_ROUTES_H
+#pragma once
 
 #include "node/network/view/self.h"
 
@@ -25,5 +24,3 @@ void cluster_ip_routes_write(struct cluster_ip_routes *r);
 /* Reads the device's routes from the kernel, adds the missing ones and then removes the unwanted ones, including the
  * route for the whole Service CIDR that older versions installed. Failures are logged. */
 void cluster_ip_routes_repair(struct cluster_ip_routes *r);
-
-#endif

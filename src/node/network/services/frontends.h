@@ -4,8 +4,7 @@
  *
  *   frontends.c  decides which Service owns each frontend, and what its desired state is
  *   elements.c   computes the few element changes that take the kernel to the desired state */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_FRONTENDS_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_FRONTENDS_H
+#pragma once
 
 #include "base/list.h"
 #include "base/map.h"
@@ -116,5 +115,3 @@ void frontends_release_self(struct frontends *f, struct frontend_writer *w);
 void frontend_free_slots(struct frontend *frontend);
 void ranges_write(struct range_list *have, const struct range_list *want, enum service_set set,
                   struct frontend_writer *w);
-
-#endif

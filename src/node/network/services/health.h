@@ -4,8 +4,7 @@
  *
  * Anyone can connect to these ports of the root agent, so requests are not parsed. The response is the same for every
  * request, except that it has no body if the first five bytes are "HEAD ". All further bytes are discarded. */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_HEALTH_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_HEALTH_H
+#pragma once
 
 #include "base/map.h"
 #include "node/network/view/view.h"
@@ -27,5 +26,3 @@ void health_init(struct health *h, uv_loop_t *loop, struct view *view);
 void health_put(struct health *h, const struct view_service *s);
 /* Stops all servers. The loop must keep running for their connections to close. */
 void health_close(struct health *h);
-
-#endif

@@ -1,7 +1,6 @@
 /* Computes the desired state (the plan) for the addresses of one Service port: which endpoints receive the connections,
  * and who may connect. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_PLAN_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_PLAN_H
+#pragma once
 
 #include "node/network/services/ranges.h"
 #include "node/network/services/targets.h"
@@ -39,5 +38,3 @@ struct frontend_plan *plan_master(uint16_t port);
 struct frontend_plan *plan_ref(struct frontend_plan *p);
 void plan_unref(struct frontend_plan *p);
 bool plan_has(const struct frontend_plan *p, const struct target *target);
-
-#endif

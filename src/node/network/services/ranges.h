@@ -1,6 +1,5 @@
 /* Lists of CIDRs without overlaps, as nftables interval sets require. Nothing here does I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_RANGES_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_RANGES_H
+#pragma once
 
 #include "proto/scalar/address.h"
 
@@ -13,5 +12,3 @@ void ranges_add(struct range_list *l, struct ip_range range);
 /* Sorts the list, and removes ranges that are contained in others. */
 void ranges_normalize(struct range_list *l);
 int range_compare(const void *a, const void *b); /* A qsort comparator for struct ip_range. */
-
-#endif

@@ -14,8 +14,7 @@
  *   stickyF     implements session affinity, by first looking up the client's last endpoint in the map lastF.
  *   keepF-T     records the chosen endpoint in the map lastF for T seconds.
  *   refuse      rejects connections to ports without endpoints. */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_RULESET_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_RULESET_H
+#pragma once
 
 #include "base/buf.h"
 #include "node/network/netfilter/nft.h"
@@ -80,5 +79,3 @@ void ruleset_write_more(struct ruleset *f, const char *table, struct buf *out);
 /* Returns the next session affinity timeout, in seconds, whose chain has been written but still needs its rule, or 0 if
  * there is none. Each timeout is returned only once, so the caller must add the rule (nft_remember). */
 uint32_t ruleset_next_time(struct ruleset *f);
-
-#endif

@@ -14,8 +14,7 @@
  *   stale.c              moves clients off endpoints that have been removed
  *   health.c             runs the HTTP servers that tell load balancers whether this node has endpoints
  *   services.c           coordinates all of these on the network thread */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_SERVICES_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_SERVICES_H
+#pragma once
 
 #include "base/error.h"
 #include "node/network/view/self.h"
@@ -37,5 +36,3 @@ void services_close(struct services *s);
 
 /* Removes a stopped node's Service rules from this machine. The call blocks. */
 void services_remove(const char *device);
-
-#endif

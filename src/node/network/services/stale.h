@@ -1,8 +1,7 @@
 /* Moves clients off Service endpoints that have been removed. New TCP connections consult the maps anyway, but two
  * kinds of clients would stay on the old endpoint: UDP clients that keep sending from the same port, and clients with
  * session affinity. The functions block briefly. */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_STALE_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_STALE_H
+#pragma once
 
 #include "node/network/netfilter/nft.h"
 #include "node/network/services/frontends.h"
@@ -14,5 +13,3 @@ int stale_affinity_forget(const struct frontends *f, struct nft *n, const char *
  * it. */
 int stale_affinity_copy(const struct frontends *f, struct nft *n, const char *from,
                         struct nft_changes *to, struct error *err);
-
-#endif

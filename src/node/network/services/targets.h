@@ -1,6 +1,5 @@
 /* Selects the endpoints that receive the connections to a Service port. It does no I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_SERVICES_TARGETS_H
-#define LOGSHIP_NODE_NETWORK_SERVICES_TARGETS_H
+#pragma once
 
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
@@ -45,5 +44,3 @@ bool targets_contain(const struct targets *t, const struct target *target);
 
 /* Returns the number of the Service's ready endpoints on this machine. */
 unsigned targets_count_here(struct view *v, const struct view_service *s);
-
-#endif

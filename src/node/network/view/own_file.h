@@ -1,7 +1,6 @@
 /* Reads and writes DIR/network/own. This file stores the node's pod CIDRs and address, and the cluster's Service and
  * pod CIDRs. They are needed to start while the masters are down, and to remove the node. */
-#ifndef LOGSHIP_NODE_NETWORK_VIEW_OWN_FILE_H
-#define LOGSHIP_NODE_NETWORK_VIEW_OWN_FILE_H
+#pragma once
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
@@ -19,5 +18,3 @@ struct own_file {
  * unknown. */
 void own_file_read(const char *dir, struct own_file *out);
 int own_file_write(const char *dir, const struct own_file *own, struct error *err);
-
-#endif

@@ -1,5 +1,4 @@
-#ifndef LOGSHIP_NODE_NETWORK_VIEW_SELF_H
-#define LOGSHIP_NODE_NETWORK_VIEW_SELF_H
+#pragma once
 
 #include "base/str.h"
 #include "proto/scalar/address.h"
@@ -22,5 +21,3 @@ struct network_self {
     const char *device;
     unsigned mtu; /* The value of --mtu, or 0 if it was not given. */
 };
-
-#endif

@@ -8,8 +8,7 @@
  *
  * The view has two parts, because nodes request pods only while policies exist. Each part starts with a full sync
  * (view_begin_sync, view_put for each record, view_end_sync) and then receives incremental changes. */
-#ifndef LOGSHIP_NODE_NETWORK_VIEW_VIEW_H
-#define LOGSHIP_NODE_NETWORK_VIEW_VIEW_H
+#pragma once
 
 #include "base/list.h"
 #include "base/map.h"
@@ -211,5 +210,3 @@ struct view_class *view_find_class(struct view *v, struct str name);
  * NETWORK_GRANT. */
 struct view_gateway *view_next_gateway(const struct view *v, enum network_type type, size_t *i);
 struct view_gateway *view_find_gateway_class(struct view *v, struct str name);
-
-#endif

@@ -1,6 +1,5 @@
 /* Declarations shared by the files that implement the view (view.h). */
-#ifndef LOGSHIP_NODE_NETWORK_VIEW_VIEW_INTERNAL_H
-#define LOGSHIP_NODE_NETWORK_VIEW_VIEW_INTERNAL_H
+#pragma once
 
 #include "node/network/view/view.h"
 
@@ -38,5 +37,3 @@ void view_service_clear(struct view_service *s);
 void view_slice_clear(struct view_slice *s);
 void view_pod_clear(struct view *v, struct view_pod *p);
 void view_node_clear(struct view_node *n);
-
-#endif

@@ -1,7 +1,6 @@
 /* Identifies the API object behind an entry of the view. The identity is a copy, so it stays valid after the entry has
  * been freed. Nothing here does I/O. */
-#ifndef LOGSHIP_NODE_NETWORK_VIEW_VIEW_OBJECT_H
-#define LOGSHIP_NODE_NETWORK_VIEW_VIEW_OBJECT_H
+#pragma once
 
 #include "node/network/view/view.h"
 
@@ -21,5 +20,3 @@ bool view_object_same(const struct view_object *a, const struct view_object *b);
 /* Returns a negative number if `a` is older than `b`. Objects whose age is unknown or equal are ordered by namespace
  * and name. */
 int view_object_compare_age(const struct view_object *a, const struct view_object *b);
-
-#endif

@@ -1,7 +1,6 @@
 /* A node with real drivers (tests/support/csi_driver) and short times. The masters' API is a map of objects, which takes the
  * place of the node's real client. JSON is written with single quotes. */
-#ifndef LOGSHIP_TESTS_NODE_CSI_CSI_FIXTURE_H
-#define LOGSHIP_TESTS_NODE_CSI_CSI_FIXTURE_H
+#pragma once
 
 #include "base/clock.h"
 #include "kube/patch/patch.h"
@@ -294,5 +293,3 @@ static inline int node_close(void **state)
     return 0;
 }
 #define node_test(name) cmocka_unit_test_setup_teardown(name, node_open, node_close)
-
-#endif

@@ -1,6 +1,5 @@
 /* A volume of the test driver, and pods that use it. */
-#ifndef LOGSHIP_TESTS_NODE_CSI_CSI_VOLUME_FIXTURE_H
-#define LOGSHIP_TESTS_NODE_CSI_CSI_VOLUME_FIXTURE_H
+#pragma once
 
 #include "base/clock.h"
 #include "node/csi/csi_fixture.h"
@@ -117,5 +116,3 @@ static inline void expect_clean(void)
     eventually(!is_in_use());
     expect_text(text("%s/store/volumes/data/data/file", node.dir), "data");
 }
-
-#endif

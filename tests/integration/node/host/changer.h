@@ -1,8 +1,7 @@
 /* A directory that a thread changes all the time, as a container could do with its volume: it makes,
  * moves and replaces directories and links, some of which lead out. DIR/volume is the volume, and
  * DIR/outside must never be reached. */
-#ifndef LOGSHIP_TESTS_NODE_HOST_CHANGER_H
-#define LOGSHIP_TESTS_NODE_HOST_CHANGER_H
+#pragma once
 
 #include "node/host/tree_walk.h"
 
@@ -134,5 +133,3 @@ static inline void changer_remove(struct changer *c)
     close(c->top);
     assert_int_equal(tree_erase(c->dir, NULL), 0);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* The agent starts its DNS process by running its own program again. A test that runs the agent's code includes this
  * file, so that the test program then does what `logship node dns` does. */
-#ifndef LOGSHIP_TESTS_NODE_NETWORK_DNS_PROGRAM_H
-#define LOGSHIP_TESTS_NODE_NETWORK_DNS_PROGRAM_H
+#pragma once
 
 #include "node/network/dns/dns_process.h"
 
@@ -16,5 +15,3 @@ __attribute__((constructor)) static void become_dns_process(int argc, char **arg
     signal(SIGPIPE, SIG_IGN);
     if (sodium_init() >= 0) dns_process_run();
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* A machine in network namespaces: a node, its pods, and an outsider in the node's network. Needs root.
  * A socket belongs to the namespace in which it was made, so one thread plays all of them. The calling
  * thread is in the node's namespace. */
-#ifndef LOGSHIP_TESTS_NODE_NETWORK_NAMESPACES_H
-#define LOGSHIP_TESTS_NODE_NETWORK_NAMESPACES_H
+#pragma once
 
 #include "base/clock.h"
 #include "base/mem.h"
@@ -211,5 +210,3 @@ static inline int servers_reached(const int *servers, unsigned count, int type, 
     }
     return -1;
 }
-
-#endif

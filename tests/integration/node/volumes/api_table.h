@@ -1,7 +1,6 @@
 /* The masters' API as a table of answers, for tests of what volumes need of it. It takes the place of
  * the node's real client. */
-#ifndef LOGSHIP_TESTS_NODE_VOLUMES_API_TABLE_H
-#define LOGSHIP_TESTS_NODE_VOLUMES_API_TABLE_H
+#pragma once
 
 #include "node/api/node_api.h"
 #include "node/volumes/volumes_fixture.h"
@@ -72,5 +71,3 @@ static inline void expect_failure(struct fixture *s, const char *text)
     "\"spec\":{\"claimRef\":{\"uid\":\"u1\"},\"persistentVolumeReclaimPolicy\":\"Delete\","        \
     "\"local\":{\"path\":\"" dir "\"}},"                                                           \
     "\"status\":{\"phase\":\"" phase "\"}}"
-
-#endif

@@ -1,6 +1,5 @@
 /* A pod with its volumes in a directory of its own, for tests. */
-#ifndef LOGSHIP_TESTS_NODE_VOLUMES_VOLUMES_FIXTURE_H
-#define LOGSHIP_TESTS_NODE_VOLUMES_VOLUMES_FIXTURE_H
+#pragma once
 
 #include "base/files.h"
 #include "base/mem.h"
@@ -124,5 +123,3 @@ static inline bool may_mount(void)
 }
 #define need_mounts()                                                                              \
     if (!may_mount()) skip()
-
-#endif

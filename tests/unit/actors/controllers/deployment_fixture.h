@@ -1,6 +1,5 @@
 /* For tests of the controller of Deployments. */
-#ifndef LOGSHIP_TESTS_ACTORS_CONTROLLERS_DEPLOYMENT_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_CONTROLLERS_DEPLOYMENT_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 #include "kube/defaults/defaults.h"
@@ -94,5 +93,3 @@ static inline bool has_event(struct fixture *s, const char *reason, const char *
     }
     return false;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Templates of small objects, for tests that need many objects of many kinds. */
-#ifndef LOGSHIP_TESTS_ACTORS_CONTROLLERS_NUMBERED_OBJECTS_H
-#define LOGSHIP_TESTS_ACTORS_CONTROLLERS_NUMBERED_OBJECTS_H
+#pragma once
 
 #include "actors/fixture.h"
 
@@ -93,5 +92,3 @@ static inline void settle(struct fixture *s)
     fixture_advance(s, 200);
     fixture_settle(s);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Nodes that are connected to a leader by an edge, which keeps the messages to them. */
-#ifndef LOGSHIP_TESTS_ACTORS_REMOTE_NODES_REMOTES_FIXTURE_H
-#define LOGSHIP_TESTS_ACTORS_REMOTE_NODES_REMOTES_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 #include "actors/remote_nodes/remotes.h"
@@ -125,5 +124,3 @@ static inline void makes_pod(struct remotes_fixture *p, const char *name, const 
                    name, node, more);
     fixture_create(p->s, kind_pod, text);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* A certificate request for CN=x with a valid signature, as spec.request holds it. */
-#ifndef LOGSHIP_TESTS_API_AUTH_SIGNING_REQUEST_H
-#define LOGSHIP_TESTS_API_AUTH_SIGNING_REQUEST_H
+#pragma once
 
 #define SIGNING_REQUEST                                                                            \
     "LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlHTE1EOENBUUF3RERFS01BZ0dBMVVFQXd3QmVE"     \
@@ -8,5 +7,3 @@
     "REsyVndBMEVBUUN6dTNYenAwUVpERjNLczlJTDFEMXpGCmZScXBMbFg2TW1jNDhJSjRUOXJTTGpOWDJhZzFVQ004"     \
     "c1JLZG9zQ3RaWG9yMVNlbkc3d0JGUUVDTjl2UkN3PT0KLS0tLS1FTkQgQ0VSVElGSUNBVEUgUkVRVUVTVC0tLS0t"     \
     "Cg=="
-
-#endif

@@ -1,6 +1,5 @@
 /* A node's server for tests of what masters ask nodes for: each test says how it answers. */
-#ifndef LOGSHIP_TESTS_API_CONNECT_FAKE_NODE_H
-#define LOGSHIP_TESTS_API_CONNECT_FAKE_NODE_H
+#pragma once
 
 #include "api/local_http.h"
 
@@ -127,5 +126,3 @@ static inline void set_status(struct local_cluster *c, const char *pod, const ch
 }
 
 #define NODE_TEST(name) cmocka_unit_test_setup_teardown(name, node_setup, node_teardown)
-
-#endif

@@ -1,6 +1,5 @@
 /* Pods that speak TLS behind a Service, and the node through which masters reach them. */
-#ifndef LOGSHIP_TESTS_API_CONNECT_SERVICE_FIXTURE_H
-#define LOGSHIP_TESTS_API_CONNECT_SERVICE_FIXTURE_H
+#pragma once
 
 #include "api/connect/fake_node.h"
 
@@ -116,5 +115,3 @@ static inline void make_service(struct local_cluster *c, const char *subsets)
     request(c, "POST", "/api/v1/namespaces/default/endpoints", body);
     assert_int_equal(last_response->status, 201);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* What the tests of backups share: the log of a small cluster, with a state that can be checked. */
-#ifndef LOGSHIP_TESTS_HISTORY_BACKUP_BACKUP_FIXTURE_H
-#define LOGSHIP_TESTS_HISTORY_BACKUP_BACKUP_FIXTURE_H
+#pragma once
 
 #include "store/scratch.h"
 
@@ -150,5 +149,3 @@ __attribute__((unused)) static int fixture_state(struct scratch *t, const char *
     store_close(s);
     return rc;
 }
-
-#endif

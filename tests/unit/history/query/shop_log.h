@@ -1,6 +1,5 @@
 /* The log of a shop, which a test writes change by change, each at a time of its own; and questions about it. */
-#ifndef LOGSHIP_TESTS_HISTORY_QUERY_SHOP_LOG_H
-#define LOGSHIP_TESTS_HISTORY_QUERY_SHOP_LOG_H
+#pragma once
 
 #include "store/scratch.h"
 
@@ -116,5 +115,3 @@ static inline void expect(const char *json, const char *text, bool wanted)
     if ((strstr(json, text) != NULL) != wanted)
         fail_msg("%s '%s' in\n%s", wanted ? "no" : "unwanted", text, json);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* A log that a test writes event by event, all in the namespace default, and questions about it. */
-#ifndef LOGSHIP_TESTS_HISTORY_QUERY_WRITTEN_LOG_H
-#define LOGSHIP_TESTS_HISTORY_QUERY_WRITTEN_LOG_H
+#pragma once
 
 #include "store/scratch.h"
 
@@ -98,5 +97,3 @@ static inline void written_log_free(struct written_log *l)
 {
     buf_free(&l->answer);
 }
-
-#endif

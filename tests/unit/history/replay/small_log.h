@@ -1,6 +1,5 @@
 /* A log with known content, for tests of replays. */
-#ifndef LOGSHIP_TESTS_HISTORY_REPLAY_SMALL_LOG_H
-#define LOGSHIP_TESTS_HISTORY_REPLAY_SMALL_LOG_H
+#pragma once
 
 #include "store/scratch.h"
 
@@ -46,5 +45,3 @@ static void write_log(struct scratch *t, unsigned n)
     assert_ok(t, store_hard_state_set(t->store, 1, 0, &t->err));
     for (unsigned i = 1; i <= n; i++) append_change(t, i, EVENT_CREATED, i);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* The view that the tests of sites start from. */
-#ifndef LOGSHIP_TESTS_HISTORY_SITES_SITE_FIXTURE_H
-#define LOGSHIP_TESTS_HISTORY_SITES_SITE_FIXTURE_H
+#pragma once
 
 #include "history/backup/backup_fixture.h"
 
@@ -29,5 +28,3 @@ __attribute__((unused)) static void fixture_site_file(struct site_file *f, uint6
     site_view_add_founder(&f->view, FOUNDER_KEY, "w1:2380");
     site_view_add_founder(&f->view, FOUNDER_KEY + 1, "w2:2380");
 }
-
-#endif

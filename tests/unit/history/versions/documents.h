@@ -1,6 +1,5 @@
 /* Documents for the tests of this folder: written as YAML, or a random pod that changes one field at a time. */
-#ifndef LOGSHIP_TESTS_HISTORY_VERSIONS_DOCUMENTS_H
-#define LOGSHIP_TESTS_HISTORY_VERSIONS_DOCUMENTS_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -74,5 +73,3 @@ static inline void slot_path(int slot, char path[80])
     else
         snprintf(path, 80, "spec.containers[name=c].env[name=e%d].value", slot);
 }
-
-#endif

@@ -4,8 +4,7 @@
  * Two forms are known, by their first column:
  * - "group" has a schema (OpenAPI v3), an object, and what Kubernetes answers: cases.tsv is such a table.
  * - "file" is the CEL specification's own form, without schemas. */
-#ifndef LOGSHIP_TESTS_KUBE_CEL_TABLE_H
-#define LOGSHIP_TESTS_KUBE_CEL_TABLE_H
+#pragma once
 
 #include "kube/cel/cel.h"
 
@@ -29,5 +28,3 @@ void table_compare(struct cel_run *run, struct cel_value found, struct str expec
 const struct cel_type *table_type(struct arena *memory, struct str *text);
 struct mp table_json(struct arena *memory, struct str text);
 void table_show(struct cel_value v, struct buf *out);
-
-#endif

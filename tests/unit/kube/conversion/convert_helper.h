@@ -1,6 +1,5 @@
 /* For tests of conversions between a version and the stored form. */
-#ifndef LOGSHIP_TESTS_KUBE_CONVERSION_CONVERT_HELPER_H
-#define LOGSHIP_TESTS_KUBE_CONVERSION_CONVERT_HELPER_H
+#pragma once
 
 #include "kube/conversion/convert.h"
 #include "proto/document_helper.h"
@@ -55,5 +54,3 @@ static inline void assert_both_ways(const char *api_version, const char *kind, c
     assert_stored(api_version, kind, shown, stored);
     assert_shown(api_version, kind, stored, shown);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads OpenAPI documents in tests. */
-#ifndef LOGSHIP_TESTS_KUBE_OPENAPI_OPENAPI_HELPER_H
-#define LOGSHIP_TESTS_KUBE_OPENAPI_OPENAPI_HELPER_H
+#pragma once
 
 #include "base/map.h"
 #include "base/mem.h"
@@ -60,5 +59,3 @@ static inline struct mp find_by(struct mp list, const char *key, const char *tex
         if (mp_is(mp_get(it.value, key), text)) return it.value;
     return (struct mp){0};
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Short forms of schemas for tests. */
-#ifndef LOGSHIP_TESTS_KUBE_STRUCTURAL_STRUCTURAL_HELPER_H
-#define LOGSHIP_TESTS_KUBE_STRUCTURAL_STRUCTURAL_HELPER_H
+#pragma once
 
 #include "kube/structural/regex.h"
 #include "kube/validation/rules/rules_crd_schema.h"
@@ -10,5 +9,3 @@
 /* A schema of objects with these properties, or with only the property a. */
 #define OBJECT(properties) "{'type':'object','properties':{" properties "}}"
 #define OF_A(schema)       OBJECT("'a':{" schema "}")
-
-#endif

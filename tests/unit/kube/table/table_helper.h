@@ -1,6 +1,5 @@
 /* Compares the row of an object with the expected cells. */
-#ifndef LOGSHIP_TESTS_KUBE_TABLE_TABLE_HELPER_H
-#define LOGSHIP_TESTS_KUBE_TABLE_TABLE_HELPER_H
+#pragma once
 
 #include "kube/table/table.h"
 #include "proto/document_helper.h"
@@ -42,5 +41,3 @@ static inline int schema_setup(void **state)
     schema_init();
     return 0;
 }
-
-#endif

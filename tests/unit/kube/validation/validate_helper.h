@@ -1,6 +1,5 @@
 /* Validates documents and compares their causes. */
-#ifndef LOGSHIP_TESTS_KUBE_VALIDATION_VALIDATE_HELPER_H
-#define LOGSHIP_TESTS_KUBE_VALIDATION_VALIDATE_HELPER_H
+#pragma once
 
 #include "kube/defaults/defaults.h"
 #include "kube/validation/validate.h"
@@ -65,5 +64,3 @@ static inline int setup(void **state)
     schema_init();
     return 0;
 }
-
-#endif

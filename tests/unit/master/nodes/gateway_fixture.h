@@ -1,7 +1,6 @@
 /* For tests of the gateway for nodes: a gateway with a core that the test runs step by step, and a node that
  * connects to it over TLS. */
-#ifndef LOGSHIP_TESTS_MASTER_NODES_GATEWAY_FIXTURE_H
-#define LOGSHIP_TESTS_MASTER_NODES_GATEWAY_FIXTURE_H
+#pragma once
 
 #include "actors/fixture.h"
 
@@ -287,5 +286,3 @@ static inline void node_hello(struct door *d, const struct node_message *m)
         uv_timer_stop(&(d)->limit);                                                                \
         assert_true(condition);                                                                    \
     } while (0)
-
-#endif

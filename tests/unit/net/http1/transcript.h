@@ -1,6 +1,5 @@
 /* Parses a message and writes down all that the parser reports, so that runs can be compared. */
-#ifndef LOGSHIP_TESTS_NET_HTTP1_TRANSCRIPT_H
-#define LOGSHIP_TESTS_NET_HTTP1_TRANSCRIPT_H
+#pragma once
 
 #include "base/buf.h"
 #include "base/mem.h"
@@ -74,5 +73,3 @@ static inline enum http1_result transcript_write(enum http1_kind kind, struct st
     if (t.parser.result == HTTP1_COMPLETE) buf_printf(text, " %s %zu", fate, input.n - at);
     return t.parser.result;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* A server for tests: "/hold" is left to the test, "/stream" starts a stream, "/raw" becomes a raw
  * connection, and other requests are echoed. */
-#ifndef LOGSHIP_TESTS_NET_HTTP_SERVER_HTTP_HELPER_H
-#define LOGSHIP_TESTS_NET_HTTP_SERVER_HTTP_HELPER_H
+#pragma once
 
 #include "net/fixture.h"
 
@@ -141,5 +140,3 @@ static inline void expect_text(const struct buf *received, const char *text)
 }
 
 #define H "HTTP/1.1\r\nHost: h\r\n"
-
-#endif

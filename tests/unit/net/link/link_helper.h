@@ -1,6 +1,5 @@
 /* Both ends of a link on one loop, and what each receives. */
-#ifndef LOGSHIP_TESTS_NET_LINK_LINK_HELPER_H
-#define LOGSHIP_TESTS_NET_LINK_LINK_HELPER_H
+#pragma once
 
 #include "net/fixture.h"
 
@@ -103,5 +102,3 @@ static inline void fixture_end(struct fixture *s)
     buf_free(&s->server.received);
     buf_free(&s->client.received);
 }
-
-#endif

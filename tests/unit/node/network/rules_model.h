@@ -1,7 +1,6 @@
 /* The sets and maps of the kernel as they must be after each transaction, and a text of them that two
  * ways to the same services have in common. */
-#ifndef LOGSHIP_TESTS_NODE_NETWORK_RULES_MODEL_H
-#define LOGSHIP_TESTS_NODE_NETWORK_RULES_MODEL_H
+#pragma once
 
 #include "node/network/services/frontends.h"
 #include "node/network/view_helper.h"
@@ -193,5 +192,3 @@ static inline char *model_targets(const struct rules_model *m, enum frontend_pat
     mem_free(texts);
     return buf_detach(&b);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* A view that is filled from objects written as JSON with ' in place of ". */
-#ifndef LOGSHIP_TESTS_NODE_NETWORK_VIEW_HELPER_H
-#define LOGSHIP_TESTS_NODE_NETWORK_VIEW_HELPER_H
+#pragma once
 
 #include "base/mem.h"
 #include "node/network/view/view.h"
@@ -74,5 +73,3 @@ static inline void view_tell_revision(struct view *v, uint64_t revision)
     view_end_sync(v, VIEW_CLUSTER, revision);
     view_settle(v);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* A record with a member of every type, for the tests and the fuzzer of layouts. */
-#ifndef LOGSHIP_TESTS_PROTO_RECORD_SAMPLE_RECORD_H
-#define LOGSHIP_TESTS_PROTO_RECORD_SAMPLE_RECORD_H
+#pragma once
 
 #include "proto/record/layout.h"
 
@@ -40,5 +39,3 @@ static const struct record_layout sample_layout = LAYOUT_MAP(
     MEMBER_BINARY(sample, binary, "binary", .optional = true), MEMBER_BYTES(sample, bytes, "bytes"),
     MEMBER_STRUCT(sample, one, &sample_part_layout, "one"),
     MEMBER_STRUCTS(sample, parts, part_count, &sample_part_layout, "parts"));
-
-#endif

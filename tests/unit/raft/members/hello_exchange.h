@@ -1,7 +1,6 @@
 /* Hellos between the masters of a test cluster: its network has no connections that would exchange
  * them. */
-#ifndef LOGSHIP_TESTS_RAFT_MEMBERS_HELLO_EXCHANGE_H
-#define LOGSHIP_TESTS_RAFT_MEMBERS_HELLO_EXCHANGE_H
+#pragma once
 
 #include "raft/cluster.h"
 
@@ -32,5 +31,3 @@ static inline bool hello_ends_receiver(struct master *from, struct master *to)
     waitpid(child, &status, 0);
     return WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT;
 }
-
-#endif

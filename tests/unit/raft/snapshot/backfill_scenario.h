@@ -1,6 +1,5 @@
 /* A follower that is left so far behind that it gets a keyframe, and its log afterwards. */
-#ifndef LOGSHIP_TESTS_RAFT_SNAPSHOT_BACKFILL_SCENARIO_H
-#define LOGSHIP_TESTS_RAFT_SNAPSHOT_BACKFILL_SCENARIO_H
+#pragma once
 
 #include "raft/cluster.h"
 
@@ -61,5 +60,3 @@ static inline void backfill_wait_stored(struct cluster *c, struct master *behind
     while (behind->q->marks[MARK_backfill_stored] < pieces && c->world.now < end) cluster_run(c, 1);
     assert_true(behind->q->marks[MARK_backfill_stored] >= pieces);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* Applies the result of a mutation with the patchType ApplyConfiguration, such as Object{spec: Object.spec{replicas:
  * 3}}. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_CONFIGURATION_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_CONFIGURATION_H
+#pragma once
 
 #include "kube/apply/typed_view.h"
 #include "kube/cel/run.h"
@@ -15,5 +14,3 @@ int configuration_apply(struct cel_run *run, struct cel_value configuration, str
  * field `spec` of an Object must have the type Object.spec. On a mismatch, appends the reason to `wrong` and returns
  * E_INVALID. The value must be one that cel_write can write. */
 int configuration_check_names(struct cel_run *run, struct cel_value v, struct buf *wrong);
-
-#endif

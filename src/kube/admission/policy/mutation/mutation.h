@@ -3,8 +3,7 @@
  * A `JSONPatch` expression returns a list of operations. If a `test` operation among them fails, nothing changes. An
  * `ApplyConfiguration` expression returns the fields to set, which are merged into the object as in server-side apply.
  * It cannot set atomic lists, maps or objects, because any member that it left out would be lost. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_MUTATION_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_MUTATION_H
+#pragma once
 
 #include "base/error.h"
 #include "kube/admission/policy/policy.h"
@@ -28,5 +27,3 @@ struct mutation_target {
 void mutation_apply(const struct policy *p, const struct policy_binding *b,
                     const struct policy_input *in, const struct mutation_target *target,
                     struct buf *out, struct policy_result *result);
-
-#endif

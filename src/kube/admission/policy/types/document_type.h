@@ -1,6 +1,5 @@
 /* Converts the schema types of API kinds (proto/schema) into the CEL types that expressions see. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_TYPES_DOCUMENT_TYPE_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_TYPES_DOCUMENT_TYPE_H
+#pragma once
 
 #include "base/map.h"
 #include "kube/cel/type.h"
@@ -14,5 +13,3 @@ struct document_types {
 
 /* Returns the CEL type for a schema type. The result is valid as long as both all->memory and `type` exist. */
 const struct cel_type *document_type(struct document_types *all, const struct type *type);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Expressions are compiled for objects of any kind, so a wrong field name normally shows up only at run time. This
  * check finds it in advance and reports it in the policy's status. It never blocks a request. */
-#ifndef LOGSHIP_KUBE_ADMISSION_POLICY_TYPES_TYPE_CHECK_H
-#define LOGSHIP_KUBE_ADMISSION_POLICY_TYPES_TYPE_CHECK_H
+#pragma once
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
@@ -19,5 +18,3 @@ struct type_check_kinds {
 
 /* Checks the policy with this spec, and appends the value of its status.typeChecking. */
 void type_check(struct mp spec, const struct type_check_kinds *custom, struct buf *out);
-
-#endif

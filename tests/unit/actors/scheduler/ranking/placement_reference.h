@@ -1,7 +1,6 @@
 /* The order of preference among nodes, written directly from its definition in the manual. Tests compare the placer's
  * choices with it. */
-#ifndef LOGSHIP_TESTS_ACTORS_SCHEDULER_RANKING_PLACEMENT_REFERENCE_H
-#define LOGSHIP_TESTS_ACTORS_SCHEDULER_RANKING_PLACEMENT_REFERENCE_H
+#pragma once
 
 #include "actors/scheduler/ranking/shared_search.h"
 #include "actors/scheduler_fixture.h"
@@ -72,5 +71,3 @@ static inline int64_t shared_choice(struct placer *p, const struct pod_view *pod
     assert_true(shared_search(r, pod, &s));
     return s.best.index;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* Where a pod may run beside other pods, and where it likes to, written down plainly from
  * Kubernetes' definitions: every question passes over all nodes and all pods. */
-#ifndef LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_REFERENCE_H
-#define LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_REFERENCE_H
+#pragma once
 
 #include "actors/scheduler/ranking/placement_reference.h"
 #include "kube/selector/affinity.h"
@@ -333,5 +332,3 @@ static inline int64_t ref_best(const struct ref_world *w, struct placer *p, stru
     }
     return found;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* A request for tests of policies and match conditions. */
-#ifndef LOGSHIP_TESTS_KUBE_ADMISSION_POLICY_POLICY_HELPER_H
-#define LOGSHIP_TESTS_KUBE_ADMISSION_POLICY_POLICY_HELPER_H
+#pragma once
 
 #include "kube/admission/policy/policy_input.h"
 #include "proto/document_helper.h"
@@ -55,5 +54,3 @@ static inline void request_free(struct request *r)
 {
     for (int i = 0; i < REQUEST_PARTS; i++) buf_free(&r->parts[i]);
 }
-
-#endif
