@@ -142,7 +142,12 @@ add_module(api module_actors module_net PkgConfig::ZLIB)
 add_module(node module_net module_actors PkgConfig::PROTOBUF_C PkgConfig::ZLIB PkgConfig::MNL)
 add_module(history module_api module_node module_raft)
 add_module(master module_history)
-add_module(cli module_master module_node)
+add_module(terminal module_history)
+add_module(client module_terminal)
+add_module(transfer module_client)
+add_module(setup module_transfer module_master)
+add_module(bench module_setup)
+add_module(cli module_bench)
 
 # Every configuration has this target, so that compile_commands.json lists its source file.
 add_library(visible_close OBJECT EXCLUDE_FROM_ALL tests/support/visible_close.c)

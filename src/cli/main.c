@@ -2,9 +2,9 @@
 
 #include "base/mem.h"
 #include "base/zone_files.h"
-#include "cli/options/options.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
+#include "terminal/options.h"
 #include "version.h"
 
 #include <signal.h>

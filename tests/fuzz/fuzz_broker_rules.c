@@ -1,7 +1,7 @@
 /* Input: a path on one line, and then the body of a call to the file broker. Whatever the rules let a master write
  * cannot become a program or the configuration of one. */
 #include "base/mem.h"
-#include "cli/access/access.h"
+#include "client/access.h"
 #include "master/broker/broker_rules.h"
 
 #include <assert.h>

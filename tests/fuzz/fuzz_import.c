@@ -1,9 +1,9 @@
 /* Input: a JSON array of objects, as a source cluster might send them to `logship import`. Whatever they contain, they
  * can be planned, and every request body is a valid document. */
-#include "cli/import/advice.h"
-#include "cli/import/body.h"
-#include "cli/import/choose.h"
-#include "cli/import/report.h"
+#include "transfer/import/advice.h"
+#include "transfer/import/body.h"
+#include "transfer/import/choose.h"
+#include "transfer/import/report.h"
 
 #include "base/mem.h"
 #include "proto/codec/json.h"

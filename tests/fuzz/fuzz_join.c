@@ -1,11 +1,11 @@
 /* Input: any of the texts that joining and changing keys read: a token, a file of options, a list of seal keys,
  * the masters' addresses, or keys and certificates in PEM form. What is read is the same when it is written and read
  * again. */
-#include "cli/machine/options_file.h"
 #include "master/keys/addresses.h"
 #include "master/keys/seal_key.h"
 #include "net/tls/key_list.h"
 #include "proto/node/join_token.h"
+#include "setup/machine/options_file.h"
 
 #include <assert.h>
 #include <stdint.h>

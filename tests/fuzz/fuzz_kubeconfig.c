@@ -1,7 +1,7 @@
 /* Input: a kubeconfig. Whatever it says, its texts can be used, and a choice of another context than
  * the current one gives that context or an error. */
-#include "cli/access/kubeconfig.h"
-#include "cli/access/session.h"
+#include "client/kubeconfig.h"
+#include "client/session.h"
 
 #include <assert.h>
 #include <stdint.h>

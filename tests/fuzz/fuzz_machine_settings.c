@@ -1,11 +1,11 @@
 /* Input: the text of a proxy variable, a reservation, a limit on process IDs or a shutdown period. A proxy's host
  * never includes its password, and the others stay within their limits. */
 #include "base/mem.h"
-#include "cli/machine/checks/check_rules.h"
 #include "net/http_client/http_proxy.h"
 #include "node/pod/pid_limits.h"
 #include "node/pod/reservation.h"
 #include "node/pod/shutdown_plan.h"
+#include "setup/machine/checks/check_rules.h"
 
 #include <assert.h>
 

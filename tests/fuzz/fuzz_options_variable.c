@@ -1,7 +1,7 @@
 /* Input: one line with the value of a proxy variable, and then a node's file of options. Setting the
  * variable leaves the options as they are, and adds one line that holds exactly this value. */
 #include "base/mem.h"
-#include "cli/machine/options_file.h"
+#include "setup/machine/options_file.h"
 
 #include <assert.h>
 

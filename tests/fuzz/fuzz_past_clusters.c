@@ -2,11 +2,11 @@
  * of the type `resource`. */
 #include "base/mem.h"
 #include "cli/past/clusters/merge.h"
-#include "cli/past/compare/comparable.h"
-#include "cli/past/compare/dependencies.h"
 #include "cli/past/text/comparison_text.h"
 #include "proto/codec/json.h"
 #include "proto/schema/schema.h"
+#include "transfer/compare/comparable.h"
+#include "transfer/compare/dependencies.h"
 
 #include <assert.h>
 

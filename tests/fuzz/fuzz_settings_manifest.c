@@ -1,6 +1,6 @@
 /* Input: a settings file. It is either refused with a message, or yields a document that can be shown. */
-#include "cli/settings/settings_manifest.h"
-#include "cli/settings/settings_text.h"
+#include "setup/settings/settings_manifest.h"
+#include "setup/settings/settings_text.h"
 
 #include <assert.h>
 

@@ -1,8 +1,8 @@
 /* Reads the input as a trace's node list and as its pod list. A file is either refused with a message, or results in
  * events that are in order and in objects that are well-formed. */
-#include "cli/bench/arrivals/arrival_objects.h"
-#include "cli/bench/arrivals/csv_arrivals.h"
-#include "cli/bench/arrivals/placement_quality.h"
+#include "bench/arrivals/arrival_objects.h"
+#include "bench/arrivals/csv_arrivals.h"
+#include "bench/arrivals/placement_quality.h"
 
 #include <assert.h>
 

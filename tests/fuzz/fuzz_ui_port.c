@@ -3,7 +3,7 @@
 #include "ports/machine.h"
 #include "ports/visit.h"
 
-#include "cli/ui/ui_server.h"
+#include "client/ui/ui_server.h"
 #include "net/http_server/http_server.h"
 
 enum { UI_PORT = 8001 };

@@ -1,6 +1,6 @@
 /* Input: a workload file, which is also used as a template. Every rejection has a message, a plan is consistent, and
  * every object that a template produces stays valid msgpack when it is adapted. */
-#include "cli/bench/workload/workload_objects.h"
+#include "bench/workload/workload_objects.h"
 #include "proto/schema/schema.h"
 
 #include <assert.h>

@@ -2,7 +2,7 @@
  * certificates. */
 #include "cli/commands/commands.h"
 
-#include "cli/machine/api_address.h"
+#include "setup/machine/api_address.h"
 
 #include <stdio.h>
 

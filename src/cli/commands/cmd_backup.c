@@ -3,15 +3,10 @@
 
 #include "base/files.h"
 #include "base/mem.h"
-#include "cli/access/credentials.h"
-#include "cli/access/session.h"
-#include "cli/cluster/cluster_dir.h"
-#include "cli/cluster/cluster_key.h"
-#include "cli/cluster/cluster_status.h"
 #include "cli/commands/backup_from_server.h"
 #include "cli/commands/log_source.h"
-#include "cli/machine/master_setup.h"
-#include "cli/past/text/local_time.h"
+#include "client/credentials.h"
+#include "client/session.h"
 #include "history/backup/backup_reader.h"
 #include "history/backup/backup_source.h"
 #include "history/backup/backup_writer.h"
@@ -19,6 +14,11 @@
 #include "history/replay/replay.h"
 #include "net/tls/tls.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/local/cluster_dir.h"
+#include "setup/local/cluster_key.h"
+#include "setup/local/cluster_status.h"
+#include "setup/machine/master_setup.h"
+#include "terminal/local_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

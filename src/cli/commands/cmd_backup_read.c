@@ -4,16 +4,16 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/backup/backups_call.h"
-#include "cli/backup/fetch_args.h"
-#include "cli/backup/restored_keys.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/local_time.h"
 #include "history/archive/archive_verify.h"
 #include "history/archive/listing.h"
 #include "master/backups/bundled_seal_keys.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/time_zone.h"
+#include "setup/backup/backups_call.h"
+#include "setup/backup/fetch_args.h"
+#include "setup/backup/restored_keys.h"
+#include "terminal/grid.h"
+#include "terminal/local_time.h"
 
 #include <stdio.h>
 

@@ -5,12 +5,12 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
-#include "cli/backup/fetch_args.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/rehearsal.h"
 #include "master/backups/bundled_seal_keys.h"
 #include "master/members/key_check.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/backup/fetch_args.h"
 
 #include <inttypes.h>
 #include <stdio.h>

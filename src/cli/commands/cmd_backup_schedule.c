@@ -3,12 +3,12 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/backup/archive_args.h"
-#include "cli/backup/backups_call.h"
 #include "history/archive/schedule.h"
 #include "net/http_client/http_client.h"
 #include "proto/scalar/duration.h"
 #include "proto/scalar/moment.h"
+#include "setup/backup/archive_args.h"
+#include "setup/backup/backups_call.h"
 
 #include <inttypes.h>
 #include <stdio.h>

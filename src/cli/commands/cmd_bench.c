@@ -1,13 +1,13 @@
 /* `logship bench` measures the speed of a cluster with three masters, in which every write is synced to disk on a
  * quorum. */
 #include "base/mem.h"
-#include "cli/bench/bench.h"
-#include "cli/bench/bench_compare.h"
-#include "cli/bench/bench_nodes.h"
-#include "cli/bench/bench_pods.h"
-#include "cli/cluster/ports.h"
+#include "bench/bench.h"
+#include "bench/bench_compare.h"
+#include "bench/bench_nodes.h"
+#include "bench/bench_pods.h"
 #include "cli/commands/commands.h"
-#include "cli/master/master_args.h"
+#include "setup/local/ports.h"
+#include "setup/master/master_args.h"
 
 #include <stdio.h>
 #include <string.h>

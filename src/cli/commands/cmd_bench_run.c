@@ -1,11 +1,11 @@
 /* `logship bench run` and `logship bench table` run workload files in the format of Kubernetes' scheduler_perf. */
 #include "base/mem.h"
-#include "cli/bench/servers/children.h"
-#include "cli/bench/suite/suite_output.h"
-#include "cli/bench/suite/table_caption.h"
+#include "bench/servers/children.h"
+#include "bench/suite/suite_output.h"
+#include "bench/suite/table_caption.h"
 #include "cli/commands/commands.h"
-#include "cli/options/print.h"
 #include "proto/scalar/duration.h"
+#include "terminal/print.h"
 
 #include <unistd.h>
 

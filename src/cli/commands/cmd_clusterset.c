@@ -1,7 +1,7 @@
-/* `logship clusterset` connects clusters so that they share Services. cli/clusterset/membership.h does the work. */
+/* `logship clusterset` connects clusters so that they share Services. transfer/clusterset/membership.h does the work. */
 #include "cli/commands/commands.h"
 
-#include "cli/clusterset/membership.h"
+#include "transfer/clusterset/membership.h"
 
 #include <stdio.h>
 

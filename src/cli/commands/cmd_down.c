@@ -1,6 +1,6 @@
 /* `logship down` stops the processes of a local cluster. */
-#include "cli/cluster/cluster_stop.h"
 #include "cli/commands/commands.h"
+#include "setup/local/cluster_stop.h"
 
 static const char about[] =
     "Stop all processes of a local cluster and remove the containers of its pods. The cluster's\n"

@@ -3,10 +3,10 @@
 
 #include "base/files.h"
 #include "base/mem.h"
-#include "cli/commands/join_steps.h"
-#include "cli/machine/master_setup.h"
-#include "cli/machine/service.h"
 #include "history/sites/site_file.h"
+#include "setup/join/join_steps.h"
+#include "setup/machine/master_setup.h"
+#include "setup/machine/service.h"
 
 #include <stdio.h>
 

@@ -4,18 +4,18 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/real_host.h"
-#include "cli/cluster/local_settings.h"
-#include "cli/cluster/ports.h"
 #include "cli/commands/fork_source.h"
 #include "cli/commands/log_source.h"
 #include "cli/fork/report.h"
-#include "cli/options/print.h"
 #include "history/backup/backup_folder.h"
 #include "history/sandbox/capsule/unpack.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/local/local_settings.h"
+#include "setup/local/ports.h"
+#include "terminal/print.h"
 
 #include <inttypes.h>
 #include <stdio.h>

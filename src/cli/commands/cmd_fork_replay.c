@@ -6,7 +6,7 @@
 #include "base/printable.h"
 #include "cli/commands/fork_source.h"
 #include "cli/fork/report.h"
-#include "cli/manifests/manifests.h"
+#include "client/manifests.h"
 #include "node/host/paths.h"
 
 #include <errno.h>

@@ -1,15 +1,15 @@
-/* `logship import` copies namespaces from another cluster. cli/import/plan.h describes its steps. */
+/* `logship import` copies namespaces from another cluster. transfer/import/plan.h describes its steps. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/import/choose.h"
-#include "cli/import/inspect.h"
-#include "cli/import/report.h"
-#include "cli/import/source.h"
-#include "cli/import/transfer.h"
-#include "cli/options/confirm.h"
-#include "cli/options/print.h"
 #include "proto/scalar/duration.h"
+#include "terminal/confirm.h"
+#include "terminal/print.h"
+#include "transfer/import/choose.h"
+#include "transfer/import/inspect.h"
+#include "transfer/import/report.h"
+#include "transfer/import/source.h"
+#include "transfer/import/transfer.h"
 
 #include <stdio.h>
 #include <strings.h>

@@ -3,10 +3,10 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/commands/join_steps.h"
-#include "cli/machine/master_setup.h"
-#include "cli/machine/service.h"
 #include "node/identity/join_call.h"
+#include "setup/join/join_steps.h"
+#include "setup/machine/master_setup.h"
+#include "setup/machine/service.h"
 
 #include <inttypes.h>
 #include <stdio.h>

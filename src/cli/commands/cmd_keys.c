@@ -3,8 +3,8 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/machine/tokens.h"
 #include "master/keys/key_change.h"
+#include "setup/machine/tokens.h"
 
 #include <stdio.h>
 #include <uv.h>

@@ -5,9 +5,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/access/kubeconfig_text.h"
-#include "cli/access/new_user.h"
-#include "cli/options/print.h"
+#include "client/kubeconfig_text.h"
 #include "master/keys/renewal.h"
 #include "net/tls/pki.h"
 #include "proto/node/join_token.h"
@@ -15,6 +13,8 @@
 #include "proto/scalar/duration.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/users/new_user.h"
+#include "terminal/print.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -4,14 +4,14 @@
 #include "base/mem.h"
 #include "cli/commands/log_from_server.h"
 #include "cli/commands/log_source.h"
-#include "cli/options/print.h"
-#include "cli/past/text/local_time.h"
-#include "cli/sites/lost_changes.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
 #include "history/replay/replay.h"
 #include "history/replay/undamaged.h"
 #include "raft/wire/wire.h"
+#include "setup/sites/lost_changes.h"
+#include "terminal/local_time.h"
+#include "terminal/print.h"
 
 #include <raft.h>
 #include <stdio.h>

@@ -3,9 +3,9 @@
 
 #include "base/mem.h"
 #include "cli/commands/large_pages.h"
-#include "cli/confinement/confinement.h"
-#include "cli/master/master_args.h"
 #include "master/master.h"
+#include "setup/confinement/confinement.h"
+#include "setup/master/master_args.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,12 +2,12 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/access/session.h"
-#include "cli/cluster/cluster_create.h"
-#include "cli/cluster/cluster_start.h"
-#include "cli/cluster/cluster_status.h"
-#include "cli/cluster/cluster_stop.h"
-#include "cli/machine/master_node.h"
+#include "client/session.h"
+#include "setup/local/cluster_create.h"
+#include "setup/local/cluster_start.h"
+#include "setup/local/cluster_status.h"
+#include "setup/local/cluster_stop.h"
+#include "setup/machine/master_node.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* `logship preflight` lists the objects in a running cluster that this version would reject after an upgrade. */
 #include "cli/commands/commands.h"
 
-#include "cli/preflight/preflight.h"
+#include "setup/preflight/preflight.h"
 
 #include <stdio.h>
 

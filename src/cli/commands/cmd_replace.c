@@ -3,11 +3,11 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "cli/cluster/cluster_create.h"
-#include "cli/cluster/cluster_start.h"
-#include "cli/cluster/cluster_status.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
+#include "setup/local/cluster_create.h"
+#include "setup/local/cluster_start.h"
+#include "setup/local/cluster_status.h"
 
 #include <assert.h>
 #include <stdio.h>

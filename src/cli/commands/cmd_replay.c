@@ -6,9 +6,9 @@
 #include "base/str.h"
 #include "cli/commands/log_source.h"
 #include "cli/commands/replay_server.h"
-#include "cli/past/text/local_time.h"
 #include "history/replay/replay.h"
 #include "proto/record/record.h"
+#include "terminal/local_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

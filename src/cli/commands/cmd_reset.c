@@ -4,15 +4,15 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/cluster/processes.h"
-#include "cli/confinement/confinement.h"
-#include "cli/machine/master_setup.h"
-#include "cli/machine/reset/reset_cluster.h"
-#include "cli/machine/reset/reset_files.h"
-#include "cli/machine/service.h"
-#include "cli/options/print.h"
 #include "node/node.h"
 #include "proto/node/join_token.h"
+#include "setup/confinement/confinement.h"
+#include "setup/local/processes.h"
+#include "setup/machine/master_setup.h"
+#include "setup/machine/reset/reset_cluster.h"
+#include "setup/machine/reset/reset_files.h"
+#include "setup/machine/service.h"
+#include "terminal/print.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -5,16 +5,16 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/real_host.h"
-#include "cli/backup/fetch_args.h"
-#include "cli/backup/old_masters_ask.h"
-#include "cli/backup/restored_keys.h"
-#include "cli/cluster/cluster_create.h"
-#include "cli/cluster/cluster_key.h"
-#include "cli/cluster/processes.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/restore.h"
 #include "master/backups/bundled_seal_keys.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/backup/fetch_args.h"
+#include "setup/backup/old_masters_ask.h"
+#include "setup/backup/restored_keys.h"
+#include "setup/local/cluster_create.h"
+#include "setup/local/cluster_key.h"
+#include "setup/local/processes.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,12 +3,12 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/cluster/local_settings.h"
-#include "cli/settings/settings_call.h"
-#include "cli/settings/settings_text.h"
 #include "proto/codec/json.h"
 #include "proto/codec/json_indent.h"
 #include "proto/codec/yaml_write.h"
+#include "setup/local/local_settings.h"
+#include "setup/settings/settings_call.h"
+#include "setup/settings/settings_text.h"
 
 #include <stdio.h>
 

@@ -1,13 +1,13 @@
 /* `logship switch` and `logship promote` change which site leads the cluster, and `logship site` manages the sites. */
 #include "cli/commands/commands.h"
 
-#include "cli/options/confirm.h"
-#include "cli/options/print.h"
-#include "cli/past/text/local_time.h"
-#include "cli/sites/site_access.h"
-#include "cli/sites/takeover.h"
-#include "cli/status/sites_text.h"
 #include "proto/scalar/time_zone.h"
+#include "setup/sites/site_access.h"
+#include "setup/sites/sites_text.h"
+#include "setup/sites/takeover.h"
+#include "terminal/confirm.h"
+#include "terminal/local_time.h"
+#include "terminal/print.h"
 
 #include <unistd.h>
 

@@ -3,13 +3,13 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/pager.h"
 #include "cli/status/status_ask.h"
 #include "cli/status/status_text.h"
 #include "proto/codec/json_indent.h"
 #include "proto/scalar/duration.h"
 #include "proto/scalar/time_zone.h"
+#include "terminal/local_time.h"
+#include "terminal/pager.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /* `logship token` creates, lists and revokes the tokens with which machines join a cluster. */
 #include "cli/commands/commands.h"
 
-#include "cli/machine/tokens.h"
 #include "proto/scalar/duration.h"
+#include "setup/machine/tokens.h"
 
 #include <stdio.h>
 

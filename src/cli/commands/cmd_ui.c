@@ -2,8 +2,8 @@
 #include "cli/commands/commands.h"
 
 #include "api/page/page.h"
-#include "cli/ui/browser.h"
-#include "cli/ui/ui_server.h"
+#include "client/ui/browser.h"
+#include "client/ui/ui_server.h"
 
 #include <stdio.h>
 #include <uv.h>

@@ -4,8 +4,8 @@
 #include "base/mem.h"
 #include "cli/commands/log_source.h"
 #include "cli/commands/verify.h"
-#include "cli/past/text/local_time.h"
 #include "net/tls/signature.h"
+#include "terminal/local_time.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* The subcommands of the `logship` program. They are implemented in the cmd_*.c files of this directory. */
 #pragma once
 
-#include "cli/options/options.h"
+#include "terminal/options.h"
 
 struct verb {
     const char *name;

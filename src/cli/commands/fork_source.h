@@ -2,7 +2,7 @@
  * cluster or one namespace, and comes from files or from a running master. */
 #pragma once
 
-#include "cli/access/access.h"
+#include "client/access.h"
 #include "history/query/period.h"
 #include "history/sandbox/capsule/capsule.h"
 

@@ -1,6 +1,6 @@
 #include "cli/commands/log_from_server.h"
 
-#include "cli/access/session.h"
+#include "client/session.h"
 #include "net/http_client/http_client.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Prints the events that a master returns for GET /logship/log. */
 #pragma once
 
-#include "cli/access/access.h"
+#include "client/access.h"
 
 struct log_server_query {
     struct access_options access;

@@ -2,7 +2,7 @@
  * directory. */
 #pragma once
 
-#include "cli/access/access.h"
+#include "client/access.h"
 #include "history/verify/compare.h"
 
 #include <stdio.h>

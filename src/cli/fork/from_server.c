@@ -1,6 +1,6 @@
 #include "cli/fork/from_server.h"
 
-#include "cli/access/session.h"
+#include "client/session.h"
 #include "history/backup/backup_writer.h"
 #include "net/http_client/http_client.h"
 

@@ -2,7 +2,7 @@
  * kubeconfig names. */
 #pragma once
 
-#include "cli/access/access.h"
+#include "client/access.h"
 #include "history/sandbox/capsule/extract.h"
 
 /* Downloads a backup of the cluster to `path`. The backup includes the log from the point in time `at` on, or from now

@@ -4,8 +4,8 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/text/grid.h"
 #include "proto/object/pod.h"
+#include "terminal/grid.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/text/grid.h"
 #include "proto/scalar/timefmt.h"
+#include "terminal/grid.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

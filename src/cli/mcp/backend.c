@@ -1,7 +1,7 @@
 #include "cli/mcp/backend.h"
 
 #include "base/mem.h"
-#include "cli/past/ask/past_cli.h"
+#include "client/past/past_cli.h"
 #include "history/query/question.h"
 
 /* The number of masters that are tried for one request. */

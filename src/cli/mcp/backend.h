@@ -1,8 +1,8 @@
 /* The MCP backend that queries a real cluster, with the user's kubeconfig. */
 #pragma once
 
-#include "cli/access/access.h"
 #include "cli/mcp/tools.h"
+#include "client/access.h"
 
 /* Reads the kubeconfig and the credentials. It does not connect yet, so it succeeds while the cluster is down. */
 int mcp_backend_open(const struct access_options *access, struct mcp_backend **out,

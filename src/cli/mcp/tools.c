@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "cli/mcp/result.h"
-#include "cli/past/ask/past_cli.h"
+#include "client/past/past_cli.h"
 #include "net/http_client/http_client.h"
 
 #include <ctype.h>

@@ -2,7 +2,7 @@
  * can do nothing but GET, so no call can change the cluster. This code does no I/O itself. */
 #pragma once
 
-#include "cli/past/ask/catalog.h"
+#include "client/catalog.h"
 #include "proto/record/record.h"
 
 struct mcp_backend {

@@ -1,14 +1,14 @@
 /* `logship past bisect` finds the change after which a condition no longer holds, and the cause of that change. */
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/ask/catalog.h"
-#include "cli/past/ask/past_list.h"
 #include "cli/past/bisect/bisection.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/pager.h"
-#include "cli/past/text/who.h"
+#include "client/catalog.h"
+#include "client/past/past_list.h"
 #include "proto/record/record.h"
+#include "terminal/local_time.h"
+#include "terminal/pager.h"
+#include "terminal/who.h"
 
 #include <inttypes.h>
 #include <stdio.h>

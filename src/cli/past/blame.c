@@ -1,13 +1,13 @@
 /* `logship past blame` prints a manifest with the author, time and request of each line's last change. */
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/ask/past_list.h"
 #include "cli/past/past.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/pager.h"
 #include "cli/past/text/releases_text.h"
-#include "cli/past/text/who.h"
+#include "client/past/past_list.h"
+#include "terminal/grid.h"
+#include "terminal/local_time.h"
+#include "terminal/pager.h"
+#include "terminal/who.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /* `logship past changes` and `logship past audit` show what was changed, field by field. */
 #include "base/mem.h"
-#include "cli/options/print.h"
-#include "cli/past/ask/past_list.h"
 #include "cli/past/clusters/clusters.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/pager.h"
 #include "cli/past/text/releases_text.h"
-#include "cli/past/text/who.h"
+#include "client/past/past_list.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
+#include "terminal/who.h"
 
 #include <inttypes.h>
 #include <stdio.h>

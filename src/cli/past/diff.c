@@ -1,11 +1,11 @@
 /* `logship past diff` shows what differs between two points in time or two clusters, and who changed it. */
 #include "base/mem.h"
-#include "cli/past/ask/past_list.h"
 #include "cli/past/clusters/clusters.h"
 #include "cli/past/compare/comparison.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/pager.h"
-#include "cli/past/text/who.h"
+#include "client/past/past_list.h"
+#include "terminal/pager.h"
+#include "terminal/who.h"
 
 #include <stdio.h>
 

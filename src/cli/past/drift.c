@@ -1,17 +1,17 @@
 /* `logship past drift` compares live objects with their manifests. */
 #include "base/mem.h"
-#include "cli/manifests/manifests.h"
-#include "cli/past/ask/catalog.h"
 #include "cli/past/clusters/clusters.h"
-#include "cli/past/drift/compare.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/pager.h"
-#include "cli/past/text/who.h"
+#include "client/catalog.h"
+#include "client/manifests.h"
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema.h"
+#include "terminal/local_time.h"
+#include "terminal/pager.h"
+#include "terminal/who.h"
+#include "transfer/drift/compare.h"
 
 #include <stdio.h>
 #include <sys/stat.h>

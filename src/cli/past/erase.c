@@ -1,8 +1,8 @@
 /* `logship past erase` permanently erases old values of an object from the log. */
 #include "base/mem.h"
-#include "cli/options/print.h"
 #include "cli/past/past.h"
-#include "cli/past/text/local_time.h"
+#include "terminal/local_time.h"
+#include "terminal/print.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
 #include "base/mem.h"
 #include "cli/past/clusters/clusters.h"
 #include "cli/past/past.h"
-#include "cli/past/text/local_time.h"
 #include "node/host/exec.h"
+#include "terminal/local_time.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -1,16 +1,16 @@
 /* `logship past outages` shows when Services had no endpoints or too few, what happened, and why. */
 #include "base/mem.h"
-#include "cli/past/ask/catalog.h"
-#include "cli/past/ask/past_list.h"
 #include "cli/past/clusters/clusters.h"
 #include "cli/past/text/cluster_column.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/pager.h"
 #include "cli/past/text/symptoms_text.h"
 #include "cli/past/text/values.h"
+#include "client/catalog.h"
+#include "client/past/past_list.h"
 #include "history/replay/event_line.h"
 #include "proto/schema/schema.h"
+#include "terminal/grid.h"
+#include "terminal/local_time.h"
+#include "terminal/pager.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
  * /logship/at. */
 #pragma once
 
-#include "cli/past/ask/past_cli.h"
+#include "client/past/past_cli.h"
 
 /* Runs a subcommand and returns the exit status. argv[0] is "past". */
 int past_cli_main(int argc, char **argv);

@@ -1,11 +1,11 @@
 /* `logship past restore` brings objects back to the state that they had at an earlier time. */
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/options/print.h"
-#include "cli/past/restore/carry_out.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/pager.h"
 #include "proto/record/record.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
+#include "transfer/restore/carry_out.h"
 
 #include <stdio.h>
 

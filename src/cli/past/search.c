@@ -1,14 +1,14 @@
 /* `logship past search` finds the objects and fields that contain a text, or once contained it. */
 #include "history/query/search/search.h"
 
-#include "cli/past/ask/past_list.h"
-#include "cli/past/ask/unrecorded.h"
 #include "cli/past/clusters/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/occurrences_text.h"
-#include "cli/past/text/pager.h"
+#include "client/past/past_list.h"
+#include "client/past/unrecorded.h"
 #include "history/query/search/value_match.h"
 #include "proto/codec/base64.h"
+#include "terminal/pager.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,18 +1,18 @@
 /* `logship past undo` reverts the changes made since a point in time, after showing a preview. */
 #include "base/mem.h"
-#include "cli/options/confirm.h"
-#include "cli/options/print.h"
-#include "cli/past/ask/past_list.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/pager.h"
-#include "cli/past/text/who.h"
 #include "cli/past/undo/commands.h"
 #include "cli/past/undo/heading.h"
 #include "cli/past/undo/preview.h"
-#include "cli/past/undo/recovery.h"
-#include "cli/past/undo/requests.h"
-#include "cli/past/undo/reverters.h"
+#include "client/past/past_list.h"
 #include "proto/scalar/moment.h"
+#include "terminal/confirm.h"
+#include "terminal/grid.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
+#include "terminal/who.h"
+#include "transfer/undo/recovery.h"
+#include "transfer/undo/requests.h"
+#include "transfer/undo/reverters.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,13 +1,13 @@
 /* `logship past access` shows who opened shells, forwarded ports and read Secrets. `logship past trail` shows
  * everything that one person did, including under other identities. */
-#include "cli/options/print.h"
-#include "cli/past/ask/past_list.h"
-#include "cli/past/ask/unrecorded.h"
 #include "cli/past/clusters/clusters.h"
 #include "cli/past/past.h"
-#include "cli/past/text/pager.h"
 #include "cli/past/text/user_actions_text.h"
+#include "client/past/past_list.h"
+#include "client/past/unrecorded.h"
 #include "proto/log/audit_words.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
 
 #include <inttypes.h>
 #include <stdio.h>

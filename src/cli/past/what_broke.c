@@ -1,11 +1,11 @@
 /* `logship past what-broke` shows which objects have problems, and which change caused them. */
 #include "base/clock.h"
-#include "cli/past/ask/past_list.h"
-#include "cli/past/ask/pod_logs.h"
 #include "cli/past/clusters/clusters.h"
-#include "cli/past/text/pager.h"
 #include "cli/past/text/symptoms_text.h"
 #include "cli/past/watch/watch.h"
+#include "client/past/past_list.h"
+#include "client/past/pod_logs.h"
+#include "terminal/pager.h"
 
 #include <stdio.h>
 

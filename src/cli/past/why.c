@@ -1,8 +1,8 @@
 /* `logship past why` explains the chain of causes that led to an object's state. */
-#include "cli/past/ask/past_list.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/pager.h"
+#include "client/past/past_list.h"
+#include "terminal/pager.h"
 
 #include <stdio.h>
 

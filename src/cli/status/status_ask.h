@@ -2,7 +2,7 @@
  * cluster in the kubeconfig are tried. */
 #pragma once
 
-#include "cli/access/session.h"
+#include "client/session.h"
 
 struct status_answer {
     struct session_answer document;

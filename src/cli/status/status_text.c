@@ -3,10 +3,10 @@
 #include "api/server/advice.h"
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/local_time.h"
-#include "cli/status/sites_text.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/sites/sites_text.h"
+#include "terminal/grid.h"
+#include "terminal/local_time.h"
 
 static double number_at(struct mp map, const char *path)
 {

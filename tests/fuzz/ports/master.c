@@ -6,11 +6,11 @@
 
 #include "api/audit/audit_trail.h"
 #include "base/mem.h"
-#include "cli/master/master_args.h"
 #include "history/query/past_thread.h"
 #include "master/process/master_internal.h"
 #include "net/tls/jwt.h"
 #include "proto/codec/json.h"
+#include "setup/master/master_args.h"
 #include "store/lifecycle/committer.h"
 #include "store/store_internal.h"
 

@@ -1,12 +1,12 @@
 #include "cli/past/bisect/bisection.h"
 
 #include "base/mem.h"
-#include "cli/past/ask/catalog.h"
 #include "cli/past/bisect/command.h"
 #include "cli/past/bisect/search.h"
-#include "cli/past/text/local_time.h"
+#include "client/catalog.h"
 #include "history/versions/predicate.h"
 #include "proto/record/record.h"
+#include "terminal/local_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Finds the revision between a good and a bad point in time at which a condition changed its value. */
 #pragma once
 
-#include "cli/past/ask/past_cli.h"
+#include "client/past/past_cli.h"
 
 /* The test is either a command, or a condition (history/versions/predicate.h) on the target. The target is one object,
  * or the objects of a type that match the selector. */

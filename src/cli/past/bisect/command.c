@@ -1,7 +1,7 @@
 #include "cli/past/bisect/command.h"
 
 #include "base/mem.h"
-#include "cli/past/ask/catalog.h"
+#include "client/catalog.h"
 #include "proto/record/record.h"
 
 #include <errno.h>

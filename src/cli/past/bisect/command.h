@@ -4,7 +4,7 @@
  * $PAST_REVISION and $PAST_TIME identify the point in time. The command's output goes to stderr. */
 #pragma once
 
-#include "cli/past/ask/past_cli.h"
+#include "client/past/past_cli.h"
 
 /* Runs the command at `moment`, a map with the keys "revision" and "time", and stores its exit code. Returns an error
  * if the command could not be started or was killed by a signal. */

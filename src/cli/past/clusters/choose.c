@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/options/print.h"
+#include "terminal/print.h"
 
 #include <fnmatch.h>
 

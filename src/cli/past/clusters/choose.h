@@ -1,8 +1,8 @@
 /* Turns the value of --clusters into a list of sites, by reading the kubeconfig files. */
 #pragma once
 
-#include "cli/past/ask/past_cli.h"
 #include "cli/past/clusters/sites.h"
+#include "client/past/past_cli.h"
 
 enum { SITES_MAX = 100 };
 

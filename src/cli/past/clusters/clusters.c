@@ -1,13 +1,13 @@
 #include "cli/past/clusters/clusters.h"
 
 #include "base/mem.h"
-#include "cli/options/print.h"
 #include "cli/past/clusters/choose.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/pager.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/moment.h"
+#include "terminal/grid.h"
+#include "terminal/local_time.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
 
 #include <inttypes.h>
 

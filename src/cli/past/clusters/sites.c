@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/text/local_time.h"
+#include "terminal/local_time.h"
 
 #include <inttypes.h>
 

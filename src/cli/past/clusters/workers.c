@@ -3,9 +3,9 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/options/print.h"
-#include "cli/past/text/pager.h"
 #include "cli/past/text/suggestions.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
 
 #include <errno.h>
 #include <fcntl.h>

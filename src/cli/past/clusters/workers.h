@@ -2,8 +2,8 @@
  * in a DNS lookup or a credential plugin, and a subcommand can print there as it does for a single cluster. */
 #pragma once
 
-#include "cli/past/ask/past_cli.h"
 #include "cli/past/clusters/sites.h"
+#include "client/past/past_cli.h"
 
 /* Runs in the child process, where the `struct past_cli` is connected to the site. Returns an error, or the exit status
  * of a command that succeeded. It may also execute another program, whose exit status then counts. */

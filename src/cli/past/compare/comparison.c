@@ -1,12 +1,12 @@
 #include "cli/past/compare/comparison.h"
 
 #include "base/mem.h"
-#include "cli/options/print.h"
 #include "cli/past/clusters/clusters.h"
-#include "cli/past/compare/dependencies.h"
-#include "cli/past/compare/snapshot.h"
 #include "cli/past/text/comparison_text.h"
-#include "cli/past/text/pager.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
+#include "transfer/compare/dependencies.h"
+#include "transfer/compare/snapshot.h"
 
 #include <fnmatch.h>
 

@@ -2,12 +2,12 @@
 
 #include "base/mem.h"
 #include "cli/past/text/cluster_column.h"
-#include "cli/past/text/local_time.h"
 #include "cli/past/text/releases_text.h"
 #include "cli/past/text/values.h"
-#include "cli/past/text/who.h"
 #include "proto/codec/lookup.h"
 #include "proto/log/erasure.h"
+#include "terminal/local_time.h"
+#include "terminal/who.h"
 
 #include <ctype.h>
 #include <inttypes.h>

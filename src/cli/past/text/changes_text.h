@@ -2,8 +2,8 @@
  * does no I/O. */
 #pragma once
 
-#include "cli/past/text/grid.h"
 #include "proto/codec/mp.h"
+#include "terminal/grid.h"
 
 struct time_zone;
 

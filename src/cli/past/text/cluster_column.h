@@ -2,8 +2,8 @@
  * does no I/O. */
 #pragma once
 
-#include "cli/past/text/grid.h"
 #include "proto/codec/mp.h"
+#include "terminal/grid.h"
 
 /* Adds a cell with the item's cluster, if it has one. */
 static inline void cluster_put_cell(struct grid *g, struct mp item)

@@ -1,10 +1,10 @@
 #include "cli/past/text/comparison_text.h"
 
 #include "base/mem.h"
-#include "cli/past/text/local_time.h"
 #include "cli/past/text/releases_text.h"
 #include "cli/past/text/values.h"
-#include "cli/past/text/who.h"
+#include "terminal/local_time.h"
+#include "terminal/who.h"
 
 enum { COMPARED_WIDTH = 40 };
 

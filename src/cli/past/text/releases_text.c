@@ -2,7 +2,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/past/text/noise.h"
+#include "terminal/noise.h"
 
 #include <inttypes.h>
 

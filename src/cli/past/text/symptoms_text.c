@@ -1,9 +1,9 @@
 #include "cli/past/text/symptoms_text.h"
 
 #include "base/mem.h"
-#include "cli/past/text/local_time.h"
 #include "cli/past/text/suggestions.h"
 #include "proto/scalar/timefmt.h"
+#include "terminal/local_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

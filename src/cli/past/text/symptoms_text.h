@@ -1,8 +1,8 @@
 /* Formats the symptoms and causes that `past what-broke` and `past outages` report as human-readable text. */
 #pragma once
 
-#include "cli/past/text/grid.h"
 #include "proto/codec/mp.h"
+#include "terminal/grid.h"
 
 struct time_zone;
 

@@ -3,9 +3,9 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/text/cluster_column.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/who.h"
+#include "terminal/grid.h"
+#include "terminal/local_time.h"
+#include "terminal/who.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/undo/requests.h"
+#include "transfer/undo/requests.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Builds and prints the `past undo` commands that an undo suggests. `words` is the list of a command's arguments. */
 #pragma once
 
-#include "cli/past/ask/past_cli.h"
-#include "cli/past/undo/steps.h"
+#include "client/past/past_cli.h"
 #include "proto/record/record.h"
+#include "transfer/undo/steps.h"
 
 /* Adds the option and its value, unless the value is NULL. */
 void undo_add_option(struct record_list *words, const char *name, const char *value);

@@ -2,11 +2,11 @@
 
 #include "base/arena.h"
 #include "base/map.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/who.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/scalar/timefmt.h"
+#include "terminal/local_time.h"
+#include "terminal/who.h"
 
 #include <inttypes.h>
 

@@ -3,9 +3,9 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/local_time.h"
-#include "cli/past/text/who.h"
 #include "proto/record/record.h"
+#include "terminal/local_time.h"
+#include "terminal/who.h"
 
 #include <inttypes.h>
 

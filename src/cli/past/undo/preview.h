@@ -2,7 +2,7 @@
  * Secrets. This module does no I/O. */
 #pragma once
 
-#include "cli/past/undo/steps.h"
+#include "transfer/undo/steps.h"
 
 struct time_zone;
 

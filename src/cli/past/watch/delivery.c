@@ -1,8 +1,8 @@
 #include "cli/past/watch/delivery.h"
 
 #include "base/clock.h"
-#include "cli/options/print.h"
 #include "cli/past/watch/pace.h"
+#include "terminal/print.h"
 
 enum { UNSENT_BYTES_MAX = 16 << 20, RETRY_MAX_MS = 60 * 1000, REJECTIONS_MAX = 5 };
 

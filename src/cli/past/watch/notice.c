@@ -4,9 +4,9 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "base/text_file.h"
-#include "cli/past/ask/catalog.h"
-#include "cli/past/text/local_time.h"
 #include "cli/past/text/symptoms_text.h"
+#include "client/catalog.h"
+#include "terminal/local_time.h"
 
 static struct mp notice_symptoms(const struct incident_notice *n, struct record_list *shown)
 {

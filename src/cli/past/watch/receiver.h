@@ -2,7 +2,7 @@
  * message of this module contains the URL or its host. */
 #pragma once
 
-#include "cli/access/session.h"
+#include "client/session.h"
 
 struct notice_receiver {
     struct server_url url;

@@ -1,7 +1,7 @@
 #include "cli/past/watch/tracker.h"
 
 #include "base/mem.h"
-#include "cli/past/ask/catalog.h"
+#include "client/catalog.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>

@@ -3,14 +3,14 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/options/print.h"
-#include "cli/past/ask/pod_logs.h"
-#include "cli/past/text/pager.h"
 #include "cli/past/text/symptoms_text.h"
 #include "cli/past/watch/delivery.h"
 #include "cli/past/watch/notice.h"
 #include "cli/past/watch/pace.h"
+#include "client/past/pod_logs.h"
 #include "net/http_client/http_client.h"
+#include "terminal/pager.h"
+#include "terminal/print.h"
 
 #include <inttypes.h>
 #include <poll.h>

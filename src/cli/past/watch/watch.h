@@ -1,7 +1,7 @@
 /* `what-broke --watch` runs until it is stopped, and reports each incident once: on stdout, and to a webhook. */
 #pragma once
 
-#include "cli/past/ask/past_cli.h"
+#include "client/past/past_cli.h"
 
 enum { INCIDENT_SETTLE_S = 15 };
 

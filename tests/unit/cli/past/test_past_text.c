@@ -8,13 +8,13 @@
 
 #include <cmocka.h>
 
-#include "cli/past/ask/past_cli.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/local_time.h"
 #include "cli/past/text/symptoms_text.h"
 #include "cli/past/text/values.h"
+#include "client/past/past_cli.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/time_zone.h"
+#include "terminal/local_time.h"
 
 static void columns_are_aligned_and_cannot_control_the_terminal(void **state)
 {

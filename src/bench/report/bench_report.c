@@ -1,0 +1,96 @@
+/* Collects the runs of a report and writes its file. */
+#include "bench/report/bench_report.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/printable.h"
+#include "base/text_file.h"
+#include "bench/report/report_page.h"
+#include "proto/codec/json.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+struct bench_report {
+    char *path;
+    struct buf command;
+    struct record_list runs;
+};
+
+/* Opens the file as the final write will, but keeps its contents, because the run may still fail. */
+static int report_check_writable(const char *path, struct error *err)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd >= 0)
+        unlink(path);
+    else
+        fd = open(path, O_WRONLY | O_CLOEXEC | O_NONBLOCK | (files_exists(path) ? 0 : O_CREAT),
+                  0666);
+    if (fd < 0) {
+        int rc = files_errno(err, "write", path);
+        return error_wrap(err, rc, "--report needs a writable file in an existing directory");
+    }
+    close(fd);
+    return 0;
+}
+
+int bench_report_open(const char *path, int argc, char *const *argv, struct bench_report **out,
+                      struct error *err)
+{
+    *out = NULL;
+    int rc = path ? report_check_writable(path, err) : 0;
+    if (rc || !path) return rc;
+    struct bench_report *report = *out = mem_new(struct bench_report);
+    report->path = mem_strdup(path);
+    buf_puts(&report->command, "logship");
+    for (int i = 0; i < argc; i++) {
+        buf_putc(&report->command, ' ');
+        printable_put_word(str_of(argv[i]), &report->command);
+    }
+    return 0;
+}
+
+void bench_report_add(struct bench_report *report, struct record_field run)
+{
+    if (report) record_list_add(&report->runs, run);
+}
+
+int bench_report_merge(struct bench_report *report, const char *path, const char *side,
+                       struct error *err)
+{
+    buf_auto struct buf page = BUF_INIT, runs = BUF_INIT;
+    int rc = report ? text_file_read(path, &page, err) : 0;
+    if (rc || !report) return rc;
+    struct str json = report_page_data(buf_str(&page));
+    if (!json.n || json_parse(json.p, json.n, &runs, NULL))
+        return error_set(err, E_INVALID, "%s is not a report of 'logship bench'", path);
+    for (struct mp_iter it = mp_items(mp_read_buf(&runs)); mp_iter_next(&it);) {
+        struct str own = mp_str(mp_get(it.value, "side"));
+        bench_report_add(
+            report, FIELD_EDIT(NULL, it.value, FIELD_TEXT("side", own.n ? own : str_of(side))));
+    }
+    return 0;
+}
+
+/* Writes in place instead of renaming, so that the path may be a symbolic link or a device. */
+static int report_write(struct bench_report *report, struct error *err)
+{
+    buf_auto struct buf page = BUF_INIT;
+    report_page(buf_str(&report->command), record_list_end(&report->runs), &page);
+    FILE *file = fopen(report->path, "we");
+    if (!file) return files_errno(err, "write", report->path);
+    bool written = fwrite(page.data, 1, page.len, file) == page.len;
+    return fclose(file) || !written ? files_errno(err, "write", report->path) : 0;
+}
+
+int bench_report_close(struct bench_report *report, struct error *err)
+{
+    if (!report) return 0;
+    int rc = report->runs.count ? report_write(report, err) : 0;
+    record_list_free(&report->runs);
+    buf_free(&report->command);
+    mem_free(report->path);
+    mem_free(report);
+    return rc;
+}

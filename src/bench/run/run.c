@@ -1,0 +1,130 @@
+#include "bench/run/run_internal.h"
+
+void run_note(struct run *r, const char *format, ...)
+{
+    buf_auto struct buf text = BUF_INIT;
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    record_list_add(&r->result->notes, FIELD_TEXT(NULL, &text));
+}
+
+struct tracked_namespace *run_namespace(struct run *r, struct str name)
+{
+    return name.n ? map_get(&r->tracker.namespaces, name.p, name.n) : NULL;
+}
+
+int run_sleep(struct run *r, double seconds)
+{
+    uint64_t start_ns = uv_hrtime();
+    while (!r->api.err.code && (double)(uv_hrtime() - start_ns) / 1e9 < seconds) api_turn(&r->api);
+    return r->api.err.code;
+}
+
+static void on_pod_reached(void *ctx, struct tracked_pod *pod, enum pod_stage stage,
+                           struct str node)
+{
+    struct run *r = ctx;
+    measurement_pod_reached(&r->measurement, pod, stage);
+    if (stage != STAGE_SCHEDULED) return;
+    if (r->current && pod->creator == r->current) pointers_add(&r->bound, pod);
+    pod->simulated = map_get(&r->kubelet_nodes, node.p, node.n) != NULL;
+    if (pod->simulated) run_kubelet_add(r, pod);
+}
+
+static void on_pod_appeared(void *ctx, struct tracked_pod *pod)
+{
+    struct run *r = ctx;
+    r->seen += r->current && pod->creator == r->current;
+    measurement_pod_appeared(&r->measurement, pod);
+}
+
+static void on_pod_terminating(void *ctx, struct tracked_pod *pod)
+{
+    if (pod->simulated) run_kubelet_add(ctx, pod);
+}
+
+static int run_sleep_step(struct run *r, const struct plan_step *step)
+{
+    return run_sleep(r, (double)step->duration_ns / 1e9);
+}
+
+static int run_steps(struct run *r)
+{
+    /* createNamespaces has no function, because all namespaces are created before the first step. */
+    static int (*const functions[])(struct run *, const struct plan_step *) = {
+        [STEP_CREATE_NODES] = run_create_nodes,
+        [STEP_CREATE_PODS] = run_create_pods,
+        [STEP_CREATE_ANY] = run_create_any,
+        [STEP_UPDATE_ANY] = run_update_any,
+        [STEP_DELETE_PODS] = run_delete_pods,
+        [STEP_CHURN] = run_churn,
+        [STEP_BARRIER] = run_barrier,
+        [STEP_SLEEP] = run_sleep_step,
+        [STEP_START_METRICS] = run_start_measurement,
+        [STEP_STOP_METRICS] = run_stop_measurement,
+    };
+    const struct workload_plan *plan = &r->workload->plan;
+    run_start_node_jobs(r);
+    for (size_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        int rc = functions[step->opcode] ? functions[step->opcode](r, step) : 0;
+        if (rc)
+            return error_wrap(&r->api.err, rc, "step %zu (%s)", step->number, step->opcode_name);
+    }
+    return 0;
+}
+
+static void run_free(struct run *r)
+{
+    pod_tracker_stop(&r->tracker);
+    api_close(&r->api);
+    pod_tracker_free(&r->tracker);
+    struct pointers *lists[] = {&r->namespaces, &r->created, &r->uncertain,
+                                &r->bound,      &r->nodes,   &r->kubelet_pods};
+    for (size_t i = 0; i < COUNT_OF(lists); i++) mem_free(lists[i]->items);
+    map_free(&r->resources);
+    map_free(&r->created_set);
+    map_free(&r->kubelet_nodes);
+    arena_free(r->arena);
+}
+
+void run_workload(const struct loaded_workload *w, const struct run_options *options,
+                  struct test_cluster *cluster, const char *side, struct run_result *out)
+{
+    static const struct tracker_events events = {
+        .reached = on_pod_reached, .appeared = on_pod_appeared, .terminating = on_pod_terminating};
+    struct run r = {.workload = w,
+                    .options = options,
+                    .cluster = cluster,
+                    .side = side,
+                    .result = out,
+                    .arena = arena_new()};
+    api_open(&r.api, &cluster->target);
+    r.tracker = (struct pod_tracker){.api = &r.api, .events = &events, .ctx = &r};
+    if (!run_prepare(&r)) run_steps(&r);
+    out->err = r.api.err;
+    api_stop_jobs(&r.api);
+    measurement_abandon(&r.measurement);
+    struct record_list warnings = r.api.warnings;
+    r.api.warnings = (struct record_list){0};
+    for (struct mp_iter it = mp_items(record_list_end(&warnings)); mp_iter_next(&it);)
+        run_note(&r, "the server warned: %.*s", STR_ARGS(it.value.s));
+    record_list_free(&warnings);
+    api_begin_cleanup(&r.api);
+    if (!cluster->temporary && run_cleanup(&r)) {
+        run_note(&r,
+                 "the cleanup failed (%s); the remaining namespaces, nodes and other objects have "
+                 "the label " BENCH_LABEL,
+                 r.api.err.text);
+        if (!out->err.code) error_set(&out->err, E_IO, "the cleanup failed");
+    }
+    run_free(&r);
+}
+
+void run_result_free(struct run_result *result)
+{
+    record_list_free(&result->measurements);
+    record_list_free(&result->notes);
+}

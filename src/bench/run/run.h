@@ -1,0 +1,32 @@
+/* Runs one workload on one cluster, and measures it. */
+#pragma once
+
+#include "bench/run/step_templates.h"
+#include "bench/servers/test_cluster.h"
+
+struct run_options {
+    unsigned connections;
+    double stall_s; /* A wait fails after this time without progress. */
+    double
+        heartbeat_s; /* The interval at which nodes renew their Leases in a cluster that is not ours, or 0. */
+    double
+        limit_s; /* A measurement stops creating pods so as to end after about this time, or never if 0. */
+    bool
+        client_kubelet; /* The client acts as the kubelet even where simulated nodes are available. */
+    bool rests;         /* Memory is read after the cluster has been idle for BENCH_REST_S. */
+    struct bench_report *report;
+};
+
+struct run_result {
+    /* A map for each measurement, with the fields that docs/guides/benchmarks.md describes. */
+    struct record_list measurements;
+    struct record_list
+        notes;        /* Sentences about anything unusual that may affect the measurements. */
+    struct error err; /* The code is E_UNSUPPORTED if the cluster cannot run the workload. */
+};
+
+/* Runs the workload and, unless the cluster is temporary, deletes everything that it has created. `side` is the
+ * cluster's name in a comparison, or NULL. */
+void run_workload(const struct loaded_workload *w, const struct run_options *options,
+                  struct test_cluster *cluster, const char *side, struct run_result *out);
+void run_result_free(struct run_result *result);

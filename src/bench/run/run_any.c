@@ -1,0 +1,171 @@
+/* The steps that work on objects of any kind: createAny, updateAny and churn. Like scheduler_perf, each of them sends
+ * one request at a time. */
+#include "bench/run/run_internal.h"
+
+#include "net/http_client/http_client.h"
+
+enum { DISCOVERY_TRIES = 100 };
+
+/* Looks up the kinds of a step's templates. A CRD that the previous step has created may not be served yet. */
+static int discover_kinds(struct run *r, const struct plan_step *step)
+{
+    const struct step_templates *all = &r->workload->templates[step->index];
+    for (size_t i = 0; i < all->count; i++)
+        for (struct mp_iter it = mp_items(all->items[i].first); mp_iter_next(&it);)
+            for (int tries = 0; tries < DISCOVERY_TRIES && !run_discover(r, it.value); tries++)
+                if (run_sleep(r, 0.2)) break;
+    return r->api.err.code;
+}
+
+static bool is_kind(const struct buf *object, const char *kind)
+{
+    return mp_is(mp_get(mp_read_buf(object), "kind"), kind);
+}
+
+/* Returns the number of pods that the cluster runs for an object. */
+static uint64_t pods_of(const struct buf *object)
+{
+    struct mp spec = mp_get(mp_read_buf(object), "spec");
+    bool replicated = is_kind(object, "Deployment") || is_kind(object, "ReplicaSet") ||
+                      is_kind(object, "StatefulSet") || is_kind(object, "ReplicationController");
+    return replicated ? (uint64_t)mp_i64(mp_get(spec, "replicas"), 1) : is_kind(object, "Pod");
+}
+
+static void create_any_next(struct api_task *t)
+{
+    struct run *r = t->job->owner;
+    const struct plan_step *step = t->job->subject;
+    buf_auto struct buf object = BUF_INIT;
+    run_record_creation(t);
+    if (!run_object(r, step, 0, t->index, t->stage, &object)) return;
+    run_name(t, mp_read_buf(&object));
+    run_pods_requested(r, step->ns, pods_of(&object));
+    if (is_kind(&object, "Node")) run_keep_node_alive(r, arena_text(r->arena, buf_str(&t->name)));
+    run_create(t, &object, step->ns, RETRY_MISSING);
+}
+
+int run_create_any(struct run *r, const struct plan_step *step)
+{
+    const struct plan_step *measuring = r->measurement.step;
+    /* The time limit can shorten only a step whose pods serve without the help of later steps. */
+    bool limited = measuring && measuring->stage == STAGE_SERVING &&
+                   step[1].stage == STAGE_SERVING && step[-1].opcode == STEP_START_METRICS;
+    struct api_job job = {.next = create_any_next,
+                          .may_start = limited ? run_has_time : NULL,
+                          .owner = r,
+                          .subject = step,
+                          .count = step->count};
+    int rc = discover_kinds(r, step);
+    return rc ? rc : api_job_run(&r->api, &job);
+}
+
+static bool may_replace(struct run *r, const struct buf *object, struct str name,
+                        const struct buf *path)
+{
+    return r->cluster->temporary || map_get(&r->created_set, path->data, path->len) ||
+           (is_kind(object, "Namespace") && run_namespace(r, name));
+}
+
+/* Replaces the object, and then its status if the template has one. */
+static void update_any_next(struct api_task *t)
+{
+    struct run *r = t->job->owner;
+    const struct plan_step *step = t->job->subject;
+    buf_auto struct buf object = BUF_INIT, path = BUF_INIT;
+    if (t->stage > 1 || !run_object(r, step, 0, t->index, 0, &object)) return;
+    if (t->stage && mp_get(mp_read_buf(&object), "status").type != MP_MAP) return;
+    struct str name = mp_str(mp_path(mp_read_buf(&object), "metadata.name"));
+    if (run_path(r, mp_read_buf(&object), step->ns, name, &path)) return;
+    /* run_path has found the kind, so this sends no request. */
+    if (!run_discover(r, mp_read_buf(&object))->namespaced) {
+        if (!may_replace(r, &object, name, &path)) {
+            api_fail(&r->api, E_DENIED, "the workload has not created %s, so it may not replace it",
+                     path.data);
+            return;
+        }
+        run_label(&object);
+    }
+    if (is_kind(&object, "Node")) workload_adapt_node(&object, step, t->index, (struct str){0});
+    for (struct mp_iter it = mp_items(step->subresources); !t->stage && mp_iter_next(&it);) {
+        buf_putc(&path, '/');
+        http_put_escaped(it.value.s, "", &path);
+    }
+    api_request(t, "PUT", 0, FIELD_VALUE(NULL, &object), "%s%s?fieldValidation=Strict", path.data,
+                t->stage ? "/status" : "");
+}
+
+int run_update_any(struct run *r, const struct plan_step *step)
+{
+    struct api_job job = {.next = update_any_next,
+                          .owner = r,
+                          .subject = step,
+                          .count = step->count,
+                          .per_s = (double)step->per_s};
+    int rc = discover_kinds(r, step);
+    return rc ? rc : api_job_run(&r->api, &job);
+}
+
+/* --- churn --- */
+
+struct churn {
+    struct api_job job;
+    const struct plan_step *step;
+    /* In the mode recreate, the name of the object in each of `number` slots of each template, or NULL. */
+    const char **names;
+};
+
+static const char **churn_slot(const struct churn *c, uint64_t tick, size_t which)
+{
+    const struct plan_step *step = c->step;
+    return step->recreates ? &c->names[tick % step->count * step->template_paths.count + which]
+                           : NULL;
+}
+
+/* Like scheduler_perf, churn continues after a rejected creation. */
+static void churn_created(struct api_task *t, const char **slot)
+{
+    struct run *r = t->job->owner;
+    run_record_creation(t);
+    if (t->status == 201 && slot) *slot = arena_text(r->arena, buf_str(&t->name));
+    if (t->status / 100 != 4 || r->churn_failed) return;
+    mem_auto char *why = api_rejection(t);
+    run_note(r, "churn could not create an object: %s", why);
+    r->churn_failed = true;
+}
+
+/* A task is one tick, in which each template's object is created, or deleted if its slot is occupied. */
+static void churn_next(struct api_task *t)
+{
+    struct run *r = t->job->owner;
+    const struct churn *c = container_of(t->job, struct churn, job);
+    buf_auto struct buf object = BUF_INIT, path = BUF_INIT;
+    if (t->stage && t->body.len) churn_created(t, churn_slot(c, t->index, t->stage - 1));
+    if (t->stage == c->step->template_paths.count) return;
+    if (!run_object(r, c->step, t->stage, 0, 0, &object)) return;
+    const char **slot = churn_slot(c, t->index, t->stage);
+    if (!slot || !*slot) {
+        run_name(t, mp_read_buf(&object));
+        run_create(t, &object, c->step->ns, TOLERATE_REJECTION);
+    } else if (!run_path(r, mp_read_buf(&object), c->step->ns, str_of(*slot), &path)) {
+        api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE, "%s", path.data);
+        *slot = NULL;
+    }
+}
+
+int run_churn(struct run *r, const struct plan_step *step)
+{
+    enum { CHURN_SLOTS_MAX = 1000000 };
+    uint64_t slots = step->recreates ? step->count * step->template_paths.count : 1;
+    if (slots > CHURN_SLOTS_MAX)
+        return api_fail(&r->api, E_TOOBIG, "it would keep more than %d objects", CHURN_SLOTS_MAX);
+    struct churn *c = arena_new_of(r->arena, struct churn);
+    *c = (struct churn){.job = {.next = churn_next,
+                                .owner = r,
+                                .count = step->recreates || !step->count ? UINT64_MAX : step->count,
+                                .per_s = 1000 / (double)step->interval_ms},
+                        .step = step,
+                        .names = arena_array(r->arena, const char *, slots)};
+    int rc = discover_kinds(r, step);
+    if (!rc) api_job_start(&r->api, &c->job);
+    return rc;
+}

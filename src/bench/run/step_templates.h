@@ -1,0 +1,32 @@
+/* Finds, reads and parses the template files of a workload's steps. */
+#pragma once
+
+#include "bench/workload/workload_objects.h"
+
+struct step_template {
+    const char *path; /* The path as the workload file gives it, for messages. */
+    const struct go_template *text;
+    const char *kind; /* The kind that the step requires, or NULL. */
+    struct mp first;  /* The array of objects for index 0. */
+};
+
+/* The templates of one step. A createPods step with volumes has three, in this order. */
+enum { TEMPLATE_POD, TEMPLATE_VOLUME, TEMPLATE_CLAIM };
+struct step_templates {
+    struct step_template *items;
+    size_t count;
+};
+
+/* A workload that is ready to run on any cluster. */
+struct loaded_workload {
+    struct workload_plan plan;
+    struct step_templates *templates; /* One element for each step. */
+    bool updates_pods, creates_nodes, waits_for_serving;
+    bool needs_controllers; /* It creates objects whose pods a controller must create. */
+    const char *
+        scheduler; /* The name of a scheduler other than the default one that pods ask for, or NULL. */
+};
+
+/* Plans the workload and loads its templates into the arena. */
+int workload_load(struct arena *arena, const struct workload *w, const struct plan_options *options,
+                  struct loaded_workload *out, struct error *err);

@@ -1,0 +1,114 @@
+#include "bench/servers/children.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/text_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+volatile sig_atomic_t bench_interrupts;
+
+static void count_interrupt(int number)
+{
+    (void)number;
+    bench_interrupts++;
+}
+
+void bench_catch_interrupts(void)
+{
+    const struct sigaction action = {.sa_handler = count_interrupt, .sa_flags = SA_RESTART};
+    const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
+        /* A signal that the caller ignores, as nohup does, stays ignored. */
+        struct sigaction old;
+        if (!sigaction(numbers[i], NULL, &old) && old.sa_handler != SIG_IGN)
+            sigaction(numbers[i], &action, NULL);
+    }
+}
+
+int child_start(const char *program, const char *const *argv, const char *log, pid_t *out,
+                struct error *err)
+{
+    int output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (output < 0) return files_errno(err, "create", log);
+    pid_t parent = getpid(), pid = fork();
+    if (pid == 0) {
+        setpgid(0, 0);
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+        dup2(output, STDOUT_FILENO);
+        dup2(output, STDERR_FILENO);
+        if (getppid() == parent) execvp(program, (char *const *)argv);
+        dprintf(STDERR_FILENO, "cannot run %s: %s\n", program, strerror(errno));
+        _exit(127);
+    }
+    int rc = pid < 0 ? files_errno(err, "start", program) : 0;
+    close(output);
+    if (!rc) *out = pid;
+    return rc;
+}
+
+static int child_failure(const char *name, const char *log, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    struct str last = STR("it printed nothing"), line;
+    files_read_all(log, &text, NULL);
+    for (struct str rest = buf_str(&text); text_line(&rest, &line);)
+        if (line.n) last = line;
+    return error_set(err, E_IO, "%s failed: %.*s", name, STR_ARGS(last));
+}
+
+int child_run(const char *program, const char *const *argv, const char *log, struct error *err)
+{
+    pid_t pid = 0;
+    int status = -1, rc = child_start(program, argv, log, &pid, err);
+    if (rc) return rc;
+    waitpid(pid, &status, 0);
+    mem_auto char *name = mem_printf("'%s %s'", argv[0], argv[1]);
+    return status ? child_failure(name, log, err) : 0;
+}
+
+int child_check(pid_t *pid, const char *name, const char *log, struct error *err)
+{
+    if (!*pid || waitpid(*pid, NULL, WNOHANG) == 0) return 0;
+    *pid = 0;
+    return child_failure(name, log, err);
+}
+
+void child_kill(pid_t pid)
+{
+    if (!pid) return;
+    kill(pid, SIGKILL);
+    waitpid(pid, NULL, 0);
+}
+
+bool child_is_on_path(const char *program)
+{
+    struct str rest = str_of(getenv("PATH")), dir;
+    while (rest.p && str_split(&rest, ':', &dir)) {
+        mem_auto char *path = mem_printf("%.*s%s%s", STR_ARGS(dir), dir.n ? "/" : "", program);
+        if (access(path, X_OK) == 0) return true;
+    }
+    return false;
+}
+
+void child_put_version(const char *program, struct buf *out)
+{
+    char log[] = "/tmp/logship-version-XXXXXX";
+    const char *const argv[] = {program, "--version", NULL};
+    buf_auto struct buf text = BUF_INIT;
+    int fd = mkstemp(log);
+    if (fd >= 0) {
+        if (!child_run(program, argv, log, NULL)) files_read_all(log, &text, NULL);
+        close(fd);
+        unlink(log);
+    }
+    struct str rest = buf_str(&text), line;
+    if (!text_line(&rest, &line)) line = STR("an unknown version");
+    buf_append(out, line.p, line.n);
+}

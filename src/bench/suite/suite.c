@@ -1,0 +1,75 @@
+#include "bench/suite/suite.h"
+
+#include "base/mem.h"
+#include "bench/bench_compare.h"
+#include "bench/servers/children.h"
+#include "terminal/print.h"
+
+static void keep_notes(struct suite_entry *e, const char *side, struct record_list *notes)
+{
+    for (struct mp_iter it = mp_items(record_list_end(notes)); mp_iter_next(&it);) {
+        mem_auto char *text =
+            mem_printf("%s%s%.*s", side ? side : "", side ? ": " : "", STR_ARGS(it.value.s));
+        const struct buf *known = &e->notes.items;
+        if (!known->len || !memmem(known->data, known->len, text, strlen(text)))
+            record_list_add(&e->notes, FIELD_TEXT(NULL, text));
+    }
+}
+
+void suite_run_round(struct suite *s, struct suite_entry *e, unsigned round)
+{
+    for (size_t i = 0; i < s->side_count && !e->err.code && !bench_interrupts; i++) {
+        const char *side = s->side_count > 1 ? s->sides[i].title : NULL;
+        struct test_cluster cluster;
+        struct run_result result = {0};
+        if (side)
+            print_line(stderr, "round %u of %u, %s, %s", round + 1, s->rounds, e->workload->name,
+                       side);
+        result.err.code =
+            test_cluster_open(&cluster, &s->sides[i], e->loaded.needs_controllers, &result.err);
+        if (!result.err.code) run_workload(&e->loaded, &s->options, &cluster, side, &result);
+        test_cluster_close(&cluster);
+        if (result.measurements.count)
+            record_list_add(&e->rounds[i], FIELD_LIST(NULL, &result.measurements));
+        keep_notes(e, side, &result.notes);
+        e->err = result.err;
+        if (e->err.code) e->failed_side = side;
+        run_result_free(&result);
+    }
+}
+
+size_t suite_measurements(const struct suite_entry *e, size_t side, uint32_t which, struct mp *out)
+{
+    const struct buf *items = &e->rounds[side].items;
+    struct mp_cursor c = {items->data, items->len ? items->data + items->len : NULL};
+    struct mp round;
+    size_t count = 0;
+    for (uint32_t i = 0; i < e->rounds[side].count && mp_next(&c, &round); i++)
+        if (which < round.count) out[count++] = mp_at(round, which);
+    return count;
+}
+
+const char *suite_verdict(const struct suite_entry *e)
+{
+    if (e->err.code) return e->err.code == E_UNSUPPORTED ? "unsupported" : "failed";
+    if (!e->rounds[0].count) return "not run";
+    mem_auto struct mp *rounds = mem_alloc(e->rounds[0].count * sizeof *rounds);
+    size_t count;
+    for (uint32_t which = 0; (count = suite_measurements(e, 0, which, rounds)); which++) {
+        size_t missed = 0;
+        for (size_t i = 0; i < count; i++)
+            missed += !mp_bool(mp_path(rounds[i], "threshold.met"), true);
+        if (2 * missed >= count) return "misses threshold";
+    }
+    return "ok";
+}
+
+void suite_free(struct suite *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        record_list_free(&s->entries[i].notes);
+        for (size_t k = 0; k < SUITE_SIDES_MAX; k++) record_list_free(&s->entries[i].rounds[k]);
+    }
+    mem_free(s->entries);
+    arena_free(s->arena);
+}

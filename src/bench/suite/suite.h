@@ -1,0 +1,49 @@
+/* Selects workloads from files, and runs them on one or more clusters for several rounds. */
+#pragma once
+
+#include "bench/run/run.h"
+
+struct suite_selection {
+    /* Workload files or their directories. If there are none, the workloads that ship with Logship are used. */
+    struct option_list files;
+    struct option_list names; /* Patterns, of which a workload must match one. */
+    const char *labels;
+    /* The filter that applies if there are no names and labels, unless it would exclude a whole file. */
+    const char *default_labels;
+    struct option_list params; /* Each has the form NAME=VALUE. */
+    const char *topic;
+};
+
+enum { SUITE_SIDES_MAX = 3 };
+
+struct suite_entry {
+    const struct workload *workload;
+    struct loaded_workload loaded;
+    /* Why the workload cannot run, or why it has failed on the side `failed_side`. */
+    struct error err;
+    const char *failed_side;
+    struct record_list notes;
+    /* For each side, an array of measurements for each finished round. */
+    struct record_list rounds[SUITE_SIDES_MAX];
+};
+
+struct suite {
+    struct arena *arena;
+    struct suite_entry *entries;
+    size_t count;
+    struct cluster_choice sides[SUITE_SIDES_MAX];
+    size_t side_count;
+    unsigned rounds;
+    struct run_options options;
+};
+
+/* Reads the files and loads the selected workloads. A workload that cannot be loaded gets an entry with an error. */
+int suite_select(struct suite *s, const struct suite_selection *selection, struct error *err);
+/* Runs one round of an entry on each side in turn, unless the entry has failed. */
+void suite_run_round(struct suite *s, struct suite_entry *e, unsigned round);
+void suite_free(struct suite *s);
+
+/* Stores the `which`-th measurement of each round of a side in `out`, and returns the number of rounds that have it. */
+size_t suite_measurements(const struct suite_entry *e, size_t side, uint32_t which, struct mp *out);
+/* Returns "ok", "misses threshold", "unsupported", "failed" or "not run". Only the first side must meet a threshold. */
+const char *suite_verdict(const struct suite_entry *e);

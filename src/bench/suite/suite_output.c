@@ -1,0 +1,304 @@
+#include "bench/suite/suite_output.h"
+
+#include "base/mem.h"
+#include "base/printable.h"
+#include "bench/bench_compare.h"
+
+enum { NAME_COLUMN_MAX = 70 };
+
+static void put_remark(const char *prefix, struct str text, struct buf *out)
+{
+    buf_printf(out, "  %s: ", prefix);
+    printable_put(text, out);
+    buf_putc(out, '\n');
+}
+
+static void put_failure(const struct suite_entry *e, struct buf *out)
+{
+    mem_auto char *text = mem_printf("%s%s%s", e->failed_side ? e->failed_side : "",
+                                     e->failed_side ? ": " : "", e->err.text);
+    if (e->err.code) put_remark(suite_verdict(e), str_of(text), out);
+}
+
+void suite_put_limitations(const struct suite_entry *e, struct buf *out)
+{
+    for (struct mp_iter it = mp_items(e->loaded.plan.unapplied); mp_iter_next(&it);)
+        put_remark("not applied", it.value.s, out);
+    put_failure(e, out);
+}
+
+static void put_name_column(const struct suite *s, const char *name, struct buf *out)
+{
+    size_t width = strlen("WORKLOAD"), start = out->len;
+    for (size_t i = 0; i < s->count && width < NAME_COLUMN_MAX; i++)
+        if (strlen(s->entries[i].workload->name) > width)
+            width = strlen(s->entries[i].workload->name);
+    printable_put(str_of(name), out);
+    while (out->len - start < width) buf_putc(out, ' ');
+}
+
+static void put_threshold(const struct plan_threshold *t, struct buf *out)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (t->percentile) buf_printf(&text, "p%u ", t->percentile);
+    buf_printf(&text, "%s%g", t->is_maximum ? "<" : "", t->value);
+    buf_printf(out, "  %9s", t->value > 0 ? text.data : "-");
+}
+
+void suite_put_list(const struct suite *s, struct buf *out)
+{
+    put_name_column(s, "WORKLOAD", out);
+    buf_puts(out, "  THRESHOLD  LABELS\n");
+    for (const struct suite_entry *e = s->entries; e < s->entries + s->count; e++) {
+        const char *separator = "  ";
+        put_name_column(s, e->workload->name, out);
+        put_threshold(&e->loaded.plan.threshold, out);
+        for (struct mp_iter it = mp_items(e->workload->labels); mp_iter_next(&it);
+             separator = ",") {
+            buf_puts(out, separator);
+            printable_put(mp_str(it.value), out);
+        }
+        buf_putc(out, '\n');
+        suite_put_limitations(e, out);
+    }
+}
+
+static const struct result_column {
+    const char *title, *field, *unit;
+    int width, decimals;
+} result_columns[] = {
+    {.title = "PODS", .field = "pods", .unit = "", .width = 7},
+    {.title = "PODS/S", .field = "pods_per_s", .unit = "", .width = 7},
+    {.title = "THRESHOLD", .width = 9},
+    {.title = "P50", .field = "p50_ms", .unit = " ms", .width = 8},
+    {.title = "P99", .field = "p99_ms", .unit = " ms", .width = 8},
+    {.title = "CPU/POD", .field = "cpu_us_per_pod", .unit = " us", .width = 9},
+    {.title = "MEMORY/POD",
+     .field = "memory_kb_per_pod",
+     .unit = " KB",
+     .width = 10,
+     .decimals = 1},
+    {.title = "DISK/POD", .field = "disk_kb_per_pod", .unit = " KB", .width = 9, .decimals = 1},
+};
+
+void suite_put_heading(const struct suite *s, struct buf *out)
+{
+    if (s->side_count > 1) return;
+    put_name_column(s, "WORKLOAD", out);
+    for (size_t i = 0; i < COUNT_OF(result_columns); i++)
+        buf_printf(out, "  %*s", result_columns[i].width, result_columns[i].title);
+    buf_puts(out, "  RESULT\n");
+}
+
+/* Appends the results of one workload, which are medians if it ran for several rounds. */
+static void put_row(const struct suite *s, const struct suite_entry *e, const struct mp *rounds,
+                    size_t count, struct buf *out)
+{
+    put_name_column(s, e->workload->name, out);
+    for (size_t i = 0; i < COUNT_OF(result_columns); i++) {
+        const struct result_column *c = &result_columns[i];
+        if (!c->field) {
+            put_threshold(&e->loaded.plan.threshold, out);
+            continue;
+        }
+        struct summary x =
+            count ? summary_of(rounds, count, str_of(c->field)) : (struct summary){0};
+        mem_auto char *text = mem_printf("%.*f%s", c->decimals, x.median, c->unit);
+        buf_printf(out, "  %*s", c->width, x.known ? text : "-");
+    }
+    buf_printf(out, "  %s\n", suite_verdict(e));
+}
+
+static void put_comparison(const struct suite_entry *e, const struct mp *here,
+                           const struct mp *there, size_t count, struct buf *out)
+{
+    const struct plan_threshold *t = &e->loaded.plan.threshold;
+    buf_putc(out, '\n');
+    printable_put(str_of(e->workload->name), out);
+    if (t->value > 0) buf_printf(out, " (threshold: %g pods/s)", t->value);
+    buf_printf(out, ": %s\n", suite_verdict(e));
+    if (count) comparison_table(here, there, count, false, out);
+}
+
+/* Returns a list's items as an array, which lives in `packed`. */
+static struct mp array_of(const struct record_list *list, struct buf *packed)
+{
+    record_write(packed, FIELD_LIST(NULL, list));
+    return mp_read_buf(packed);
+}
+
+void suite_put_results(const struct suite *s, const struct suite_entry *e, struct buf *out)
+{
+    mem_auto struct mp *here = mem_alloc(s->rounds * sizeof *here);
+    mem_auto struct mp *there = mem_alloc(s->rounds * sizeof *there);
+    buf_auto struct buf notes = BUF_INIT;
+    for (uint32_t which = 0;; which++) {
+        size_t count = suite_measurements(e, 0, which, here);
+        if (which && !count) break;
+        if (s->side_count == 1)
+            put_row(s, e, here, count, out);
+        else
+            put_comparison(e, here, there, suite_measurements(e, 1, which, there), out);
+    }
+    suite_put_limitations(e, out);
+    for (struct mp_iter it = mp_items(array_of(&e->notes, &notes)); mp_iter_next(&it);)
+        put_remark("note", it.value.s, out);
+}
+
+static void add_entry_json(const struct suite *s, const struct suite_entry *e,
+                           struct record_list *entries)
+{
+    record_list_auto struct record_list measurements = {0};
+    for (size_t side = 0; side < s->side_count; side++) {
+        buf_auto struct buf packed = BUF_INIT;
+        unsigned round = 1;
+        for (struct mp_iter r = mp_items(array_of(&e->rounds[side], &packed)); mp_iter_next(&r);
+             round++)
+            for (struct mp_iter m = mp_items(r.value); mp_iter_next(&m);)
+                record_list_add(&measurements,
+                                RECORD(FIELD_TEXT("side", s->sides[side].title),
+                                       FIELD_UINT("round", round), FIELD_ITEMS_OF(m.value)));
+    }
+    const struct workload_plan *plan = &e->loaded.plan;
+    bool listed = !s->side_count && !e->err.code;
+    record_list_add(
+        entries,
+        RECORD(
+            FIELD_TEXT("workload", e->workload->name), FIELD_TEXT("file", e->workload->path),
+            FIELD_VALUE("labels", e->workload->labels),
+            FIELD_IF(plan->threshold.value > 0, FIELD_DOUBLE("threshold", plan->threshold.value)),
+            FIELD_IF(!listed, FIELD_TEXT("result", suite_verdict(e))),
+            FIELD_IF(e->err.code, FIELD_TEXT("error", e->err.text)),
+            OMIT_EMPTY(FIELD_TEXT("failed_side", e->failed_side)),
+            FIELD_IF(plan->unapplied.count, FIELD_VALUE("not_applied", plan->unapplied)),
+            OMIT_EMPTY(FIELD_LIST("notes", &e->notes)),
+            FIELD_IF(s->side_count, FIELD_LIST("measurements", &measurements))));
+}
+
+void suite_put_json(const struct suite *s, const char *command, const char *description,
+                    struct buf *out)
+{
+    record_list_auto struct record_list entries = {0};
+    size_t start = out->len;
+    for (size_t i = 0; i < s->count; i++) add_entry_json(s, &s->entries[i], &entries);
+    record_write_json(out, RECORD(FIELD_TEXT("bench", command),
+                                  OMIT_EMPTY(FIELD_TEXT("description", description)),
+                                  FIELD_LIST("workloads", &entries)));
+    printable_escape(out, start, PRINTABLE_JSON);
+    buf_putc(out, '\n');
+}
+
+/* --- Markdown --- */
+
+static void put_markdown_text(struct str text, struct buf *out)
+{
+    buf_auto struct buf line = BUF_INIT;
+    printable_put(text, &line);
+    for (size_t i = 0; i < line.len; i++) {
+        if (strchr("\\`*_[]<>|&~", line.data[i])) buf_putc(out, '\\');
+        buf_putc(out, line.data[i]);
+    }
+}
+
+/* Appends a rounded number with thousands separators. */
+static void put_grouped(double value, struct buf *out)
+{
+    mem_auto char *digits = mem_printf("%.0f", value);
+    for (size_t i = 0, n = strlen(digits); i < n; i++)
+        buf_printf(out, "%s%c", i && (n - i) % 3 == 0 ? "," : "", digits[i]);
+}
+
+static void put_range_cell(struct summary x, struct buf *out)
+{
+    buf_puts(out, x.known ? " " : " -");
+    if (x.known) put_grouped(x.median, out);
+    if (x.known && x.min < x.max) {
+        buf_puts(out, " (");
+        put_grouped(x.min, out);
+        buf_puts(out, "–");
+        put_grouped(x.max, out);
+        buf_putc(out, ')');
+    }
+    buf_puts(out, " |");
+}
+
+static const struct markdown_metric {
+    const char *field, *title;
+    bool lower_is_better;
+} markdown_metrics[] = {
+    {.field = "pods_per_s", .title = "pods/s"},
+    {.field = "cpu_us_per_pod", .title = "CPU µs/pod", .lower_is_better = true},
+};
+
+static struct summary side_summary(const struct suite *s, const struct suite_entry *e, size_t side,
+                                   uint32_t which, const char *field)
+{
+    mem_auto struct mp *rounds = mem_alloc(s->rounds * sizeof *rounds);
+    size_t count = suite_measurements(e, side, which, rounds);
+    return count ? summary_of(rounds, count, str_of(field)) : (struct summary){0};
+}
+
+static void put_markdown_row(const struct suite *s, const struct suite_entry *e, uint32_t which,
+                             struct buf *out)
+{
+    buf_puts(out, "| ");
+    put_markdown_text(str_of(e->workload->name), out);
+    buf_puts(out, " |");
+    for (size_t m = 0; m < COUNT_OF(markdown_metrics); m++) {
+        const struct markdown_metric *metric = &markdown_metrics[m];
+        struct summary x[SUITE_SIDES_MAX] = {0};
+        for (size_t i = 0; i < s->side_count; i++)
+            put_range_cell(x[i] = side_summary(s, e, i, which, metric->field), out);
+        double a = x[metric->lower_is_better].median, b = x[!metric->lower_is_better].median;
+        if (a > 0 && b > 0)
+            buf_printf(out, " %.*f× |", a / b < 10, a / b);
+        else
+            buf_puts(out, " - |");
+    }
+    for (size_t i = 0; i < s->side_count; i++) {
+        buf_puts(out, i ? " / " : " ");
+        put_grouped(side_summary(s, e, i, which, "pods").median, out);
+    }
+    buf_puts(out, " |\n");
+}
+
+static void put_markdown_remarks(const struct suite_entry *e, struct buf *out)
+{
+    buf_auto struct buf remarks = BUF_INIT, notes = BUF_INIT;
+    suite_put_limitations(e, &remarks);
+    for (struct mp_iter it = mp_items(array_of(&e->notes, &notes)); mp_iter_next(&it);)
+        put_remark("note", it.value.s, &remarks);
+    struct str rest = buf_str(&remarks), line;
+    while (rest.n && str_split(&rest, '\n', &line)) {
+        buf_puts(out, "- ");
+        put_markdown_text(str_of(e->workload->name), out);
+        buf_putc(out, ',');
+        put_markdown_text((struct str){line.p + 1, line.n - 1}, out);
+        buf_putc(out, '\n');
+    }
+}
+
+void suite_put_markdown(const struct suite *s, const char *caption, struct buf *out)
+{
+    buf_puts(out, "| Workload |");
+    for (size_t m = 0; m < COUNT_OF(markdown_metrics); m++) {
+        for (size_t i = 0; i < s->side_count; i++) {
+            buf_putc(out, ' ');
+            put_markdown_text(str_of(s->sides[i].title), out);
+            buf_printf(out, ", %s |", markdown_metrics[m].title);
+        }
+        buf_puts(out, s->side_count > 2 ? " Ratio to Kubernetes |" : " Ratio |");
+    }
+    buf_puts(out, " Pods measured |\n|---|");
+    for (size_t i = 0; i <= COUNT_OF(markdown_metrics) * (s->side_count + 1); i++)
+        buf_puts(out, "--:|");
+    buf_putc(out, '\n');
+    for (const struct suite_entry *e = s->entries; e < s->entries + s->count; e++)
+        for (uint32_t which = 0; !which || side_summary(s, e, 0, which, "pods").known; which++)
+            put_markdown_row(s, e, which, out);
+    buf_putc(out, '\n');
+    put_markdown_text(str_of(caption), out);
+    buf_puts(out, "\n\n");
+    for (size_t i = 0; i < s->count; i++) put_markdown_remarks(&s->entries[i], out);
+    if (str_ends(buf_str(out), "\n\n")) out->len--;
+}

@@ -1,0 +1,63 @@
+#include "bench/suite/table_caption.h"
+
+#include "base/files.h"
+#include "base/text_file.h"
+#include "bench/bench_directory.h"
+#include "bench/servers/children.h"
+
+#include <sys/utsname.h>
+#include <unistd.h>
+#include <uv.h>
+
+static void put_machine(struct buf *out)
+{
+    uv_cpu_info_t *cpus = NULL;
+    int count = 0;
+    struct utsname system = {0};
+    uname(&system);
+    bool known = !uv_cpu_info(&cpus, &count) && count;
+    buf_printf(out, "Machine: %u CPUs (%s), %.0f GiB of memory, %s %s.", uv_available_parallelism(),
+               known ? cpus[0].model : system.machine, (double)uv_get_total_memory() / (1 << 30),
+               system.sysname, system.release);
+    if (known) uv_free_cpu_info(cpus, count);
+}
+
+static void put_side(const struct cluster_choice *side, struct buf *out)
+{
+    if (side->source == CLUSTER_NEW_KUBERNETES) {
+        buf_putc(out, ' ');
+        child_put_version("kube-apiserver", out);
+        buf_auto struct buf etcd = BUF_INIT;
+        child_put_version("etcd", &etcd);
+        const char *colon =
+            etcd.len ? strchr(etcd.data, ':') : NULL; /* It prints "etcd Version: 3.5.21". */
+        buf_printf(out, " has one API server, one member of etcd%s, and no client rate limits.",
+                   colon ? colon + 1 : "");
+        return;
+    }
+    buf_printf(out, " %s: ", side->title);
+    child_put_version(side->program ? side->program : "/proc/self/exe", out);
+    buf_puts(out, ", with three masters.");
+}
+
+void table_caption(const struct suite *s, unsigned rounds, struct buf *out)
+{
+    buf_printf(
+        out,
+        "Median and range of %u round%s, with a new cluster for each run and one client with "
+        "%u connections. ",
+        rounds, rounds == 1 ? "" : "s", s->options.connections);
+    put_machine(out);
+    for (size_t i = 0; i < s->side_count; i++) put_side(&s->sides[i], out);
+    buf_puts(out, bench_directory_is_in_memory()
+                      ? " The data is in memory (tmpfs), so syncs cost nothing."
+                      : " All sync their writes to disk.");
+    buf_puts(out, " CPU time is the total of all server processes. "
+                  "Where pods must serve, the client acts as the kubelet on every side.");
+    if (s->options.limit_s > 0)
+        buf_printf(
+            out,
+            " A run stops creating pods after %g s and then waits for those that exist, so a "
+            "slower side may measure fewer pods.",
+            s->options.limit_s);
+}

@@ -1,9 +1,0 @@
-/* Reads the workloadTemplate of a test case, for workload_plan.c. */
-#pragma once
-
-#include "cli/bench/workload/workload_fields.h"
-#include "cli/bench/workload/workload_plan.h"
-
-/* Fills in the plan's steps. `default_pod` is the test case's defaultPodTemplatePath, or NULL. */
-int workload_steps_read(struct settings_reader *r, struct mp steps, const char *default_pod,
-                        struct workload_plan *plan, struct error *err);

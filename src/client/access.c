@@ -1,0 +1,169 @@
+#include "client/access.h"
+
+#include "base/arena.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/text_file.h"
+
+#include <pwd.h>
+#include <stdio.h>
+#include <strings.h>
+#include <unistd.h>
+
+/* The kubeconfig that `logship init` creates. */
+#define MASTER_KUBECONFIG "/etc/logship/admin.conf"
+#define POD_ACCOUNT       "/var/run/secrets/kubernetes.io/serviceaccount/"
+
+static int add_file(struct kubeconfig *files, const char *path, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    int rc = text_file_read(path, &text, err);
+    return rc ? rc : kubeconfig_add(files, (struct str){text.data, text.len}, path, err);
+}
+
+/* Adds each file in a colon-separated list. Missing files are skipped, as kubectl does for $KUBECONFIG. */
+static int add_listed(struct kubeconfig *files, const char *list, unsigned *count,
+                      struct error *err)
+{
+    struct str rest = str_of(list), path;
+    while (str_split(&rest, ':', &path)) {
+        mem_auto char *name = mem_strndup(path.p ? path.p : "", path.n);
+        if (!path.n || !files_exists(name)) continue;
+        int rc = add_file(files, name, err);
+        if (rc) return rc;
+        ++*count;
+    }
+    return 0;
+}
+
+static char *default_path(void)
+{
+    const char *home = getenv("HOME");
+    const struct passwd *user = home && *home ? NULL : getpwuid(getuid());
+    return mem_printf("%s/.kube/config", user ? user->pw_dir : home ? home : "");
+}
+
+int access_use_local_cluster(struct access_options *o, const char *dir, struct error *err)
+{
+    if (!dir) return 0;
+    if (o->kubeconfig)
+        return error_set(err, E_INVALID, "--dir and --kubeconfig exclude each other");
+    mem_auto char *path = mem_printf("%s/kubeconfig", dir);
+    o->kubeconfig = istr_of(path);
+    if (files_exists(path)) return 0;
+    return error_set(err, E_NOTFOUND, "%s is not the directory of a local cluster", dir);
+}
+
+int access_add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
+                     struct error *err)
+{
+    const char *list = getenv("KUBECONFIG");
+    if (o->kubeconfig) {
+        ++*count;
+        return add_file(files, o->kubeconfig, err);
+    }
+    if (list && *list) return add_listed(files, list, count, err);
+    mem_auto char *path = default_path();
+    bool on_master = !files_exists(path) && !o->server && access(MASTER_KUBECONFIG, R_OK) == 0;
+    return add_listed(files, on_master ? MASTER_KUBECONFIG : path, count, err);
+}
+
+/* Fills *out from the service account of the pod in which this process runs. Returns false if there is none. */
+static bool find_pod_account(struct kube_access *out)
+{
+    static char server[300], ns[256];
+    const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
+    size_t n = 0;
+    if (!host || !port || !files_exists(POD_ACCOUNT "token")) return false;
+    snprintf(server, sizeof server, strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host,
+             port);
+    if (files_read(POD_ACCOUNT "namespace", ns, sizeof ns - 1, &n, NULL) == 0) ns[n] = '\0';
+    *out = (struct kube_access){.server = server,
+                                .ns = ns[0] ? ns : NULL,
+                                .token.file = POD_ACCOUNT "token",
+                                .ca.file = POD_ACCOUNT "ca.crt"};
+    return true;
+}
+
+/* Returns whether --server is a plain HTTP URL, such as that of 'kubectl proxy'. */
+static bool is_plain(const struct access_options *o)
+{
+    return o->server && strncasecmp(o->server, "http://", 7) == 0;
+}
+
+/* Credentials from the kubeconfig must never be sent over plain HTTP. */
+static void forget_credentials(struct kube_access *out)
+{
+    const char *context = out->context, *ns = out->ns;
+    *out = (struct kube_access){.context = context, .ns = ns};
+}
+
+static void apply_options(const struct access_options *o, struct kube_access *out)
+{
+    if (is_plain(o)) forget_credentials(out);
+    if (o->server) {
+        out->server = o->server;
+        /* The proxy applied only to the kubeconfig's own server address. */
+        out->proxy_url = NULL;
+    }
+    if (o->tls_server_name) out->tls_server_name = o->tls_server_name;
+    if (o->ca) out->ca = (struct kube_text){.file = o->ca};
+    if (o->insecure) out->insecure = true;
+    if (o->cert) out->cert = (struct kube_text){.file = o->cert};
+    if (o->key) out->key = (struct kube_text){.file = o->key};
+    if (o->token) out->token = (struct kube_text){.text = str_of(o->token)};
+    /* Drop the kubeconfig's certificate, because a master would authenticate with it and ignore the token. */
+    if (o->token && !o->cert) out->cert = out->key = (struct kube_text){0};
+    if (o->token || o->cert) {
+        /* Credentials on the command line replace the kubeconfig's other authentication methods. */
+        out->exec = (struct mp){0};
+        out->auth_provider = NULL;
+        out->user = NULL;
+    }
+    if (o->as) {
+        out->as = o->as;
+        out->as_groups = (struct mp){0};
+    }
+}
+
+int access_find(const struct access_options *o, struct kubeconfig *files, struct kube_access *out,
+                struct error *err)
+{
+    unsigned count = 0;
+    const struct kube_choice choice = {o->context, o->cluster, o->user};
+    int rc = access_add_files(o, files, &count, err);
+    if (!rc) rc = kubeconfig_choose(files, &choice, out, err);
+    if (rc && !(is_plain(o) && !o->kubeconfig && !o->context && !o->cluster)) return rc;
+    if (!count && !o->server && find_pod_account(out)) return 0;
+    apply_options(o, out);
+    if (out->server) return 0;
+    mem_auto char *usual = default_path();
+    if (!count)
+        return error_set(err, E_NOTFOUND,
+                         "there is no kubeconfig: set KUBECONFIG, give --kubeconfig FILE, or copy "
+                         "the cluster's to %s",
+                         usual);
+    return error_set(err, E_NOTFOUND,
+                     "the kubeconfig names no cluster to ask: choose one with --context NAME or "
+                     "'kubectl config use-context NAME', or give --server URL");
+}
+
+static bool is_same_text(const struct kube_text *a, const struct kube_text *b)
+{
+    if (a->text.p || b->text.p) return a->text.p && b->text.p && str_eq(a->text, b->text);
+    return a->file && b->file && strcmp(a->file, b->file) == 0;
+}
+
+const char *access_other_master(struct kubeconfig *files, const struct kube_access *found,
+                                size_t *at)
+{
+    const char *name;
+    while ((name = kubeconfig_context(files, (*at)++))) {
+        const struct kube_choice choice = {.context = name};
+        struct kube_access other;
+        if (kubeconfig_choose(files, &choice, &other, NULL) || !other.server) continue;
+        if (strcmp(other.server, found->server) != 0 && is_same_text(&other.ca, &found->ca))
+            return name;
+    }
+    return NULL;
+}

@@ -1,0 +1,76 @@
+#include "client/past/past_list.h"
+
+#include "base/mem.h"
+#include "proto/record/record.h"
+
+#include <stdio.h>
+
+enum { PART = 500 };
+
+/* These counters cover only one page each, so they are summed over all pages. */
+static const char *const counted[] = {"hidden", "hiddenSecrets", "searched"};
+enum { COUNTED = COUNT_OF(counted) };
+
+static struct record_field sum_field(const struct buf *first, const int64_t *sums, int i)
+{
+    return FIELD_IF(mp_get(mp_read_buf(first), counted[i]).type == MP_INT,
+                    FIELD_INT(counted[i], sums[i]));
+}
+
+int past_cli_list(struct past_cli *p, const char *target, unsigned long long limit, struct buf *out,
+                  struct error *err)
+{
+    session_answer_auto struct session_answer answer = {0};
+    record_list_auto struct record_list items = {0};
+    buf_auto struct buf first = BUF_INIT, next = BUF_INIT;
+    unsigned long long count = 0;
+    int64_t sums[COUNTED] = {0};
+    if (p->resume) buf_puts(&next, p->resume);
+    do {
+        buf_auto struct buf part = BUF_INIT;
+        char number[24];
+        unsigned long long left = limit ? limit - count : PART;
+        snprintf(number, sizeof number, "%llu", left < PART ? left : PART);
+        buf_puts(&part, target);
+        past_cli_param(&part, "limit", number);
+        if (next.len) past_cli_param(&part, "continue", next.data);
+        int rc = past_cli_ask(p, part.data, &answer, err);
+        if (rc) return rc;
+        struct mp root = mp_read_buf(&answer.packed);
+        struct str more = mp_str(mp_get(root, "continue"));
+        for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it); count++)
+            record_list_add(&items, FIELD_VALUE(NULL, it.value));
+        for (int i = 0; i < COUNTED; i++) sums[i] += mp_i64(mp_get(root, counted[i]), 0);
+        buf_clear(&next);
+        buf_append(&next, more.p, more.n);
+        if (!first.len) buf_append(&first, answer.packed.data, answer.packed.len);
+    } while (next.len && (!limit || count < limit));
+    record_write(out,
+                 RECORD(FIELD_OTHERS(&first), sum_field(&first, sums, 0),
+                        sum_field(&first, sums, 1), sum_field(&first, sums, 2),
+                        OMIT_EMPTY(FIELD_TEXT("continue", &next)), FIELD_LIST("items", &items)));
+    return 0;
+}
+
+int past_cli_error_never_existed(const struct past_cli *p, const struct past_target *t,
+                                 struct mp answer, struct error *err)
+{
+    const char *ns = past_cli_namespace(p, t);
+    if (mp_get(answer, "notKept").type == MP_STR)
+        return error_set(
+            err, E_NOTFOUND,
+            "%s/%s%s%s has no changes in the past that is kept; what was before is not known",
+            t->type, t->name, ns ? " in the namespace " : "", ns ? ns : "");
+    return error_set(err, E_NOTFOUND, "there has never been %s/%s%s%s: check the name%s", t->type,
+                     t->name, ns ? " in the namespace " : "", ns ? ns : "", ns ? " and -n" : "");
+}
+
+int past_cli_check_existed(struct past_cli *p, const struct past_target *t, struct error *err)
+{
+    buf_auto struct buf target = BUF_INIT, list = BUF_INIT;
+    buf_puts(&target, "/logship/past/changes");
+    past_cli_target_params(p, t, &target);
+    int rc = past_cli_list(p, target.data, 1, &list, err);
+    if (rc || mp_get(mp_read_buf(&list), "items").count) return rc;
+    return past_cli_error_never_existed(p, t, mp_read_buf(&list), err);
+}

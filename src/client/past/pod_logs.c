@@ -1,0 +1,158 @@
+#include "client/past/pod_logs.h"
+
+#include "base/clock.h"
+#include "base/map.h"
+#include "base/printable.h"
+#include "base/text_file.h"
+#include "history/query/question.h"
+#include "net/http_client/http_client.h"
+#include "proto/codec/base64.h"
+#include "proto/record/record.h"
+
+enum {
+    ANSWER_MS = 9500, /* This leaves time to print the result within 10 seconds. */
+    ALL_LOGS_MS = 3000,
+    /* One unreachable node must not use up the time for the logs of other incidents. */
+    ONE_LOG_MS = 1500,
+    LOG_BYTES = 64 * 1024,
+    HEADER_BYTES = 6000,
+    /* More lines are requested than shown, because some may be blank. */
+    TAIL_LINES = 2 * POD_LOG_LINES,
+};
+
+struct log_reader {
+    struct session *session;
+    uint64_t end_ms;
+};
+
+static void add_log_line(struct str line, struct record_list *out)
+{
+    buf_auto struct buf shown = BUF_INIT;
+    size_t n = line.n < POD_LOG_LINE_BYTES ? line.n : POD_LOG_LINE_BYTES;
+    while (n && n < line.n && ((unsigned char)line.p[n] & 0xc0) == 0x80) n--;
+    printable_put((struct str){line.p, n}, &shown);
+    if (n < line.n) buf_puts(&shown, "...");
+    record_list_add(out, FIELD_TEXT(NULL, &shown));
+}
+
+void pod_logs_last_lines(struct str log, struct record_list *out)
+{
+    struct str last[POD_LOG_LINES];
+    size_t count = 0;
+    for (struct str line; str_split(&log, '\n', &line);) {
+        if (str_ends(line, "\r")) line.n--;
+        if (text_trim(line).n) last[count++ % POD_LOG_LINES] = line;
+    }
+    for (size_t i = count < POD_LOG_LINES ? 0 : count - POD_LOG_LINES; i < count; i++)
+        add_log_line(last[i % POD_LOG_LINES], out);
+}
+
+static void read_pod_log(const struct log_reader *r, struct mp symptom, struct mp pod,
+                         struct record_list *lines)
+{
+    buf_auto struct buf path = BUF_INIT;
+    session_answer_auto struct session_answer answer = {0};
+    uint64_t now_ms = clock_now_ms();
+    if (now_ms >= r->end_ms) return;
+    buf_puts(&path, "/api/v1/namespaces/");
+    http_put_escaped(mp_str(mp_get(symptom, "namespace")), "", &path);
+    buf_puts(&path, "/pods/");
+    http_put_escaped(mp_str(mp_get(pod, "name")), "", &path);
+    buf_printf(&path, "/log?tailLines=%d&limitBytes=%d%s&container=", TAIL_LINES, LOG_BYTES,
+               mp_bool(mp_get(pod, "previous"), false) ? "&previous=true" : "");
+    http_put_escaped(mp_str(mp_get(pod, "container")), "", &path);
+    const struct session_call call = {
+        .method = "GET",
+        .path = path.data,
+        .total_ms = r->end_ms - now_ms < ONE_LOG_MS ? (unsigned)(r->end_ms - now_ms) : ONE_LOG_MS,
+        .body_max = LOG_BYTES};
+    if (!session_request(r->session, &call, &answer, NULL) && answer.status == 200)
+        pod_logs_last_lines(buf_str(&answer.text), lines);
+}
+
+/* Once a symptom has ended, the running container is no longer the one that failed. */
+static bool has_failed_container(struct mp symptom, struct mp pod)
+{
+    return mp_str(mp_get(pod, "container")).n &&
+           (mp_get(symptom, "to").type != MP_MAP || mp_bool(mp_get(pod, "previous"), false));
+}
+
+/* Adds the symptom's pods to `out`, and reads the log of the first one with a failed container. Returns whether it
+ * found any lines. */
+static bool add_pods_with_log(const struct log_reader *r, struct mp symptom,
+                              struct record_list *out)
+{
+    bool tried = false, found = false;
+    for (struct mp_iter it = mp_items(mp_get(symptom, "pods")); mp_iter_next(&it);) {
+        record_list_auto struct record_list lines = {0};
+        if (!tried && has_failed_container(symptom, it.value)) {
+            read_pod_log(r, symptom, it.value, &lines);
+            tried = true;
+            found = lines.count;
+        }
+        record_list_add(out, FIELD_EDIT(NULL, it.value, OMIT_EMPTY(FIELD_LIST("log", &lines))));
+    }
+    return found;
+}
+
+void pod_logs_add(struct session *s, uint64_t started_ms, struct buf *answer)
+{
+    struct log_reader r = {.session = s, .end_ms = clock_now_ms() + ALL_LOGS_MS};
+    record_list_auto struct record_list items = {0};
+    struct map with_log = {0};
+    struct buf edited = BUF_INIT;
+    struct mp root = mp_read_buf(answer);
+    if (!mp_get(root, "items").count) return;
+    if (r.end_ms > started_ms + ANSWER_MS) r.end_ms = started_ms + ANSWER_MS;
+    for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it);) {
+        record_list_auto struct record_list pods = {0};
+        struct str incident = mp_str(mp_get(it.value, "incident"));
+        bool done = incident.n && map_get(&with_log, incident.p, incident.n);
+        bool found = !done && add_pods_with_log(&r, it.value, &pods);
+        if (found && incident.n) map_put(&with_log, incident.p, incident.n, s);
+        record_list_add(&items, found ? FIELD_EDIT(NULL, it.value, FIELD_LIST("pods", &pods))
+                                      : FIELD_VALUE(NULL, it.value));
+    }
+    record_write(&edited, FIELD_EDIT(NULL, root, FIELD_LIST("items", &items)));
+    map_free(&with_log);
+    buf_free(answer);
+    *answer = edited;
+}
+
+/* Adds the log of the symptom's first failed container to the header, unless its cause is already certain. */
+static void add_to_header(const struct log_reader *r, struct mp symptom, struct buf *header)
+{
+    record_list_auto struct record_list lines = {0};
+    buf_auto struct buf log = BUF_INIT;
+    struct mp pod = mp_at(mp_get(symptom, "pods"), 0);
+    if (!has_failed_container(symptom, pod) || header->len > HEADER_BYTES ||
+        (mp_get(symptom, "likely").count == 1 && !mp_get(symptom, "possible").count))
+        return;
+    read_pod_log(r, symptom, pod, &lines);
+    for (struct mp_iter it = mp_items(record_list_end(&lines)); mp_iter_next(&it);)
+        buf_printf(&log, "%.*s\n", STR_ARGS(mp_str(it.value)));
+    if (!log.len) return;
+    buf_puts(header, header->len ? "," : CONTAINER_LOGS_HEADER ": ");
+    http_put_escaped(mp_str(mp_get(pod, "name")), "", header);
+    buf_putc(header, ':');
+    base64_encode(buf_str(&log), header);
+}
+
+void pod_logs_use_as_evidence(struct session *s, const char *target, uint64_t started_ms,
+                              struct buf *answer)
+{
+    const struct log_reader r = {.session = s, .end_ms = started_ms + ALL_LOGS_MS};
+    buf_auto struct buf header = BUF_INIT;
+    session_answer_auto struct session_answer again = {0};
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(answer), "items")); mp_iter_next(&it);)
+        add_to_header(&r, it.value, &header);
+    if (!header.len) return;
+    buf_puts(&header, "\r\n");
+    const struct session_call call = {.method = "GET",
+                                      .path = target,
+                                      .headers = header.data,
+                                      .total_ms = ANSWER_MS - ALL_LOGS_MS};
+    if (session_request(s, &call, &again, NULL) || again.status != 200) return;
+    buf_clear(answer);
+    buf_append(answer, again.packed.data, again.packed.len);
+}

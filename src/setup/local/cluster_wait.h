@@ -1,0 +1,18 @@
+/* Waits until a newly started local cluster is ready for use. Both functions print their outcome for the user. */
+#pragma once
+
+#include "setup/local/processes.h"
+
+/* Waits until the masters have elected a leader. Returns an error if too few masters are running, after 30 s in
+ * which no master was loading its data, or after 30 minutes. */
+int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p, struct error *err);
+/* Describes which node processes have just been started, and when. They are the entries of `processes` from index
+ * `first` on. */
+struct nodes_started {
+    const struct processes *processes;
+    size_t first;
+    int64_t at_s; /* The start time, in Unix seconds. */
+};
+/* Waits for at most 30 s until the nodes have joined and are ready. Nodes that run containers need a second or two. A
+ * missing node is not an error, because it may still join later and the cluster works without it. */
+void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started *started);

@@ -1,0 +1,151 @@
+#include "setup/machine/checks/node_checks.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "node/cri/containerd.h"
+#include "node/host/exec.h"
+#include "setup/machine/checks/network_probe.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+static const struct needed_program {
+    const char *name, *package, *consequence;
+    enum finding_severity severity;
+    bool
+        for_network; /* The cluster's own pod network needs it. Otherwise, the node's containerd does. */
+} needed_programs[] = {
+    {.name = "containerd",
+     .package = "containerd",
+     .consequence = "no container can run",
+     .severity = FINDING_ERROR},
+    {.name = "ctr",
+     .package = "containerd",
+     .consequence = "no container can run",
+     .severity = FINDING_ERROR},
+    {.name = "setsid",
+     .package = "util-linux",
+     .consequence = "containerd cannot be started",
+     .severity = FINDING_ERROR},
+    {.name = "ip",
+     .package = "iproute2",
+     .consequence = "pods get no network",
+     .severity = FINDING_ERROR,
+     .for_network = true},
+    {.name = "iptables",
+     .package = "iptables",
+     .consequence = "pods get no network",
+     .severity = FINDING_ERROR,
+     .for_network = true},
+    {.name = "nft",
+     .package = "nftables",
+     .consequence = "pods cannot reach nodes in other networks",
+     .severity = FINDING_WARNING,
+     .for_network = true},
+    {.name = "haproxy",
+     .package = "haproxy",
+     .consequence = "this node cannot serve Ingresses and Gateways",
+     .severity = FINDING_WARNING,
+     .for_network = true},
+};
+
+static bool is_installed(const char *name)
+{
+    mem_auto char *path = exec_find(name);
+    return path != NULL;
+}
+
+bool node_checks_has_own_network(const struct options_file *node)
+{
+    return !options_file_get(node, "--cri") && !options_file_get(node, "--cni-conf");
+}
+
+static void check_oci_runtime(const char *given, struct check_report *r)
+{
+    if (given && !is_installed(given))
+        check_report_add(r, CHECK_PROGRAMS, FINDING_ERROR,
+                         "%s is not installed, so no container can run. Install it, or correct the "
+                         "node's --runtime",
+                         given);
+    if (!given && !is_installed("runc") && !is_installed("crun"))
+        check_report_add(r, CHECK_PROGRAMS, FINDING_ERROR,
+                         "neither runc nor crun is installed, so no container can run. Install "
+                         "one (Debian: apt install runc)");
+}
+
+static void check_cni_plugins(const char *given_dir, struct check_report *r)
+{
+    static const char *const plugins[] = {"loopback", "ptp", "host-local", "portmap"};
+    const char *dir = containerd_cni_bin(given_dir);
+    buf_auto struct buf missing = BUF_INIT;
+    for (size_t i = 0; i < COUNT_OF(plugins); i++) {
+        mem_auto char *path = mem_printf("%s/%s", dir, plugins[i]);
+        if (!files_exists(path)) buf_printf(&missing, "%s%s", missing.len ? ", " : "", plugins[i]);
+    }
+    if (missing.len)
+        check_report_add(r, CHECK_PROGRAMS, FINDING_ERROR,
+                         "%s lacks the CNI plugins %s, so pods get no network. Install them "
+                         "(Debian: apt install containernetworking-plugins), or name their "
+                         "directory with --node-arg=--cni-bin=DIR",
+                         dir, missing.data);
+}
+
+static void check_memory_controller(struct check_report *r)
+{
+    buf_auto struct buf controllers = BUF_INIT;
+    files_read_all("/sys/fs/cgroup/cgroup.controllers", &controllers, NULL);
+    if (files_exists("/sys/fs/cgroup/memory") ||
+        (controllers.len && strstr(controllers.data, "memory")))
+        return;
+    check_report_add(r, CHECK_PROGRAMS, FINDING_WARNING,
+                     "the memory cgroup controller is missing, so containers run without limits. "
+                     "Enable it, such as with cgroup_enable=memory on the kernel's command line");
+}
+
+void node_checks_programs(const struct options_file *node, struct check_report *r)
+{
+    bool own_network = node_checks_has_own_network(node);
+    if (geteuid() != 0)
+        check_report_add(r, CHECK_PROGRAMS, FINDING_ERROR,
+                         "containers need root. Run this command with sudo");
+    check_memory_controller(r);
+    if (options_file_get(node, "--cri")) return;
+    for (size_t i = 0; i < COUNT_OF(needed_programs); i++) {
+        const struct needed_program *p = &needed_programs[i];
+        if ((p->for_network && !own_network) || is_installed(p->name)) continue;
+        check_report_add(r, CHECK_PROGRAMS, p->severity,
+                         "%s is not installed, so %s. Install it (Debian: apt install %s)", p->name,
+                         p->consequence, p->package);
+    }
+    check_oci_runtime(options_file_get(node, "--runtime"), r);
+    if (own_network) check_cni_plugins(options_file_get(node, "--cni-bin"), r);
+}
+
+void node_checks_ports(const struct machine *m, const struct options_file *node,
+                       struct check_report *r)
+{
+    enum { KUBELET_PORT = 10250, DNS_PORT = 53 };
+    /* Only a server that listens on all addresses holds a port at this unusual one. */
+    const struct ip unusual = {.size = 4, .bytes = {127, 76, 0, 53}};
+    struct ip own = {0};
+    uint64_t given = 0;
+    ip_parse(str_of(m->address), &own);
+    str_to_u64(str_of(options_file_get(node, "--port")), &given);
+    if (given && given <= UINT16_MAX && network_probe_is_bound(own, (unsigned)given, SOCK_STREAM))
+        check_report_add(r, CHECK_PORTS, FINDING_ERROR,
+                         "the node's --port %u is in use. Stop the program that 'ss -ltnp' shows, "
+                         "or choose another port",
+                         (unsigned)given);
+    if (!given && network_probe_is_bound(own, KUBELET_PORT, SOCK_STREAM))
+        check_report_add(r, CHECK_PORTS, FINDING_WARNING,
+                         "port %d is in use, probably by a kubelet, so the node would take a "
+                         "random port. Stop the program that 'ss -ltnp' shows, or give "
+                         "--node-arg=--port=PORT",
+                         KUBELET_PORT);
+    if (node_checks_has_own_network(node) && network_probe_is_bound(unusual, DNS_PORT, SOCK_STREAM))
+        check_report_add(r, CHECK_PORTS, FINDING_WARNING,
+                         "a name server uses port %d on all addresses, so the node cannot serve "
+                         "DNS and Services to pods. Bind the program that 'ss -ltnp' shows to "
+                         "specific addresses (dnsmasq: bind-interfaces)",
+                         DNS_PORT);
+}

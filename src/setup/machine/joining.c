@@ -1,0 +1,286 @@
+#include "setup/machine/joining.h"
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "net/tls/csr.h"
+#include "node/identity/join_call.h"
+#include "node/link/masters_seen.h"
+#include "node/link/node_token.h"
+#include "proto/record/record.h"
+#include "proto/scalar/timefmt.h"
+#include "setup/machine/master_node.h"
+#include "setup/machine/master_setup.h"
+#include "setup/machine/proxy_variables.h"
+#include "setup/machine/service.h"
+
+#include <stdio.h>
+#include <uv.h>
+
+enum {
+    JOINING_CALL_MS = 5000,
+    JOINING_ASK_MS = 30000,
+    JOINING_PATIENCE_S = 60,
+    NODE_START_S = 120
+};
+
+static int ask_public(const char *master, struct tls_config *tls, struct buf *answer,
+                      struct error *err)
+{
+    return join_call(master, tls, JOIN_PATH, (struct str){0}, JOINING_CALL_MS, answer, err);
+}
+
+static int trust_named(const struct join_token *token, struct str pem, struct str own,
+                       struct tls_config **out, struct error *err)
+{
+    key_list_auto struct key_list offered = {0};
+    buf_auto struct buf named = BUF_INIT;
+    char id[KEY_ID_TEXT];
+    key_list_read(&offered, pem, NULL);
+    for (unsigned i = offered.certificate_count; i-- > 0;) {
+        key_list_certificate_id(&offered, i, id);
+        if (strcasecmp(id, token->authority) != 0) key_list_drop_certificate(&offered, i);
+    }
+    if (!offered.certificate_count)
+        return error_set(err, E_DENIED,
+                         "%s does not have the CA that the token names, so the token was not sent. "
+                         "It is a master of another cluster, or the CA was changed since the token "
+                         "was made",
+                         token->address);
+    key_list_put_certificates(&offered, &named);
+    return tls_config_from_texts(
+        out, &(struct tls_client_texts){.ca = buf_str(&named), .cert = own, .key = own}, err);
+}
+
+/* Implements joining_trust. `own` is a client certificate and its key in PEM format, or has p == NULL if there is
+ * none. */
+static int trust_as(const struct join_token *token, struct str own, struct tls_config **out,
+                    struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct tls_config *any = NULL, *tls = NULL;
+    struct error why = {0};
+    int rc = tls_config_from_texts(&any, &(struct tls_client_texts){.insecure = true}, &why);
+    if (!rc) rc = ask_public(token->address, any, &answer, &why);
+    tls_config_free(any);
+    if (rc == E_CLOSED)
+        return error_set(err, rc,
+                         "%.250s. Does that master run, is this the port of its API, and does its "
+                         "firewall let it through?",
+                         why.text);
+    if (!rc)
+        rc = trust_named(token, mp_str(mp_get(mp_read_buf(&answer), "authority")), own, &tls, &why);
+    if (!rc) rc = ask_public(token->address, tls, &answer, &why);
+    if (!rc) {
+        *out = tls;
+        return 0;
+    }
+    tls_config_free(tls);
+    return error_set(err, rc, "%.250s%s", why.text,
+                     rc != E_CORRUPT
+                         ? ""
+                         : ". The token was not sent. Is this machine's clock right, and "
+                           "is the address the master's own or one of its --tls-san?");
+}
+
+int joining_trust(const struct join_token *token, struct tls_config **out, struct error *err)
+{
+    return trust_as(token, (struct str){0}, out, err);
+}
+
+static const char *node_certificate(const struct machine *m)
+{
+    return machine_file_of(m, &m->node, "--certificate", "node.pem");
+}
+
+static const char *node_dir(const struct machine *m)
+{
+    const char *given = options_file_get(&m->node.options, "--dir");
+    mem_auto char *usual = mem_printf("%s/node", m->data_dir);
+    return istr_of(given ? given : usual);
+}
+
+static int load_key(const struct machine *m, struct key_list *own, struct error *err)
+{
+    int rc = key_list_load(own, node_certificate(m), err);
+    if ((rc && rc != E_NOTFOUND) || own->key_count) return rc;
+    key_list_make_key(own, KEY_EC);
+    return key_list_save(own, node_certificate(m), err);
+}
+
+static int put_request(const struct machine *m, const struct joining *j, struct buf *json,
+                       struct error *err)
+{
+    const struct join_token *t = j->token;
+    const struct options_file *node = &m->node.options;
+    key_list_auto struct key_list own = {0};
+    buf_auto struct buf request = BUF_INIT, token = BUF_INIT;
+    mem_auto char *user = mem_printf(NODE_USER_PREFIX "%s", m->name),
+                  *seen_file = mem_printf("%s/masters", node_dir(m));
+    struct masters_seen seen = {0};
+    /* The static token with which a manually configured node has joined so far. */
+    struct node_token listed = {0};
+    const char *cluster = master_setup_option(m, "--cluster");
+    struct master_data data = j->as_master ? master_setup_data(m) : (struct master_data){0};
+    int rc = load_key(m, &own, err);
+    if (!rc) rc = csr_make(&own, user, (const char *const[]){NODE_GROUP, NULL}, &request, err);
+    if (rc) return rc;
+    if (t) buf_printf(&token, "%s.%s.%s.%s", join_token_role(t), t->id, t->secret, t->authority);
+    node_token_open(&listed, options_file_get(node, "--token"),
+                    options_file_get(node, "--token-file"), NULL);
+    masters_seen_load(&seen, seen_file, NULL);
+    record_write_json(
+        json,
+        RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", j->as_node),
+               OMIT_EMPTY(FIELD_TEXT("token", &token)),
+               OMIT_EMPTY(FIELD_TEXT("listedToken", listed.text)),
+               OMIT_EMPTY(FIELD_TEXT("cluster", cluster)),
+               OMIT_EMPTY(FIELD_TEXT("seen", seen.cluster)),
+               FIELD_IF(j->site,
+                        FIELD_MAP("follower", FIELD_TEXT("site", j->site),
+                                  OMIT_EMPTY(FIELD_TEXT("leadingSite", j->leading_site)),
+                                  FIELD_TEXT("api", master_setup_public(m, m->api_port)),
+                                  FIELD_TEXT("node", master_setup_public(m, MACHINE_NODE_PORT)))),
+               FIELD_IF(j->as_master, FIELD_GROUP(FIELD_TEXT("peer", master_setup_peer(m)),
+                                                  FIELD_UINT("id", t && data.stale ? 0 : data.id),
+                                                  FIELD_UINT("index", data.index),
+                                                  FIELD_UINT("term", data.term)))));
+    return 0;
+}
+
+static int ask_until_answered(const struct machine *m, const struct joining *j, struct buf *answer,
+                              struct error *err)
+{
+    buf_auto struct buf json = BUF_INIT;
+    uint64_t end_ns = uv_hrtime() + JOINING_PATIENCE_S * UINT64_C(1000000000);
+    int rc = put_request(m, j, &json, err);
+    for (unsigned tries = 0; !rc; tries++) {
+        rc = join_call(j->master, j->tls, JOIN_PATH, buf_str(&json), JOINING_ASK_MS, answer, err);
+        bool passes = rc == E_BUSY || (rc == E_CLOSED && j->token);
+        if (!passes || uv_hrtime() > end_ns) break;
+        if (!tries) fprintf(stderr, "  trying again for a minute: %s\n", err->text);
+        uv_sleep(500);
+        rc = 0;
+    }
+    return rc;
+}
+
+/* After a restore, the cluster may know this node but not its key. A rejected request is therefore repeated with the
+ * node's certificate as proof of identity. The first attempt omits the certificate, because one from a retired CA would
+ * fail the TLS handshake. */
+int joining_ask(const struct machine *m, const struct joining *j, struct buf *answer,
+                struct error *err)
+{
+    buf_auto struct buf own = BUF_INIT;
+    struct joining as_node = *j;
+    struct error ignored;
+    int rc = ask_until_answered(m, j, answer, err);
+    if (rc != E_DENIED || !j->token || !m->node.exists ||
+        files_read_all(node_certificate(m), &own, NULL) ||
+        trust_as(j->token, buf_str(&own), &as_node.tls, &ignored))
+        return rc;
+    if (!ask_until_answered(m, &as_node, answer, &ignored)) rc = 0;
+    tls_config_free(as_node.tls);
+    return rc;
+}
+
+static const char *ready_master; /* The address of the master that node_is_ready queries. */
+/* Heartbeat times from the Node's Ready condition, or 0 if unknown: the last one that the previous agent wrote, and the
+ * last one that node_is_ready saw. */
+static int64_t old_report_s, last_report_s;
+
+static bool node_is_ready(const struct machine *m, struct error *why)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", m->name);
+    struct tls_config *tls = NULL;
+    int rc = tls_config_load(&tls, node_certificate(m), node_certificate(m),
+                             options_file_get(&m->node.options, "--ca"), TLS_PEER_REQUIRED, why);
+    if (!rc)
+        rc = join_call(ready_master, tls, path, (struct str){0}, JOINING_CALL_MS, &answer, why);
+    tls_config_free(tls);
+    if (!rc || rc == E_INVALID) error_set(why, E_BUSY, "it has not reached the masters yet");
+    struct mp conditions = mp_path(mp_read_buf(&answer), "status.conditions");
+    for (struct mp_iter it = mp_items(conditions); !rc && mp_iter_next(&it);) {
+        if (!mp_is(mp_get(it.value, "type"), "Ready")) continue;
+        last_report_s = time_parse_s(mp_str(mp_get(it.value, "lastHeartbeatTime")));
+        if (old_report_s && last_report_s == old_report_s) return false;
+        struct str message = mp_str(mp_get(it.value, "message"));
+        error_set(why, E_BUSY, "%.*s", STR_ARGS(message));
+        return mp_is(mp_get(it.value, "status"), "True");
+    }
+    return false;
+}
+
+static void set_node_options(struct machine *m)
+{
+    static const char *const replaced[] = {"--master", "--token", "--token-file"};
+    struct options_file *o = &m->node.options;
+    for (size_t i = 0; i < COUNT_OF(replaced); i++) options_file_remove(o, replaced[i]);
+    options_file_set(o, "--name", m->name);
+    options_file_set(o, "--dir", node_dir(m));
+    if (m->address_is_given || (m->master.exists && !m->node.exists))
+        options_file_set(o, "--address", m->address);
+    options_file_set(o, "--certificate", node_certificate(m));
+    /* The node does not share the master's ca.crt, because each of the two processes keeps its own file up to date. */
+    options_file_set(o, "--ca", machine_file(m, "node-ca.crt"));
+    options_file_set(o, "--masters-file", machine_file(m, "masters"));
+    options_file_merge(o, &m->node_words);
+}
+
+static bool runs_managed_master(const struct machine *m)
+{
+    return master_setup_option(m, "--admin-kubeconfig") && service_runs(m, &m->master);
+}
+
+/* Restarts the node agent. The Node may still be marked as ready, so this records the previous agent's last heartbeat
+ * in order to recognize the new agent's first one. */
+static int start_new_agent(struct machine *m, struct error *err)
+{
+    struct error why;
+    int rc = service_stop(m, &m->node, err);
+    if (rc) return rc;
+    node_is_ready(m, &why);
+    old_report_s = last_report_s;
+    if (old_report_s == clock_wall_s()) uv_sleep(1000 - (unsigned)(clock_wall_ms() % 1000));
+    if (old_report_s && !files_exists(node_dir(m)) && runs_managed_master(m))
+        master_node_release(m);
+    return service_start(m, &m->node, false, err);
+}
+
+int joining_start_node(struct machine *m, const struct joining *j, struct mp answer,
+                       struct error *err)
+{
+    key_list_auto struct key_list own = {0};
+    buf_auto struct buf public = BUF_INIT;
+    set_node_options(m);
+    int rc = ask_public(j->master, j->tls, &public, err);
+    if (!rc)
+        rc = join_save_ca(mp_read_buf(&public), options_file_get(&m->node.options, "--ca"), err);
+    if (!rc)
+        rc = join_save_masters(mp_read_buf(&public), j->token ? j->master : NULL,
+                               options_file_get(&m->node.options, "--masters-file"), err);
+    if (!rc) rc = load_key(m, &own, err);
+    if (!rc) rc = join_save_certificate(&own, answer, node_certificate(m), err);
+    if (!rc && !m->keeps_proxy)
+        rc = proxy_variables_import(m, mp_get(mp_read_buf(&public), "masters"), err);
+    ready_master = j->master;
+    if (!rc && !service_is_current(m, &m->node)) rc = start_new_agent(m, err);
+    if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);
+    if (!rc && runs_managed_master(m) && master_node_mark(m, err))
+        fprintf(stderr, "warning: node %s did not get the label of a master: %s\n", m->name,
+                err->text);
+    if (!rc) printf("  node %s is ready\n", m->name);
+    return rc;
+}
+
+int joining_own_node(struct machine *m, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct joining j = {.master = master_setup_api(m), .as_node = true};
+    int rc = master_setup_tls(m, &j.tls, err);
+    if (!rc) rc = joining_ask(m, &j, &answer, err);
+    if (!rc) rc = joining_start_node(m, &j, mp_read_buf(&answer), err);
+    tls_config_free(j.tls);
+    return rc;
+}

@@ -1,0 +1,218 @@
+#include "setup/machine/machine.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/text_file.h"
+#include "node/host/interface.h"
+#include "proto/node/join_token.h"
+#include "proto/scalar/names.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <limits.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+const char *machine_file(const struct machine *m, const char *name)
+{
+    mem_auto char *path = mem_printf("%s/%s", m->config_dir, name);
+    return istr_of(path);
+}
+
+const char *machine_file_of(const struct machine *m, const struct service *s, const char *option,
+                            const char *name)
+{
+    const char *given = options_file_get(&s->options, option);
+    return given && *given ? istr_of(given) : machine_file(m, name);
+}
+
+static const char *absolute(const char *path)
+{
+    char here[PATH_MAX];
+    if (*path == '/' || !getcwd(here, sizeof here)) return path;
+    mem_auto char *whole = mem_printf("%s/%s", here, path);
+    return istr_of(whole);
+}
+
+static int service_open(const struct machine *m, struct service *s, const char *verb,
+                        const char *variable, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    const char *file = machine_file(m, verb);
+    *s = (struct service){.verb = verb, .options.variable = variable};
+    int rc = text_file_read(file, &text, err);
+    if (rc == E_DENIED) return error_wrap(err, rc, "this needs root");
+    if (rc) return rc == E_NOTFOUND ? 0 : rc;
+    s->exists = true;
+    rc = options_file_parse(&s->options, buf_str(&text), err);
+    return rc ? error_wrap(err, rc, "%s", file) : 0;
+}
+
+static int find_name(struct machine *m, struct error *err)
+{
+    char host[HOST_NAME_MAX + 1] = "";
+    const char *known = options_file_get(&m->node.options, "--name");
+    if (known && m->name && strcmp(known, m->name) != 0)
+        return error_set(err, E_CONFLICT, "this machine's node is called %s, and keeps that name",
+                         known);
+    gethostname(host, sizeof host - 1);
+    for (char *c = host; *c; c++) *c = (char)tolower((unsigned char)*c);
+    if (!m->name) m->name = istr_of(known ? known : host);
+    const char *why = name_check_dns_subdomain(str_of(m->name));
+    if (!why) return 0;
+    return error_set(err, E_INVALID, "\"%s\" cannot be a node's name, so give another --name: %s",
+                     m->name, why);
+}
+
+int machine_open(struct machine *m, struct error *err)
+{
+    m->config_dir = absolute(m->config_dir ? m->config_dir : MACHINE_CONFIG_DIR);
+    m->data_dir = absolute(m->data_dir ? m->data_dir : MACHINE_DATA_DIR);
+    m->address_is_given = m->address != NULL;
+    int rc = service_open(m, &m->master, "master", "MASTER_OPTIONS", err);
+    /* `logship reset --force` needs the node's options even if the master's are broken. */
+    int node_rc = service_open(m, &m->node, "node", "NODE_OPTIONS", rc ? &(struct error){0} : err);
+    if (rc || node_rc) return rc ? rc : node_rc;
+    const char *api = options_file_get(&m->master.options, "--api");
+    const char *port = api ? strrchr(api, ':') : NULL;
+    if (!m->api_port) m->api_port = port ? (unsigned)strtoul(port + 1, NULL, 10) : MACHINE_API_PORT;
+    if (m->api_port > UINT16_MAX) return error_set(err, E_INVALID, "--api-port is at most 65535");
+    return find_name(m, err);
+}
+
+int machine_lock(const struct machine *m, struct error *err)
+{
+    int rc = files_make_dirs(m->config_dir, err);
+    if (!rc) rc = files_make_dirs(m->data_dir, err);
+    if (rc) return rc == E_DENIED ? error_wrap(err, rc, "this needs root") : rc;
+    return machine_lock_existing(m, err);
+}
+
+int machine_lock_existing(const struct machine *m, struct error *err)
+{
+    int fd = open(m->config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return files_errno(err, "open", m->config_dir);
+    if (flock(fd, LOCK_EX | LOCK_NB) == 0) return 0;
+    close(fd);
+    return error_set(err, E_LOCKED, "another command of logship works on %s; wait for its end",
+                     m->config_dir);
+}
+
+/* Binds the address with the same socket options as a master. Returns 0 on success, and otherwise the errno. */
+static int try_to_bind(struct ip ip, unsigned port)
+{
+    struct sockaddr_storage at = ip_to_socket(ip, (uint16_t)port);
+    int fd = socket(at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
+    if (fd < 0) return errno;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    int result = bind(fd, (struct sockaddr *)&at, sizeof at) ? errno : 0;
+    close(fd);
+    return result;
+}
+
+int machine_check_port(const struct machine *m, unsigned port, struct error *err)
+{
+    struct ip ip = {0};
+    ip_parse(str_of(m->address), &ip);
+    int number = try_to_bind(ip, port);
+    if (!number) return 0;
+    return error_set(err, E_LOCKED,
+                     "a master cannot listen at port %u of %s: %s. 'ss -ltnp' shows who does", port,
+                     m->address, strerror(number));
+}
+
+/* Returns the source address that the kernel picks for reaching `other`. Connecting a datagram socket sends no
+ * packets. */
+static struct ip address_towards(const char *other)
+{
+    struct str host = address_host(other);
+    mem_auto char *name = mem_strndup(host.p, host.n);
+    struct addrinfo *found = NULL;
+    struct sockaddr_storage own;
+    socklen_t size = sizeof own;
+    if (getaddrinfo(name, "6443", &(struct addrinfo){.ai_socktype = SOCK_DGRAM}, &found))
+        return (struct ip){0};
+    int fd = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool known = fd >= 0 && !connect(fd, found->ai_addr, found->ai_addrlen) &&
+                 !getsockname(fd, (struct sockaddr *)&own, &size);
+    if (fd >= 0) close(fd);
+    freeaddrinfo(found);
+    return known ? ip_of_socket((struct sockaddr *)&own) : (struct ip){0};
+}
+
+static void find_default_interface(char name[IF_NAMESIZE])
+{
+    buf_auto struct buf routes = BUF_INIT;
+    char to[16], mask[16];
+    files_read_all("/proc/net/route", &routes, NULL);
+    for (struct str rest = buf_str(&routes), line; text_line(&rest, &line);)
+        if (line.n && sscanf(line.p, "%15s %15s %*s %*s %*s %*s %*s %15s", name, to, mask) == 3 &&
+            strcmp(to, "00000000") == 0 && strcmp(mask, "00000000") == 0)
+            return;
+    name[0] = '\0';
+}
+
+/* Returns an address of the interface with the default route, or of any interface if there is no such route. Only
+ * addresses that other machines could reach count, and IPv4 is preferred. */
+static struct ip address_by_default(void)
+{
+    char name[IF_NAMESIZE];
+    struct ifaddrs *all = NULL;
+    struct ip best = {0};
+    find_default_interface(name);
+    if (getifaddrs(&all)) return best;
+    for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
+        struct ip ip = ip_of_socket(a->ifa_addr);
+        bool link_local = ip.size == 16 && ip.bytes[0] == 0xfe && (ip.bytes[1] & 0xc0) == 0x80;
+        if (!ip.size || ip_is_loopback(ip) || link_local || !(a->ifa_flags & IFF_UP)) continue;
+        if ((!*name || strcmp(name, a->ifa_name) == 0) && (!best.size || ip.size < best.size))
+            best = ip;
+    }
+    freeifaddrs(all);
+    return best;
+}
+
+static bool is_own_address(struct str text, struct ip *ip)
+{
+    static const uint8_t any[16];
+    return ip_parse(text, ip) && memcmp(ip->bytes, any, sizeof any) != 0 && !try_to_bind(*ip, 0);
+}
+
+/* Without the option, a master keeps the address that it advertises. Giving the machine's own address ends that. */
+static int find_advertised(struct machine *m, struct ip own, struct error *err)
+{
+    const char *given =
+        m->advertised ? m->advertised : options_file_get(&m->master.options, "--advertise-address");
+    char text[IP_TEXT];
+    struct ip ip, any = {.size = own.size};
+    if (!given) return 0;
+    if (!ip_parse(str_of(given), &ip) || ip_equal(ip, any))
+        return error_set(err, E_INVALID,
+                         "--advertise-address must be an IP address, not %s. For a DNS name, use "
+                         "--tls-san",
+                         given);
+    m->advertised = ip_equal(ip, own) ? NULL : istr_of(ip_text(ip, text));
+    return 0;
+}
+
+int machine_find_address(struct machine *m, const char *other, struct error *err)
+{
+    const char *known = options_file_get(&m->master.options, "--node");
+    char text[IP_TEXT];
+    struct ip ip = {0};
+    if (m->address && !is_own_address(str_of(m->address), &ip))
+        return error_set(err, E_INVALID,
+                         "--address %s is no IP address of this machine. For a master behind NAT, "
+                         "give it as --advertise-address",
+                         m->address);
+    if (!m->address && !(known && is_own_address(address_host(known), &ip)))
+        ip = other ? address_towards(other) : address_by_default();
+    if (!ip.size)
+        return error_set(err, E_NOTFOUND, "this machine's address cannot be found: give --address");
+    m->address = istr_of(ip_text(ip, text));
+    return find_advertised(m, ip, err);
+}

@@ -1,0 +1,22 @@
+/* Manages the Node object of a machine that also runs a master. Nodes may not assign themselves a role, so these
+ * functions act as an administrator. */
+#pragma once
+
+#include "client/session.h"
+#include "proto/codec/mp.h"
+#include "setup/machine/machine.h"
+
+/* Adds the label node-role.kubernetes.io/control-plane to this machine's Node, and an annotation with its master's
+ * address. */
+int master_node_mark(const struct machine *m, struct error *err);
+/* Lets an agent with a new data directory take over this machine's Node immediately, instead of after the previous
+ * agent's grace period. An agent that is still connected keeps the Node. */
+void master_node_release(const struct machine *m);
+
+/* In the next two functions, `members` is the "members" list from the response of /logship/masters. */
+/* Returns the name of the master on the machine with this host name or node name, or an empty string if there is
+ * none. */
+struct str master_node_find_master(struct session *s, struct mp members, const char *machine);
+/* Removes the control-plane label from each Node whose master address belongs to no member other than `removed`. */
+int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
+                              struct error *err);

@@ -1,0 +1,138 @@
+#include "setup/machine/master_restore.h"
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "history/sites/site_file.h"
+#include "master/keys/seal_key.h"
+#include "master/members/key_check.h"
+#include "setup/backup/old_masters_ask.h"
+#include "setup/machine/master_fetch.h"
+#include "setup/machine/master_setup.h"
+#include "setup/machine/service.h"
+
+#include <stdio.h>
+
+static int refuse_seal_key(const char *file, struct error *err)
+{
+    return error_set(
+        err, E_CONFLICT,
+        "%s lacks the key that encrypts the Secrets of this backup: put back the one of that time",
+        file);
+}
+
+static int check_backup(const struct machine *m, const struct backup_info *info, struct error *err)
+{
+    const char *cluster = master_setup_option(m, "--cluster"),
+               *file = master_setup_option(m, "--seal-key");
+    struct seal_file seal;
+    if (cluster && strcmp(cluster, info->cluster) != 0)
+        return error_set(err, E_CONFLICT,
+                         "this is of cluster %s, but the machine belongs to cluster %s",
+                         info->cluster, cluster);
+    int rc = seal_key_read(file, true, &seal, err);
+    if (rc || !fingerprint_is_set(&info->seal_key)) return rc;
+    for (unsigned i = 0; i < seal.keys.count; i++) {
+        struct fingerprint key = fingerprint_of(
+            (struct str){(const char *)seal.keys.keys[i], SEAL_KEY_BYTES}, info->cluster);
+        if (fingerprint_equal(&key, &info->seal_key)) return 0;
+    }
+    return refuse_seal_key(file, err);
+}
+
+/* This machine's files may know masters and sites that were added after the backup. */
+static void add_known_masters(const struct machine *m, struct old_masters *old)
+{
+    const char *dir = master_setup_option(m, "--dir");
+    mem_auto struct site_file *site = mem_new(struct site_file);
+    struct master_list known = {0};
+    master_setup_list_masters(m, true, &known, NULL);
+    old_masters_add_group(old, known.apis.items, known.apis.count, true);
+    mem_free((void *)known.apis.items);
+    if (dir && !site_file_load(dir, site, &(struct error){0}))
+        old_masters_add_sites(old, &site->view);
+}
+
+/* Fails if the old cluster still runs. `restored` is NULL before the backup has been read. */
+static int check_old_masters(const struct machine *m, const struct restore_preview *restored,
+                             struct error *err)
+{
+    old_masters_auto struct old_masters old = {.cluster = master_setup_option(m, "--cluster"),
+                                               .own_host = machine_public_address(m)};
+    buf_auto struct buf warnings = BUF_INIT;
+    struct error why = {0};
+    add_known_masters(m, &old);
+    if (restored) old_masters_add_restored(&old, restored);
+    old_masters_ask(&old, master_setup_option(m, "--ca"), master_setup_option(m, "--ca-key"));
+    if (old_masters_check(&old, &why))
+        return error_set(err, E_CONFLICT,
+                         "%.160s and would go on as a second cluster, so nothing was restored. To "
+                         "try the backup: 'logship backup rehearse'. To go back to it, stop the "
+                         "masters of all sites first. To replace only this master: 'logship join'",
+                         why.text);
+    if (restored) old_masters_put_warnings(&old, &warnings);
+    if (warnings.len) fputs(warnings.data, stderr);
+    return 0;
+}
+
+/* Tries the seal key on the restored Secrets, since not every backup records the key's fingerprint. */
+static int check_secrets(const struct machine *m, struct world *restored, struct error *err)
+{
+    const char *file = master_setup_option(m, "--seal-key");
+    struct seal_file seal;
+    int rc = seal_key_read(file, true, &seal, err);
+    if (rc || key_check_secrets(restored, seal_can_decrypt, &seal.keys) != EVIDENCE_CANNOT_DECRYPT)
+        return rc;
+    return refuse_seal_key(file, err);
+}
+
+/* Also checks the masters that the backup lists: a saved admin.conf may predate them. */
+static int check_restored(void *machine, const struct restore_preview *p, struct error *err)
+{
+    int rc = check_old_masters(machine, p, err);
+    return rc ? rc : check_secrets(machine, p->world, err);
+}
+
+/* A backup is checked while the master is still running. A master's data directory can be read only after the master
+ * has stopped. */
+static int restore_data(struct machine *m, const char *path, uint64_t last_master,
+                        struct restore_result *out, struct error *err)
+{
+    struct backup_source from;
+    mem_auto char *mark = mem_printf("%s/%s", path, BACKUP_FILE),
+                  *identity = mem_printf("%s/identity", path);
+    int rc = files_exists(mark) || !files_exists(identity) ? 0 : service_stop(m, &m->master, err);
+    if (!rc)
+        rc = master_fetch_has_written(m, path) ? backup_source_take(&from, path, err)
+                                               : backup_source_open(&from, path, err);
+    if (rc) return rc;
+    struct restore_options options = {.into = m->data_dir,
+                                      .alone = true,
+                                      .host = machine_public_address(m),
+                                      .now_ms = clock_wall_ms(),
+                                      .check = check_restored,
+                                      .last_master = last_master,
+                                      .ctx = m};
+    for (uint64_t id = last_master + 1; id <= options.last_master + SOURCE_MASTERS; id++)
+        if (files_exists(master_setup_dir(m, id))) options.last_master = id;
+    rc = check_backup(m, &from.info, err);
+    if (!rc) rc = restore_masters(&from, &options, out, err);
+    if (!rc) restore_check_clock(out, options.now_ms);
+    backup_source_close(&from);
+    return rc;
+}
+
+int master_restore_check_stopped(const struct machine *m, struct error *err)
+{
+    return check_old_masters(m, NULL, err);
+}
+
+int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
+                        struct error *err)
+{
+    static struct master_list known;
+    /* Errors are ignored, because a restored config directory may lack admin.conf. */
+    master_setup_list_masters(m, true, &known, NULL);
+    int rc = check_old_masters(m, NULL, err);
+    return rc ? rc : restore_data(m, path, known.last_id, out, err);
+}

@@ -1,0 +1,167 @@
+#include "setup/machine/options_file.h"
+
+#include "base/mem.h"
+
+#include <ctype.h>
+
+static bool names_option(const char *word)
+{
+    return str_starts(str_of(word), "--");
+}
+
+static void add_split(struct option_list *words, struct str word)
+{
+    const char *equals = str_starts(word, "--") ? memchr(word.p, '=', word.n) : NULL;
+    size_t n = equals ? (size_t)(equals - word.p) : word.n;
+    option_list_add(words, mem_strndup(word.p, n));
+    if (equals) option_list_add(words, mem_strndup(equals + 1, word.n - n - 1));
+}
+
+/* Returns the start of the value in the last assignment to `variable`, or NULL if there is none. Sets *line to the
+ * start of that line. */
+static const char *find_value(const char *variable, struct str text, const char **line)
+{
+    const char *found = NULL;
+    size_t n = strlen(variable);
+    for (struct str one; str_split(&text, '\n', &one);) {
+        const char *begin = one.p;
+        while (one.n && isblank((unsigned char)*one.p)) one.p++, one.n--;
+        if (one.n <= n || !str_starts(one, variable) || one.p[n] != '=') continue;
+        *line = begin;
+        found = one.p + n + 1;
+    }
+    return found;
+}
+
+int options_file_parse(struct options_file *f, struct str text, struct error *err)
+{
+    const char *line = NULL, *p = text.n ? find_value(f->variable, text, &line) : NULL;
+    if (!p) return error_set(err, E_INVALID, "it has no line %s=...", f->variable);
+    const char *end = text.p + text.n, *word = NULL;
+    char last = '\n';
+    if (p < end && (*p == '"' || *p == '\'')) last = *p++;
+    for (; p < end && *p != last; p++) {
+        bool continues = *p == '\\' && p + 1 < end && (p[1] == '\n' || p[1] == '\r');
+        if (!continues && strchr("\\\"'", *p))
+            return error_set(err, E_INVALID, "%s has quotation marks or backslashes inside",
+                             f->variable);
+        bool parts = continues || isspace((unsigned char)*p);
+        if (parts && word) add_split(&f->words, (struct str){word, (size_t)(p - word)});
+        word = parts ? NULL : word ? word : p;
+        if (continues) p += p[1] == '\r' && p + 2 < end && p[2] == '\n' ? 2 : 1;
+    }
+    if (word) add_split(&f->words, (struct str){word, (size_t)(p - word)});
+    if (p == end && last != '\n')
+        return error_set(err, E_INVALID, "the quotation mark of %s is not closed", f->variable);
+    const char *rest = memchr(p, '\n', (size_t)(end - p));
+    buf_append(&f->before, text.p, (size_t)(line - text.p));
+    if (rest) buf_append(&f->after, rest + 1, (size_t)(end - rest - 1));
+    return 0;
+}
+
+int options_file_put(const struct options_file *f, struct buf *text, struct error *err)
+{
+    buf_append(text, f->before.data, f->before.len);
+    buf_printf(text, "%s=\"", f->variable);
+    for (size_t i = 0; i < f->words.count; i++) {
+        const char *word = f->words.items[i];
+        if (!*word || strpbrk(word, " \t\r\n\v\f\\\"'$`"))
+            return error_set(err, E_INVALID,
+                             "'%s' cannot be passed on by systemd: it is empty, or has a blank, a "
+                             "quotation mark, \\ or $",
+                             word);
+        buf_printf(text, "%s%s", !i ? "" : names_option(word) ? " \\\n  " : " ", word);
+    }
+    buf_puts(text, "\"\n");
+    buf_append(text, f->after.data, f->after.len);
+    return 0;
+}
+
+static void free_all(struct option_list *words)
+{
+    for (size_t i = 0; i < words->count; i++) mem_free((char *)words->items[i]);
+    mem_free((void *)words->items);
+    *words = (struct option_list){0};
+}
+
+void options_file_free(struct options_file *f)
+{
+    free_all(&f->words);
+    buf_free(&f->before);
+    buf_free(&f->after);
+}
+
+const char *options_file_get(const struct options_file *f, const char *name)
+{
+    for (size_t i = f->words.count; i-- > 0;) {
+        if (strcmp(f->words.items[i], name) != 0) continue;
+        const char *next = f->words.items[i + 1];
+        return next && !names_option(next) ? next : "";
+    }
+    return NULL;
+}
+
+void options_file_remove(struct options_file *f, const char *name)
+{
+    size_t kept = 0;
+    bool goes = false;
+    for (size_t i = 0; i < f->words.count; i++) {
+        const char *word = f->words.items[i];
+        if (names_option(word)) goes = strcmp(word, name) == 0;
+        if (goes)
+            mem_free((char *)word);
+        else
+            f->words.items[kept++] = word;
+    }
+    f->words.count = kept;
+    if (f->words.items) f->words.items[kept] = NULL;
+}
+
+void options_file_set(struct options_file *f, const char *name, const char *value)
+{
+    const char *now = options_file_get(f, name);
+    size_t times = 0;
+    for (size_t i = 0; i < f->words.count; i++) times += strcmp(f->words.items[i], name) == 0;
+    /* An unchanged option keeps its position in the file. */
+    if (times == 1 && strcmp(now, value ? value : "") == 0) return;
+    char *copy = value ? mem_strdup(value) : NULL;
+    options_file_remove(f, name);
+    option_list_add(&f->words, mem_strdup(name));
+    if (copy) option_list_add(&f->words, copy);
+}
+
+void options_file_merge(struct options_file *f, const struct option_list *words)
+{
+    struct option_list split = {0};
+    for (size_t i = 0; i < words->count; i++) add_split(&split, str_of(words->items[i]));
+    for (size_t i = 0; i < split.count; i++)
+        if (names_option(split.items[i])) options_file_remove(f, split.items[i]);
+    for (size_t i = 0; i < split.count; i++) option_list_add(&f->words, mem_strdup(split.items[i]));
+    free_all(&split);
+}
+
+static void remove_assignments(struct buf *text, const char *name)
+{
+    const char *line = NULL;
+    while (text->len && find_value(name, buf_str(text), &line)) {
+        size_t at = (size_t)(line - text->data);
+        const char *end = memchr(line, '\n', text->len - at);
+        size_t next = end ? (size_t)(end + 1 - text->data) : text->len;
+        memmove(text->data + at, text->data + next, text->len - next);
+        text->len -= next - at;
+    }
+}
+
+int options_file_set_variable(struct options_file *f, const char *name, const char *value,
+                              struct error *err)
+{
+    if (strpbrk(value, "\r\n"))
+        return error_set(err, E_INVALID, "%s has a line break: correct it, or unset it", name);
+    remove_assignments(&f->before, name);
+    remove_assignments(&f->after, name);
+    buf_printf(&f->before, "%s=\"", name);
+    for (const char *c = value; *c; c++)
+        buf_printf(&f->before, "%s%c", strchr("\"\\$`", *c) ? "\\" : "", *c);
+    buf_puts(&f->before, "\"\n");
+    return 0;
+}

@@ -1,0 +1,381 @@
+#include "setup/machine/reset/reset_cluster.h"
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/text_file.h"
+#include "history/sites/site_file.h"
+#include "master/join/join_rules.h"
+#include "net/http_client/http_client.h"
+#include "net/tls/key_list.h"
+#include "proto/codec/json.h"
+#include "proto/record/record.h"
+#include "setup/machine/checks/network_probe.h"
+#include "setup/machine/master_setup.h"
+#include "terminal/print.h"
+
+#define MERGE_PATCH "application/merge-patch+json"
+
+/* A master retries a membership change for 15 seconds. */
+enum { QUERY_MS = 10 * 1000, CHANGE_MS = 30 * 1000 };
+
+/* --- requests --- */
+
+/* These two functions return the HTTP status, or a negative code. Unless the status is 200, `err` says why. */
+static int call_master(const struct reset_cluster *c, const char *api,
+                       const struct session_call *call, struct buf *packed, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (!api) return error_set(err, E_CLOSED, "no master responds");
+    int status =
+        http_fetch(api, c->tls, call->method, call->path,
+                   call->body.n ? "Content-Type: " MERGE_PATCH "\r\n" : NULL, call->body.p,
+                   call->body.n, call->silence_ms ? call->silence_ms : QUERY_MS, &text, err);
+    buf_clear(packed);
+    if (status < 0) return status;
+    if (!text.len || json_parse(text.data, text.len, packed, NULL)) buf_clear(packed);
+    struct str message = mp_str(mp_get(mp_read_buf(packed), "message"));
+    if (status != 200) error_set(err, E_DENIED, "%.*s (HTTP %d)", STR_ARGS(message), status);
+    return status;
+}
+
+static int call_cluster(const struct reset_cluster *c, const struct session_call *call,
+                        struct buf *packed, struct error *err)
+{
+    struct session_answer session_answer_auto a = {0};
+    if (!c->session) return call_master(c, c->api, call, packed, err);
+    int rc = session_request(c->session, call, &a, err);
+    if (rc) return rc;
+    if (a.status != 200) session_refusal(c->session, &a, NULL, err);
+    buf_clear(packed);
+    if (a.packed.len) buf_append(packed, a.packed.data, a.packed.len);
+    return a.status;
+}
+
+bool reset_cluster_get(const struct reset_cluster *c, const char *path, struct buf *packed)
+{
+    struct error ignored;
+    return call_cluster(c, &(struct session_call){.method = "GET", .path = path}, packed,
+                        &ignored) == 200;
+}
+
+int reset_cluster_use_kubeconfig(struct reset_cluster *c, const char *file, struct error *err)
+{
+    buf_auto struct buf node = BUF_INIT;
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
+    const struct session_call call = {.method = "GET", .path = path, .silence_ms = QUERY_MS};
+    int status = session_open(&(struct access_options){.kubeconfig = file}, "logship-reset",
+                              &c->session, err);
+    if (!status) status = call_cluster(c, &call, &node, err);
+    if (status == 200 || status == 404) return 0;
+    return error_wrap(err, E_DENIED, "nothing was changed. Correct or omit --kubeconfig");
+}
+
+/* --- finding the masters --- */
+
+struct api_candidates {
+    struct port_probe items[PORT_PROBES_MAX];
+    size_t count;
+};
+
+static void candidate_add(struct api_candidates *list, struct str text)
+{
+    istr address = istr_get(text);
+    const char *port = strrchr(address, ':');
+    if (!port) return;
+    if (address_is_wildcard(address)) {
+        mem_auto char *local = mem_printf("127.0.0.1%s", port);
+        address = istr_of(local);
+    }
+    for (size_t i = 0; i < list->count; i++)
+        if (list->items[i].address == address) return;
+    if (list->count < PORT_PROBES_MAX) list->items[list->count++].address = address;
+}
+
+static void candidates_of_node(const struct machine *m, struct api_candidates *list)
+{
+    buf_auto struct buf text = BUF_INIT;
+    text_file_read(machine_file_of(m, &m->node, "--masters-file", "masters"), &text, NULL);
+    for (struct str rest = buf_str(&text), line, api; text_line(&rest, &line);)
+        if (!str_starts(line, "#") && str_split(&line, ' ', &api)) candidate_add(list, api);
+}
+
+/* Adds the addresses that the master's files name. Returns whether these files indicate that there are other masters.
+ * The address cache (master/keys/addresses.h) is the most exact of them. */
+static bool candidates_of_master(const struct machine *m, struct api_candidates *list)
+{
+    const struct option_list *words = &m->master.options.words;
+    struct master_list listed = {0};
+    buf_auto struct buf cache = BUF_INIT;
+    mem_auto char *file = mem_printf("%s/addresses", str_not_null(master_setup_option(m, "--dir")));
+    unsigned peers = 0, cached_others = 0;
+    files_read_all(file, &cache, NULL);
+    for (struct str rest = buf_str(&cache), line, id, api; text_line(&rest, &line);) {
+        if (!str_split(&line, ' ', &id) || !str_split(&line, ' ', &api)) continue;
+        cached_others += !str_is(id, master_setup_name(m) + 1);
+        candidate_add(list, api);
+    }
+    master_setup_list_masters(m, false, &listed, NULL);
+    for (size_t i = 0; i < listed.apis.count; i++)
+        candidate_add(list, str_of(listed.apis.items[i]));
+    mem_free((void *)listed.apis.items);
+    for (size_t i = 0; i + 1 < words->count; i++) {
+        peers += strcmp(words->items[i], "--peer") == 0;
+        if (strcmp(words->items[i], "--api-of") == 0 || strcmp(words->items[i], "--api") == 0)
+            candidate_add(list, str_of(words->items[i + 1]));
+    }
+    if (cache.len) return cached_others > 0;
+    return peers > 1 || listed.apis.count || master_setup_option(m, "--join");
+}
+
+/* Stores the member list of the best master that responds, and returns whether that is another master. Another master
+ * with a leader is the best, because only it can confirm the removal of this one. */
+static bool choose_master(struct reset_cluster *c, const struct api_candidates *list,
+                          const char *own, struct buf *members)
+{
+    const struct session_call status = {.method = "GET", .path = "/logship/status"},
+                              masters = {.method = "GET", .path = "/logship/masters"};
+    struct error ignored;
+    int best = -1;
+    for (size_t i = 0; i < list->count && best < 3; i++) {
+        buf_auto struct buf self = BUF_INIT, answer = BUF_INIT;
+        const char *api = list->items[i].address;
+        if (list->items[i].failure || call_master(c, api, &status, &self, &ignored) != 200 ||
+            call_master(c, api, &masters, &answer, &ignored) != 200 || !answer.len)
+            continue;
+        int score = 2 * !mp_is(mp_get(mp_read_buf(&self), "self"), own) +
+                    (mp_str(mp_get(mp_read_buf(&answer), "leader")).n > 0);
+        if (score <= best) continue;
+        best = score;
+        c->api = api;
+        buf_clear(members);
+        buf_append(members, answer.data, answer.len);
+    }
+    return best >= 2;
+}
+
+/* A master of a site that was replaced does not list this one, which must not be taken for a removal. It therefore
+ * stops being a candidate. */
+static void ask_about_sites(const struct reset_cluster *c, const struct site_view *own,
+                            struct port_probe *candidate, struct site_answers *heard)
+{
+    const struct session_call call = {.method = "GET", .path = "/logship/sites"};
+    mem_auto struct site_view *theirs = mem_new(struct site_view);
+    buf_auto struct buf answer = BUF_INIT;
+    struct error ignored;
+    const char *api = candidate->address;
+    if (candidate->failure || call_master(c, api, &call, &answer, &ignored) != 200) return;
+    struct mp sites = mp_read_buf(&answer);
+    site_view_read(mp_get(sites, "view"), theirs, NULL);
+    enum branch_relation relation = site_view_compare(own, theirs);
+    /* A master with an empty directory has no sites either, but serves no objects. */
+    const struct session_call read = {.method = "GET", .path = "/api/v1/namespaces/kube-system"};
+    if (relation == BRANCH_UNRELATED && call_master(c, api, &read, &answer, &ignored) == 200)
+        heard->restored = api;
+    if (relation == BRANCH_ANCESTOR || relation == BRANCH_SIBLING)
+        candidate->failure = "it is on another branch";
+    if (relation != BRANCH_SAME && relation != BRANCH_DESCENDANT) return;
+    bool follows = mp_bool(mp_get(sites, "follows"), false);
+    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+        if (!mp_bool(mp_get(it.value, "serves"), false)) continue;
+        if (follows && mp_bool(mp_get(it.value, "self"), false)) heard->copy = api;
+        if (follows || heard->is_superseded || !mp_is(mp_get(it.value, "role"), "leader")) continue;
+        heard->leading = api;
+        heard->is_superseded = relation == BRANCH_DESCENDANT;
+    }
+}
+
+/* Adds the masters of all sites to the candidates, probes them all, and asks them about the sites. */
+static struct site_answers ask_all_sites(const struct reset_cluster *c, struct api_candidates *list)
+{
+    mem_auto struct site_file *file = mem_new(struct site_file);
+    const struct site_view *v = &file->view;
+    const char *dir = master_setup_option(c->m, "--dir");
+    if (dir) site_file_load(dir, file, NULL);
+    mem_auto char *lost = site_loss_path(str_not_null(dir), &file->loss);
+    struct site_answers heard = {
+        .follows = file->follows, .has_copy = file->has_copy, .keeps_lost = files_exists(lost)};
+    for (unsigned i = 0; i < v->master_count; i++) {
+        candidate_add(list, str_of(v->masters[i].api));
+        heard.followers += strcmp(v->masters[i].site, site_view_branch(v)->site) != 0;
+    }
+    if (!c->tls) return heard;
+    bool is_restored[PORT_PROBES_MAX] = {0};
+    network_probe_ports(list->items, list->count);
+    for (size_t i = 0; v->origin && i < list->count; i++) {
+        ask_about_sites(c, v, &list->items[i], &heard);
+        is_restored[i] = heard.restored == list->items[i].address;
+    }
+    /* A restored copy has no say either while the original has a leader. */
+    for (size_t i = 0; heard.leading && i < list->count; i++)
+        if (is_restored[i]) list->items[i].failure = "it is a restored copy";
+    return heard;
+}
+
+static void assess_master(struct reset_cluster *c, struct api_candidates *list)
+{
+    const struct machine *m = c->m;
+    const struct option_list *words = &m->master.options.words;
+    struct option_list hosts = {0};
+    buf_auto struct buf members = BUF_INIT;
+    struct error ignored;
+    const char *name = master_setup_name(m);
+    mem_auto char *identity =
+        mem_printf("%s/identity", str_not_null(master_setup_option(m, "--dir")));
+    struct membership_view view = {.name = name,
+                                   .has_data = files_exists(identity),
+                                   .knows_others = candidates_of_master(m, list)};
+    option_list_add(&hosts, str_not_null(master_setup_option(m, "--advertise-address")));
+    for (size_t i = 0; i + 1 < words->count; i++)
+        if (strcmp(words->items[i], "--peer") == 0)
+            option_list_add(&hosts, istr_get(address_host(words->items[i + 1])));
+    view.hosts = hosts.items;
+    if (master_setup_tls(m, &c->tls, &ignored)) c->tls = NULL;
+    view.sites = ask_all_sites(c, list);
+    if (view.sites.follows)
+        c->api = view.sites.leading ? view.sites.leading : view.sites.restored;
+    else if (c->tls)
+        view.is_from_other = choose_master(c, list, name, &members);
+    view.masters = mp_read_buf(&members);
+    c->verdict = reset_verdict_of(&view, &c->why);
+    mem_free((void *)hosts.items);
+}
+
+static const char *node_certificate_file(const struct machine *m)
+{
+    return machine_file_of(m, &m->node, "--certificate", "node.pem");
+}
+
+static void assess_node(struct reset_cluster *c, struct api_candidates *list)
+{
+    const char *certificate = node_certificate_file(c->m);
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
+    buf_auto struct buf node = BUF_INIT;
+    struct error ignored;
+    if (tls_config_load(&c->tls, certificate, certificate,
+                        machine_file_of(c->m, &c->m->node, "--ca", "node-ca.crt"),
+                        TLS_PEER_REQUIRED, &ignored))
+        return;
+    network_probe_ports(list->items, list->count);
+    for (size_t i = 0; i < list->count && !c->api; i++) {
+        if (list->items[i].failure) continue;
+        int status =
+            call_master(c, list->items[i].address,
+                        &(struct session_call){.method = "GET", .path = path}, &node, &ignored);
+        if (status == 200 || status == 404) c->api = list->items[i].address;
+    }
+}
+
+void reset_cluster_assess(struct reset_cluster *c)
+{
+    struct api_candidates list = {0};
+    tls_config_free(c->tls);
+    c->tls = NULL;
+    c->api = NULL;
+    c->verdict = RESET_NO_MEMBER;
+    buf_clear(&c->why);
+    candidates_of_node(c->m, &list);
+    if (c->m->master.exists)
+        assess_master(c, &list);
+    else
+        assess_node(c, &list);
+}
+
+void reset_cluster_close(struct reset_cluster *c)
+{
+    session_close(c->session);
+    tls_config_free(c->tls);
+    buf_free(&c->why);
+}
+
+/* --- leaving --- */
+
+int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err)
+{
+    const char *id = master_setup_name(c->m) + 1;
+    buf_auto struct buf answer = BUF_INIT;
+    mem_auto char *path = mem_printf("/logship/masters?remove=m%s", id);
+    const struct session_call call = {.method = "POST", .path = path, .silence_ms = CHANGE_MS};
+    if (call_master(c, c->api, &call, &answer, err) != 200)
+        return error_wrap(err, E_CONFLICT,
+                          "nothing was deleted, and this command can be repeated. The cluster has "
+                          "not confirmed the removal of m%s",
+                          id);
+    print_line(stdout, "  m%s is no longer a master of the cluster", id);
+    return 0;
+}
+
+/* The name may have passed to another machine, and --kubeconfig may lead to another cluster. */
+static bool node_is_this_machine(const struct machine *m, const char *node_dir, struct mp node)
+{
+    buf_auto struct buf id = BUF_INIT;
+    mem_auto char *file = mem_printf("%s/agent-id", node_dir);
+    struct str reported = mp_str(mp_path(node, "status.nodeInfo.systemUUID"));
+    if (str_is(str_of(options_file_get(&m->node.options, "--driver")), "sim"))
+        return str_is(reported, "simulated");
+    return !files_read_all(file, &id, NULL) && id.len && str_eq(reported, text_trim(buf_str(&id)));
+}
+
+static bool node_merge(const struct reset_cluster *c, const char *subresource,
+                       struct record_field change, struct error *err)
+{
+    buf_auto struct buf json = BUF_INIT, answer = BUF_INIT;
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s%s", c->m->name, subresource);
+    record_write_json(&json, change);
+    const struct session_call call = {.method = "PATCH", .path = path, .body = buf_str(&json)};
+    return call_master(c, c->api, &call, &answer, err) == 200;
+}
+
+/* A node may not delete itself, because it could then return without its taints. It can only allow another key to take
+ * over its Node (master/join/join_rules.h), which must not be ready for that. */
+static bool node_release_name(const struct reset_cluster *c)
+{
+    key_list_auto struct key_list own = {0};
+    char key[KEY_ID_TEXT];
+    struct error ignored;
+    int64_t now_s = clock_wall_s();
+    if (key_list_load(&own, node_certificate_file(c->m), &ignored) || !own.key_count) return false;
+    key_list_id(own.keys[0], key);
+    struct record_field not_ready = RECORD(
+        FIELD_TIME("lastHeartbeatTime", now_s), FIELD_TIME("lastTransitionTime", now_s),
+        FIELD_TEXT("message", "the machine was reset"), FIELD_TEXT("reason", "KubeletNotReady"),
+        FIELD_TEXT("status", "False"), FIELD_TEXT("type", "Ready"));
+    return node_merge(c, "/status",
+                      RECORD(FIELD_MAP("status", FIELD_ARRAY("conditions", not_ready))),
+                      &ignored) &&
+           node_merge(c, "",
+                      RECORD(FIELD_MAP("metadata", FIELD_MAP("annotations",
+                                                             FIELD_TEXT(JOIN_RELEASED_KEY, key)))),
+                      &ignored);
+}
+
+void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_dir)
+{
+    const char *name = c->m->name;
+    buf_auto struct buf answer = BUF_INIT;
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", name);
+    struct session_call call = {.method = "GET", .path = path};
+    struct error why = {0};
+    int status = call_cluster(c, &call, &answer, &why);
+    bool is_own = status == 200 && node_is_this_machine(c->m, node_dir, mp_read_buf(&answer));
+    if (status == 200 && !is_own) {
+        print_line(stdout,
+                   "  Node %s was left in the cluster, because another agent has reported for it",
+                   name);
+        return;
+    }
+    call.method = "DELETE";
+    if (is_own && (c->session || c->m->master.exists))
+        status = call_cluster(c, &call, &answer, &why);
+    else if (is_own)
+        status = error_set(&why, E_DENIED, "a node may not delete itself");
+    if (status == 200 || status == 404) {
+        print_line(stdout, "  Node %s is no longer in the cluster", name);
+        return;
+    }
+    print_line(stdout, "  Node %s stays in the cluster: %s", name, why.text);
+    print_line(stdout, "  %s, run as an administrator: kubectl delete node %s",
+               is_own && node_release_name(c) ? "unless this machine is to join again"
+                                              : "before this machine can join again",
+               name);
+}

@@ -1,0 +1,28 @@
+/* Takes a machine's master and Node out of their cluster, with the credentials that the machine has. The functions
+ * block. */
+#pragma once
+
+#include "client/session.h"
+#include "setup/machine/machine.h"
+#include "setup/machine/reset/reset_verdict.h"
+
+struct reset_cluster {
+    const struct machine *m;
+    struct session *session; /* The session from --kubeconfig, or NULL. */
+    struct tls_config *tls;  /* The master's certificate, or else the node's. It may be NULL. */
+    const char *api;         /* A master that accepts `tls`, or NULL if none does. */
+    enum reset_verdict verdict;
+    struct buf why; /* The explanation of the verdict, which is empty without a master. */
+};
+/* Makes later requests for objects use this kubeconfig. It fails if the kubeconfig cannot read the machine's Node. */
+int reset_cluster_use_kubeconfig(struct reset_cluster *c, const char *file, struct error *err);
+/* Finds a master that responds, and sets the verdict. It may be called again to bring both up to date. */
+void reset_cluster_assess(struct reset_cluster *c);
+void reset_cluster_close(struct reset_cluster *c);
+/* Reads an object or a list into `packed` as msgpack. Returns false if that fails. */
+bool reset_cluster_get(const struct reset_cluster *c, const char *path, struct buf *packed);
+/* Removes this machine's master from the membership. The verdict must be RESET_LEAVES. */
+int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err);
+/* Deletes the Node if the credentials allow it, and otherwise releases its name for a later join. It prints the
+ * outcome. Call it after the agent has stopped, which would otherwise create the Node again. */
+void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_dir);

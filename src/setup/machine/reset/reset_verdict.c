@@ -1,0 +1,142 @@
+#include "setup/machine/reset/reset_verdict.h"
+
+#include "proto/node/join_token.h"
+
+struct member_tally {
+    struct mp own;       /* This master's entry, or MP_END if it is not listed. */
+    unsigned voters, up; /* These count only the other voting masters. */
+    struct buf down;     /* The names of the other voting masters that are down. */
+};
+
+static void tally_members(const struct membership_view *v, struct member_tally *t)
+{
+    for (struct mp_iter it = mp_items(mp_get(v->masters, "members")); mp_iter_next(&it);) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (str_is(name, v->name)) t->own = it.value;
+        if (str_is(name, v->name) || !mp_bool(mp_get(it.value, "votes"), false)) continue;
+        t->voters++;
+        if (mp_bool(mp_get(it.value, "up"), false))
+            t->up++;
+        else
+            buf_printf(&t->down, "%s%.*s", t->down.len ? ", " : "", STR_ARGS(name));
+    }
+}
+
+static bool is_own_host(const struct membership_view *v, const char *address)
+{
+    for (const char *const *host = v->hosts; *host; host++)
+        if (str_is(address_host(address), *host)) return true;
+    return false;
+}
+
+static enum reset_verdict verdict_last(const struct membership_view *v, struct buf *why)
+{
+    if (v->sites.is_superseded) {
+        buf_printf(why,
+                   "the data of master %s, with any changes that %s lacked when its site took over",
+                   v->name, v->sites.leading);
+        return RESET_NO_MEMBER;
+    }
+    if (v->sites.copy) {
+        buf_printf(
+            why,
+            "THE LEADING SITE: %s is its only master. The follower %s has a copy, but nothing "
+            "can be changed until you run 'logship promote' there, and the newest changes may "
+            "be lost. To lose nothing, run 'logship switch' first",
+            v->name, v->sites.copy);
+        return RESET_LAST_VOTER;
+    }
+    buf_printf(why,
+               "THE CLUSTER: %s is its only %s the last copy of all objects, of "
+               "their history and of the cluster's keys",
+               v->name,
+               v->sites.followers ? "voting master and no follower responds, so this may be"
+                                  : "master, so this is");
+    return RESET_LAST;
+}
+
+/* Other followers are no excuse, because they may be further behind, and this one may be needed for their majority. */
+static enum reset_verdict verdict_of_follower(const struct site_answers *s, struct buf *why)
+{
+    if (!s->leading && !s->restored && (s->has_copy || s->keeps_lost)) {
+        buf_puts(why,
+                 "no master that has a leader responds, so this follower may hold the last copy "
+                 "of the cluster. Start the leading site, or restore the network to it. If it "
+                 "is lost, run 'logship promote'");
+        return RESET_REFUSED;
+    }
+    buf_puts(why, "this follower's copy of the cluster's data");
+    if (!s->leading && s->restored)
+        buf_printf(why, ", which may be newer than the backup from which %s was restored",
+                   s->restored);
+    if (s->keeps_lost)
+        buf_puts(why, ", and its copy of the changes that 'logship log --lost' lists");
+    return RESET_NO_MEMBER;
+}
+
+static enum reset_verdict verdict_without_response(const struct membership_view *v, struct buf *why)
+{
+    if (v->has_data && !v->knows_others) return verdict_last(v, why);
+    if (v->has_data) {
+        buf_printf(why,
+                   "no master responds, so %s may be needed for the quorum or hold the only copy "
+                   "of the newest changes. Start the other masters, or restore the network to them",
+                   v->name);
+        return RESET_REFUSED;
+    }
+    buf_printf(why,
+               "the cluster's keys, of which this may be the last copy. Master %s has no data here "
+               "(is a disk not mounted?), and no master responds",
+               v->name);
+    return RESET_EMPTY;
+}
+
+static enum reset_verdict verdict_of_tally(const struct membership_view *v,
+                                           const struct member_tally *t, struct buf *why)
+{
+    bool has_leader = mp_str(mp_get(v->masters, "leader")).n > 0;
+    const char *address = istr_get(mp_str(mp_get(t->own, "address")));
+    if (t->own.type == MP_END && v->is_from_other && has_leader) {
+        buf_printf(why, "the data of master %s, which is no longer a member", v->name);
+        return RESET_NO_MEMBER;
+    }
+    if (!t->voters && !v->is_from_other)
+        return t->own.type != MP_END && mp_bool(mp_get(t->own, "votes"), false)
+                   ? verdict_last(v, why)
+                   : verdict_without_response(v, why);
+    if (v->is_from_other && t->own.type != MP_END && !is_own_host(v, address))
+        buf_printf(why,
+                   "the cluster's master %s is at %s, which is not this machine. If this machine's "
+                   "master has moved, run 'logship move'; if it predates a restore, its data is "
+                   "obsolete",
+                   v->name, address);
+    else if (t->up <= t->voters / 2 && t->down.len)
+        buf_printf(why,
+                   "without %s, only %u of the %u remaining masters would be running, which is no "
+                   "quorum. First start %s, or remove a lost master with 'logship master remove'",
+                   v->name, t->up, t->voters, t->down.data);
+    else if (!v->is_from_other || !has_leader || !t->voters)
+        buf_printf(why,
+                   "no other master that has a leader responds, so %s cannot be removed from the "
+                   "cluster. 'logship status' shows why",
+                   v->name);
+    else {
+        buf_printf(why, "master %s and its copy of the cluster's data; %u master%s", v->name,
+                   t->voters, t->voters == 1 ? " remains" : "s remain");
+        if (t->voters == 2) buf_puts(why, ", and writes block whenever one of them is down");
+        return RESET_LEAVES;
+    }
+    return RESET_REFUSED;
+}
+
+enum reset_verdict reset_verdict_of(const struct membership_view *view, struct buf *why)
+{
+    struct member_tally tally = {.own.type = MP_END};
+    if (view->sites.follows) return verdict_of_follower(&view->sites, why);
+    if (mp_get(view->masters, "members").type != MP_ARRAY)
+        return verdict_without_response(view, why);
+    tally_members(view, &tally);
+    enum reset_verdict verdict = verdict_of_tally(view, &tally, why);
+    buf_free(&tally.down);
+    return verdict;
+}

@@ -1,0 +1,230 @@
+#include "setup/master/master_args.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/trace.h"
+#include "master/master.h"
+#include "proto/node/join_token.h"
+#include "proto/object/legacy_behavior.h"
+#include "setup/master/backed_up_args.h"
+#include "setup/master/setting_args.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct master_options o;
+/* The option values that must be converted before they go into struct master_options. */
+static struct {
+    struct option_list peers, node_addresses, api_addresses;
+    unsigned keyframe_mib;
+    const char *audit_log_format;
+    bool debug;
+} w;
+
+static bool read_legacy_behavior(const char *verb, const char *text)
+{
+    o.core.legacy_behavior = text;
+    if (!text || strcmp(text, LEGACY_BEHAVIOR_ENABLED) == 0 ||
+        strcmp(text, LEGACY_BEHAVIOR_DISABLED) == 0)
+        return true;
+    fprintf(stderr, "logship %s: --legacy-behavior must be enabled or disabled, not %s\n", verb,
+            text);
+    return false;
+}
+
+static const struct option_row rows[] = {
+    {.name = "dir",
+     OPTION_IN(o.dir),
+     .help = "DIR  data directory; created if it does not exist",
+     .required = true},
+    {.name = "id", OPTION_IN(o.core.id), .help = "N  ID of this master", .required = true},
+    {.name = "name",
+     OPTION_IN(o.core.name),
+     .help = "NAME  name of this master (default: m followed by the ID)"},
+    {.name = "cluster",
+     OPTION_IN(o.core.cluster),
+     .help = "UUID  cluster ID: any UUID, identical on all masters",
+     .required = true},
+    {.name = "peer",
+     OPTION_IN(w.peers),
+     .help = "ADDR  address at which a master accepts other masters; repeat for each master",
+     .required = true},
+    {.name = "join",
+     OPTION_IN(o.core.joins),
+     .help = "join a running cluster and receive its data"},
+    {.name = "node-port-of",
+     OPTION_IN(w.node_addresses),
+     .help = "ADDR  address at which a master accepts nodes; repeat for each master",
+     .required = true},
+    {.name = "api-of",
+     OPTION_IN(w.api_addresses),
+     .help =
+         "ADDR  API address of a master, for use by pods; repeat for each master (default: --api)"},
+    {.name = "advertise-address",
+     OPTION_IN(o.advertised_address),
+     .help =
+         "IP  address at which other machines reach this master through 1:1 NAT; use it in this "
+         "master's --peer and --node-port-of too. The master then accepts other masters on the "
+         "host of --node"},
+    {.name = "advertise-node",
+     OPTION_IN(o.core.advertised_node),
+     .help = "NAME  node on this machine through whose address pods reach masters that listen on "
+             "loopback"},
+    {.name = "api",
+     OPTION_IN(o.api.address),
+     .help = "ADDR  address at which this master serves the API",
+     .required = true},
+    {.name = "node",
+     OPTION_IN(o.node_address),
+     .help = "ADDR  address at which this master accepts nodes",
+     .required = true},
+    {.name = "ca",
+     OPTION_IN(o.ca_file),
+     .help = "FILE  the cluster's CA certificate",
+     .required = true},
+    {.name = "cert",
+     OPTION_IN(o.cert_file),
+     .help = "FILE  certificate of this master",
+     .required = true},
+    {.name = "key",
+     OPTION_IN(o.key_file),
+     .help = "FILE  private key of this master",
+     .required = true},
+    {.name = "ca-key",
+     OPTION_IN(o.ca_key_file),
+     .help = "FILE  private key of the CA, for signing approved certificate requests (kubectl "
+             "certificate approve)"},
+    {.name = "join-tokens",
+     OPTION_IN(o.join_token_file),
+     .help = "FILE  join tokens for nodes, one per line; required without --manage-keys"},
+    {.name = "seal-key",
+     OPTION_IN(o.seal_key_file),
+     .help = "FILE  key that encrypts Secrets: 32 bytes, identical on all masters",
+     .required = true},
+    {.name = "account-key",
+     OPTION_IN(o.account_key_file),
+     .help = "FILE  RSA key that signs service account tokens"},
+    {.name = "manage-keys",
+     OPTION_IN(o.manages_keys),
+     .help = "renew this master's certificates, accept 'logship join', and let 'logship keys' "
+             "update its key files; requires --ca-key and --account-key"},
+    {.name = "admin-kubeconfig",
+     OPTION_IN(o.admin_kubeconfig),
+     .help = "FILE  administrator kubeconfig to write and renew; requires --manage-keys"},
+    {.name = "edges",
+     OPTION_IN(o.edges),
+     .help = "N  number of threads that serve clients and nodes (default: 1)"},
+    {.name = "keyframe-entries",
+     OPTION_IN(o.core.keyframe_entries),
+     .help = "N  write a keyframe (a snapshot of the state) every N log entries"},
+    {.name = "keyframe-mib",
+     OPTION_IN(w.keyframe_mib),
+     .help = "N  write a keyframe after every N MiB of log, or after the size of a keyframe if "
+             "that is larger"},
+    {.name = "ignore-cluster-settings",
+     OPTION_IN(o.ignores_cluster_settings),
+     .help =
+         "use only this master's options, in order to repair the cluster's settings through it"},
+    {.name = "", .type = OPTION_ROWS, .value = &setting_option_rows, .help = ""},
+    {.name = "audit-log-format",
+     OPTION_IN(w.audit_log_format),
+     .help = "FORMAT  audit log format: json (the default)"},
+    {.name = "legacy-behavior",
+     OPTION_READ_BY(read_legacy_behavior),
+     .help = "MODE  enabled (the default): keep behavior that programs for Kubernetes 1.20 rely "
+             "on, such as token Secrets and removed API versions; disabled: behave like 1.36. The "
+             "value is stored in the label " LEGACY_BEHAVIOR_LABEL
+             " of the kube-system namespace. Once that namespace exists, change the label instead"},
+    {.name = "debug", OPTION_IN(w.debug), .help = "print debug messages"},
+};
+const struct option_rows master_rows = {rows, COUNT_OF(rows)};
+
+const struct master_options *master_args(void)
+{
+    return &o;
+}
+
+static bool id_is_valid(void)
+{
+    mem_auto char *identity = mem_printf("%s/identity", o.dir);
+    uint64_t id = o.core.id;
+    /* With a single --peer, a higher ID is valid only if the master was restored or is joining. */
+    bool replaces =
+        id > w.peers.count && (w.peers.count > 1 || files_exists(identity) || o.core.joins);
+    if (id >= 1 && (id <= w.peers.count || replaces) && w.node_addresses.count == w.peers.count)
+        return true;
+    fprintf(stderr,
+            "logship master: --id must be one of the %zu masters, and --peer and "
+            "--node-port-of must name each\n",
+            w.peers.count);
+    return false;
+}
+
+static bool advertised_address_is_valid(void)
+{
+    size_t own = quorum_slot_of(o.core.id, (unsigned)w.peers.count) - 1;
+    struct ip ip, peer, node;
+    if (!o.advertised_address) return true;
+    if (ip_parse(str_of(o.advertised_address), &ip) &&
+        ip_parse(address_host(w.peers.items[own]), &peer) && ip_equal(ip, peer) &&
+        ip_parse(address_host(w.node_addresses.items[own]), &node) && ip_equal(ip, node)) {
+        if (!w.api_addresses.count)
+            option_list_add(&w.api_addresses,
+                            address_with_host(o.api.address, str_of(o.advertised_address)));
+        return true;
+    }
+    fputs("logship master: --advertise-address must be the IP address in this master's --peer and "
+          "--node-port-of\n",
+          stderr);
+    return false;
+}
+
+static bool key_options_are_valid(void)
+{
+    if (!o.manages_keys && !o.join_token_file) {
+        fputs("logship master: option --join-tokens is required\nTry 'logship master --help'.\n",
+              stderr);
+        return false;
+    }
+    if (o.manages_keys ? o.ca_key_file && o.account_key_file : !o.admin_kubeconfig) return true;
+    fputs(o.manages_keys ? "logship master: --manage-keys needs --ca-key and --account-key\n"
+                         : "logship master: --admin-kubeconfig needs --manage-keys\n",
+          stderr);
+    return false;
+}
+
+/* Returns the options that a joining master inherits: those that should be the same on all masters and do not name a
+ * file. */
+static const char *const *shared_options(void)
+{
+    static struct arg_list shared;
+    setting_args_put_shared(&shared);
+    if (o.core.legacy_behavior) arg_list_add(&shared, "--legacy-behavior", o.core.legacy_behavior);
+    return shared.words.items;
+}
+
+bool master_args_complete(void)
+{
+    if (!key_options_are_valid()) return false;
+    if (w.audit_log_format && strcmp(w.audit_log_format, "json") != 0) {
+        fputs("logship master: --audit-log-format must be json: there is no other\n", stderr);
+        return false;
+    }
+    o.shared = shared_options();
+    o.backed_up = backed_up_args(master_rows, o.shared);
+    o.learns_addresses = o.manages_keys && !w.api_addresses.count;
+    if (!id_is_valid() || !advertised_address_is_valid() || !setting_args_read(&o)) return false;
+    if (w.debug) trace_level = TRACE_DEBUG;
+    struct quorum_server *servers = mem_zalloc(w.peers.count * sizeof *servers);
+    for (size_t i = 0; i < w.peers.count; i++)
+        servers[i] = (struct quorum_server){i + 1, w.peers.items[i]};
+    if (!w.api_addresses.count) option_list_add(&w.api_addresses, o.api.address);
+    if (!o.core.name) o.core.name = mem_printf("m%llu", (unsigned long long)o.core.id);
+    o.core.servers = servers;
+    o.core.server_count = (unsigned)w.peers.count;
+    o.core.node_addresses = w.node_addresses.items;
+    o.core.api_addresses = w.api_addresses.items;
+    o.core.api_count = (unsigned)w.api_addresses.count;
+    o.core.keyframe_bytes = (uint64_t)w.keyframe_mib << 20;
+    return true;
+}

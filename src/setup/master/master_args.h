@@ -1,0 +1,18 @@
+/* The options of `logship master`, defined by one table whose rows fill in struct master_options.
+ *
+ * An option that should be equal on all masters is a row in master/settings/settings_table.c. Any other option needs a
+ * field in the options of the component that uses it (master/core.h, api/api.h or master/master.h), and a row in
+ * master_args.c. A row in setup/local/passed_options.c lets `logship up` and other commands pass an option to the
+ * masters that they start. */
+#pragma once
+
+#include "master/settings/settings.h"
+#include "terminal/options.h"
+
+extern const struct option_rows master_rows;
+/* Returns the options that were parsed with any of the rows in master_rows. They are global, because a process has only
+ * one command line. */
+const struct master_options *master_args(void);
+/* Checks that the options are consistent, and fills in the values derived from them. Call it after all rows have been
+ * parsed. Prints an error and returns false if the options are invalid. */
+bool master_args_complete(void);

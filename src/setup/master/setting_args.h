@@ -1,0 +1,20 @@
+/* The options of `logship master` that are cluster settings. They are made from the table of settings. */
+#pragma once
+
+#include "master/settings/settings.h"
+#include "terminal/options.h"
+
+struct master_options;
+
+extern struct option_rows setting_option_rows;
+
+/* Checks the parsed options, reads their files, and fills in out->given, out->spelled and out->setting_files. Prints an
+ * error and returns false if they are invalid. */
+bool setting_args_read(struct master_options *out);
+/* Checks the options for logins and the audit policy that `value` returns by name, in the same way. */
+bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, const char *name),
+                        const void *ctx);
+/* Appends the options that a joining master inherits, as they were given. */
+void setting_args_put_shared(struct arg_list *out);
+/* Returns the path that the option of a setting names, or NULL if it names none. It does not open the file. */
+const char *setting_args_file(enum setting which);

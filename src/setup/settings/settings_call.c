@@ -1,0 +1,105 @@
+#include "setup/settings/settings_call.h"
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "base/printable.h"
+#include "proto/object/legacy_behavior.h"
+#include "proto/record/record.h"
+
+#include <uv.h>
+
+#define SETTINGS_PATH "/logship/settings"
+#define LEGACY_PATH   "/api/v1/namespaces/" LEGACY_BEHAVIOR_NAMESPACE
+
+enum { CALL_MS = 20 * 1000, PATIENCE_MS = 30 * 1000, RETRY_MS = 200, MASTERS_TRIED = 9 };
+
+/* Every request of this file is safe to repeat. */
+static int send_call(struct session *s, struct session_call call, struct session_answer *out,
+                     struct error *err)
+{
+    uint64_t end_ms = clock_now_ms() + PATIENCE_MS;
+    unsigned failures = 0;
+    int rc;
+    call.total_ms = CALL_MS;
+    while (((rc = session_request(s, &call, out, err)) || out->status == 503) &&
+           clock_now_ms() < end_ms) {
+        bool has_others = session_has_other_masters(s);
+        failures = rc ? failures + 1 : 0;
+        if (rc && (!has_others || failures == MASTERS_TRIED)) break;
+        if (has_others) session_reconnect(s, NULL);
+        if (!rc) uv_sleep(RETRY_MS);
+    }
+    if (rc) return rc;
+    if (out->status == 200 && mp_read_buf(&out->packed).type == MP_MAP) return 0;
+    if (session_lacks_path(out))
+        return error_set(err, E_UNSUPPORTED,
+                         "%s runs a version without cluster settings; upgrade it",
+                         session_server(s));
+    rc = session_refusal(s, out, NULL, err);
+    return out->status == 409 ? E_CONFLICT : rc;
+}
+
+int settings_call_get(struct session *s, struct session_answer *out, struct error *err)
+{
+    return send_call(s, (struct session_call){.method = "GET", .path = SETTINGS_PATH}, out, err);
+}
+
+int settings_call_put(struct session *s, int64_t revision, const char *flags, struct str json,
+                      struct session_answer *out, struct error *err)
+{
+    mem_auto char *path =
+        revision < 0 ? mem_printf(SETTINGS_PATH "?%s", flags)
+                     : mem_printf(SETTINGS_PATH "?%s&revision=%lld", flags, (long long)revision);
+    const struct session_call call = {
+        .method = "PUT", .path = path, .content_type = "application/json", .body = json};
+    return send_call(s, call, out, err);
+}
+
+int settings_call_get_legacy(struct session *s, const char **mode, struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    int rc = send_call(s, (struct session_call){.method = "GET", .path = LEGACY_PATH}, &a, err);
+    if (rc) return rc;
+    struct mp label =
+        mp_get(mp_path(mp_read_buf(&a.packed), "metadata.labels"), LEGACY_BEHAVIOR_LABEL);
+    *mode =
+        mp_is(label, LEGACY_BEHAVIOR_DISABLED) ? LEGACY_BEHAVIOR_DISABLED : LEGACY_BEHAVIOR_ENABLED;
+    return 0;
+}
+
+int settings_call_set_legacy(struct session *s, const char *mode, struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    buf_auto struct buf patch = BUF_INIT;
+    record_write_json(
+        &patch, RECORD(FIELD_MAP("metadata",
+                                 FIELD_MAP("labels", FIELD_TEXT(LEGACY_BEHAVIOR_LABEL, mode)))));
+    const struct session_call call = {.method = "PATCH",
+                                      .path = LEGACY_PATH,
+                                      .content_type = "application/merge-patch+json",
+                                      .body = buf_str(&patch)};
+    return send_call(s, call, &a, err);
+}
+
+void settings_call_note_legacy(const struct access_options *access)
+{
+    enum { NOTE_MS = 5000 };
+    const struct session_call call = {.method = "GET", .path = LEGACY_PATH, .total_ms = NOTE_MS};
+    session_answer_auto struct session_answer a = {0};
+    struct session *s = NULL;
+    struct error err = {0};
+    int rc = session_open(access, SETTINGS_AGENT, &s, &err);
+    if (!rc) rc = session_request(s, &call, &a, &err);
+    session_close(s);
+    /* A new cluster may not have created the namespace yet. */
+    if (rc || (a.status != 200 && a.status != 404)) return;
+    struct mp labels = mp_path(mp_read_buf(&a.packed), "metadata.labels");
+    if (mp_get(labels, LEGACY_BEHAVIOR_LABEL).type != MP_END) return;
+    buf_auto struct buf kubeconfig = BUF_INIT;
+    printable_put_argument(str_of(access->kubeconfig), &kubeconfig);
+    printf("Legacy behavior is on by default. To match today's Kubernetes:  kubectl --kubeconfig "
+           "%s label "
+           "namespace " LEGACY_BEHAVIOR_NAMESPACE " " LEGACY_BEHAVIOR_LABEL
+           "=" LEGACY_BEHAVIOR_DISABLED "\n",
+           kubeconfig.data);
+}

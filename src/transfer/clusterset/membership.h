@@ -1,0 +1,14 @@
+/* The work of `logship clusterset join`, `leave` and `status`. The first two can be repeated after an interruption. */
+#pragma once
+
+#include "transfer/clusterset/member_cluster.h"
+
+/* Connects each of the clusters with each other one. `wanted_ids` has the ID that the user chose for each cluster, or
+ * an empty string. `addresses` has the values of --address. It changes nothing unless all clusters pass the checks. */
+int clusterset_join(struct member_cluster *all, const struct str *wanted_ids, size_t count,
+                    const struct option_list *addresses, struct error *err);
+/* Removes the member with this ID from the cluster. If that is the cluster itself, it removes all members. */
+int clusterset_leave(struct member_cluster *m, const char *id, struct error *err);
+/* Prints the members of each cluster, once all are ready or `wait_ms` has passed. Fails if a member is not ready. */
+int clusterset_print_status(struct member_cluster *all, size_t count, unsigned wait_ms,
+                            struct error *err);

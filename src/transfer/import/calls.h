@@ -1,0 +1,39 @@
+/* The API requests of an import, to either cluster. They survive expired credentials and throttling. */
+#pragma once
+
+#include "client/session.h"
+#include "transfer/import/plan.h"
+
+/* All functions return 0 if the server has responded, whatever the HTTP status. */
+int import_get(struct session *s, const char *path, struct session_answer *out, struct error *err);
+/* Reads the target's object with the item's name. */
+int import_get_live(struct session *s, const struct import_item *i, struct session_answer *out,
+                    struct error *err);
+/* Reads a list page by page, and calls `fn` for each object. `selector` is a label selector, or NULL. If a continue
+ * token expires, the list starts over, so `fn` may see an object twice. *last is the final response. */
+int import_list(struct session *s, const char *path, const char *selector,
+                void (*fn)(void *ctx, struct mp object), void *ctx, struct session_answer *last,
+                struct error *err);
+
+struct import_write {
+    const struct import_item *item;
+    const char *method;      /* POST, PUT, or PATCH for a merge patch. */
+    const char *ns;          /* A namespace to use instead of the item's, or NULL. */
+    const char *subresource; /* A suffix for the path such as "/status", or NULL. */
+    bool dry_run;
+    /* For a Service, the write is repeated without the addresses that the target rejects, and these are described
+     * here. */
+    struct buf dropped;
+    struct buf body, warnings;
+};
+void import_write_free(struct import_write *w);
+#define import_write_auto __attribute__((cleanup(import_write_free)))
+int import_send(struct session *s, struct import_write *w, struct session_answer *out,
+                struct error *err);
+
+/* Returns the server's reason for an error response about `i`, which may be NULL. It contains no value of a Secret. */
+const char *import_rejection(struct import_plan *p, const struct import_item *i,
+                             const struct session_answer *answer);
+/* Adds the warnings and the dropped addresses of a write to the plan's advice. */
+void import_note_write(struct import_plan *p, const struct import_write *w);
+void import_pause(unsigned ms);

@@ -1,0 +1,234 @@
+#include "transfer/restore/gather.h"
+
+#include "base/mem.h"
+#include "client/past/past_list.h"
+#include "terminal/local_time.h"
+#include "terminal/print.h"
+#include "terminal/who.h"
+#include "transfer/restore/listing.h"
+#include "transfer/restore/moment.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+/* ---- The restore point */
+
+static int find_deletion(struct past_cli *p, const struct past_target *t, struct buf *out,
+                         struct error *err)
+{
+    enum { MOST = 5000 }; /* The number of recent changes that are searched for the deletion. */
+    buf_auto struct buf target = BUF_INIT, list = BUF_INIT;
+    buf_puts(&target, "/logship/past/changes?order=newest");
+    past_cli_target_params(p, t, &target);
+    int rc = past_cli_list(p, target.data, MOST, &list, err);
+    if (rc) return rc;
+    struct mp changes = mp_get(mp_read_buf(&list), "items");
+    struct mp deletion = find_last_deletion(changes);
+    if (!changes.count) return past_cli_error_never_existed(p, t, mp_read_buf(&list), err);
+    if (deletion.type == MP_END)
+        return error_set(err, E_INVALID,
+                         "%s/%s was not deleted. To get an earlier state back, add --as-of TIME; "
+                         "'%s past changes %s/%s' lists them",
+                         t->type, t->name, cli_program, t->type, t->name);
+    int64_t revision = mp_i64(mp_get(deletion, "revision"), 1) - 1;
+    buf_auto struct buf who = BUF_INIT;
+    who_put(deletion, true, &who);
+    buf_printf(out, "%" PRId64, revision);
+    print_line(stderr, "As of revision %" PRId64 ", before %s deleted %s/%s.", revision,
+               who.len ? who.data : "the cluster", t->type, t->name);
+    return 0;
+}
+
+int restore_from_open(struct restore_from *f, struct past_cli *past, const struct past_target *t,
+                      const char *as_of, struct error *err)
+{
+    buf_auto struct buf moment = BUF_INIT;
+    f->past = past;
+    int rc = as_of ? put_moment(past->zone, past->now_ms, as_of, &moment, err)
+                   : find_deletion(past, t, &moment, err);
+    if (rc) return rc;
+    f->prefix = mem_printf("/logship/at/%s", moment.data);
+    rc = catalog_load(&f->then, past->session, f->prefix, err);
+    return rc ? rc : catalog_load(&f->now, past->session, "", err);
+}
+
+void restore_from_close(struct restore_from *f)
+{
+    mem_free(f->prefix);
+    catalog_free(&f->then);
+    catalog_free(&f->now);
+    map_free(&f->uids);
+    buf_free(&f->denied);
+}
+
+/* ---- Objects */
+
+int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,
+                  const char *ns, const char *name, struct session_answer *out, struct error *err)
+{
+    buf_auto struct buf path = BUF_INIT;
+    buf_puts(&path, prefix);
+    type_path(t, ns, name, &path);
+    return past_cli_ask(past, path.data, out, err);
+}
+
+static int add_object(struct restore_from *f, const struct api_type *t, const char *ns,
+                      const char *name, struct restore_plan *plan, struct error *err)
+{
+    session_answer_auto struct session_answer then = {0}, now = {0};
+    int rc = restore_fetch(f->past, f->prefix, t, ns, name, &then, err);
+    if (rc) return rc;
+    struct mp live = {0};
+    rc = restore_fetch(f->past, "", t, ns, name, &now, err);
+    if (!rc) live = mp_read_buf(&now.packed);
+    if (rc && rc != E_NOTFOUND) return rc;
+    restore_plan_add(plan, t, mp_read_buf(&then.packed), live);
+    return 0;
+}
+
+/* Adds the object unless its UID is already in the plan. Some objects, such as Events, are served in two API groups. */
+static void add_once(struct restore_from *f, const struct api_type *t, struct mp past,
+                     struct mp live, struct restore_plan *plan)
+{
+    struct str uid = mp_str(mp_path(past, "metadata.uid"));
+    if (map_get(&f->uids, uid.p, uid.n)) return;
+    restore_plan_add(plan, t, past, live);
+    uid = mp_str(mp_path(plan->items[plan->count - 1].past, "metadata.uid"));
+    map_put(&f->uids, uid.p, uid.n, f);
+}
+
+/* Adds the type's CRD if it has been deleted, because it must be restored before its objects. */
+static int add_definition(struct restore_from *f, const struct api_type *t,
+                          struct restore_plan *plan, struct error *err)
+{
+    if (catalog_find_by_kind(&f->now, str_of(t->api_version), str_of(t->kind))) return 0;
+    const struct api_type *definitions =
+        catalog_find_by_name(&f->then, "customresourcedefinitions.apiextensions.k8s.io");
+    return definitions ? add_object(f, definitions, NULL, t->key, plan, err) : 0;
+}
+
+/* Adds the objects that the namespace has now but did not have at the restore point. */
+static void add_added(struct restore_from *f, const struct api_type *t, const struct listing *then,
+                      const struct listing *now, struct restore_plan *plan)
+{
+    struct mp object;
+    for (size_t i = 0; listing_next(now, &i, &object);) {
+        struct str uid = mp_str(mp_path(object, "metadata.uid"));
+        if (map_get(&f->uids, uid.p, uid.n) ||
+            listing_get(then, mp_str(mp_path(object, "metadata.name"))).type != MP_END)
+            continue;
+        restore_plan_add_new(plan, t, object);
+        uid = mp_str(mp_path(plan->items[plan->count - 1].live, "metadata.uid"));
+        map_put(&f->uids, uid.p, uid.n, f);
+    }
+}
+
+static int add_type(struct restore_from *f, const struct api_type *t, const char *ns,
+                    struct restore_plan *plan, struct error *err)
+{
+    struct listing then = {0}, now = {0};
+    struct mp object;
+    int rc = listing_fetch(&then, f->past, f->prefix, t, ns, err);
+    /* A user with only namespaces/past gets the current discovery documents, which may list newer types. */
+    if (rc == E_NOTFOUND) rc = 0;
+    if (!rc && then.by_name.count) rc = add_definition(f, t, plan, err);
+    bool served = catalog_find_by_kind(&f->now, str_of(t->api_version), str_of(t->kind)) != NULL;
+    if (!rc && served) rc = listing_fetch(&now, f->past, "", t, ns, err);
+    for (size_t i = 0; !rc && listing_next(&then, &i, &object);)
+        add_once(f, t, object, listing_get(&now, mp_str(mp_path(object, "metadata.name"))), plan);
+    if (!rc) add_added(f, t, &then, &now, plan);
+    listing_free(&then);
+    listing_free(&now);
+    return rc;
+}
+
+/* Records a type that the user may not read, so that the rest of the namespace can still be restored. Types that only
+ * controllers write are skipped silently, because nothing is lost without them. */
+static int go_on_without(struct restore_from *f, const struct api_type *t)
+{
+    static const char *const made[] = {"endpoints", "endpointslices", "controllerrevisions",
+                                       "leases"};
+    for (size_t i = 0; i < COUNT_OF(made); i++)
+        if (strcmp(t->resource, made[i]) == 0) return 0;
+    buf_printf(&f->denied, "%s%s", f->denied.len ? ", " : "", t->key);
+    return 0;
+}
+
+static bool is_wanted(const struct catalog *c, size_t i)
+{
+    const struct api_type *t = &c->types[i];
+    /* The resources in the "extensions" group are also served in newer groups. */
+    bool unwanted = strcmp(t->resource, "events") == 0 || strcmp(t->group, "extensions") == 0;
+    return t->namespaced && t->listed && t->created && !unwanted && catalog_is_first_version(c, t);
+}
+
+/* Adds the objects of types that did not exist at the restore point. Permission errors are ignored, because these types
+ * have nothing to restore. */
+static int add_new_types(struct restore_from *f, const char *ns, struct restore_plan *plan,
+                         struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; !rc && i < f->now.count; i++) {
+        const struct api_type *t = &f->now.types[i];
+        struct listing then = {0}, now = {0};
+        if (!is_wanted(&f->now, i) || catalog_find_by_name(&f->then, t->key)) continue;
+        rc = listing_fetch(&now, f->past, "", t, ns, err);
+        if (!rc) add_added(f, t, &then, &now, plan);
+        if (rc == E_DENIED || rc == E_NOTFOUND) rc = 0;
+        listing_free(&now);
+    }
+    return rc;
+}
+
+static int add_namespace(struct restore_from *f, const char *ns, struct restore_plan *plan,
+                         struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; !rc && i < f->then.count; i++) {
+        const struct api_type *t = &f->then.types[i];
+        if (is_wanted(&f->then, i)) rc = add_type(f, t, ns, plan, err);
+        if (rc == E_DENIED) rc = go_on_without(f, t);
+    }
+    return rc ? rc : add_new_types(f, ns, plan, err);
+}
+
+static const char *namespace_of(const struct restore_from *f)
+{
+    return f->past->ns ? f->past->ns : session_namespace(f->past->session);
+}
+
+int restore_wait(struct restore_from *f, const struct past_target *t, struct error *err)
+{
+    enum { TRIES = 600, PAUSE_NS = 100 * 1000 * 1000 };
+    session_answer_auto struct session_answer now = {0};
+    const struct api_type *type = catalog_find_by_name(&f->now, t->type);
+    for (int n = 0; type && n < TRIES; n++) {
+        int rc = restore_fetch(f->past, "", type, namespace_of(f), t->name, &now, err);
+        if (rc) return rc == E_NOTFOUND ? 0 : rc;
+        struct mp live = mp_read_buf(&now.packed);
+        if (mp_path(live, "metadata.deletionTimestamp").type == MP_END) return 0;
+        if (!n) print_line(stderr, "Waiting until %s/%s is deleted...", t->type, t->name);
+        nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+    }
+    return type ? error_set(err, E_BUSY,
+                            "%s/%s is still being deleted: something holds it with a finalizer. "
+                            "Run this again when it is gone",
+                            t->type, t->name)
+                : 0;
+}
+
+int restore_gather(struct restore_from *f, const struct past_target *t, struct restore_plan *plan,
+                   struct error *err)
+{
+    const struct api_type *type = catalog_find_by_name(&f->then, t->type);
+    if (!type)
+        return error_set(err, E_INVALID, "the cluster had no type called '%s' then", t->type);
+    int rc = add_definition(f, type, plan, err);
+    if (!rc) rc = add_object(f, type, namespace_of(f), t->name, plan, err);
+    if (rc == E_NOTFOUND)
+        return error_set(err, rc,
+                         "there was no %s/%s then; '%s past changes %s/%s' shows when there was",
+                         t->type, t->name, cli_program, t->type, t->name);
+    return rc || strcmp(type->key, "namespaces") != 0 ? rc : add_namespace(f, t->name, plan, err);
+}

@@ -1,0 +1,30 @@
+/* Fetches the objects that a restore covers, both as they were at the restore point and as they are now. */
+#pragma once
+
+#include "base/map.h"
+#include "client/past/past_cli.h"
+#include "transfer/restore/plan.h"
+
+struct restore_from {
+    struct past_cli *past;
+    char *prefix; /* The path prefix of the earlier state, "/logship/at/MOMENT". */
+    struct catalog then, now;
+    struct map uids; /* The set of UIDs of the objects in the plan. */
+    /* The types that the user may not read, as text such as "secrets, jobs.batch". */
+    struct buf denied;
+};
+
+/* Determines the restore point, and loads the resource types of that time and of now. If `as_of` is NULL, the restore
+ * point is just before the object was deleted, and E_INVALID is returned if it never was. */
+int restore_from_open(struct restore_from *f, struct past_cli *past, const struct past_target *t,
+                      const char *as_of, struct error *err);
+void restore_from_close(struct restore_from *f);
+/* Waits until a pending deletion of the object has finished, because the object cannot be recreated before that. */
+int restore_wait(struct restore_from *f, const struct past_target *t, struct error *err);
+/* Adds the object to the plan. For a namespace, also adds everything that was in it. */
+int restore_gather(struct restore_from *f, const struct past_target *t, struct restore_plan *plan,
+                   struct error *err);
+
+/* Fetches one object with GET. Returns E_NOTFOUND if it does not exist. */
+int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,
+                  const char *ns, const char *name, struct session_answer *out, struct error *err);

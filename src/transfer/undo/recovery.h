@@ -1,0 +1,34 @@
+/* Waits until the symptoms that an undo should end have ended, and reports on each. The symptoms come from GET
+ * /logship/past/what-broke, and from the pods that the undo has replaced. */
+#pragma once
+
+#include "transfer/undo/pods.h"
+
+/* An object that had a symptom before the undo. */
+struct awaited_object {
+    const char *resource, *ns, *name;
+    const char *title; /* The kind and name, such as "Deployment web". */
+    /* The `reason` of each of its symptoms before the undo, enclosed in spaces. */
+    struct buf reasons;
+    struct buf problem;  /* What is still wrong, or nothing. */
+    unsigned good_polls; /* The number of consecutive polls that found nothing wrong. */
+    bool is_gone;
+};
+
+struct undo_recovery {
+    struct awaited_object *items;
+    size_t count, cap;
+    struct arena *memory;
+};
+
+/* Finds the objects to wait for. `before` is the last revision before the undo. */
+void undo_recovery_find(struct undo_recovery *r, struct past_cli *p, const struct undo_steps *s,
+                        const struct undo_pods *pods, uint64_t before);
+/* Adds to the object's problem what a response of what-broke says. `works` is set if its state looks healthy. */
+void undo_recovery_read_diagnosis(struct awaited_object *awaited, struct mp diagnosis, bool works);
+/* Polls for at most `timeout_s`, and returns whether all symptoms have ended. It prints progress to stderr, and the
+ * results to `log`, which may be NULL. If `pods` is not NULL, those that stop being ready meanwhile are replaced. */
+bool undo_recovery_await(struct undo_recovery *r, struct past_cli *p, struct undo_pods *pods,
+                         int64_t timeout_s, FILE *log);
+void undo_recovery_put_report(const struct undo_recovery *r, struct record_list *out);
+void undo_recovery_free(struct undo_recovery *r);

@@ -1,0 +1,208 @@
+#include "transfer/undo/requests.h"
+
+#include "base/mem.h"
+#include "proto/record/record.h"
+#include "terminal/print.h"
+#include "transfer/restore/carry_out.h"
+
+#include <stdio.h>
+#include <time.h>
+
+enum { CONFLICT_TRIES = 10, WAITS = 600, PAUSE_NS = 100 * 1000 * 1000 };
+
+static int post_review(struct past_cli *p, const char *path, struct record_field review,
+                       struct session_answer *out, struct error *err)
+{
+    buf_auto struct buf json = BUF_INIT;
+    record_write_json(&json, review);
+    const struct session_call call = {
+        .method = "POST", .path = path, .content_type = "application/json", .body = buf_str(&json)};
+    return session_request(p->session, &call, out, err);
+}
+
+/* Skips the step unless the user is permitted to perform `action` on its object. */
+static int check_right(struct past_cli *p, struct undo_step *step, enum undo_action action,
+                       struct error *err)
+{
+    static const struct {
+        const char *verb, *refusal;
+    } needs[] = {[UNDO_CREATE] = {.verb = "create", .refusal = "you may not create it"},
+                 [UNDO_CHANGE] = {.verb = "update", .refusal = "you may not update it"},
+                 [UNDO_DELETE] = {.verb = "delete", .refusal = "you may not delete it"}};
+    session_answer_auto struct session_answer answer = {0};
+    bool named = action != UNDO_CREATE;
+    /* Roles in a namespace also apply to the Namespace object itself. */
+    bool itself = named && strcmp(step->type->key, "namespaces") == 0;
+    int rc = post_review(
+        p, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+        RECORD(FIELD_MAP("spec",
+                         FIELD_MAP("resourceAttributes", FIELD_TEXT("verb", needs[action].verb),
+                                   FIELD_TEXT("group", step->type->group),
+                                   FIELD_TEXT("resource", step->type->resource),
+                                   FIELD_TEXT("namespace", itself ? step->name : step->ns),
+                                   FIELD_IF(named, FIELD_TEXT("name", step->name))))),
+        &answer, err);
+    if (!rc && !mp_bool(mp_path(mp_read_buf(&answer.packed), "status.allowed"), true))
+        undo_step_skip(step, needs[action].refusal, true);
+    return rc;
+}
+
+void undo_put_user(struct past_cli *p, struct buf *out)
+{
+    session_answer_auto struct session_answer answer = {0};
+    if (post_review(p, "/apis/authentication.k8s.io/v1/selfsubjectreviews", RECORD(FIELD_NONE),
+                    &answer, NULL))
+        return;
+    struct str user = mp_str(mp_path(mp_read_buf(&answer.packed), "status.userInfo.username"));
+    if (user.n) buf_append(out, user.p, user.n);
+}
+
+uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s)
+{
+    enum { TRIES = 8 };
+    uint64_t revision = 0;
+    for (size_t i = 0; !revision && i < s->count && i < TRIES; i++) {
+        session_answer_auto struct session_answer answer = {0};
+        buf_auto struct buf path = BUF_INIT;
+        type_path(s->items[i].type, s->items[i].ns, NULL, &path);
+        /* Only the list's resourceVersion is needed, so this selects no object. */
+        past_cli_param(&path, "fieldSelector", "metadata.name=-");
+        if (!past_cli_ask(p, path.data, &answer, NULL))
+            str_to_u64(mp_str(mp_path(mp_read_buf(&answer.packed), "metadata.resourceVersion")),
+                       &revision);
+    }
+    return revision;
+}
+
+/* ---- The steps */
+
+struct undoing {
+    struct restore_from from;
+    struct restore_run run;
+    /* How often the undo has paused for a deletion to finish. The limit applies to all steps together. */
+    unsigned waits;
+    bool dry_run;
+};
+
+static int fetch_live(struct undoing *u, const struct undo_step *step, struct session_answer *out,
+                      struct error *err)
+{
+    return restore_fetch(u->from.past, "", step->type, step->ns, step->name, out, err);
+}
+
+static bool is_leaving(const struct session_answer *object)
+{
+    return mp_path(mp_read_buf(&object->packed), "metadata.deletionTimestamp").type != MP_END;
+}
+
+static int create_object(struct undoing *u, struct undo_step *step, struct error *err)
+{
+    session_answer_auto struct session_answer live = {0};
+    struct restore_item item = {.type = step->type,
+                                .owners = mp_get(step->planned, "managedFields"),
+                                .past = step->action == UNDO_REPLACE ? step->replacement
+                                                                     : step->wanted};
+    for (unsigned n = 0; !fetch_live(u, step, &live, NULL) && is_leaving(&live); n++) {
+        if (u->waits++ >= WAITS)
+            return error_set(err, E_BUSY,
+                             "it is still being deleted: something holds it with a finalizer");
+        if (!n)
+            print_line(stderr, "Waiting until %s/%s is deleted...", step->type->key, step->name);
+        nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+    }
+    /* Restoring a claim needs the catalog, to look up its volume. */
+    bool is_claim = strcmp(step->type->key, "persistentvolumeclaims") == 0;
+    int rc = is_claim && !u->from.now.count
+                 ? catalog_load(&u->from.now, u->from.past->session, "", err)
+                 : 0;
+    if (!rc) rc = restore_carry_out(&u->run, &item, &step->note, err);
+    return rc == E_EXISTS ? error_set(err, E_CONFLICT, "it was made again after the preview") : rc;
+}
+
+static void put_delete_options(struct mp live, struct buf *out)
+{
+    struct mp metadata = mp_get(live, "metadata");
+    record_write(out, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "DeleteOptions"),
+                             FIELD_TEXT("propagationPolicy", "Background"),
+                             FIELD_MAP("preconditions", FIELD_COPY("uid", metadata),
+                                       FIELD_COPY("resourceVersion", metadata))));
+}
+
+/* The request includes the resourceVersion that was checked, so no other write can slip in between. Returns
+ * E_UNSUPPORTED if a dry run finds the change invalid. */
+static int change_or_delete(struct undoing *u, struct undo_step *step, struct error *err)
+{
+    session_answer_auto struct session_answer answer = {0};
+    bool deletes = step->action != UNDO_CHANGE;
+    for (int n = 0; n < CONFLICT_TRIES && (!n || answer.status == 409); n++) {
+        session_answer_auto struct session_answer live = {0};
+        buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
+        int rc = fetch_live(u, step, &live, err);
+        if (live.status == 404 || (!rc && is_leaving(&live)))
+            return deletes ? 0 : error_set(err, E_CONFLICT, "it was deleted after the preview");
+        if (!rc) rc = undo_step_check(step, mp_read_buf(&live.packed), &body, err);
+        if (rc) return rc;
+        if (deletes) put_delete_options(mp_read_buf(&live.packed), &body);
+        type_path(step->type, step->ns, step->name, &path);
+        if (u->dry_run) past_cli_param(&path, "dryRun", "All");
+        rc = restore_send(&u->run, deletes ? "DELETE" : "PUT", path.data, mp_read_buf(&body),
+                          "application/json", &answer, err);
+        if (!rc && answer.status < 300 && !deletes && !u->dry_run)
+            step->note = restore_hand_back(&u->run, step->type, mp_read_buf(&answer.packed),
+                                           mp_get(step->planned, "managedFields"));
+        if (rc || answer.status < 300) return rc;
+    }
+    int rc = session_refusal(u->from.past->session, &answer, NULL, err);
+    return u->dry_run && answer.status == 422 ? E_UNSUPPORTED : rc;
+}
+
+int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err)
+{
+    struct undoing u = {.from.past = p, .run.from = &u.from, .dry_run = true};
+    int rc = 0;
+    for (struct undo_step *i = s->items; !rc && i < s->items + s->count; i++) {
+        if (i->action != UNDO_NONE) rc = check_right(p, i, i->action, err);
+        if (rc || i->action != UNDO_CHANGE || i->replacement.type == MP_END ||
+            change_or_delete(&u, i, NULL) != E_UNSUPPORTED)
+            continue;
+        i->action = UNDO_REPLACE;
+        rc = check_right(p, i, UNDO_CREATE, err);
+        if (!rc) rc = check_right(p, i, UNDO_DELETE, err);
+    }
+    return rc;
+}
+
+static int take_step(struct undoing *u, struct undo_steps *s, struct undo_step *step)
+{
+    struct error err = {0};
+    step->note = NULL;
+    int rc = step->action == UNDO_CREATE ? 0 : change_or_delete(u, step, &err);
+    if (!rc && step->action == UNDO_CREATE) rc = create_object(u, step, &err);
+    if (!rc && step->action == UNDO_REPLACE && (rc = create_object(u, step, &err)))
+        error_wrap(&err, rc, "it is deleted, and the old one did not come back");
+    step->done = !rc;
+    if (rc) step->note = arena_text(s->memory, str_of(err.text));
+    return rc;
+}
+
+void undo_carry_out(struct past_cli *p, struct undo_steps *s,
+                    void (*tell)(void *ctx, const struct undo_step *step), void *ctx)
+{
+    struct undoing u = {.from.past = p, .run = {.from = &u.from, .keeps_existing = true}};
+    mem_auto bool *refused = mem_zalloc(s->count + 1);
+    size_t last_done = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        struct undo_step *step = &s->items[i];
+        if (step->action == UNDO_NONE) continue;
+        int rc = step->note ? E_CONFLICT : take_step(&u, s, step);
+        if (!rc) last_done = i;
+        refused[i] = rc && rc != E_CONFLICT;
+        if (!refused[i]) tell(ctx, step);
+    }
+    for (size_t i = 0; i < s->count; i++) {
+        if (refused[i] && i < last_done) take_step(&u, s, &s->items[i]);
+        if (refused[i]) tell(ctx, &s->items[i]);
+    }
+    restore_run_free(&u.run);
+    restore_from_close(&u.from);
+}

@@ -1,0 +1,69 @@
+/* Builds the steps of an undo from a master's plan (GET /logship/past/undo). There is one step per object, in execution
+ * order. This module does no I/O. */
+#pragma once
+
+#include "client/catalog.h"
+
+enum undo_action { UNDO_CREATE, UNDO_CHANGE, UNDO_REPLACE, UNDO_DELETE, UNDO_NONE };
+
+struct undo_step {
+    struct mp planned; /* The object's item in the master's plan. */
+    const struct api_type *type;
+    const char *ns, *name; /* `ns` is "" for a cluster-scoped object. */
+    enum undo_action action;
+    /* The object's current and desired manifests. Either has the type MP_END if the object does not exist in that
+     * state. */
+    struct mp now, wanted;
+    /* If the object was deleted and recreated, this is the old object, provided that it is allowed to replace the new
+     * one. Otherwise it has the type MP_END. */
+    struct mp replacement;
+    const char *reason; /* The reason why the object is skipped, or NULL. */
+    /* The step is skipped because it cannot be performed, rather than on purpose. */
+    bool impossible;
+    const char *warning; /* What will revert the step, and what to do instead, or NULL. */
+
+    bool done;
+    /* The reason why the step failed, a remark on how its result differs from the original, or NULL. */
+    const char *note;
+};
+
+struct undo_steps {
+    struct mp plan; /* The master's plan, which this struct does not own. */
+    struct undo_step *items;
+    size_t count;
+    struct arena *memory;
+};
+
+void undo_steps_make(struct undo_steps *s, struct mp plan);
+void undo_steps_free(struct undo_steps *s);
+/* Turns the step into UNDO_NONE, so that its object is skipped. */
+void undo_step_skip(struct undo_step *step, const char *reason, bool impossible);
+size_t undo_steps_count(const struct undo_steps *s, enum undo_action action);
+/* Returns whether the step's object is of this resource, such as "deployments.apps". */
+bool undo_step_is_of(const struct undo_step *step, const char *key);
+struct kind;
+/* Returns the type of a built-in kind in its preferred version. */
+struct api_type undo_type_of_kind(const struct kind *kind);
+
+/* Returns whether an entry of the plan's `stays` matters to people, unlike the notes of kubectl and controllers. */
+bool undo_stay_is_conflict(struct mp stay);
+/* Returns the number of the step's fields that stay because of later changes. With `only_overlaps`, it counts only
+ * those in which a part of the reverted change may remain, and not those that others have overwritten. */
+size_t undo_step_conflicts(const struct undo_step *step, bool only_overlaps);
+
+/* If the step's object is a record in Helm's release history, returns the name of the release. */
+struct str undo_step_helm_release(const struct undo_step *step);
+/* Skips all records of a Helm release if one of them cannot be reverted. Reverting only some would leave two deployed
+ * revisions, or none. */
+void undo_steps_keep_releases_whole(struct undo_steps *s);
+
+/* Calls `fn` for each field that the step changes, as restore_fields does. */
+void undo_step_fields(const struct undo_step *step, void (*fn)(void *ctx, struct mp field),
+                      void *ctx);
+
+/* Checks that the previewed step still applies to the live object. Returns E_CONFLICT, with an error that says what
+ * changed, if someone has since modified what the step affects.
+ *
+ * For UNDO_CHANGE, `body` receives the live object with the step applied. All other fields keep their live values. */
+int undo_step_check(const struct undo_step *step, struct mp live, struct buf *body,
+                    struct error *err);

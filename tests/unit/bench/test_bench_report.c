@@ -1,0 +1,74 @@
+/* Tests the timeline of a benchmark run and its HTML report. */
+#include "base/mem.h"
+#include "bench/report/pod_timeline.h"
+#include "bench/report/report_page.h"
+#include "proto/codec/json.h"
+
+#include <math.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+static void put_runs(const struct pod_timeline *t, const char *text, struct buf *out)
+{
+    record_list_auto struct record_list series = {0};
+    pod_timeline_series(t, &series);
+    record_write(out, FIELD_ARRAY(NULL,
+                                  RECORD(FIELD_TEXT("name", text), FIELD_TEXT("side", text),
+                                         FIELD_MAP("figures", FIELD_TEXT(text, text),
+                                                   FIELD_INT("n", 1234567)),
+                                         FIELD_MAP("series", FIELD_PAIRS(&series))),
+                                  RECORD(FIELD_TEXT("name", text))));
+}
+
+static void the_timeline_keeps_counts_and_latencies_at_any_length(void **state)
+{
+    (void)state;
+    enum { PODS = 5000 };
+    unsigned seed = getenv("SEED") ? (unsigned)strtoul(getenv("SEED"), NULL, 10) : 1;
+    for (int power = -2; power < 7; power++) {
+        mem_auto struct pod_timeline *t = mem_new(struct pod_timeline);
+        buf_auto struct buf runs = BUF_INIT, page = BUF_INIT;
+        double length_s = pow(10, power), waited_s = length_s * (1 + rand_r(&seed) % 100) / 100;
+        for (int i = 0; i < PODS; i++)
+            pod_timeline_bound(t, length_s * rand_r(&seed) / RAND_MAX, waited_s);
+        put_runs(t, "run", &runs);
+        struct mp series = mp_get(mp_at(mp_read_buf(&runs), 0), "series"),
+                  bound = mp_get(series, "bound");
+        double interval_s = 2 * mp_at(bound, 0).d, pods = 0;
+        for (uint32_t i = 1; i < bound.count; i += 2) pods += mp_at(bound, i).d * interval_s;
+        assert_float_equal(pods, PODS, 1);
+        assert_float_equal(mp_at(mp_get(series, "p99"), 1).d / waited_s, 1, 0.05);
+        report_page(STR("logship"), mp_read_buf(&runs), &page);
+        assert_in_range(page.len, 1, 20000);
+        assert_true(strstr(page.data, "<svg") && !strstr(page.data, "nan") &&
+                    !strstr(page.data, "inf"));
+    }
+}
+
+static void text_stays_text_and_the_data_can_be_read_back(void **state)
+{
+    (void)state;
+    static const char text[] = "</script><marquee a=\"b\">&";
+    mem_auto struct pod_timeline *t = mem_new(struct pod_timeline);
+    buf_auto struct buf runs = BUF_INIT, page = BUF_INIT, back = BUF_INIT;
+    pod_timeline_bound(t, 0, 0);
+    put_runs(t, text, &runs);
+    report_page(str_of(text), mp_read_buf(&runs), &page);
+    assert_null(strstr(page.data, "<marquee"));
+    assert_non_null(strstr(page.data, "<td>1,234,567<td>–"));
+    struct str json = report_page_data(buf_str(&page));
+    assert_int_equal(json_parse(json.p, json.n, &back, NULL), 0);
+    assert_true(mp_is(mp_get(mp_at(mp_read_buf(&back), 0), "side"), text));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_timeline_keeps_counts_and_latencies_at_any_length),
+        cmocka_unit_test(text_stays_text_and_the_data_can_be_read_back),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
