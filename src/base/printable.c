@@ -2,7 +2,9 @@
 
 #include "base/mem.h"
 
+#include <assert.h>
 #include <ctype.h>
+#include <stdarg.h>
 
 enum { NOT_UTF8 = 0x110000 };
 
@@ -148,4 +150,53 @@ void printable_put_argument(struct str word, struct buf *out)
         else
             buf_putc(out, printable.data[i]);
     if (!plain) buf_putc(out, '\'');
+}
+
+static bool printable_take(const char **format, const char *conversion)
+{
+    if (!str_starts(str_of(*format), conversion)) return false;
+    *format += strlen(conversion);
+    return true;
+}
+
+static void printable_format_command(struct buf *out, const char *format, va_list args)
+{
+    while (*format) {
+        if (printable_take(&format, "%s")) {
+            printable_put_argument(str_of(va_arg(args, const char *)), out);
+        } else if (printable_take(&format, "%.*s")) {
+            size_t n = (size_t)va_arg(args, int);
+            printable_put_argument((struct str){va_arg(args, const char *), n}, out);
+        } else if (printable_take(&format, "%d")) {
+            buf_printf(out, "%d", va_arg(args, int));
+        } else if (printable_take(&format, "%u")) {
+            buf_printf(out, "%u", va_arg(args, unsigned));
+        } else if (printable_take(&format, "%lld") || printable_take(&format, "%ld")) {
+            buf_printf(out, "%lld", va_arg(args, long long));
+        } else if (printable_take(&format, "%llu") || printable_take(&format, "%lu") ||
+                   printable_take(&format, "%zu")) {
+            buf_printf(out, "%llu", va_arg(args, unsigned long long));
+        } else {
+            assert(*format != '%'); /* No command needs another conversion. */
+            buf_putc(out, *format++);
+        }
+    }
+}
+
+void printable_put_command(struct buf *out, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    printable_format_command(out, format, args);
+    va_end(args);
+}
+
+char *printable_command(const char *format, ...)
+{
+    struct buf text = BUF_INIT;
+    va_list args;
+    va_start(args, format);
+    printable_format_command(&text, format, args);
+    va_end(args);
+    return buf_detach(&text);
 }

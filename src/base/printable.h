@@ -31,3 +31,9 @@ void printable_put_quoted(struct str text, struct buf *out);
 void printable_put_word(struct str text, struct buf *out);
 /* Appends one word of a command, escaped as PRINTABLE_LINE and quoted for a shell if necessary. */
 void printable_put_argument(struct str word, struct buf *out);
+/* Appends a command for a person to run. Every command that Logship prints is built here. The format is that of printf,
+ * but the text of each %s and %.*s is quoted for a shell, so that a name from the cluster can never run as code. */
+void printable_put_command(struct buf *out, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Returns such a command. The caller frees it with mem_free. */
+char *printable_command(const char *format, ...) __attribute__((format(printf, 1, 2)));
