@@ -10,6 +10,8 @@ if(LOGSHIP_FUZZ)
   add_compile_options(-fno-sanitize=fuzzer-no-link) # Only the fuzzers and the product need its counters.
 endif()
 
+add_compile_definitions(MUST_CHECK=)
+
 add_library(time_zones OBJECT support/time_zones.c)
 target_link_libraries(time_zones PUBLIC module_kube)
 link_libraries(time_zones)

@@ -6,6 +6,8 @@
  * instead of an errno. Output parameters are not modified on failure. */
 #pragma once
 
+#include "base/must_check.h"
+
 #define ERROR_CODES(X)                                                                             \
     X(E_INVALID, -1, "invalid input")                                                              \
     X(E_NOTFOUND, -2, "not found")                                                                 \

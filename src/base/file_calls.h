@@ -19,7 +19,7 @@ bool file_is_brokered(const char *path);
 const char *file_calls_explain(int number);
 
 int file_stat(const char *path, struct stat *out);
-int file_open_to_read(const char *path);
+MUST_CHECK int file_open_to_read(const char *path);
 /* A missing file is created, so that only its owner can read it. */
 int file_open_to_append(const char *path);
 /* Renames a log. The caller then opens `path` again. */

@@ -17,10 +17,11 @@ bool files_is_full(int number);
 
 bool files_exists(const char *path);
 /* Reads at most n bytes of the file and stores their count in *out_n. Returns E_NOTFOUND if the file does not exist. */
-int files_read(const char *path, void *bytes, size_t n, size_t *out_n, struct error *err);
+MUST_CHECK int files_read(const char *path, void *bytes, size_t n, size_t *out_n,
+                          struct error *err);
 /* Appends the whole file to `out`, followed by a NUL that is not counted in the length. This also works for files in
  * /proc, which report no size. */
-int files_read_all(const char *path, struct buf *out, struct error *err);
+MUST_CHECK int files_read_all(const char *path, struct buf *out, struct error *err);
 /* Creates and locks a new file, which the caller writes and then renames. Other callers with the same path wait until
  * the descriptor is closed. Returns the descriptor, or -1 with errno set. */
 int files_create_locked(const char *path, unsigned mode);

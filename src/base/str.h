@@ -8,6 +8,8 @@
  * names of the objects themselves are not interned. */
 #pragma once
 
+#include "base/must_check.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -44,8 +46,8 @@ bool str_ends(struct str a, const char *suffix);
  * rest->p to NULL, and the next call then returns false. */
 bool str_split(struct str *rest, char separator, struct str *head);
 /* Parses a number that consists only of decimal digits. Returns false for any other text, and on overflow. */
-bool str_to_u64(struct str text, uint64_t *out);
-bool str_to_i64(struct str text, int64_t *out);
+MUST_CHECK bool str_to_u64(struct str text, uint64_t *out);
+MUST_CHECK bool str_to_i64(struct str text, int64_t *out);
 bool str_is_utf8(struct str s);
 
 typedef const char *istr; /* An interned, NUL-terminated string. Compare two of them with ==. */

@@ -10,11 +10,12 @@ enum { TEXT_FILE_MAX = 64 << 20 };
 
 /* Appends the bytes of a file, pipe or device to `out`, followed by a NUL that is not counted in the length. Returns
  * E_TOOBIG if there are more than `max` bytes. */
-int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct error *err);
+MUST_CHECK int text_file_read_bytes(const char *path, size_t max, struct buf *out,
+                                    struct error *err);
 /* Appends the file's text to `out`, followed by a NUL that is not counted in the length. If the file starts with a byte
  * order mark, the mark is removed and the text is converted to UTF-8. Returns E_TOOBIG if the file has more than
  * TEXT_FILE_MAX bytes. */
-int text_file_read(const char *path, struct buf *out, struct error *err);
+MUST_CHECK int text_file_read(const char *path, struct buf *out, struct error *err);
 /* If the buffer starts with a byte order mark, removes the mark and converts the text to UTF-8 in place. */
 void text_decode(struct buf *text);
 

@@ -6,4 +6,4 @@
 
 /* Appends the file of the named time zone to `out`. The caller must ensure that the name does not lead outside the
  * database directory. Returns E_NOTFOUND if the zone does not exist, and E_IO if the database is not installed. */
-int zone_files_read(struct str name, struct buf *out);
+MUST_CHECK int zone_files_read(struct str name, struct buf *out);

@@ -16,8 +16,8 @@ struct failures {
 
 /* Parses the values of --fail-pods, such as "2.5%", and --lose-nodes, such as "20:rate=2,ms=5000". Either may be
  * NULL. */
-int failures_parse(const char *fail_pods, const char *lose_nodes, uint64_t seed,
-                   struct failures *out, struct error *err);
+MUST_CHECK int failures_parse(const char *fail_pods, const char *lose_nodes, uint64_t seed,
+                              struct failures *out, struct error *err);
 static inline bool failures_expected(const struct failures *f)
 {
     return f->pods > 0 || f->nodes;

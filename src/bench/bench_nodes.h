@@ -10,7 +10,7 @@ struct node_shape {
     char *cpu, *memory, *pods; /* Each is NULL to use the default of `logship simnodes`. */
     struct option_list labels;
 };
-int node_shape_parse(const char *text, struct node_shape *out, struct error *err);
+MUST_CHECK int node_shape_parse(const char *text, struct node_shape *out, struct error *err);
 void node_shape_free(struct node_shape *s);
 
 /* Starts one `logship simnodes` process for each shape in b->shapes. */

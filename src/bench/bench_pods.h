@@ -16,8 +16,8 @@ struct pod_templates {
 
 /* Reads the specs of all Pods and pod templates in these manifest files. If there are no files, it uses a default spec
  * with one small container. */
-int pod_templates_read(const struct option_list *files, struct pod_templates *out,
-                       struct error *err);
+MUST_CHECK int pod_templates_read(const struct option_list *files, struct pod_templates *out,
+                                  struct error *err);
 void pod_templates_free(struct pod_templates *t);
 
 /* The prefix of every pod's name, including the pods of a workload. */

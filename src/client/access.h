@@ -54,14 +54,15 @@ struct access_options {
     }
 
 /* Selects the kubeconfig of the local cluster in `dir`, unless `dir` is NULL. */
-int access_use_local_cluster(struct access_options *o, const char *dir, struct error *err);
+MUST_CHECK int access_use_local_cluster(struct access_options *o, const char *dir,
+                                        struct error *err);
 /* Loads the kubeconfig files that kubectl would use, and adds their number to *count. */
-int access_add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
-                     struct error *err);
+MUST_CHECK int access_add_files(const struct access_options *o, struct kubeconfig *files,
+                                unsigned *count, struct error *err);
 /* Loads the kubeconfig files into `files`, and selects the cluster and the credentials. *out points into `files`, which
  * must outlive it. */
-int access_find(const struct access_options *o, struct kubeconfig *files, struct kube_access *out,
-                struct error *err);
+MUST_CHECK int access_find(const struct access_options *o, struct kubeconfig *files,
+                           struct kube_access *out, struct error *err);
 /* Returns the name of the next context, starting at index *at, that points to another master of the same cluster as
  * `found`, the result of access_find. Such a context has a different server but the same CA. Advances *at, and returns
  * NULL if there are no more. */

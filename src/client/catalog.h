@@ -42,7 +42,8 @@ void catalog_free(struct catalog *c);
 
 /* Fetches the discovery documents and adds their types. `prefix` is "" for the current state, or "/logship/at/MOMENT"
  * for an earlier one. */
-int catalog_load(struct catalog *c, struct session *s, const char *prefix, struct error *err);
+MUST_CHECK int catalog_load(struct catalog *c, struct session *s, const char *prefix,
+                            struct error *err);
 
 /* Returns a copy of the string at `path`, such as "metadata.name", or of "" if there is none. The caller frees it with
  * mem_free. */

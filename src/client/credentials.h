@@ -12,8 +12,8 @@ struct credential_texts {
     struct buf ca, cert, key, token, packed; /* What the files and the plugin have supplied. */
 };
 /* The caller must free *out even after a failure. */
-int credential_texts_read(const struct kube_access *a, struct credential_texts *out,
-                          struct error *err);
+MUST_CHECK int credential_texts_read(const struct kube_access *a, struct credential_texts *out,
+                                     struct error *err);
 void credential_texts_free(struct credential_texts *t);
 
 struct credentials {
@@ -22,8 +22,8 @@ struct credentials {
     struct buf headers;
 };
 
-int credentials_load(const struct kube_access *access, bool secure, struct credentials *out,
-                     struct error *err);
+MUST_CHECK int credentials_load(const struct kube_access *access, bool secure,
+                                struct credentials *out, struct error *err);
 void credentials_free(struct credentials *c);
 
 /* The credentials in the ExecCredential that an exec plugin has printed. exec_answer_parse stores the parsed document
@@ -31,5 +31,5 @@ void credentials_free(struct credentials *c);
 struct exec_answer {
     struct str token, cert, key;
 };
-int exec_answer_parse(struct str json, struct buf *packed, struct exec_answer *out,
-                      struct error *err);
+MUST_CHECK int exec_answer_parse(struct str json, struct buf *packed, struct exec_answer *out,
+                                 struct error *err);

@@ -8,17 +8,17 @@ struct session;
 
 /* Opens a session with the cluster that the options select. `agent` is the program name for the User-Agent header, such
  * as "kubectl-past". */
-int session_open(const struct access_options *o, const char *agent, struct session **out,
-                 struct error *err);
+MUST_CHECK int session_open(const struct access_options *o, const char *agent, struct session **out,
+                            struct error *err);
 void session_close(struct session *s); /* `s` may be NULL. */
 /* Returns whether the kubeconfig names other masters of the cluster, and the options do not insist on one. */
 bool session_has_other_masters(struct session *s);
 /* Switches to the next master, if there are others, and loads the credentials again, because tokens expire. The cluster
  * and the user stay the same even if the kubeconfig has changed. On failure, the session is unchanged and stays usable,
  * and the next call tries the master after that one. */
-int session_reconnect(struct session *s, struct error *err);
+MUST_CHECK int session_reconnect(struct session *s, struct error *err);
 /* Loads the credentials again, which runs the exec plugin, and stays with the same server. */
-int session_renew_credentials(struct session *s, struct error *err);
+MUST_CHECK int session_renew_credentials(struct session *s, struct error *err);
 /* Returns the server's URL, such as https://host:port. */
 const char *session_server(const struct session *s);
 /* Returns the namespace of the kubeconfig context, or "default". */
@@ -60,8 +60,8 @@ struct session_answer {
 };
 
 /* Sends a request and waits for the response. Returns 0 if the server responded, whatever the HTTP status. */
-int session_request(struct session *s, const struct session_call *call, struct session_answer *out,
-                    struct error *err);
+MUST_CHECK int session_request(struct session *s, const struct session_call *call,
+                               struct session_answer *out, struct error *err);
 /* Builds the hint for a 403 response, which explains how an administrator grants a separate permission. `what` names
  * the action, `role` is the name for a new ClusterRole, and `rule` holds the kubectl arguments with its verb and
  * target. */
@@ -71,8 +71,8 @@ int session_request(struct session *s, const struct session_call *call, struct s
          "  kubectl create clusterrolebinding " role " --clusterrole=" role " --user=NAME"
 /* Turns an error response into `err`, with the server's message and what the user can do about it, and returns the
  * error code. `right` is a hint for a 403 on how an administrator can grant the permission, or NULL. */
-int session_refusal(const struct session *s, const struct session_answer *a, const char *right,
-                    struct error *err);
+MUST_CHECK int session_refusal(const struct session *s, const struct session_answer *a,
+                               const char *right, struct error *err);
 /* Returns true for a 404 about the endpoint itself rather than about an object. A replay server or another Kubernetes
  * implementation responds this way to /logship paths. */
 bool session_lacks_path(const struct session_answer *a);

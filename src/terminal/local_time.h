@@ -27,8 +27,8 @@ void put_local_text(const struct time_zone *zone, struct str time, struct buf *o
 void put_local_sentence(const struct time_zone *zone, struct str text, struct buf *out);
 
 /* Parses a point in time (proto/scalar/moment.h), which is in `zone` unless it names another one. */
-int parse_local_moment(const struct time_zone *zone, int64_t now_ms, const char *text,
-                       struct moment *out, struct error *err);
+MUST_CHECK int parse_local_moment(const struct time_zone *zone, int64_t now_ms, const char *text,
+                                  struct moment *out, struct error *err);
 /* Parses a point in time as parse_local_moment does, and appends it in a form that does not depend on the master's
  * time zone: a revision, or a time in UTC. */
 int put_moment(const struct time_zone *zone, int64_t now_ms, const char *text, struct buf *out,

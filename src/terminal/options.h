@@ -81,8 +81,8 @@ extern const char *cli_program;
  * negative value if an error was printed (exit with status 2).
  *
  * Positional arguments are moved to argv[1..*operands]. If `operands` is NULL, a positional argument is an error. */
-int options_parse(const char *verb, const char *about, const struct option_row *rows, size_t count,
-                  int argc, char **argv, int *operands);
+MUST_CHECK int options_parse(const char *verb, const char *about, const struct option_row *rows,
+                             size_t count, int argc, char **argv, int *operands);
 #define OPTIONS_PARSE(verb, about, rows, argc, argv, operands)                                     \
     options_parse(verb, about, rows, sizeof(rows) / sizeof(rows)[0], argc, argv, operands)
 

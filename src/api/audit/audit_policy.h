@@ -45,7 +45,7 @@ struct audit_verdict {
 struct audit_policy;
 /* Parses a policy from YAML or JSON. Returns E_INVALID with a message that names the offending line or field and says
  * what is expected. */
-int audit_policy_parse(struct str text, struct audit_policy **out, struct error *err);
+MUST_CHECK int audit_policy_parse(struct str text, struct audit_policy **out, struct error *err);
 void audit_policy_free(struct audit_policy *p); /* `p` may be NULL. */
 /* Returns the verdict of the first matching rule. If no rule matches, the level is AUDIT_LEVEL_NONE and no event is
  * recorded. */

@@ -19,9 +19,9 @@ bool viewer_is_ready(const struct viewer *v);
  * object should not even be counted as hidden. */
 bool viewer_covers(const struct viewer *v, const struct kind *kind, struct str ns, struct str name);
 /* Returns whether the client may list this object. `ns` is empty for a cluster-scoped object. */
-bool viewer_may_read(const struct viewer *v, const struct kind *kind, struct str ns,
-                     struct str name);
+MUST_CHECK bool viewer_may_read(const struct viewer *v, const struct kind *kind, struct str ns,
+                                struct str name);
 
 /* Returns whether the client may read a Secret's earlier values. This requires a separate permission, `get` on
  * secrets/past, because those values may still be in use elsewhere. */
-bool viewer_may_read_old_secret(const struct viewer *v, struct str ns, struct str name);
+MUST_CHECK bool viewer_may_read_old_secret(const struct viewer *v, struct str ns, struct str name);

@@ -10,7 +10,7 @@ struct proxy_name {
     /* The scheme is "http", "https" or empty. The port may be empty too. */
     struct str scheme, name, port;
 };
-bool proxy_name_parse(struct str text, struct proxy_name *out);
+MUST_CHECK bool proxy_name_parse(struct str text, struct proxy_name *out);
 
 /* Finds the pod port that `name` selects, either by number or by the name of a container port. If `name` has no port,
  * the result is the first port that a container declares, or failing that the scheme's default port. Returns 0 or

@@ -51,5 +51,5 @@ struct record_reader {
 /* Returns whether the index lacks tombstones that the reader still needs. */
 bool record_index_reader_is_stale(const struct record_index *x, const struct record_reader *r);
 /* Appends the reader's next records to `out`, up to about `limit` bytes. Returns true if no records remain. */
-bool record_index_read(const struct record_index *x, struct record_reader *r, size_t limit,
-                       struct buf *out);
+MUST_CHECK bool record_index_read(const struct record_index *x, struct record_reader *r,
+                                  size_t limit, struct buf *out);

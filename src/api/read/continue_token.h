@@ -22,4 +22,5 @@ struct continue_token {
 char *continue_token_encode(const struct continue_token *t);
 /* Decodes a token into `memory`, which the strings in `out` then point into. Returns false if `text` is not a valid
  * token. */
-bool continue_token_decode(struct str text, struct buf *memory, struct continue_token *out);
+MUST_CHECK bool continue_token_decode(struct str text, struct buf *memory,
+                                      struct continue_token *out);

@@ -14,7 +14,7 @@ struct filter {
     bool hides_placeholders;
 };
 /* Parses ?labelSelector= and ?fieldSelector=. If either is invalid, it responds with 400 and returns false. */
-bool filter_parse(struct request *r, struct filter *out);
+MUST_CHECK bool filter_parse(struct request *r, struct filter *out);
 void filter_free(struct filter *f);
 /* Returns whether there can be objects that do not match. */
 bool filter_selects(const struct filter *f);

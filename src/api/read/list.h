@@ -60,7 +60,7 @@ void list_expired(struct request *r, const struct listing *l);
 
 /* The following functions are in list_options.c. If one returns false, it has already sent an error response. */
 /* Parses the query parameters into the filter, limit, token, moment and revision of `l`. */
-bool list_parse(struct request *r, struct listing *l);
+MUST_CHECK bool list_parse(struct request *r, struct listing *l);
 /* The remaining functions are the steps of list_parse that watches use too. */
 /* Checks that ?resourceVersionMatch and ?sendInitialEvents are consistent with the other parameters. */
 bool list_check(struct request *r);

@@ -11,4 +11,4 @@ typedef void node_leases_fn(struct request *r, struct object **objects, size_t c
 /* Queries the leader for the heartbeats of the nodes whose Leases are in `f`, and calls `then` with the updated
  * objects. If no leader responds, `then` gets the objects as they are stored. Returns false without calling `then` if
  * there is no node Lease to update. */
-bool node_leases_read(struct request *r, struct fetch *f, node_leases_fn *then);
+MUST_CHECK bool node_leases_read(struct request *r, struct fetch *f, node_leases_fn *then);

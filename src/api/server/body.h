@@ -22,13 +22,14 @@ struct write_options {
     enum strictness unknown_fields;
 };
 /* Parses ?dryRun and ?fieldValidation. */
-bool write_options_parse(struct request *r, struct write_options *out);
+MUST_CHECK bool write_options_parse(struct request *r, struct write_options *out);
 
 /* Decodes a JSON, YAML or protobuf body to msgpack. `type` is the schema for protobuf; if it is NULL, the schema of the
  * kind that the body names is used. If `may_be_empty` is set, an empty body is accepted and leaves `out` empty. */
-bool body_read(struct request *r, const struct type *type, bool may_be_empty, struct buf *out);
+MUST_CHECK bool body_read(struct request *r, const struct type *type, bool may_be_empty,
+                          struct buf *out);
 /* Parses the body as JSON or YAML, and records duplicate fields in r->repeated for body_check_structure. */
-int body_parse(struct request *r, bool yaml, struct buf *out, struct error *err);
+MUST_CHECK int body_parse(struct request *r, bool yaml, struct buf *out, struct error *err);
 /* Checks that the document's apiVersion and kind, if present, match the route. */
 bool body_check_kind(struct request *r, struct mp doc);
 /* Checks apiVersion and kind against the given values, for a body whose kind differs from the route's. */

@@ -27,6 +27,7 @@ struct admission_answer {
     struct buf patch;
     struct buf text; /* The whole response as msgpack. admission_answer_free frees it. */
 };
-int admission_answer_read(struct str json, const char *review_version, const char *uid,
-                          bool may_patch, struct admission_answer *out, struct error *err);
+MUST_CHECK int admission_answer_read(struct str json, const char *review_version, const char *uid,
+                                     bool may_patch, struct admission_answer *out,
+                                     struct error *err);
 void admission_answer_free(struct admission_answer *a);

@@ -14,8 +14,8 @@ struct delete_options {
     uint64_t revision; /* The resourceVersion precondition, or 0 if there is none. */
 };
 /* Parses the request's DeleteOptions. If they are invalid, it sends an error response and returns false. */
-bool delete_options_parse(struct request *r, struct delete_options *out);
+MUST_CHECK bool delete_options_parse(struct request *r, struct delete_options *out);
 /* Like delete_options_parse, but reads the options from `doc`. The caller must have set out->write. */
-bool delete_options_read(struct request *r, struct mp doc, struct delete_options *out);
+MUST_CHECK bool delete_options_read(struct request *r, struct mp doc, struct delete_options *out);
 struct command *delete_command(struct request *r, const struct delete_options *o, istr ns,
                                struct str name);

@@ -7,10 +7,10 @@
 enum { CSV_FILE_MAX = 1 << 30, ARRIVAL_NODES_MAX = 2000000, ARRIVAL_DEFAULT_MAX_PODS = 110 };
 
 /* These two add the rows of a file to `a`. The nodes have to be added first. `file` is used in messages. */
-int csv_arrivals_read_nodes(struct arrivals *a, const char *file, struct str text,
-                            const struct csv_options *options, struct error *err);
-int csv_arrivals_read_pods(struct arrivals *a, const char *file, struct str text,
-                           const struct csv_options *options, struct error *err);
+MUST_CHECK int csv_arrivals_read_nodes(struct arrivals *a, const char *file, struct str text,
+                                       const struct csv_options *options, struct error *err);
+MUST_CHECK int csv_arrivals_read_pods(struct arrivals *a, const char *file, struct str text,
+                                      const struct csv_options *options, struct error *err);
 
 /* Adds `count` equal nodes that exist from the start. They are named by their position. */
 int arrivals_add_nodes(struct arrivals *a, size_t count, struct mp labels, struct mp allocatable,

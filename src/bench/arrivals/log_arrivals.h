@@ -7,5 +7,5 @@ struct store;
 
 /* `since` and `until` are points in time as users enter them (proto/scalar/moment.h). NULL selects the start or the end
  * of the log. */
-int log_arrivals_read(struct store *s, const char *since, const char *until, struct arrivals *out,
-                      struct error *err);
+MUST_CHECK int log_arrivals_read(struct store *s, const char *since, const char *until,
+                                 struct arrivals *out, struct error *err);

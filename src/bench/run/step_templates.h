@@ -28,5 +28,6 @@ struct loaded_workload {
 };
 
 /* Plans the workload and loads its templates into the arena. */
-int workload_load(struct arena *arena, const struct workload *w, const struct plan_options *options,
-                  struct loaded_workload *out, struct error *err);
+MUST_CHECK int workload_load(struct arena *arena, const struct workload *w,
+                             const struct plan_options *options, struct loaded_workload *out,
+                             struct error *err);

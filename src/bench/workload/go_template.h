@@ -11,8 +11,8 @@
 struct go_template;
 
 /* Parses the text into a template that lives in the arena. The error message names the line. */
-int go_template_parse(struct arena *arena, struct str text, const struct go_template **out,
-                      struct error *err);
+MUST_CHECK int go_template_parse(struct arena *arena, struct str text,
+                                 const struct go_template **out, struct error *err);
 /* Returns whether the template has no actions, so that every expansion gives the same text. */
 bool go_template_is_constant(const struct go_template *t);
 /* Appends the expansion for `data`, which is the template's ".". Unlike Go, it rejects printing a missing value. */

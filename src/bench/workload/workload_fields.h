@@ -45,7 +45,7 @@ struct mp workload_field_get(struct mp map, const char *name);
 int settings_param(struct settings_reader *r, struct mp reference, struct mp *out,
                    struct error *err);
 /* Stores each field of `map` in the struct at `into`. A missing map and null values leave the struct unchanged. */
-int workload_fields_read(struct settings_reader *r, const struct workload_field *table,
-                         unsigned variant, struct mp map, void *into, struct error *err);
+MUST_CHECK int workload_fields_read(struct settings_reader *r, const struct workload_field *table,
+                                    unsigned variant, struct mp map, void *into, struct error *err);
 /* Returns a copy of the msgpack value in `packed` that lives in the arena. */
 struct mp settings_keep(struct arena *arena, const struct buf *packed);

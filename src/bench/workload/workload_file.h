@@ -18,8 +18,8 @@ struct workload {
 };
 
 /* Parses a file into a list of its workloads, which lives in the arena. */
-int workload_file_parse(struct arena *arena, const char *path, struct str text,
-                        struct workload **out, struct error *err);
+MUST_CHECK int workload_file_parse(struct arena *arena, const char *path, struct str text,
+                                   struct workload **out, struct error *err);
 
 /* Returns whether the workload passes a filter such as "performance,-short". It must have each label that has the
  * prefix "+" or no prefix, and none with the prefix "-". */

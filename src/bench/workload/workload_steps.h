@@ -5,5 +5,6 @@
 #include "bench/workload/workload_plan.h"
 
 /* Fills in the plan's steps. `default_pod` is the test case's defaultPodTemplatePath, or NULL. */
-int workload_steps_read(struct settings_reader *r, struct mp steps, const char *default_pod,
-                        struct workload_plan *plan, struct error *err);
+MUST_CHECK int workload_steps_read(struct settings_reader *r, struct mp steps,
+                                   const char *default_pod, struct workload_plan *plan,
+                                   struct error *err);

@@ -30,12 +30,12 @@ int cmd_backup_resume(int argc, char **argv);   /* Runs `logship backup resume`.
 int cmd_backup_rehearse(int argc, char **argv);
 /* Runs `logship backup now`, `delete` or `unschedule`. */
 int cmd_backup_action(int argc, char **argv);
-int cmd_backup_list(int argc, char **argv);   /* Runs `logship backup list`. */
-int cmd_backup_verify(int argc, char **argv); /* Runs `logship backup verify`. */
-int cmd_backup_fetch(int argc, char **argv);  /* Runs `logship backup fetch`. */
-int cmd_bench_run(int argc, char **argv);     /* Runs `logship bench run`. */
-int cmd_bench_table(int argc, char **argv);   /* Runs `logship bench table`. */
-int cmd_bench_replay(int argc, char **argv);  /* Runs `logship bench replay`. */
-int cmd_node_explain(int argc, char **argv);  /* Runs `logship node explain`. */
-int cmd_fork_compare(int argc, char **argv);  /* Runs `logship fork compare`. */
-int cmd_fork_replay(int argc, char **argv);   /* Runs `logship fork --replay`. */
+int cmd_backup_list(int argc, char **argv);             /* Runs `logship backup list`. */
+int cmd_backup_verify(int argc, char **argv);           /* Runs `logship backup verify`. */
+MUST_CHECK int cmd_backup_fetch(int argc, char **argv); /* Runs `logship backup fetch`. */
+int cmd_bench_run(int argc, char **argv);               /* Runs `logship bench run`. */
+int cmd_bench_table(int argc, char **argv);             /* Runs `logship bench table`. */
+int cmd_bench_replay(int argc, char **argv);            /* Runs `logship bench replay`. */
+int cmd_node_explain(int argc, char **argv);            /* Runs `logship node explain`. */
+int cmd_fork_compare(int argc, char **argv);            /* Runs `logship fork compare`. */
+int cmd_fork_replay(int argc, char **argv);             /* Runs `logship fork --replay`. */

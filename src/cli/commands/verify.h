@@ -41,14 +41,15 @@ struct anchors {
     struct chain_head *heads;
     size_t count;
 };
-int anchors_load(struct anchors *out, const char *file, const char *public_key, struct error *err);
+MUST_CHECK int anchors_load(struct anchors *out, const char *file, const char *public_key,
+                            struct error *err);
 /* Compares the signed heads with the logs of these masters. Returns false if a log was altered or cannot be
  * compared. */
 bool verify_anchors(const struct anchors *a, struct verified *masters, size_t n, FILE *to);
 /* Fetches the current head of a running master into *out, and compares that master's log with the signed heads in `a`,
  * which may be empty. */
-int verify_server(const struct access_options *access, const struct anchors *a, FILE *to,
-                  struct chain_head *out, struct error *err);
+MUST_CHECK int verify_server(const struct access_options *access, const struct anchors *a, FILE *to,
+                             struct chain_head *out, struct error *err);
 
 /* Prints the events between `since` and `until` to standard output, but none after `head`. A NULL bound means no limit.
  * Appends to `out` the JSON object that the caller must sign and print as the last line. */

@@ -7,11 +7,11 @@
 
 /* Downloads a backup of the cluster to `path`. The backup includes the log from the point in time `at` on, or from now
  * on if `at` is NULL. */
-int fork_from_server(const struct access_options *access, const char *at, const char *path,
-                     struct error *err);
+MUST_CHECK int fork_from_server(const struct access_options *access, const char *at,
+                                const char *path, struct error *err);
 
 /* Downloads a capsule of one namespace with the objects that the user may list. The capsule is not masked. `since` and
  * `until` have the same meaning as in period_find. */
-int capsule_from_server(const struct access_options *access, const struct extract_options *options,
-                        const char *since, const char *until, struct capsule **out,
-                        struct error *err);
+MUST_CHECK int capsule_from_server(const struct access_options *access,
+                                   const struct extract_options *options, const char *since,
+                                   const char *until, struct capsule **out, struct error *err);

@@ -5,6 +5,6 @@
 #include "client/access.h"
 
 /* Reads the kubeconfig and the credentials. It does not connect yet, so it succeeds while the cluster is down. */
-int mcp_backend_open(const struct access_options *access, struct mcp_backend **out,
-                     struct error *err);
+MUST_CHECK int mcp_backend_open(const struct access_options *access, struct mcp_backend **out,
+                                struct error *err);
 void mcp_backend_close(struct mcp_backend *b);

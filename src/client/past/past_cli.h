@@ -51,10 +51,10 @@ struct past_cli {
  * the options. */
 void past_cli_accept_dry_run(int argc, char **argv);
 /* Checks the output format, and reads the clock and the time zone, unless that has been done. */
-int past_cli_prepare(struct past_cli *p, struct error *err);
+MUST_CHECK int past_cli_prepare(struct past_cli *p, struct error *err);
 /* Calls past_cli_prepare and opens the session with the cluster, unless it is open. Returns an error if the options are
  * invalid or the cluster cannot be found. */
-int past_cli_open(struct past_cli *p, struct error *err);
+MUST_CHECK int past_cli_open(struct past_cli *p, struct error *err);
 void past_cli_close(struct past_cli *p);
 struct past_target;
 /* Returns the namespace for a query about `t`, which may be NULL for all types. Returns NULL with --all-namespaces, and
@@ -65,13 +65,13 @@ const char *past_cli_namespace(const struct past_cli *p, const struct past_targe
 void past_cli_param(struct buf *target, const char *name, const char *value);
 /* Appends a query parameter for a point in time that the user entered, converted to a revision or to UTC. Does nothing
  * if `moment` is NULL. */
-int past_cli_moment_param(const struct past_cli *p, struct buf *target, const char *name,
-                          const char *moment, struct error *err);
+MUST_CHECK int past_cli_moment_param(const struct past_cli *p, struct buf *target, const char *name,
+                                     const char *moment, struct error *err);
 
 /* Sends a GET request, usually to a path under /logship/past or /logship/at. Any status other than 200 becomes an error
  * that names the cause and the remedy. */
-int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *out,
-                 struct error *err);
+MUST_CHECK int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *out,
+                            struct error *err);
 /* Prints the document and returns true if the user asked for JSON or YAML. Returns false if the caller must show it as
  * text. */
 bool past_cli_print_document(const struct past_cli *p, struct str packed);
@@ -84,11 +84,12 @@ struct past_target {
     char *key;
     bool cluster_wide; /* Whether the type is cluster-scoped. */
 };
-int past_target_parse(char *const *words, int count, struct past_target *out, struct error *err);
+MUST_CHECK int past_target_parse(char *const *words, int count, struct past_target *out,
+                                 struct error *err);
 void past_target_free(struct past_target *t);
 /* Resolves the target's type, and queries the cluster if it is not built in. Returns E_INVALID if there is no such
  * type. */
-int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *err);
+MUST_CHECK int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *err);
 /* Appends the query parameters that identify the target: resource, name and namespace. */
 void past_cli_target_params(const struct past_cli *p, const struct past_target *t,
                             struct buf *target);

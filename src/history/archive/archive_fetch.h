@@ -28,8 +28,8 @@ struct fetch_result {
     /* An unreadable backup that may have changes within the limit that the result lacks, or "". */
     struct backup_name passed_over;
 };
-int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
-                  struct error *err);
+MUST_CHECK int archive_fetch(struct archive *a, const struct fetch_options *o,
+                             struct fetch_result *out, struct error *err);
 /* Fetches all data of a backup that has a manifest, and also compares it with the state that the manifest records. */
-int archive_fetch_to_verify(struct archive *a, struct archived_backup *b, const char *to,
-                            const struct scratch_dir *scratch, struct error *err);
+MUST_CHECK int archive_fetch_to_verify(struct archive *a, struct archived_backup *b, const char *to,
+                                       const struct scratch_dir *scratch, struct error *err);

@@ -19,7 +19,7 @@ struct backup_name {
 };
 struct backup_name backup_name_make(int64_t time_ms, const char *cluster, uint64_t revision);
 /* Returns false for any text that backup_name_make cannot produce. Such files belong to someone else. */
-bool backup_name_parse(const char *text, struct backup_name *out);
+MUST_CHECK bool backup_name_parse(const char *text, struct backup_name *out);
 bool backup_name_is_of(const struct backup_name *name, const char *cluster);
 /* Orders backups by revision, because a clock can be wrong, and then by time. */
 int backup_name_compare(const struct backup_name *a, const struct backup_name *b);
@@ -28,7 +28,7 @@ int backup_name_compare(const struct backup_name *a, const struct backup_name *b
  * the temporary file that an interrupted upload leaves in a directory. */
 void shared_name_format(const struct backup_name *uploader, uint64_t first,
                         char out[ARCHIVE_NAME_TEXT]);
-bool shared_name_parse(struct str text, struct backup_name *uploader, uint64_t *first);
+MUST_CHECK bool shared_name_parse(struct str text, struct backup_name *uploader, uint64_t *first);
 
 /* A position in the log: an entry's index, and the revision and time of the last change up to that entry. */
 struct log_point {
@@ -43,4 +43,4 @@ struct log_span {
     struct log_point end;
 };
 void log_span_format(const struct log_span *span, char out[ARCHIVE_NAME_TEXT]);
-bool log_span_parse(const char *text, struct log_span *out);
+MUST_CHECK bool log_span_parse(const char *text, struct log_span *out);

@@ -47,5 +47,6 @@ struct archive_progress {
 };
 /* Passes the backup to the sink, and checks that the log continues its hash chain. Entries are atomic, so one that
  * crosses the limit is left out. *out is set even on failure. Damage and missing files yield E_CORRUPT. */
-int archive_read(struct archive *a, struct archived_backup *b, struct archive_limit limit,
-                 struct archive_sink *sink, struct archive_progress *out, struct error *err);
+MUST_CHECK int archive_read(struct archive *a, struct archived_backup *b,
+                            struct archive_limit limit, struct archive_sink *sink,
+                            struct archive_progress *out, struct error *err);

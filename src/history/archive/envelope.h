@@ -31,7 +31,8 @@ int envelope_key_derive(struct envelope_key *key, struct str passphrase, struct 
 void envelope_seal(const struct envelope_key *key, const char *name, struct str content,
                    struct buf *out);
 /* Reads the salt. Returns E_CORRUPT if the header is damaged, and E_UNSUPPORTED if a newer version wrote the file. */
-int envelope_read_salt(struct str file, unsigned char out[ENVELOPE_SALT_BYTES], struct error *err);
+MUST_CHECK int envelope_read_salt(struct str file, unsigned char out[ENVELOPE_SALT_BYTES],
+                                  struct error *err);
 /* Replaces the contents of `out` with those of the file. It fails like envelope_read_salt, and with E_DENIED if the
  * file was encrypted with another key. */
 int envelope_open(const struct envelope_key *key, const char *name, struct str file,

@@ -58,7 +58,8 @@ struct inventory {
 void inventory_sum_name(struct digest *sum, const struct backup_name *name);
 /* Replaces the inventory with the backups of this cluster, or with all backups if `cluster` is NULL. A backup that
  * cannot be read gets a state that says so, and is not an error. */
-int inventory_load(struct inventory *c, struct archive *a, const char *cluster, struct error *err);
+MUST_CHECK int inventory_load(struct inventory *c, struct archive *a, const char *cluster,
+                              struct error *err);
 void inventory_free(struct inventory *c);
 #define inventory_auto __attribute__((cleanup(inventory_free)))
 struct archived_backup *inventory_find(const struct inventory *c, const char *name);
@@ -71,8 +72,8 @@ struct log_files {
 };
 /* Lists the log of a backup that has a manifest, and sets b->end. The caller frees out->spans with mem_free. `out` may
  * be NULL. */
-int inventory_load_log(struct archive *a, struct archived_backup *b, struct log_files *out,
-                       struct error *err);
+MUST_CHECK int inventory_load_log(struct archive *a, struct archived_backup *b,
+                                  struct log_files *out, struct error *err);
 
 /* Notes in memory that a file of the backup cannot be read. */
 void inventory_set_unreadable(struct archived_backup *b, const struct error *cause);

@@ -35,7 +35,7 @@ void schedule_free(struct backup_schedule *s);
 
 void schedule_write(const struct backup_schedule *s, struct buf *out);
 /* Parses and validates a schedule. Call schedule_free afterwards, even on failure. */
-int schedule_read(struct str bytes, struct backup_schedule *out, struct error *err);
+MUST_CHECK int schedule_read(struct str bytes, struct backup_schedule *out, struct error *err);
 
 /* Returns the body of a Secret that holds the schedule, which is not paused. */
 struct doc *schedule_to_secret(const struct backup_schedule *s, const struct seal_keys *keys);

@@ -45,7 +45,7 @@ int shared_parts_put(struct archive *a, struct archived_backup *b, const struct 
 /* These two functions replace the contents of `out`. They return E_CORRUPT if the list is damaged or missing. */
 int shared_parts_get(struct archive *a, const struct archived_backup *b, struct shared_parts *out,
                      struct error *err);
-int shared_parts_parse(struct str list, struct shared_parts *out, struct error *err);
+MUST_CHECK int shared_parts_parse(struct str list, struct shared_parts *out, struct error *err);
 /* Lists the location, and sets `listed_stamp` in each part. */
 int shared_parts_look(struct archive *a, struct shared_parts *parts, struct error *err);
 
@@ -64,10 +64,11 @@ struct known_parts {
     struct shared_parts parts;
 };
 /* Fills known->parts from the newest backup in the inventory that has a readable list. */
-int known_parts_load(struct known_parts *known, struct archive *a, const struct inventory *c,
-                     struct error *err);
+MUST_CHECK int known_parts_load(struct known_parts *known, struct archive *a,
+                                const struct inventory *c, struct error *err);
 /* Returns whether the part's file was intact within the last 30 days, and is still listed unchanged. `known` may be
  * NULL. */
 bool known_parts_trust(const struct known_parts *known, const struct shared_part *part);
 /* Rebuilds a part from this master's own log to save a download. Returns false if it differs from the uploaded one. */
-bool known_parts_read(const struct archive *a, const struct shared_part *part, struct buf *out);
+MUST_CHECK bool known_parts_read(const struct archive *a, const struct shared_part *part,
+                                 struct buf *out);

@@ -27,6 +27,6 @@ struct backup_info {
 void backup_info_write(const struct backup_info *info, struct buf *out);
 /* Parses a description. Returns E_INVALID if it is damaged or does not describe a backup, and E_UNSUPPORTED if a newer
  * version wrote it. */
-int backup_info_read(struct str json, struct backup_info *out, struct error *err);
+MUST_CHECK int backup_info_read(struct str json, struct backup_info *out, struct error *err);
 /* Reads the description of the backup in `dir`. Returns E_NOTFOUND if the directory is not a backup. */
-int backup_info_load(const char *dir, struct backup_info *out, struct error *err);
+MUST_CHECK int backup_info_load(const char *dir, struct backup_info *out, struct error *err);

@@ -20,6 +20,6 @@ int recorded_from_event(struct recorded_erasure *out, const struct entry_head *h
                         const struct txn *txn, uint64_t revision, const struct event *e,
                         struct error *err);
 /* Reads the erasure with this revision from the log. Returns E_NOTFOUND if the log does not have it. */
-int recorded_load(struct recorded_erasure *out, struct store *s, uint64_t revision,
-                  struct error *err);
+MUST_CHECK int recorded_load(struct recorded_erasure *out, struct store *s, uint64_t revision,
+                             struct error *err);
 void recorded_free(struct recorded_erasure *r);

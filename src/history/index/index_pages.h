@@ -26,6 +26,6 @@ int index_pages_write(const char *path, uint64_t seed, const uint64_t *words, si
 /* Opens the file, or returns E_NOTFOUND if it does not exist. This function and index_pages_read return E_CORRUPT if
  * the file is damaged. */
 int index_pages_open(struct index_pages *f, const char *path, uint64_t seed, struct error *err);
-int index_pages_read(const struct index_pages *f, uint64_t number, struct index_page *out,
-                     struct error *err);
+MUST_CHECK int index_pages_read(const struct index_pages *f, uint64_t number,
+                                struct index_page *out, struct error *err);
 void index_pages_close(struct index_pages *f);

@@ -55,8 +55,9 @@ int past_log_refresh(struct past_log *log, struct error *err);
 
 /* Calls `fn`, in order, for each event from revision `from` to `to`, inclusive, that `wants` accepts. Damaged entries
  * are skipped and noted in log->left_out. Returns E_GONE if the start of the log was dropped in the meantime. */
-int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_fn *wants,
-                  entry_event_fn *fn, void *ctx, struct error *err);
+MUST_CHECK int past_log_read(struct past_log *log, uint64_t from, uint64_t to,
+                             entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
+                             struct error *err);
 
 /* These functions return the nearest block before or after `block` that has events, or NO_BLOCK. Blocks can be empty,
  * because a restored cluster skips billions of revisions. */

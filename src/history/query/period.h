@@ -23,5 +23,5 @@ int period_find(struct period *p, struct store *s, const char *since, const char
 int period_state(const struct period *p, struct world **out, struct error *err);
 /* Reads the period's events with the callbacks of entry_find. Every transaction passed to `fn` includes its caller
  * document. Returns E_CORRUPT if an entry is damaged. */
-int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
-                struct error *err);
+MUST_CHECK int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *fn,
+                           void *ctx, struct error *err);

@@ -120,7 +120,8 @@ struct past_filter {
     bool hides_bookkeeping;
 };
 /* Builds the filter, including its range of revisions, from the query's parameters. */
-int past_filter_read(struct past_question *q, struct past_log *log, struct past_filter *out);
+MUST_CHECK int past_filter_read(struct past_question *q, struct past_log *log,
+                                struct past_filter *out);
 /* Returns E_GONE if the whole range is older than the log. */
 int past_filter_check_kept(struct past_question *q, const struct past_filter *f);
 /* Returns whether the event matches the filter, ignoring the range of revisions. */
@@ -128,7 +129,7 @@ bool past_filter_wants(const struct past_filter *f, const struct txn *txn, const
 /* past_page_read parses the parameters `limit` and `continue` (a revision). It leaves an output unchanged if its
  * parameter was not given. */
 enum { PAST_LIMIT_MAX = 1000 };
-int past_page_read(struct past_question *q, uint64_t *limit, uint64_t *next);
+MUST_CHECK int past_page_read(struct past_question *q, uint64_t *limit, uint64_t *next);
 /* Appends the block's matching events to `out`. */
 int past_filter_block(const struct past_filter *f, uint64_t block, struct past_events *out,
                       struct error *err);

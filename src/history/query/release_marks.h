@@ -13,7 +13,7 @@ struct str release_annotation(struct mp body, const char *key);
 bool release_is_hook(struct mp body);
 
 /* Parses the name of the Secret or ConfigMap in which Helm stores a revision, such as "sh.helm.release.v1.shop.v2". */
-bool release_parse_helm_record(struct str record, struct str *name, uint64_t *version);
+MUST_CHECK bool release_parse_helm_record(struct str record, struct str *name, uint64_t *version);
 struct release_owner release_helm_owner(struct mp body);
 /* Returns the Application that tracks the object. Its namespace is empty if it is that of Argo CD itself. */
 struct release_owner release_argo_owner(struct mp body);

@@ -22,6 +22,7 @@ struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx,
                                     const struct read_ahead_opener *opener);
 /* Returns the next decoded entry, which the caller closes before the next call. After the last entry, it returns the
  * error with which the source ended. */
-int read_ahead_next(struct read_ahead *a, uint64_t *index, void **out, struct error *err);
+MUST_CHECK int read_ahead_next(struct read_ahead *a, uint64_t *index, void **out,
+                               struct error *err);
 /* Stops and frees the reader. The source is not called afterward. */
 void read_ahead_stop(struct read_ahead *a);

@@ -12,7 +12,7 @@
 struct replay;
 
 /* Fills an empty world from a keyframe. */
-int replay_load_keyframe(struct world *w, struct keyframe *k, struct error *err);
+MUST_CHECK int replay_load_keyframe(struct world *w, struct keyframe *k, struct error *err);
 /* Writes the world's objects to a keyframe, as the inverse of replay_load_keyframe. */
 int replay_save_state(struct world *w, struct keyframe_writer *k, struct error *err);
 /* Writes a complete keyframe file. `meta` must include the fields that keyframe_masters_describe fills in. */

@@ -14,8 +14,8 @@ struct replay {
 
 /* Returns E_CLOSED once the cancellation flag is set. */
 int replay_check_canceled(const atomic_bool *left, struct error *err);
-int replay_load_keyframe_for(struct world *w, struct keyframe *k, const atomic_bool *left,
-                             struct error *err);
+MUST_CHECK int replay_load_keyframe_for(struct world *w, struct keyframe *k,
+                                        const atomic_bool *left, struct error *err);
 /* Reopens the cursor, if it is closed, at the entry after the world's index. */
 int replay_reopen_cursor(struct replay *r, struct error *err);
 /* Reads the next command entry that is known to be committed. `ctx` is the replay. */

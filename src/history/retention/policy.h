@@ -31,7 +31,7 @@ struct keep_policy {
 
 /* Parses a policy. NULL and "" retain everything. Returns E_INVALID, with the reason in `err`, if the text is
  * invalid. */
-int keep_policy_parse(const char *text, struct keep_policy *out, struct error *err);
+MUST_CHECK int keep_policy_parse(const char *text, struct keep_policy *out, struct error *err);
 /* Returns whether `p` may drop something that `other` keeps. */
 bool keep_policy_keeps_less(const struct keep_policy *p, const struct keep_policy *other);
 /* Returns how long history may stay after it has reached this age. Each drop writes the whole state, so drops are

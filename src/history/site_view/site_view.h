@@ -98,7 +98,7 @@ void site_view_add_founder(struct site_view *v, uint64_t key, const char *peer);
 /* Returns E_INVALID, with a message for the operator, if the text cannot be the name of a site. */
 int site_name_check(struct str name, struct error *err);
 /* Decodes and validates a view that was written with site_view_layout. */
-int site_view_read(struct mp value, struct site_view *out, struct error *err);
+MUST_CHECK int site_view_read(struct mp value, struct site_view *out, struct error *err);
 /* Reads the view in the world's sites Secret. Returns E_NOTFOUND if there is none for this cluster. */
 int site_view_of_world(struct world *w, struct site_view *out, struct error *err);
 /* Returns a new body for the sites Secret. */

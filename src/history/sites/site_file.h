@@ -38,8 +38,8 @@ struct site_file {
 };
 
 /* Returns E_NOTFOUND if the directory has no such file. */
-int site_file_load(const char *dir, struct site_file *out, struct error *err);
-int site_file_parse(struct str text, struct site_file *out, struct error *err);
+MUST_CHECK int site_file_load(const char *dir, struct site_file *out, struct error *err);
+MUST_CHECK int site_file_parse(struct str text, struct site_file *out, struct error *err);
 void site_file_put(const struct site_file *f, struct buf *text);
 /* Replaces the file atomically and durably. */
 int site_file_save(const char *dir, const struct site_file *f, struct error *err);

@@ -24,7 +24,7 @@ int head_at(struct store *s, uint64_t entry, struct chain_head *out, struct erro
 /* Appends the head as JSON, without a newline. */
 void head_write(const struct chain_head *head, struct buf *out);
 /* Parses a head. Returns E_INVALID if the text is not one, and E_UNSUPPORTED if a newer version wrote it. */
-int head_read(struct str json, struct chain_head *out, struct error *err);
+MUST_CHECK int head_read(struct str json, struct chain_head *out, struct error *err);
 
 struct signature_key;
 /* Appends the JSON object with its signature added, and a newline. The object is a head, possibly with additional
@@ -32,10 +32,10 @@ struct signature_key;
 int anchor_write(struct str object, const struct signature_key *key, struct buf *out,
                  struct error *err);
 /* Verifies and parses one line. Returns E_DENIED if it is not signed with this key. */
-int anchor_read(struct str line, const struct signature_key *key, struct chain_head *out,
-                struct error *err);
+MUST_CHECK int anchor_read(struct str line, const struct signature_key *key, struct chain_head *out,
+                           struct error *err);
 
 /* These parse members that a backup's description also has. head_read_hex returns false unless the text is exactly n
  * bytes in hexadecimal, and head_read_cluster returns false unless it is a cluster ID. */
-bool head_read_hex(struct str hex, void *out, size_t n);
-bool head_read_cluster(struct str id, char out[37]);
+MUST_CHECK bool head_read_hex(struct str hex, void *out, size_t n);
+MUST_CHECK bool head_read_cluster(struct str id, char out[37]);

@@ -21,8 +21,8 @@ struct predicate;
 
 /* Parses a condition, and allocates the result in the arena. Returns E_INVALID with a message that lists the valid
  * forms. */
-int predicate_parse(struct arena *memory, struct str text, const struct predicate **out,
-                    struct error *err);
+MUST_CHECK int predicate_parse(struct arena *memory, struct str text, const struct predicate **out,
+                               struct error *err);
 /* Returns whether the condition reads fields that the user chose, which could be the values of a Secret. */
 bool predicate_reads_fields(const struct predicate *p);
 bool predicate_is_of_existence(const struct predicate *p);

@@ -60,7 +60,8 @@ void fieldset_finish(struct arena *a, struct fieldset *s);
 struct fieldset fieldset_of_path(struct arena *a, struct str path);
 
 /* These functions convert from and to FieldsV1. fieldset_read returns E_INVALID if `fields` is not valid FieldsV1. */
-int fieldset_read(struct arena *a, struct mp fields, struct fieldset *out, struct error *err);
+MUST_CHECK int fieldset_read(struct arena *a, struct mp fields, struct fieldset *out,
+                             struct error *err);
 void fieldset_write(const struct fieldset *s, struct buf *out);
 
 enum fieldset_op { FIELDSET_UNION, FIELDSET_DIFFERENCE, FIELDSET_INTERSECTION };

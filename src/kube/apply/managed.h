@@ -55,7 +55,8 @@ struct writer {
 };
 
 /* Parses a managedFields list. Returns E_INVALID if it is malformed. */
-int managers_read(struct arena *a, struct mp list, struct managers *out, struct error *err);
+MUST_CHECK int managers_read(struct arena *a, struct mp list, struct managers *out,
+                             struct error *err);
 /* Returns the managers that a write starts from: those that the client sent (`given`), or else those of the live
  * object. The result is empty if there are none, or if the client resets them by sending [{}]. */
 struct managers managers_load(struct arena *a, struct mp live, struct mp given);

@@ -39,5 +39,5 @@ void conversion_review_put(const struct conversion_review *c, struct buf *json);
  * defaulted for their new version. Only the labels and annotations are taken from the metadata in the response. On
  * failure, `out` holds no references, and the error text is worded to follow "conversion webhook for VERSION,
  * Kind=KIND". */
-int conversion_review_read(const struct conversion_review *c, struct str json, struct object **out,
-                           struct error *err);
+MUST_CHECK int conversion_review_read(const struct conversion_review *c, struct str json,
+                                      struct object **out, struct error *err);

@@ -75,8 +75,8 @@ struct network_record {
 /* Reads the first record from `bytes`, a partially received stream. Returns 1 and sets *used to the record's size on
  * success, 0 if the record is still incomplete, and E_INVALID if it is damaged. A record of an unknown type is returned
  * with type 0. */
-int network_record_read(struct str bytes, struct network_record *out, size_t *used,
-                        struct error *err);
+MUST_CHECK int network_record_read(struct str bytes, struct network_record *out, size_t *used,
+                                   struct error *err);
 enum { NETWORK_RECORD_MAX = 8 * 1024 * 1024 };
 
 /* --- bodies --- */
@@ -181,7 +181,7 @@ struct network_slice {
     struct mp_iter records;
     struct network_endpoint record; /* The next unused entry of entry_list. */
 };
-bool network_slice_read(struct mp body, struct network_slice *out);
-bool network_port_read(struct mp port, struct network_port *out);
+MUST_CHECK bool network_slice_read(struct mp body, struct network_slice *out);
+MUST_CHECK bool network_port_read(struct mp port, struct network_port *out);
 /* Reads the next endpoint of the slice. Returns false after the last one. */
 bool network_slice_next(struct network_slice *s, struct network_endpoint *out);

@@ -11,7 +11,8 @@
 
 /* Decodes a body and appends the object as msgpack, including apiVersion and kind. If `type` is NULL, the apiVersion
  * and kind in the envelope determine the type. On failure, `out` is unchanged. */
-int protobuf_decode(struct str bytes, const struct type *type, struct buf *out, struct error *err);
+MUST_CHECK int protobuf_decode(struct str bytes, const struct type *type, struct buf *out,
+                               struct error *err);
 /* Encodes a document in its envelope and appends it. The document must have apiVersion and kind, and may be an object,
  * a list, or the metadata-only form of either. Returns false if there is no protobuf message for it, as is the case for
  * custom resources and Tables. */

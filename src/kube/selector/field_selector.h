@@ -11,8 +11,9 @@ struct field_selector;
 /* Compiles a selector, which the caller frees with field_selector_free. `own` is NULL, or the NULL-terminated list of a
  * custom resource's selectable fields, such as "spec.color". Returns E_INVALID with the same message as Kubernetes if
  * the syntax is invalid or the kind does not support a field. */
-int field_selector_parse(const struct kind *kind, const char *const *own, struct str text,
-                         struct field_selector **out, struct error *err);
+MUST_CHECK int field_selector_parse(const struct kind *kind, const char *const *own,
+                                    struct str text, struct field_selector **out,
+                                    struct error *err);
 void field_selector_free(struct field_selector *s); /* Frees a selector, which may be NULL. */
 /* Custom resources are served with the defaults of their current schema, so selectors must match those defaults too.
  * This callback returns the value at a dotted path in `object`, or the schema's default for it. If `status` is set,

@@ -15,10 +15,11 @@ enum { SELECTOR_VALUES_MAX = 32 * 1024 };
 
 /* Compiles a selector in the string form of ?labelSelector=, such as "app=web,tier in (a,b),!old,x!=y,n>5". An empty
  * string selects everything. */
-int selector_parse(struct str text, struct selector **out, struct error *err);
+MUST_CHECK int selector_parse(struct str text, struct selector **out, struct error *err);
 /* Compiles a LabelSelector object {matchLabels, matchExpressions}, as used by ReplicaSets. A missing object (MP_END)
  * selects nothing. */
-int selector_from_doc(struct mp label_selector, struct selector **out, struct error *err);
+MUST_CHECK int selector_from_doc(struct mp label_selector, struct selector **out,
+                                 struct error *err);
 /* Compiles a plain map such as {"app": "web"}, as used by Services. An empty or missing map selects nothing. */
 int selector_from_map(struct mp map, struct selector **out, struct error *err);
 void selector_free(struct selector *s);

@@ -29,7 +29,7 @@ struct lease_message {
 };
 void lease_message_write(struct lease_message m, struct buf *out);
 /* Returns false if the bytes are a message of another kind or are damaged. */
-bool lease_message_read(struct str bytes, struct lease_message *out);
+MUST_CHECK bool lease_message_read(struct str bytes, struct lease_message *out);
 
 struct address_lease {
     /* The owner sets the next four fields, and keeps `voters` up to date. Messages may be lost, delayed or repeated. */

@@ -41,6 +41,8 @@ void address_setting_list_names(const struct address_setting *s, char host[SETTI
 bool address_setting_equal(const struct address_setting *a, const struct address_setting *b);
 
 /* These two functions replace *out with a parsed setting, or leave it unchanged and return E_INVALID. */
-int address_setting_read(struct mp value, struct address_setting *out, struct error *err);
-int address_setting_parse(struct str json, struct address_setting *out, struct error *err);
+MUST_CHECK int address_setting_read(struct mp value, struct address_setting *out,
+                                    struct error *err);
+MUST_CHECK int address_setting_parse(struct str json, struct address_setting *out,
+                                     struct error *err);
 void address_setting_put_json(const struct address_setting *s, struct buf *json);

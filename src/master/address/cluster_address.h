@@ -28,5 +28,5 @@ istr cluster_address_secret_name(const struct core *core);
 /* Returns that Secret, or NULL if there is none. */
 struct object *cluster_address_secret(const struct core *core);
 /* Parses the setting in that Secret. If `secret` is NULL, the setting is empty. */
-int cluster_address_read(const struct object *secret, struct address_setting *out,
-                         struct error *err);
+MUST_CHECK int cluster_address_read(const struct object *secret, struct address_setting *out,
+                                    struct error *err);

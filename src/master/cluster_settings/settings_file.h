@@ -12,7 +12,7 @@ struct settings_file {
 };
 
 /* Fills an empty `out`, which stays empty if there is no file. */
-int settings_file_read(const char *dir, const struct seal_keys *keys, struct settings_file *out,
-                       struct error *err);
+MUST_CHECK int settings_file_read(const char *dir, const struct seal_keys *keys,
+                                  struct settings_file *out, struct error *err);
 int settings_file_write(const char *dir, const struct seal_keys *keys,
                         const struct settings_file *f, struct error *err);

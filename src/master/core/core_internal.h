@@ -59,7 +59,7 @@ void remote_command_receive(struct core *core, uint64_t from, uint64_t sequence,
 bool result_is_undecided(const struct result *r);
 /* Returns whether the result was decided without writing to the log. Such a result is valid only after a linearizable
  * read has confirmed that this master was still the leader. */
-bool result_needs_read_point(const struct command *c, const struct result *r);
+MUST_CHECK bool result_needs_read_point(const struct command *c, const struct result *r);
 bool core_leads_in(struct core *core, uint64_t term);
 
 /* Starts a query for the CPU and memory usage of nodes, which only the leader knows (usage_request.c).

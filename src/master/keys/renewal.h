@@ -30,7 +30,7 @@ int renewal_write_kubeconfig(const char *kubeconfig, const struct authority *a,
 
 /* Loads a certificate and its private key, which may be in the same file. An unreadable key is skipped, which makes the
  * certificate due for renewal. */
-int holder_load(struct key_list *holder, const char *cert_file, const char *key_file,
-                struct error *err);
+MUST_CHECK int holder_load(struct key_list *holder, const char *cert_file, const char *key_file,
+                           struct error *err);
 int holder_save(const struct key_list *holder, const char *cert_file, const char *key_file,
                 struct error *err);

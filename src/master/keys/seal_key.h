@@ -23,10 +23,11 @@ struct seal_file {
 
 /* Reads a key file in either format. Returns E_INVALID if the list is malformed or the file has the wrong size; for a
  * wrong size, the error text explains how to generate a key. */
-int seal_key_read(const char *file, bool in_use, struct seal_file *out, struct error *err);
+MUST_CHECK int seal_key_read(const char *file, bool in_use, struct seal_file *out,
+                             struct error *err);
 /* Parses the contents of a file that a master has accepted. */
-int seal_key_parse(struct str bytes, struct seal_file *out, struct error *err);
-int seal_list_parse(struct str text, struct seal_file *out, struct error *err);
+MUST_CHECK int seal_key_parse(struct str bytes, struct seal_file *out, struct error *err);
+MUST_CHECK int seal_list_parse(struct str text, struct seal_file *out, struct error *err);
 void seal_list_put(const struct seal_file *f, struct buf *text);
 /* Writes the key file. It uses the raw format if there is only one key and no `since` revision, and the list format
  * otherwise. */

@@ -81,4 +81,4 @@ int peer_status_find_key(const struct peer_status *f, enum key_kind kind,
 
 void peer_status_write(const struct peer_status *f, struct buf *out);
 /* Parses a peer status. Returns false if the message is of another type or is damaged. */
-bool peer_status_read(struct str message, struct peer_status *out);
+MUST_CHECK bool peer_status_read(struct str message, struct peer_status *out);

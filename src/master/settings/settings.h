@@ -131,10 +131,11 @@ uint64_t settings_differences(const struct settings *a, const struct settings *b
 
 /* Validates the value of an option, or the content of its file, and sets its canonical text. An error begins with
  * `label`. */
-int settings_parse(struct settings *s, enum setting which, struct str text, const char *label,
-                   struct error *err);
+MUST_CHECK int settings_parse(struct settings *s, enum setting which, struct str text,
+                              const char *label, struct error *err);
 /* Reads a document into an empty `out`, and validates each value. `nulls` receives the settings that are null. */
-int settings_read(struct mp document, struct settings *out, uint64_t *nulls, struct error *err);
+MUST_CHECK int settings_read(struct mp document, struct settings *out, uint64_t *nulls,
+                             struct error *err);
 /* Appends the document as msgpack, in the form that settings_read accepts. */
 void settings_write(const struct settings *s, struct buf *packed);
 /* Checks that a master can run with these settings, each by itself and all together. */

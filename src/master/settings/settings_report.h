@@ -22,4 +22,4 @@ uint64_t setting_digest(const char *text);
 /* A report travels as words of the form KEY=NUMBER. Unknown keys are skipped, since newer versions may add some. */
 void settings_report_write(const struct settings_report *r, char out[SETTINGS_REPORT_TEXT]);
 /* Returns false if the text is damaged, or empty like that of a version without cluster settings. */
-bool settings_report_read(struct str text, struct settings_report *out);
+MUST_CHECK bool settings_report_read(struct str text, struct settings_report *out);

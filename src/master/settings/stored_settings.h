@@ -35,7 +35,8 @@ extern const struct private_secret settings_secret;
 void stored_settings_free(struct stored_settings *s);
 /* These two functions fill an empty `out`. */
 void stored_settings_copy(const struct stored_settings *s, struct stored_settings *out);
-int stored_settings_read(struct str packed, struct stored_settings *out, struct error *err);
+MUST_CHECK int stored_settings_read(struct str packed, struct stored_settings *out,
+                                    struct error *err);
 void stored_settings_write(const struct stored_settings *s, struct buf *packed);
 bool stored_settings_equal(const struct stored_settings *a, const struct stored_settings *b);
 /* Returns the settings that have an adopted value. */

@@ -22,5 +22,5 @@ struct webhook_config {
     struct buf packed, ca, cert, key; /* The memory into which `access` points. */
 };
 /* Parses and validates YAML or JSON. The caller must free *out even after a failure. */
-int webhook_config_parse(struct str text, struct webhook_config *out, struct error *err);
+MUST_CHECK int webhook_config_parse(struct str text, struct webhook_config *out, struct error *err);
 void webhook_config_free(struct webhook_config *c);

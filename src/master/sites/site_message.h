@@ -90,4 +90,4 @@ struct site_message {
 /* Copies as many whole lines as fit, and says in a last one how many do not. */
 void site_problems_fit(struct str lines, char out[SITE_PROBLEMS_MAX]);
 void site_message_write(const struct site_message *m, struct buf *out);
-int site_message_read(struct str bytes, struct site_message *out, struct error *err);
+MUST_CHECK int site_message_read(struct str bytes, struct site_message *out, struct error *err);

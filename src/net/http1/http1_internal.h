@@ -14,7 +14,8 @@ enum http1_part { HTTP1_TARGET, HTTP1_NAME, HTTP1_VALUE, HTTP1_BODY };
 /* --- The library --- */
 void http1_library_begin(struct http1_parser *p);
 /* Passes the bytes to the library, and stores how many it consumed. Returns false if it failed or was stopped. */
-bool http1_library_parse(struct http1_parser *p, const char *bytes, size_t n, size_t *used);
+MUST_CHECK bool http1_library_parse(struct http1_parser *p, const char *bytes, size_t n,
+                                    size_t *used);
 
 /* --- The library's callbacks. `status` is that of the response that is being parsed, or 0 for a request. --- */
 /* Returns false to stop the library. */

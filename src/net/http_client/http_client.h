@@ -82,9 +82,9 @@ void http_put_escaped(struct str text, const char *plain, struct buf *out);
 
 /* Makes one blocking call on a private event loop, for command-line tools. The response body is appended to `out`
  * unless that is NULL. Returns the HTTP status or an E_* code. */
-int http_fetch(const char *address, struct tls_config *tls, const char *method, const char *target,
-               const char *headers, const void *body, size_t n, unsigned timeout_ms,
-               struct buf *out, struct error *err);
+MUST_CHECK int http_fetch(const char *address, struct tls_config *tls, const char *method,
+                          const char *target, const char *headers, const void *body, size_t n,
+                          unsigned timeout_ms, struct buf *out, struct error *err);
 
 /* A fetcher makes blocking calls like http_fetch, but keeps its connection open between them, so that a tool that
  * polls a server needs only one TLS handshake. `tls` must outlive the fetcher. */
@@ -96,8 +96,8 @@ void http_fetcher_limit_body(struct http_fetcher *fetcher, size_t bytes);
 void http_fetcher_set_host(struct http_fetcher *fetcher, struct str host);
 void http_fetcher_set_dialer(struct http_fetcher *fetcher, const struct http_dialer *dialer);
 void http_fetcher_free(struct http_fetcher *fetcher); /* The argument may be NULL. */
-int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const char *target,
-                      const char *headers, const void *body, size_t n, unsigned timeout_ms,
-                      struct buf *out, struct error *err);
+MUST_CHECK int http_fetcher_call(struct http_fetcher *fetcher, const char *method,
+                                 const char *target, const char *headers, const void *body,
+                                 size_t n, unsigned timeout_ms, struct buf *out, struct error *err);
 /* Returns the header lines of the last response, as http_call_headers does. They are valid until the next call. */
 struct str http_fetcher_headers(const struct http_fetcher *fetcher);

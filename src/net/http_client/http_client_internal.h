@@ -78,4 +78,5 @@ struct conn *http_dial(const struct http_dialer *dialer, struct uv_loop_s *loop,
 void http_response_begin(struct http_response *r, struct http_call *call);
 /* Parses `n` bytes of the response, where n == 0 signals the end of the stream. Returns false if the response is
  * malformed. If r->complete is set afterward, the response ended after *used bytes. */
-bool http_response_parse(struct http_response *r, const char *bytes, size_t n, size_t *used);
+MUST_CHECK bool http_response_parse(struct http_response *r, const char *bytes, size_t n,
+                                    size_t *used);

@@ -15,7 +15,7 @@ struct http_proxy {
 };
 /* Sets up a proxy from a URL such as http://ann:secret@proxy:3128, whose scheme may be left out. `out` must be zeroed
  * or have been set up before. Errors do not quote the URL, because of its password. */
-int http_proxy_parse(struct http_proxy *out, struct str url, struct error *err);
+MUST_CHECK int http_proxy_parse(struct http_proxy *out, struct str url, struct error *err);
 void http_proxy_free(struct http_proxy *p);
 
 /* Returns whether a value of NO_PROXY exempts the server at "host:port". It is a comma-separated list of "*", IP

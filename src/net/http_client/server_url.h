@@ -12,7 +12,7 @@ struct server_url {
     char address[300]; /* The server's address, as host:port. */
     char prefix[512];  /* The prefix for all request paths, without a trailing slash. */
 };
-int server_url_parse(const char *text, struct server_url *out, struct error *err);
+MUST_CHECK int server_url_parse(const char *text, struct server_url *out, struct error *err);
 /* Returns what follows the host in the URL, exactly as it is written: the path, the query and the fragment. */
 const char *server_url_target(const char *text);
 /* Returns whether the URL has only printable ASCII characters other than spaces, as a request line requires. */

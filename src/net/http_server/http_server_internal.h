@@ -166,7 +166,7 @@ int http_expectation(const struct http_exchange *x, bool has_body);
 void http_parse_begin(struct http_session *s);
 /* Parses request bytes, and stores the number that it consumed in *used. Returns 0 if more bytes are needed, 1 if s->x
  * is complete, or the status with which to reject the request. */
-int http_parse(struct http_session *s, const char *bytes, size_t n, size_t *used);
+MUST_CHECK int http_parse(struct http_session *s, const char *bytes, size_t n, size_t *used);
 
 /* Returns an empty exchange for the session, reusing a spare one if possible (http_exchange.c). */
 struct http_exchange *http_exchange_new(struct http_session *s);
@@ -190,7 +190,7 @@ void http_upload_notify(struct http_exchange *x);
 
 /* Splits the request target into x->path and x->query. Returns 0, or the status with which to reject the request
  * (http_target.c). */
-int http_parse_target(struct http_exchange *x);
+MUST_CHECK int http_parse_target(struct http_exchange *x);
 
 /* The status and headers of a response (http_reply.c). */
 struct http_head {

@@ -22,8 +22,8 @@ struct authority {
     /* The contents of the CA key file: the private keys, and the cross-certificates with the newest first. */
     struct key_list signing;
 };
-int authority_load(struct authority *a, const char *cert_file, const char *key_file,
-                   struct error *err);
+MUST_CHECK int authority_load(struct authority *a, const char *cert_file, const char *key_file,
+                              struct error *err);
 /* Writes both files, in an order that leaves them loadable if the process crashes partway through. */
 int authority_save(const struct authority *a, const char *cert_file, const char *key_file,
                    struct error *err);

@@ -6,4 +6,4 @@
 
 void base64url_encode(const void *bytes, size_t n, struct buf *out);
 /* Appends the decoded bytes. Returns false, and appends nothing, unless the text is their one valid encoding. */
-bool base64url_decode(struct str text, struct buf *out);
+MUST_CHECK bool base64url_decode(struct str text, struct buf *out);

@@ -17,7 +17,7 @@ struct csr_info {
 struct csr;
 /* Parses and verifies a CSR. The caller frees *out with csr_free. Returns E_INVALID if the CSR is malformed, too large,
  * ambiguous, or not signed with its own key. */
-int csr_read(struct str pem, struct csr **out, struct error *err);
+MUST_CHECK int csr_read(struct str pem, struct csr **out, struct error *err);
 /* Checks only that the CSR can be parsed and is signed with its own key. */
 int csr_verify(struct str pem, struct error *err);
 void csr_free(struct csr *c);
@@ -29,8 +29,8 @@ int csr_make(const struct key_list *holder, const char *common_name,
 
 /* A CA certificate with its private key. It is immutable, so any thread may use it. */
 struct csr_ca;
-int csr_ca_load(struct csr_ca **out, const char *cert_file, const char *key_file,
-                struct error *err);
+MUST_CHECK int csr_ca_load(struct csr_ca **out, const char *cert_file, const char *key_file,
+                           struct error *err);
 struct authority;
 /* Returns the CA of `a` that currently signs. The caller frees it with csr_ca_free. */
 struct csr_ca *csr_ca_of(const struct authority *a);

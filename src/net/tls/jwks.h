@@ -20,7 +20,7 @@ struct jws {
     struct str signed_text; /* This points into the token. */
 };
 /* Returns false if the text does not have the form of a token. The caller calls jws_free in any case. */
-bool jws_decode(struct str token, struct jws *out);
+MUST_CHECK bool jws_decode(struct str token, struct jws *out);
 void jws_free(struct jws *t);
 #define jws_auto __attribute__((cleanup(jws_free)))
 /* Checks that the token's header asks for one of these algorithms and for no extension. */
@@ -28,7 +28,7 @@ int jws_check_header(const struct jws *t, unsigned algorithms, struct error *err
 
 struct jwks;
 /* Parses a key set, and skips the keys that cannot verify signatures. The result may be empty. */
-int jwks_parse(struct str json, struct jwks **out, struct error *err);
+MUST_CHECK int jwks_parse(struct str json, struct jwks **out, struct error *err);
 size_t jwks_count(const struct jwks *keys);
 void jwks_free(struct jwks *keys); /* The argument may be NULL. */
 /* Returns whether one of the keys has signed the token. */

@@ -14,7 +14,7 @@ struct jwt_key;
 
 /* Generates a 2048-bit RSA key and writes it to `file` in PEM format with mode 0600. The file must not exist yet. */
 int jwt_key_make(const char *file, struct error *err);
-int jwt_key_load(struct jwt_key **out, const char *file, struct error *err);
+MUST_CHECK int jwt_key_load(struct jwt_key **out, const char *file, struct error *err);
 /* Replaces the keys with those in `file`. On failure, the keys are left unchanged. */
 int jwt_key_reload(struct jwt_key *k, const char *file, struct error *err);
 void jwt_key_free(struct jwt_key *k);

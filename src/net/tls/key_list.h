@@ -23,8 +23,8 @@ void key_list_free(struct key_list *l);
 
 /* Appends the keys and certificates in the PEM text, skipping keys that the list already has. Returns E_INVALID if the
  * text is malformed, or E_FULL if there are too many keys or certificates. */
-int key_list_read(struct key_list *l, struct str pem, struct error *err);
-int key_list_load(struct key_list *l, const char *file, struct error *err);
+MUST_CHECK int key_list_read(struct key_list *l, struct str pem, struct error *err);
+MUST_CHECK int key_list_load(struct key_list *l, const char *file, struct error *err);
 void key_list_put_certificates(const struct key_list *l, struct buf *pem);
 void key_list_put_keys(const struct key_list *l, struct buf *pem);
 /* Replaces the file atomically and durably. If the list has a key, only the file's owner can read the file. */

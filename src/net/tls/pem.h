@@ -20,7 +20,7 @@ struct pem_file {
 int pem_file_open(struct pem_file *f, const char *path, struct error *err);
 void pem_file_close(struct pem_file *f);
 /* Reads a certificate and a private key from a file. Pass NULL for `cert` or `key` to skip that part. */
-int pem_read(const char *path, X509 **cert, EVP_PKEY **key, struct error *err);
+MUST_CHECK int pem_read(const char *path, X509 **cert, EVP_PKEY **key, struct error *err);
 /* Writes `key`, or `cert` if `key` is NULL, and then syncs and closes the file. Returns false on failure. */
 bool pem_write(int fd, X509 *cert, EVP_PKEY *key);
 

@@ -10,8 +10,10 @@
 
 struct signature_key;
 
-int signature_key_load_private(struct signature_key **out, const char *file, struct error *err);
-int signature_key_load_public(struct signature_key **out, const char *file, struct error *err);
+MUST_CHECK int signature_key_load_private(struct signature_key **out, const char *file,
+                                          struct error *err);
+MUST_CHECK int signature_key_load_public(struct signature_key **out, const char *file,
+                                         struct error *err);
 void signature_key_free(struct signature_key *k); /* Frees the key. The argument may be NULL. */
 
 /* Signs `text` and appends the signature in base64. */

@@ -26,8 +26,8 @@ enum tls_verify {
 };
 
 /* Loads a configuration from PEM files. `ca_file` may be NULL if `verify` is TLS_PEER_NONE. */
-int tls_config_load(struct tls_config **out, const char *cert_file, const char *key_file,
-                    const char *ca_file, enum tls_verify verify, struct error *err);
+MUST_CHECK int tls_config_load(struct tls_config **out, const char *cert_file, const char *key_file,
+                               const char *ca_file, enum tls_verify verify, struct error *err);
 /* Loads a configuration for a client that has no certificate and trusts the CA in `ca_file`. */
 int tls_config_client(struct tls_config **out, const char *ca_file, struct error *err);
 /* A client's TLS settings as PEM texts in memory, the form in which a kubeconfig holds them. */
@@ -37,8 +37,8 @@ struct tls_client_texts {
     struct str cert, key;
     bool insecure; /* If true, the server's certificate is not verified. */
 };
-int tls_config_from_texts(struct tls_config **out, const struct tls_client_texts *texts,
-                          struct error *err);
+MUST_CHECK int tls_config_from_texts(struct tls_config **out, const struct tls_client_texts *texts,
+                                     struct error *err);
 void tls_config_free(struct tls_config *c);
 /* Reloads the files given to tls_config_load if they have changed. Only new connections are affected. The call is cheap
  * enough to make every few seconds, but only one thread at a time may make it.

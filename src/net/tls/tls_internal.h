@@ -27,14 +27,14 @@ bool tls_speaks_http2(const SSL *ssl);
 /* Reads the peer's identity after the handshake. The caller frees *out with tls_peer_clear and mem_free. Without a
  * verified certificate, *out stays NULL, except that TLS_PEER_REQUESTED gives an empty identity with `rejection` set
  * for an invalid certificate. A name that is too long is an error, because a truncated name could be another peer's. */
-int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err);
+MUST_CHECK int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err);
 /* Returns whether the session's configuration uses TLS_PEER_REQUESTED. */
 bool tls_admits_invalid_peers(const SSL *ssl);
 /* Writes the last common name in `name` to `out`, or an empty string if there is none. */
-int tls_read_common_name(X509_NAME *name, char out[256], struct error *err);
+MUST_CHECK int tls_read_common_name(X509_NAME *name, char out[256], struct error *err);
 /* Reads the common name, the UID and the organizations into `peer`. The caller must call tls_peer_clear, even after a
  * failure. */
-int tls_read_names(X509_NAME *name, struct tls_peer *peer, struct error *err);
+MUST_CHECK int tls_read_names(X509_NAME *name, struct tls_peer *peer, struct error *err);
 /* Returns whether clients verify the server, which they do in every mode except TLS_PEER_NONE. */
 bool tls_checks_server(const struct tls_config *c);
 /* Sets `err` to `what` followed by OpenSSL's last error, and returns `code`. */

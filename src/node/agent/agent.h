@@ -322,7 +322,7 @@ void agent_network_repair(struct agent *a);
 /* Returns whether the pod's address is outside the node's current pod ranges, so that the pod needs a new one. */
 bool agent_network_ip_is_stale(const struct agent_pod *p);
 /* Loads the cluster ID and the highest revision that the node has seen from the node's directory (agent_masters.c). */
-int agent_masters_load(struct agent *a, struct error *err);
+MUST_CHECK int agent_masters_load(struct agent *a, struct error *err);
 void agent_masters_save(struct agent *a);
 /* Decides whether the node trusts the masters that sent this welcome message, and updates a->distrust and the node's
  * readiness. If it accepts masters of another cluster, or ones at an older revision than it has seen, it also discards

@@ -18,6 +18,6 @@ struct overlay_layers {
 /* Converts containerd's overlay mount into options whose paths start with `prefix`. Mount options must fit into one
  * memory page, which the full paths of an image with many layers would exceed. Returns E_UNSUPPORTED if the mount has
  * no layers. The function does no I/O. */
-int overlay_layers_read(const Cri__SnapshotMount *mount, const char *prefix,
-                        struct overlay_layers *out, struct error *err);
+MUST_CHECK int overlay_layers_read(const Cri__SnapshotMount *mount, const char *prefix,
+                                   struct overlay_layers *out, struct error *err);
 void overlay_layers_free(struct overlay_layers *layers);

@@ -288,9 +288,9 @@ struct csi_job {
 
 /* --- request.c --- */
 /* Fetches the CSIDriver, and then calls csi_job_read_volume. */
-int csi_job_read(struct csi_job *j, struct error *err);
+MUST_CHECK int csi_job_read(struct csi_job *j, struct error *err);
 /* Fetches the PersistentVolume, unless the volume is inline. */
-int csi_job_read_volume(struct csi_job *j, struct error *err);
+MUST_CHECK int csi_job_read_volume(struct csi_job *j, struct error *err);
 char *csi_job_text(const struct csi_job *j, struct str text);
 Csi__Access *csi_job_access(const struct csi_job *j);
 struct csi_entries {

@@ -10,7 +10,7 @@
 
 /* Appends the contents of the file to *out. Returns E_NOTFOUND if the file does not exist, and E_IO for other
  * errors. */
-int path_read(const char *path, struct buf *out, struct error *err);
+MUST_CHECK int path_read(const char *path, struct buf *out, struct error *err);
 int path_write(const char *path, struct str bytes, mode_t mode, struct error *err);
 /* Writes a temporary file and renames it, so that readers see either the old or the new contents, never a part. */
 int path_replace(const char *path, struct str bytes, mode_t mode, struct error *err);

@@ -36,4 +36,4 @@ struct known_masters {
     char shared[KNOWN_SHARED_MAX][272];
     bool is_joined[KNOWN_SHARED_MAX]; /* The address comes from a "joined" line. */
 };
-int known_masters_load(struct known_masters *out, const char *file, struct error *err);
+MUST_CHECK int known_masters_load(struct known_masters *out, const char *file, struct error *err);

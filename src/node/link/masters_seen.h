@@ -31,5 +31,5 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
                         const struct node_message *welcome, char *why, size_t n);
 
 /* Loads *seen from its file in the node's directory. A missing file means that the node has seen no cluster yet. */
-int masters_seen_load(struct masters_seen *seen, const char *file, struct error *err);
+MUST_CHECK int masters_seen_load(struct masters_seen *seen, const char *file, struct error *err);
 int masters_seen_save(const struct masters_seen *seen, const char *file, struct error *err);

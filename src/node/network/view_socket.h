@@ -17,4 +17,4 @@ void view_socket_close(struct view_socket *s);
 
 /* Fills a new view from the agent's socket, or from the file if the agent is not running. Returns false if it used the
  * file, which may be a few minutes old. The call blocks. */
-bool view_fetch(const char *socket, const char *file, struct view *v);
+MUST_CHECK bool view_fetch(const char *socket, const char *file, struct view *v);

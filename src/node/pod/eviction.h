@@ -36,7 +36,8 @@ struct eviction_limits {
 };
 /* Parses eviction thresholds in the kubelet's syntax, such as "memory.available<100Mi,nodefs.available<10%". A signal
  * that `text` does not mention gets no threshold. If `text` is NULL, the kubelet's defaults apply. */
-int eviction_limits_parse(const char *text, struct eviction_limits *out, struct error *err);
+MUST_CHECK int eviction_limits_parse(const char *text, struct eviction_limits *out,
+                                     struct error *err);
 /* Returns the kubelet's name for the signal, such as "memory.available". */
 const char *eviction_signal_name(enum eviction_signal signal);
 /* Returns the signal's threshold as an amount, for a resource with this capacity. */

@@ -19,6 +19,6 @@ struct manifest {
 };
 /* Parses `text`, which is one Pod in YAML or JSON. Returns E_INVALID, with an error that names the field, if the pod is
  * invalid. A static pod must not refer to objects that only the masters have, such as Secrets and service accounts. */
-int manifest_read(struct str text, const char *node, const char *file, struct manifest *out,
-                  struct error *err);
+MUST_CHECK int manifest_read(struct str text, const char *node, const char *file,
+                             struct manifest *out, struct error *err);
 void manifest_free(struct manifest *m);

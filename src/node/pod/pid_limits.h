@@ -16,7 +16,7 @@ struct pid_policy {
     struct eviction_limits eviction;
 };
 /* Parses --pod-max-pids into the value for pid_policy.pod_max. `text` is NULL if the option is not given. */
-int pid_limits_parse(const char *text, int64_t *pod_max, struct error *err);
+MUST_CHECK int pid_limits_parse(const char *text, int64_t *pod_max, struct error *err);
 
 struct pid_usage {
     int64_t capacity, used; /* The machine's process IDs, and how many of them are in use. */

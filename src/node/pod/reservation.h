@@ -18,8 +18,8 @@ struct reservation {
     int64_t amount[RESERVABLE];
 };
 /* Adds up the two options, which are lists such as "cpu=500m,memory=1Gi". Either may be NULL. */
-int reservation_parse(const char *system_reserved, const char *kube_reserved,
-                      struct reservation *out, struct error *err);
+MUST_CHECK int reservation_parse(const char *system_reserved, const char *kube_reserved,
+                                 struct reservation *out, struct error *err);
 
 struct reservation_result {
     /* The quantity for status.allocatable, or NULL for a resource of which nothing is reserved. */

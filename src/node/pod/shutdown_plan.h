@@ -16,8 +16,8 @@ struct shutdown_periods {
 };
 /* Parses --shutdown-grace-period and --shutdown-grace-period-critical-pods, either of which may be NULL. The total
  * defaults to 30 seconds if `on_by_default` is set and to 0 otherwise, and critical pods get a third of it. */
-int shutdown_periods_parse(const char *total, const char *critical, bool on_by_default,
-                           struct shutdown_periods *out, struct error *err);
+MUST_CHECK int shutdown_periods_parse(const char *total, const char *critical, bool on_by_default,
+                                      struct shutdown_periods *out, struct error *err);
 
 enum shutdown_stage {
     SHUTDOWN_NONE,

@@ -25,8 +25,8 @@ int layout_find(const char *layout, const char *full, struct layout_image *out, 
 int layout_find_in_index(const char *layout, struct mp index, const char *full,
                          struct layout_image *out, struct error *err);
 /* Parses a JSON file in a tar archive, which may be compressed. */
-int layout_read_member(const char *archive, const char *name, int cancel, struct buf *out,
-                       struct error *err);
+MUST_CHECK int layout_read_member(const char *archive, const char *name, int cancel,
+                                  struct buf *out, struct error *err);
 /* Copies the image into the image store of the runtime, which must be containerd. `cancel` works as in struct
  * exec_options. */
 int layout_import(const char *layout, const struct layout_image *image, const char *full,

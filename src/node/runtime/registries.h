@@ -24,7 +24,7 @@ struct registry_route {
 };
 
 /* Parses and checks the text of the file, and appends it to `out` as msgpack. An error never quotes a password. */
-int registries_parse(struct str text, struct buf *out, struct error *err);
+MUST_CHECK int registries_parse(struct str text, struct buf *out, struct error *err);
 /* Finds the servers for a registry such as "docker.io" in a parsed file, which may be MP_END. */
 void registries_route(struct mp file, struct str registry, struct registry_route *out);
 /* Appends containerd's hosts.toml for a route, or nothing if containerd's defaults suffice. It contains no password.

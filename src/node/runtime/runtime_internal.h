@@ -57,8 +57,8 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
  * with mem_free. */
 char *pod_logs_entry(const struct runtime_pod *p);
 /* Fetches the Services from which the pod's environment variables are generated. */
-int pod_environment_read_services(const struct runtime_pod *p, struct pod_environment *v,
-                                  struct error *err);
+MUST_CHECK int pod_environment_read_services(const struct runtime_pod *p, struct pod_environment *v,
+                                             struct error *err);
 /* Sets the pod's addresses. `more` holds any additional addresses, separated by spaces. */
 void pod_environment_addresses(struct pod_environment *v, const char *ip, const char *more);
 void pod_environment_close(struct pod_environment *v);

@@ -61,7 +61,7 @@ void server_access_free(struct node_server *s);
 void server_dispatch(struct node_server *s, struct http_exchange *x);
 
 /* Loads the certificate, or creates one that is valid for the node's addresses. */
-int server_load_certificate(struct node_server *s, struct error *err);
+MUST_CHECK int server_load_certificate(struct node_server *s, struct error *err);
 
 typedef void server_handler(struct node_server *s, struct http_exchange *x,
                             const struct server_path *path);

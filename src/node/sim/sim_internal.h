@@ -156,8 +156,8 @@ struct str sim_usage(struct sim_node *node);
 bool sim_shares_connections(const struct simnodes_options *o);
 /* Reads the ready Nodes from JSON that holds a list of Nodes or a single Node. Returns E_INVALID if it holds anything
  * else. It is defined in sim_like.c. */
-int sim_like_read(struct sim_like *like, struct str json, struct error *err);
-int sim_like_load(struct sim_like *like, const char *path, struct error *err);
+MUST_CHECK int sim_like_read(struct sim_like *like, struct str json, struct error *err);
+MUST_CHECK int sim_like_load(struct sim_like *like, const char *path, struct error *err);
 void sim_like_free(struct sim_like *like);
 void sim_like_put_body(struct mp node, struct buf *out);
 /* Advances the timer wheel, and changes the state of all pods that are due. */

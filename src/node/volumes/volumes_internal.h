@@ -57,8 +57,8 @@ int volume_make_empty(const struct volumes *v, const struct volume *vol, struct 
 int volume_check_host_path(struct mp source, struct error *err);
 int volume_make_claim(const struct volumes *v, const struct volume *vol, struct error *err);
 /* Fetches the PersistentVolume of a claim that the pod already uses, even if the claim is being deleted. */
-int volume_read_bound(const struct volumes *v, const struct volume *vol, struct buf *pv,
-                      struct error *err);
+MUST_CHECK int volume_read_bound(const struct volumes *v, const struct volume *vol, struct buf *pv,
+                                 struct error *err);
 /* Stores what volumes_publish needs to know about the PersistentVolume of a claim. */
 int volume_note_claim(const struct volumes *v, const struct volume *vol, struct mp pv,
                       struct error *err);

@@ -7,7 +7,7 @@
 
 void base64_encode(struct str bytes, struct buf *out);
 /* Appends the decoded bytes to `out`. Returns false, and appends nothing, if the text is not valid Base64. */
-bool base64_decode(struct str text, struct buf *out);
+MUST_CHECK bool base64_decode(struct str text, struct buf *out);
 /* Decodes like base64_decode, but ignores the unused bits of the last digit as Go does, so "YR==" is read as "YQ==".
  * Use it for client data, but not for signatures, which must have only one valid encoding. */
-bool base64_decode_lenient(struct str text, struct buf *out);
+MUST_CHECK bool base64_decode_lenient(struct str text, struct buf *out);

@@ -19,12 +19,12 @@ enum { JSON_BODY_MAX = 3 * 1024 * 1024 };
 /* Parses the JSON text and appends it to `out` as one msgpack value. On failure, it appends nothing and returns
  * E_TOOBIG, or E_INVALID with a message such as "invalid character at byte 17: ...". Any thread may call it, because
  * each thread has its own parser. */
-int json_parse(const char *text, size_t n, struct buf *out, struct error *err);
+MUST_CHECK int json_parse(const char *text, size_t n, struct buf *out, struct error *err);
 /* json_parse_noting parses like json_parse, and also appends the paths of duplicate fields to `repeated`, up to this
  * number of them. Each path is a msgpack string such as "spec.containers[0].name". Long paths are truncated. */
 enum { JSON_REPEATED_MAX = 16 };
-int json_parse_noting(const char *text, size_t n, struct buf *out, struct buf *repeated,
-                      struct error *err);
+MUST_CHECK int json_parse_noting(const char *text, size_t n, struct buf *out, struct buf *repeated,
+                                 struct error *err);
 /* json_write writes a placeholder (MP_HOLE) as the byte JSON_HOLE plus the placeholder's number. These bytes are
  * control characters that never occur in compact JSON. */
 enum { JSON_HOLE = 1, JSON_HOLE_LAST = 31 };

@@ -16,7 +16,7 @@
 
 /* Parses the YAML text and appends it to `out` as one msgpack value. On failure, it appends nothing and returns
  * E_TOOBIG, or E_INVALID with a message that names the line. */
-int yaml_parse(const char *text, size_t n, struct buf *out, struct error *err);
+MUST_CHECK int yaml_parse(const char *text, size_t n, struct buf *out, struct error *err);
 
 struct yaml_source {
     struct str text;
@@ -29,4 +29,5 @@ struct yaml_source {
     /* The size limit for both the text and the resulting document. 0 means the limit for a request body. */
     size_t size_max;
 };
-int yaml_parse_source(const struct yaml_source *source, struct buf *out, struct error *err);
+MUST_CHECK int yaml_parse_source(const struct yaml_source *source, struct buf *out,
+                                 struct error *err);

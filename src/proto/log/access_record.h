@@ -43,4 +43,4 @@ void access_put_description(const struct access_record *a, struct buf *out);
 struct doc *access_record_write(const struct access_record *a);
 /* Parses the body of an Event into *out, whose strings then point into the body. Returns false if the Event is not an
  * access record, or if it comes from an older version that wrote only the message. */
-bool access_record_read(struct mp body, struct access_record *out);
+MUST_CHECK bool access_record_read(struct mp body, struct access_record *out);

@@ -20,7 +20,7 @@ enum audit_words {
 };
 /* Parses a value such as "tokens,refused-writes", "none" or "all" into a bit mask. NULL selects AUDIT_DEFAULT. Returns
  * false if a word is unknown. */
-bool audit_words_parse(const char *text, unsigned *out);
+MUST_CHECK bool audit_words_parse(const char *text, unsigned *out);
 /* Appends the bit mask as a comma-separated list of words. It never writes "all" or "none". */
 void audit_words_put(unsigned words, struct buf *out);
 unsigned audit_word_of(enum access_type type);

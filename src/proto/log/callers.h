@@ -55,5 +55,6 @@ struct caller_table {
     uint32_t count;
 };
 /* Reads an entry's list of callers at the cursor. Returns false if the list is damaged. */
-bool caller_table_read(struct caller_table *table, struct mp_cursor *at, uint64_t first_revision);
+MUST_CHECK bool caller_table_read(struct caller_table *table, struct mp_cursor *at,
+                                  uint64_t first_revision);
 void caller_table_free(struct caller_table *table);

@@ -37,14 +37,14 @@ struct erasure {
     struct mp others;
     struct mp entries; /* The rewritten log entries. Parse each one with erasure_entry_read. */
 };
-bool erasure_read(const struct doc *body, struct erasure *out);
+MUST_CHECK bool erasure_read(const struct doc *body, struct erasure *out);
 
 struct erasure_entry {
     uint64_t index;
     struct digest digest; /* The digest of the log entry's bytes after the erasure. */
     struct mp versions;
 };
-bool erasure_entry_read(struct mp v, struct erasure_entry *out);
+MUST_CHECK bool erasure_entry_read(struct mp v, struct erasure_entry *out);
 
 /* These two functions return a new reference to what remains of a body or a status after it is erased. */
 struct doc *erasure_keep_body(const struct erasure *e, const struct doc *body);

@@ -174,7 +174,7 @@ typedef int entry_event_fn(void *ctx, const struct entry_head *head, const struc
  * the duration of the call. If `fn` returns nonzero, reading stops with that result. Returns E_UNSUPPORTED if a newer
  * version wrote the entry or one of its events. Returns E_CORRUPT if the bytes are not a valid entry; the events before
  * the damage have then been delivered already, so a fold that fails must not continue. */
-int entry_read(struct str bytes, entry_event_fn *fn, void *ctx, struct error *err);
+MUST_CHECK int entry_read(struct str bytes, entry_event_fn *fn, void *ctx, struct error *err);
 /* An entry that is read in two steps, with the same result as entry_read. entry_open validates the entry and its
  * documents, and may run on a different thread than the other calls. `bytes` must stay valid until entry_close. */
 struct opened_entry;

@@ -33,7 +33,7 @@ bool kept_change_open(struct str record, struct kept_change *out);
 int kept_change_find(const struct kept_change *c, entry_wants_fn *wants, entry_event_fn *fn,
                      void *ctx, struct error *err);
 /* Decodes the `before` or `after` of a kept change. Stores a new reference in *out, or NULL if the version is nil. */
-int kept_version_read(struct mp version, struct object **out, struct error *err);
+MUST_CHECK int kept_version_read(struct mp version, struct object **out, struct error *err);
 
 /* Appends the single-event log entry of a kept change, with {} in place of the object's body and status. txn->client is
  * recorded as its caller. */

@@ -36,4 +36,4 @@ struct past_drop {
 };
 
 void past_drop_write(const struct past_drop *d, struct buf *out);
-bool past_drop_read(struct mp value, struct past_drop *out);
+MUST_CHECK bool past_drop_read(struct mp value, struct past_drop *out);

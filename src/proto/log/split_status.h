@@ -28,7 +28,7 @@ struct listed_doc {
     /* The whole document, the pod's own values, or the form, depending on `type`. */
     struct str bytes;
 };
-bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out);
+MUST_CHECK bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out);
 /* Joins a form and a pod's own values, and appends the resulting status. Any input is accepted, so the result is not
  * necessarily a valid document. Returns false if the parts do not match, or if `out` would grow beyond `most` bytes. */
 bool split_status_join(struct str form, struct str own, size_t most, struct buf *out);

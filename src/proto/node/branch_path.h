@@ -37,4 +37,4 @@ uint64_t branch_path_at(const struct branch_path *p, uint64_t generation);
 /* The text form is the origin, the generation and the IDs as decimal numbers with spaces between them. It is empty for
  * a path without an origin. branch_path_parse returns false if the text is malformed. */
 void branch_path_put(const struct branch_path *p, struct buf *text);
-bool branch_path_parse(struct str text, struct branch_path *out);
+MUST_CHECK bool branch_path_parse(struct str text, struct branch_path *out);

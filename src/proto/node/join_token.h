@@ -53,7 +53,7 @@ static inline const char *join_token_role(const struct join_token *t)
     return t->follower ? "follower" : t->master ? "master" : "node";
 }
 /* Parses a join token. The port defaults to 6443. The error message never quotes the text, because it is a secret. */
-int join_token_parse(struct str text, struct join_token *out, struct error *err);
+MUST_CHECK int join_token_parse(struct str text, struct join_token *out, struct error *err);
 
 /* Writes an address that a user has given as HOST, HOST:PORT or an https URL in the form "host:port". Returns false if
  * it is invalid. */

@@ -112,7 +112,8 @@ struct node_message {
 
 void node_message_write(const struct node_message *m, struct buf *out);
 /* Decodes one message. Returns E_INVALID, with the reason in err, if the bytes are not a valid message. */
-int node_message_read(const void *bytes, size_t n, struct node_message *out, struct error *err);
+MUST_CHECK int node_message_read(const void *bytes, size_t n, struct node_message *out,
+                                 struct error *err);
 /* Returns the name of a message type for log output, such as "hello". */
 const char *node_message_name(enum node_message_type type);
 

@@ -30,7 +30,7 @@ struct uid {
 };
 #define UID_TEXT 37
 void uid_text(const struct uid *u, char out[UID_TEXT]);
-bool uid_parse(struct str text, struct uid *out);
+MUST_CHECK bool uid_parse(struct str text, struct uid *out);
 bool uid_equal(const struct uid *a, const struct uid *b);
 
 /* The members of struct ident. They are a macro so that a structure that ends with an ident can also expose them as its
@@ -165,8 +165,9 @@ struct object_reference {
 int object_peek(struct str bytes, struct object_reference *out, struct error *err);
 /* Decodes the output of object_encode. `find` must return a new reference to the document with the given key, or NULL.
  * Returns E_CORRUPT for any damaged input. */
-int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
-                  void *ctx, struct object **out, struct error *err);
+MUST_CHECK int object_decode(struct str bytes,
+                             struct doc *(*find)(void *ctx, const struct digest *), void *ctx,
+                             struct object **out, struct error *err);
 /* Builds a version from the result of object_peek, which is the second half of object_decode. The caller must seal the
  * result, and can use the faster objects_seal for many objects. */
 int object_from_reference(const struct object_reference *r,

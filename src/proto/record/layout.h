@@ -100,7 +100,8 @@ struct record_layout {
  * Returns E_INVALID with a message that names the first member that could not be read, such as "votes is missing" or
  * "votes has the wrong type". A number that is out of range counts as the wrong type. All other members are still read,
  * so a lenient caller can ignore the result. `err` may be NULL. */
-int record_read(const struct record_layout *layout, struct mp value, void *to, struct error *err);
+MUST_CHECK int record_read(const struct record_layout *layout, struct mp value, void *to,
+                           struct error *err);
 
 /* --- for the macros above --- */
 

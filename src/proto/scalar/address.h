@@ -8,7 +8,7 @@
 
 /* Parses an address into `bytes` and returns its family: AF_INET (4 bytes) or AF_INET6 (16 bytes). Returns 0 if the
  * text is not an address. As with inet_pton, a NUL ends the text. */
-int address_parse(struct str text, unsigned char bytes[16]);
+MUST_CHECK int address_parse(struct str text, unsigned char bytes[16]);
 
 /* An IPv4 or IPv6 address. Unused bytes are zero, so that equal addresses compare equal byte for byte. */
 struct ip {
@@ -21,12 +21,12 @@ struct ip_range {
     uint8_t bits;    /* The prefix length in bits. */
 };
 
-bool ip_parse(struct str text, struct ip *out);
+MUST_CHECK bool ip_parse(struct str text, struct ip *out);
 /* Parses a CIDR such as "10.0.0.0/8" and clears the bits after the prefix. Returns false if the text is invalid. */
-bool ip_range_parse(struct str text, struct ip_range *out);
+MUST_CHECK bool ip_range_parse(struct str text, struct ip_range *out);
 /* Parses one CIDR, or an IPv4 and an IPv6 CIDR separated by a comma: "10.0.0.0/8,fd00::/48". Returns false for any
  * other text. */
-bool ip_ranges_parse(struct str text, struct ip_range out[2], unsigned *count);
+MUST_CHECK bool ip_ranges_parse(struct str text, struct ip_range out[2], unsigned *count);
 /* Appends the ranges as comma-separated CIDRs, the form that ip_ranges_parse reads. */
 void ip_ranges_write(const struct ip_range *ranges, unsigned count, struct buf *out);
 /* Returns the range with a prefix length of `bits` that contains the address. */

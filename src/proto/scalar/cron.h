@@ -18,7 +18,7 @@ struct cron {
 };
 
 /* Parses a schedule. If it is invalid, returns E_INVALID with the same message as Kubernetes. */
-int cron_parse(struct str text, struct cron *out, struct error *err);
+MUST_CHECK int cron_parse(struct str text, struct cron *out, struct error *err);
 
 #define CRON_NEVER INT64_MAX
 /* Returns the first Unix time after `after_s` at which the schedule is due. Returns CRON_NEVER if there is none within

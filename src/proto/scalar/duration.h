@@ -5,4 +5,4 @@
 #include "base/str.h"
 
 /* Parses a duration into nanoseconds. If it is invalid, returns E_INVALID with the same message as Go. */
-int duration_parse(struct str text, int64_t *out_ns, struct error *err);
+MUST_CHECK int duration_parse(struct str text, int64_t *out_ns, struct error *err);

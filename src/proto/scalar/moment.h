@@ -28,8 +28,8 @@ enum { MOMENT_ZONE = 64 };
 bool moment_cut_zone(struct str *text, char out[MOMENT_ZONE]);
 /* Parses a length of time, such as "1d12h", into seconds. The units are y, w, d, h, m and s. Returns false if the text
  * is invalid. */
-bool moment_parse_age(struct str text, int64_t *out_s);
+MUST_CHECK bool moment_parse_age(struct str text, int64_t *out_s);
 /* Parses a revision or a point in time. The caller has already removed the time zone with moment_cut_zone and passes it
  * as `zone`, or NULL for UTC. Returns E_INVALID if the text has none of the supported forms. */
-int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, struct moment *out,
-                 struct error *err);
+MUST_CHECK int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms,
+                            struct moment *out, struct error *err);

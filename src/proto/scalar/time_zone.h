@@ -15,10 +15,10 @@ extern int (*time_zone_database)(struct str name, struct buf *out);
 
 /* Loads a zone such as "Europe/Berlin" through time_zone_database. The caller frees it with time_zone_free. Returns
  * E_NOTFOUND if there is no such zone. Any thread may call it. */
-int time_zone_load(struct str name, struct time_zone **out, struct error *err);
+MUST_CHECK int time_zone_load(struct str name, struct time_zone **out, struct error *err);
 void time_zone_free(struct time_zone *z);
 /* Parses the contents of a zone file, without any I/O. Returns E_CORRUPT if the contents are malformed. */
-int time_zone_parse(struct str bytes, struct time_zone **out, struct error *err);
+MUST_CHECK int time_zone_parse(struct str bytes, struct time_zone **out, struct error *err);
 
 /* Returns the number of seconds to add to UTC to get the zone's local time at `unix_s`. */
 int32_t time_zone_offset(const struct time_zone *z, int64_t unix_s);

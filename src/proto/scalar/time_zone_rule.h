@@ -20,5 +20,5 @@ struct zone_rule {
     struct zone_change start, end; /* The start and end of daylight saving time. */
 };
 
-bool zone_rule_parse(struct str text, struct zone_rule *out);
+MUST_CHECK bool zone_rule_parse(struct str text, struct zone_rule *out);
 int32_t zone_rule_offset(const struct zone_rule *r, int64_t unix_s);

@@ -14,7 +14,7 @@ void time_format_ms(int64_t unix_ms, char out[TIME_TEXT]);
 /* Formats the time with six decimal places. */
 void time_format_us(int64_t unix_us, char out[TIME_TEXT]);
 /* Parses any RFC 3339 time, including one with a UTC offset. Returns false if the text is invalid. */
-bool time_parse(struct str text, int64_t *unix_us);
+MUST_CHECK bool time_parse(struct str text, int64_t *unix_us);
 /* Parses an RFC 3339 time into whole Unix seconds. Returns 0 if the text is invalid. */
 int64_t time_parse_s(struct str text);
 /* The text that time_put_age writes for a time in the future. */

@@ -51,7 +51,7 @@ void *roster_configuration_of(const struct member_list *l, size_t *out_n);
 /* These functions detect, decode and encode the membership part of a hello or keyframe offer from a master that uses
  * member lists. */
 bool roster_hello_has_list(struct str bytes);
-int roster_read_hello(struct str bytes, struct member_list *out);
+MUST_CHECK int roster_read_hello(struct str bytes, struct member_list *out);
 void roster_write(const struct quorum *q, struct buf *out);
 /* Adopts the member list in `bytes` if it is newer. Sets *known_as to the master that the sender believes to hold our
  * slot. Terminates the process if this master was removed. Returns E_INVALID if the bytes are damaged. */

@@ -40,7 +40,7 @@ struct hello {
 };
 
 void hello_write(struct buf *out, const struct hello *h);
-int hello_read(struct hello *out, const void *bytes, size_t n, struct error *err);
+MUST_CHECK int hello_read(struct hello *out, const void *bytes, size_t n, struct error *err);
 /* Checks a peer's hello against our own hello and against the ID in the peer's certificate. Returns E_CONFLICT if only
  * the lists of masters differ, and E_DENIED for any other mismatch. */
 int hello_check(const struct hello *own, const struct hello *theirs, uint64_t certified,

@@ -83,4 +83,4 @@ bool member_list_is_step(const struct member_list *l, const struct member_list *
 
 void member_list_write(const struct member_list *l, struct buf *out);
 /* Returns E_INVALID if the bytes are not a valid list. */
-int member_list_read(struct str bytes, struct member_list *out, struct error *err);
+MUST_CHECK int member_list_read(struct str bytes, struct member_list *out, struct error *err);

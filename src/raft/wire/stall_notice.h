@@ -25,4 +25,4 @@ struct stall_notice {
 
 void stall_notice_write(const struct stall_notice *n, struct buf *out);
 /* Returns false if the frame is of another type or is damaged. */
-bool stall_notice_read(struct str frame, struct stall_notice *out);
+MUST_CHECK bool stall_notice_read(struct str frame, struct stall_notice *out);

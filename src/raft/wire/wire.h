@@ -123,7 +123,7 @@ struct wire {
 };
 
 /* Decodes and validates a frame. Returns 0, or E_INVALID with an explanation in `err`. */
-int wire_read(struct str frame, struct wire *out, struct error *err);
+MUST_CHECK int wire_read(struct str frame, struct wire *out, struct error *err);
 /* Copies the entries of a WIRE_APPEND into the form that libraft expects: one array of entries and one batch that holds
  * their bytes. Both are allocated with libraft's allocator. Returns NULL if there are no entries. */
 struct raft_entry *wire_entries(const struct wire *append);
@@ -142,9 +142,10 @@ bool wire_is_member_list(struct str command);
 
 /* Decodes a Raft configuration in libraft's encoding. Use it instead of libraft's decoder, which reads past the end of
  * a short buffer. In a keyframe, the member list follows the configuration if the log contains a member list. */
-int configuration_read(struct str bytes, struct raft_configuration *out, struct error *err);
+MUST_CHECK int configuration_read(struct str bytes, struct raft_configuration *out,
+                                  struct error *err);
 /* Decodes the member list that follows a configuration. Returns E_NOTFOUND if there is none. */
-int configuration_read_list(struct str bytes, struct member_list *out);
+MUST_CHECK int configuration_read_list(struct str bytes, struct member_list *out);
 /* Encodes a configuration into memory from raft_malloc. The padding is zeroed, so that equal configurations have
  * identical bytes. */
 void *configuration_write(const struct raft_configuration *conf, size_t *out_n);

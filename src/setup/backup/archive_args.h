@@ -63,4 +63,4 @@ void archive_access_free(struct archive_access *access);
  * whitespace around each line, so that it does not matter how the file was saved. Other bytes are used as they are. */
 void passphrase_normalize(struct str file, struct buf *out);
 /* Reads and normalizes the passphrase in the file of --passphrase-file, which may be NULL or "-". */
-int passphrase_read(const char *file, struct buf *out, struct error *err);
+MUST_CHECK int passphrase_read(const char *file, struct buf *out, struct error *err);

@@ -20,11 +20,12 @@ struct fetch_args {
          .help = "NAME  scheduled backup to start from (default: the one that covers --at)"},      \
         ARCHIVE_OPTIONS((f).archive)
 
-bool fetch_args_are_given(const struct fetch_args *f);
+MUST_CHECK bool fetch_args_are_given(const struct fetch_args *f);
 /* Sets *out to whether `source` is the location of scheduled backups, rather than one backup directory or a master's
  * data. In the latter case, it is an error if any of the options was given. */
-int fetch_args_detect(const struct fetch_args *f, const char *source, bool *out, struct error *err);
+MUST_CHECK int fetch_args_detect(const struct fetch_args *f, const char *source, bool *out,
+                                 struct error *err);
 /* Writes an ordinary backup to the new directory `to`, and says on standard output which backup it used. The caller
  * frees out->bundles, even on failure. */
-int fetch_args_run(const struct fetch_args *f, const char *source, const char *to,
-                   struct fetch_result *out, struct error *err);
+MUST_CHECK int fetch_args_run(const struct fetch_args *f, const char *source, const char *to,
+                              struct fetch_result *out, struct error *err);

@@ -6,7 +6,8 @@
 
 /* Reads TOKEN@ADDRESS from `word`, or from standard input if that is "-", where the whole `logship VERB` command is
  * accepted too. */
-int join_read_token(const char *word, const char *verb, struct join_token *out, struct error *err);
+MUST_CHECK int join_read_token(const char *word, const char *verb, struct join_token *out,
+                               struct error *err);
 /* Sets j->tls, which the caller frees, finds the machine's address, and checks the machine. Unless only the checks were
  * asked for, it then locks the machine. */
 int join_prepare(struct machine *m, struct joining *j, struct error *err);

@@ -18,8 +18,9 @@ struct local_settings {
 
 /* Reads and validates the file and the options, and adds to *passed and *service_range what masters need for their
  * start. It changes nothing in `dir`. */
-int local_settings_read(struct local_settings *s, const char *dir, struct passed_options *passed,
-                        const char **service_range, struct error *err);
+MUST_CHECK int local_settings_read(struct local_settings *s, const char *dir,
+                                   struct passed_options *passed, const char **service_range,
+                                   struct error *err);
 /* Saves the options for later starts. */
 int local_settings_save(struct local_settings *s, struct cluster_dir *d,
                         const struct passed_options *passed, bool masters_run, struct error *err);
@@ -29,8 +30,8 @@ int local_settings_apply(struct local_settings *s, struct cluster_dir *d, struct
 void local_settings_note_legacy(const struct local_settings *s, const struct cluster_dir *d,
                                 const struct passed_options *passed);
 /* Tells the local cluster to which the kubeconfig belongs, if there is one, that a file has been applied. */
-int local_settings_note_applied(const struct access_options *access,
-                                const struct settings_manifest *f, struct error *err);
+MUST_CHECK int local_settings_note_applied(const struct access_options *access,
+                                           const struct settings_manifest *f, struct error *err);
 /* Replaces the saved options in d->settings with the applied settings that supersede them, for a fork to inherit. The
  * cluster need not run. If the masters' copies of the settings cannot be read, the options stay. */
 void local_settings_into_options(struct cluster_dir *d);

@@ -18,10 +18,12 @@ struct address_change {
 int api_address_check(const struct address_change *change, bool probes, struct error *err);
 /* Makes the change, waits until all running masters have applied it, and prints the setting. A zeroed change only
  * prints it. The session may move to another master, because the change can take its address away. */
-int api_address_change(struct session *s, const struct address_change *change, struct error *err);
+MUST_CHECK int api_address_change(struct session *s, const struct address_change *change,
+                                  struct error *err);
 /* Makes the change in a new cluster, and warns if a load balancer does not lead to the cluster soon afterwards. */
-int api_address_init(struct session *s, const struct address_change *change, struct error *err);
+MUST_CHECK int api_address_init(struct session *s, const struct address_change *change,
+                                struct error *err);
 /* Removes the address of a restored cluster unless it leads to its only master, whose ID is `id`. The original cluster
  * may still be running there, and would accept the restored one's kubeconfig. */
-int api_address_restored(struct session *s, const char *kubeconfig, const char *id,
-                         struct error *err);
+MUST_CHECK int api_address_restored(struct session *s, const char *kubeconfig, const char *id,
+                                    struct error *err);

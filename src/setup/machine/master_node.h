@@ -18,5 +18,5 @@ void master_node_release(const struct machine *m);
  * none. */
 struct str master_node_find_master(struct session *s, struct mp members, const char *machine);
 /* Removes the control-plane label from each Node whose master address belongs to no member other than `removed`. */
-int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
-                              struct error *err);
+MUST_CHECK int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
+                                         struct error *err);

@@ -11,7 +11,7 @@ struct options_file {
     /* The arguments, which this struct owns. "--name=value" is stored as two words. */
     struct option_list words;
 };
-int options_file_parse(struct options_file *f, struct str text, struct error *err);
+MUST_CHECK int options_file_parse(struct options_file *f, struct str text, struct error *err);
 /* Appends the whole file to `text`. Returns E_INVALID if a word is empty or has a character that systemd would not pass
  * on unchanged. */
 int options_file_put(const struct options_file *f, struct buf *text, struct error *err);

@@ -7,11 +7,11 @@ enum { NODE_TOKEN_S = 24 * 3600, MASTER_TOKEN_S = 15 * 60 };
 
 /* Creates a token for a "node", "master" or "follower", and prints `indent`, followed by the complete command for the
  * other machine. `seconds` is the token's lifetime, or 0 if it never expires. */
-int tokens_create(struct session *s, const char *role, uint64_t seconds, const char *indent,
-                  struct error *err);
-int tokens_list(struct session *s, struct error *err);
-int tokens_revoke(struct session *s, const char *id_or_token, struct error *err);
+MUST_CHECK int tokens_create(struct session *s, const char *role, uint64_t seconds,
+                             const char *indent, struct error *err);
+MUST_CHECK int tokens_list(struct session *s, struct error *err);
+MUST_CHECK int tokens_revoke(struct session *s, const char *id_or_token, struct error *err);
 
 /* Sends a request that only masters with --manage-keys serve. Returns E_BUSY if the request is worth retrying. */
-int managed_ask(struct session *s, const struct session_call *call, struct session_answer *out,
-                struct error *err);
+MUST_CHECK int managed_ask(struct session *s, const struct session_call *call,
+                           struct session_answer *out, struct error *err);

@@ -10,7 +10,7 @@ extern struct option_rows setting_option_rows;
 
 /* Checks the parsed options, reads their files, and fills in out->given, out->spelled and out->setting_files. Prints an
  * error and returns false if they are invalid. */
-bool setting_args_read(struct master_options *out);
+MUST_CHECK bool setting_args_read(struct master_options *out);
 /* Checks the options for logins and the audit policy that `value` returns by name, in the same way. */
 bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, const char *name),
                         const void *ctx);

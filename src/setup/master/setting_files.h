@@ -5,4 +5,5 @@
 
 /* Appends the content of the file, in the form that settings_parse takes. The audit webhook's kubeconfig is made
  * self-contained, for which the files that it names are read and its credential plugin is run. */
-int setting_file_read(enum setting which, const char *path, struct buf *out, struct error *err);
+MUST_CHECK int setting_file_read(enum setting which, const char *path, struct buf *out,
+                                 struct error *err);

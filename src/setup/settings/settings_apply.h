@@ -12,5 +12,6 @@ enum settings_consent {
     SETTINGS_NEW_CLUSTER,
 };
 
-int settings_manifest_apply(const struct access_options *access, const struct settings_manifest *f,
-                            enum settings_consent consent, struct error *err);
+MUST_CHECK int settings_manifest_apply(const struct access_options *access,
+                                       const struct settings_manifest *f,
+                                       enum settings_consent consent, struct error *err);

@@ -7,14 +7,14 @@
 #define SETTINGS_AGENT "logship-settings"
 
 /* Returns E_CONFLICT if the stored settings cannot be decrypted. */
-int settings_call_get(struct session *s, struct session_answer *out, struct error *err);
+MUST_CHECK int settings_call_get(struct session *s, struct session_answer *out, struct error *err);
 /* Sends a document to replace that of `revision`, or any if that is negative. `flags` is part of the query.
  * Returns E_CONFLICT for a 409. */
-int settings_call_put(struct session *s, int64_t revision, const char *flags, struct str json,
-                      struct session_answer *out, struct error *err);
+MUST_CHECK int settings_call_put(struct session *s, int64_t revision, const char *flags,
+                                 struct str json, struct session_answer *out, struct error *err);
 /* These two functions read and write the label that holds the legacy behavior. */
-int settings_call_get_legacy(struct session *s, const char **mode, struct error *err);
-int settings_call_set_legacy(struct session *s, const char *mode, struct error *err);
+MUST_CHECK int settings_call_get_legacy(struct session *s, const char **mode, struct error *err);
+MUST_CHECK int settings_call_set_legacy(struct session *s, const char *mode, struct error *err);
 /* Prints one line if the cluster has legacy behavior only because it is the default. The line is mere advice, so this
  * function tries once, and is silent if the cluster does not respond. */
 void settings_call_note_legacy(const struct access_options *access);

@@ -20,14 +20,15 @@ void settings_manifest_free(struct settings_manifest *f);
 uint64_t settings_manifest_keys(const struct settings_manifest *f);
 
 /* Reads and validates a file into an empty `out`. The path "-" means standard input. */
-int settings_manifest_read(const char *path, struct settings_manifest *out, struct error *err);
+MUST_CHECK int settings_manifest_read(const char *path, struct settings_manifest *out,
+                                      struct error *err);
 /* Parses the text of a file. Relative paths in it start at `dir`. If `dir` is NULL, the text may name no files. */
-int settings_manifest_parse(struct str text, const char *dir, struct settings_manifest *out,
-                            struct error *err);
+MUST_CHECK int settings_manifest_parse(struct str text, const char *dir,
+                                       struct settings_manifest *out, struct error *err);
 /* Appends the JSON document for the cluster. Hidden values are taken from `stored`, the cluster's current document. */
 int settings_manifest_put_request(const struct settings_manifest *f, struct mp stored,
                                   struct buf *json, struct error *err);
 
 /* Sets a setting from the value of its option, which may name a file. An empty value means the default. */
-int settings_read_option(struct settings *s, enum setting which, const char *value,
-                         struct error *err);
+MUST_CHECK int settings_read_option(struct settings *s, enum setting which, const char *value,
+                                    struct error *err);

@@ -81,7 +81,8 @@ int block_file_attach(int fd, const char *name, struct block_file **out, struct 
 int block_file_open(const char *path, const char *name, struct block_file **out, struct error *err);
 void block_file_close(struct block_file *f);
 /* Reads only the trailer. Returns E_NOTFOUND if the file is not a block file. */
-int block_summary_read(int fd, const char *name, struct block_summary *out, struct error *err);
+MUST_CHECK int block_summary_read(int fd, const char *name, struct block_summary *out,
+                                  struct error *err);
 /* Returns whether the file is a block file with an intact trailer, and if so fills *out. */
 bool block_summary_of(const char *path, struct block_summary *out);
 /* Reads the prefix, the dictionary and all blocks from the file, and verifies their checksums. */
@@ -100,8 +101,8 @@ void block_release(struct block *b);
 /* Frees all decompressed data that no reader holds. */
 void block_file_drop_cache(struct block_file *f);
 /* For a file whose keys are byte offsets, copies exactly `n` bytes from `offset` on. */
-int block_file_read(struct block_file *f, uint64_t offset, void *bytes, size_t n,
-                    struct error *err);
+MUST_CHECK int block_file_read(struct block_file *f, uint64_t offset, void *bytes, size_t n,
+                               struct error *err);
 
 /* --- block_write.c --- */
 
@@ -130,8 +131,8 @@ void block_writer_free(struct block_writer *w);
 /* --- block_format.c: helpers for both directions --- */
 
 /* Reads exactly `n` bytes. A file that ends before them is damaged. */
-int block_read_exactly(int fd, void *bytes, size_t n, uint64_t offset, const char *name,
-                       struct error *err);
+MUST_CHECK int block_read_exactly(int fd, void *bytes, size_t n, uint64_t offset, const char *name,
+                                  struct error *err);
 /* Computes the checksum of the bytes in [from, to). */
 int block_range_crc(int fd, uint64_t from, uint64_t to, uint32_t *out, const char *name,
                     struct error *err);

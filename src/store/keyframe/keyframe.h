@@ -49,8 +49,8 @@ uint64_t keyframe_disk_bytes(const struct keyframe *k);
 
 /* --- Sending and receiving a keyframe as a file --- */
 int keyframe_file_size(struct keyframe *k, uint64_t *out, struct error *err);
-int keyframe_file_read(struct keyframe *k, uint64_t offset, void *bytes, size_t n, size_t *out_n,
-                       struct error *err);
+MUST_CHECK int keyframe_file_read(struct keyframe *k, uint64_t offset, void *bytes, size_t n,
+                                  size_t *out_n, struct error *err);
 struct keyframe_incoming;
 int keyframe_receive(struct store *s, uint64_t size, struct keyframe_incoming **out,
                      struct error *err);

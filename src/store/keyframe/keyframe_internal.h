@@ -29,11 +29,12 @@ struct keyframe_head {
 
 void keyframe_head_encode(const struct keyframe_meta *meta, uint32_t records_crc, struct buf *out);
 /* Decodes and verifies the meta record. out->configuration points into `bytes`. */
-int keyframe_head_decode(const void *bytes, size_t n, struct keyframe_meta *out,
-                         uint32_t *records_crc);
+MUST_CHECK int keyframe_head_decode(const void *bytes, size_t n, struct keyframe_meta *out,
+                                    uint32_t *records_crc);
 uint32_t keyframe_record_crc(uint64_t number, struct str record);
 
-int keyframe_trailer_read(const char *path, struct keyframe_trailer *out, struct error *err);
+MUST_CHECK int keyframe_trailer_read(const char *path, struct keyframe_trailer *out,
+                                     struct error *err);
 int keyframe_trailer_add(const char *path, const struct keyframe_meta *meta, struct error *err);
 /* Reads the whole file and compares it with the checksum in its trailer. */
 int keyframe_file_check(const char *path, struct error *err);

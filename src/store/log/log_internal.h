@@ -133,13 +133,14 @@ struct batch {
 };
 /* Fills the batch with up to about `bytes` of records, starting at `index`. An error refers to the record after the
  * last one in the batch. */
-int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes, struct error *err);
+MUST_CHECK int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes,
+                          struct error *err);
 void batch_free(struct batch *b);
 enum { BATCH_BYTES = 8 << 20 }; /* This holds enough long records to keep digest_many busy. */
 
 /* --- bounds.c --- */
 /* Reads the bounds from the newest segment. This is how a read-only store follows a growing log. */
-int store_load_bounds(struct store *s, struct error *err);
+MUST_CHECK int store_load_bounds(struct store *s, struct error *err);
 void store_set_bounds(struct store *s, const struct record_base *last);
 
 /* Completes a pending store_reset, including one that a crash interrupted (log.c). */
@@ -181,7 +182,7 @@ enum { CLOCK_STEPS_MAX = 1024 };
 /* Adds each record whose timestamp goes backward to the file `clock-steps` (clock_steps.c). Call it before the records
  * are written. */
 void clock_steps_note(struct store *s, const struct record *records, size_t n);
-int clock_steps_read(struct store *s, uint64_t steps[], size_t max, size_t *count);
+MUST_CHECK int clock_steps_read(struct store *s, uint64_t steps[], size_t max, size_t *count);
 
 /* Opens the file `committed` and loads the committed index from it (committed.c). */
 int committed_open(struct store *s, struct error *err);

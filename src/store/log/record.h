@@ -36,8 +36,8 @@ bool record_fields_equal(const struct record *a, const struct record *b);
 void record_encode(const struct record *r, const struct digest *previous, void *place);
 /* Decodes a record and verifies everything that does not depend on other records. The payload points into `bytes`. On
  * E_CORRUPT, *what is the reason, worded to follow a prefix such as "entry 7: ". */
-int record_decode(const void *bytes, size_t n, uint64_t index, struct record *out,
-                  struct digest *previous, const char **what);
+MUST_CHECK int record_decode(const void *bytes, size_t n, uint64_t index, struct record *out,
+                             struct digest *previous, const char **what);
 /* Returns the hash chain value after this record. For an entry from which documents were erased, that is the value of
  * the original entry, which the payload stores (proto/log/erased_entry.h). */
 struct digest record_chain(const struct digest *previous, const struct record *r);
@@ -54,4 +54,4 @@ struct chain_link {
 void record_chains(struct chain_link *links, size_t n);
 
 void record_base_seal(struct record_base *base);
-int record_base_decode(const void *bytes, size_t n, struct record_base *out);
+MUST_CHECK int record_base_decode(const void *bytes, size_t n, struct record_base *out);

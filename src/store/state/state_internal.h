@@ -14,7 +14,7 @@ int hard_state_create(struct store *s, struct error *err);
 int hard_state_open(struct store *s, struct error *err);
 int hard_state_check(const struct store *s, uint64_t *out_term, store_report_fn *report, void *ctx);
 void hard_state_encode(const struct hard_state_value *v, unsigned char out[HARD_STATE_SIZE]);
-int hard_state_decode(const unsigned char *bytes, struct hard_state_value *out);
+MUST_CHECK int hard_state_decode(const unsigned char *bytes, struct hard_state_value *out);
 
 /* --- stale_disk.c --- */
 /* The size of each of the two copies of the stale-disk evidence in the file `past`. */
@@ -22,7 +22,7 @@ enum { STALE_DISK_SIZE = 512 };
 bool stale_disk_copy_is_intact(const unsigned char *copy);
 
 /* --- identity.c --- */
-int identity_read(const char *dir, struct store_identity *out, struct error *err);
+MUST_CHECK int identity_read(const char *dir, struct store_identity *out, struct error *err);
 /* Durably sets or removes the mark which says that the directory may have compressed files. A directory whose identity
  * cannot be read counts as marked. */
 int identity_set_compressed(struct store *s, bool compressed, struct error *err);

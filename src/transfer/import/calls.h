@@ -5,15 +5,16 @@
 #include "transfer/import/plan.h"
 
 /* All functions return 0 if the server has responded, whatever the HTTP status. */
-int import_get(struct session *s, const char *path, struct session_answer *out, struct error *err);
+MUST_CHECK int import_get(struct session *s, const char *path, struct session_answer *out,
+                          struct error *err);
 /* Reads the target's object with the item's name. */
-int import_get_live(struct session *s, const struct import_item *i, struct session_answer *out,
-                    struct error *err);
+MUST_CHECK int import_get_live(struct session *s, const struct import_item *i,
+                               struct session_answer *out, struct error *err);
 /* Reads a list page by page, and calls `fn` for each object. `selector` is a label selector, or NULL. If a continue
  * token expires, the list starts over, so `fn` may see an object twice. *last is the final response. */
-int import_list(struct session *s, const char *path, const char *selector,
-                void (*fn)(void *ctx, struct mp object), void *ctx, struct session_answer *last,
-                struct error *err);
+MUST_CHECK int import_list(struct session *s, const char *path, const char *selector,
+                           void (*fn)(void *ctx, struct mp object), void *ctx,
+                           struct session_answer *last, struct error *err);
 
 struct import_write {
     const struct import_item *item;
@@ -28,8 +29,8 @@ struct import_write {
 };
 void import_write_free(struct import_write *w);
 #define import_write_auto __attribute__((cleanup(import_write_free)))
-int import_send(struct session *s, struct import_write *w, struct session_answer *out,
-                struct error *err);
+MUST_CHECK int import_send(struct session *s, struct import_write *w, struct session_answer *out,
+                           struct error *err);
 
 /* Returns the server's reason for an error response about `i`, which may be NULL. It contains no value of a Secret. */
 const char *import_rejection(struct import_plan *p, const struct import_item *i,

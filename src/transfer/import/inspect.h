@@ -4,7 +4,7 @@
 #include "transfer/import/calls.h"
 
 /* Refines the action of every item that is to be created, and adds the plan's advice. */
-int import_inspect(struct import_plan *p, struct session *target, struct error *err);
+MUST_CHECK int import_inspect(struct import_plan *p, struct session *target, struct error *err);
 /* Sets the action of an item that exists in the target as `live`. */
-int import_inspect_existing(struct import_plan *p, struct session *target, struct import_item *i,
-                            struct mp live, struct error *err);
+MUST_CHECK int import_inspect_existing(struct import_plan *p, struct session *target,
+                                       struct import_item *i, struct mp live, struct error *err);

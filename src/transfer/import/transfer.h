@@ -9,5 +9,5 @@
 
 /* Updates the action of each item that turns out differently than planned. `wait_ms` limits the wait for the pods of
  * webhooks and aggregated APIs. It fails only if the target stops responding. */
-int import_transfer(struct import_plan *p, struct session *target, uint64_t wait_ms,
-                    struct error *err);
+MUST_CHECK int import_transfer(struct import_plan *p, struct session *target, uint64_t wait_ms,
+                               struct error *err);

@@ -16,8 +16,8 @@ struct restore_from {
 
 /* Determines the restore point, and loads the resource types of that time and of now. If `as_of` is NULL, the restore
  * point is just before the object was deleted, and E_INVALID is returned if it never was. */
-int restore_from_open(struct restore_from *f, struct past_cli *past, const struct past_target *t,
-                      const char *as_of, struct error *err);
+MUST_CHECK int restore_from_open(struct restore_from *f, struct past_cli *past,
+                                 const struct past_target *t, const char *as_of, struct error *err);
 void restore_from_close(struct restore_from *f);
 /* Waits until a pending deletion of the object has finished, because the object cannot be recreated before that. */
 int restore_wait(struct restore_from *f, const struct past_target *t, struct error *err);
@@ -26,5 +26,6 @@ int restore_gather(struct restore_from *f, const struct past_target *t, struct r
                    struct error *err);
 
 /* Fetches one object with GET. Returns E_NOTFOUND if it does not exist. */
-int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,
-                  const char *ns, const char *name, struct session_answer *out, struct error *err);
+MUST_CHECK int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,
+                             const char *ns, const char *name, struct session_answer *out,
+                             struct error *err);

@@ -11,12 +11,12 @@ struct listing {
 };
 
 /* Fetches all pages of the list. `prefix` is "" for the current state, or "/logship/at/MOMENT" for an earlier one. */
-int listing_fetch(struct listing *l, struct past_cli *past, const char *prefix,
-                  const struct api_type *t, const char *ns, struct error *err);
+MUST_CHECK int listing_fetch(struct listing *l, struct past_cli *past, const char *prefix,
+                             const struct api_type *t, const char *ns, struct error *err);
 /* Works like listing_fetch, but calls `fn` for each object instead of keeping it. A NULL `ns` means all namespaces. */
-int listing_each(struct past_cli *past, const char *prefix, const struct api_type *t,
-                 const char *ns, void (*fn)(void *ctx, struct mp object), void *ctx,
-                 struct error *err);
+MUST_CHECK int listing_each(struct past_cli *past, const char *prefix, const struct api_type *t,
+                            const char *ns, void (*fn)(void *ctx, struct mp object), void *ctx,
+                            struct error *err);
 /* Returns MP_END if there is no object with this name. */
 struct mp listing_get(const struct listing *l, struct str name);
 /* Iterates over the objects in no particular order, as in `for (size_t i = 0; listing_next(&l, &i, &object);)`. */

@@ -6,7 +6,7 @@
 
 /* Skips the steps that the user is not permitted to perform. Call it before the preview. If an object was deleted and
  * recreated, and a dry run shows that it cannot be updated to its old state, its step becomes UNDO_REPLACE. */
-int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err);
+MUST_CHECK int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err);
 
 /* Performs each step that has no note yet, and records its outcome. A rejected step is retried at the end, because a
  * quota or policy that blocked it may be gone by then. `tell` is called once for each step. */

@@ -20,7 +20,7 @@ extern const struct ip_range service_range_default; /* The default is 10.96.0.0/
 
 /* Parses the value of --service-cluster-ip-range, which is one range or an IPv4 and an IPv6 range. Returns false if the
  * value is malformed, or if a range is too small or too large (SERVICE_RANGE_LIMITS). */
-bool service_ranges_parse(struct str text, struct ip_range out[2], unsigned *count);
+MUST_CHECK bool service_ranges_parse(struct str text, struct ip_range out[2], unsigned *count);
 #define SERVICE_RANGE_LIMITS "from /12 to /28, for IPv6 from /108 to /124"
 
 /* Returns the number of addresses that Services can use, which excludes the first and the last address of the range. */

@@ -34,8 +34,8 @@ void revisions_forget(struct revisions *r);
 
 /* Reads the owner's revisions into `r`. Returns false if the item yields, or if a command had to be sent first because
  * the owner's template has no revision yet or an old revision needs the highest number after a rollback. */
-bool revisions_read(struct revisions *r, const struct dependents *d, struct work_item *item,
-                    const struct object *owner);
+MUST_CHECK bool revisions_read(struct revisions *r, const struct dependents *d,
+                               struct work_item *item, const struct object *owner);
 
 /* Returns the value of REVISION_LABEL for pods of this revision. */
 struct str revision_label(const struct object *revision);

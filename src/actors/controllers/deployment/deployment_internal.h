@@ -42,8 +42,8 @@ void set_index_init(struct dependents *d, struct reconciler *r);
 void set_index_changed(struct dependents *d, const struct change *change);
 /* Fills `r` with the Deployment and those of its ReplicaSets that can affect the plan or the status. Returns false if
  * the turn ended first. */
-bool set_index_read(struct dependents *d, struct work_item *item, const struct object *deployment,
-                    struct rollout *r);
+MUST_CHECK bool set_index_read(struct dependents *d, struct work_item *item,
+                               const struct object *deployment, struct rollout *r);
 
 /* --- rollout_read.c --- */
 /* Fills `r` from the Deployment, its old ReplicaSets, oldest first, and the current one, which may be NULL. */

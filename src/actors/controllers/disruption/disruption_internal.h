@@ -66,7 +66,7 @@ void budget_reset_controllers(struct budget *b);
 /* Queues the budgets whose pods the changed object controls. */
 void disruption_controller_changed(struct disruption *c, const struct change *change);
 /* Reads the controllers that have changed, as budget_scale requires. Returns false if the item has yielded. */
-bool budget_read_controllers(struct budget *b, struct work_item *item);
+MUST_CHECK bool budget_read_controllers(struct budget *b, struct work_item *item);
 /* Stores in `out` the total number of replicas that the controllers of the budget's pods want. Pods without a
  * controller add nothing. Returns false and fills `why` if the number cannot be determined. */
 bool budget_scale(const struct budget *b, int64_t *out, struct error *why);

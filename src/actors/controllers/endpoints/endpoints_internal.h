@@ -98,7 +98,7 @@ struct service *service_find(struct endpoints_controller *c, const struct object
 /* These functions continue the search for pods, and bring the endpoints of the pass's pods up to date. They return
  * false if the item has yielded. */
 bool service_find_pods(struct service *s, struct work_item *item);
-bool service_read_pods(struct service *s, struct work_item *item);
+MUST_CHECK bool service_read_pods(struct service *s, struct work_item *item);
 /* Frees all endpoints. The next pass computes them again. */
 void service_drop_endpoints(struct service *s);
 

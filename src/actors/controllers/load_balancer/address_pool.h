@@ -15,7 +15,7 @@ struct address_pool {
 
 /* Parses addresses and ranges that are separated by commas or whitespace. A CIDR such as 198.51.100.0/28 contributes
  * all of its addresses. Returns E_INVALID, with a message that names the offending part, if the text is malformed. */
-int address_pool_parse(struct str text, struct address_pool *out, struct error *err);
+MUST_CHECK int address_pool_parse(struct str text, struct address_pool *out, struct error *err);
 void address_pool_free(struct address_pool *p);
 bool address_pool_contains(const struct address_pool *p, struct ip ip);
 

@@ -70,7 +70,7 @@ static inline struct multicluster *multicluster_of(struct reconciler *r)
 /* --- peers.c --- */
 
 /* Brings `id` and `peers` up to date with the world. Returns false if the item has yielded. */
-bool peers_load(struct multicluster *c, struct work_item *item);
+MUST_CHECK bool peers_load(struct multicluster *c, struct work_item *item);
 const struct peer_slices *peer_slices_of(struct peer_cluster *p, const struct export_entry *e);
 void peers_free(struct multicluster *c);
 /* Queues the imports of everything that the peers export into this namespace. */

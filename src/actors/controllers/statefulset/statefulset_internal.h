@@ -79,7 +79,7 @@ void stateful_revision_moved(struct dependents *d, const struct object *owner,
 int64_t stateful_ordinal(const struct object *set, const struct object *pod);
 /* Fills in the remaining fields of `s`, and reads the pods that have changed. The set's revisions must already have
  * been read. Returns false if the item yields. */
-bool stateful_read(struct stateful_set *s);
+MUST_CHECK bool stateful_read(struct stateful_set *s);
 
 /* --- stateful_pod.c --- */
 enum { STATEFUL_NAME = 253 + 12 };

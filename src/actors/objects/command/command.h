@@ -184,10 +184,10 @@ void command_put_delete_options(const struct command *c, struct buf *out);
 /* Encodes a command so that it can be forwarded to the leader. The encoding omits `done`, `data`, and the fields that
  * are used only on the leader. */
 void command_encode(const struct command *c, struct buf *out);
-int command_decode(struct str bytes, struct command **out, struct error *err);
+MUST_CHECK int command_decode(struct str bytes, struct command **out, struct error *err);
 /* Encodes a result for the master that forwarded the command. The object is omitted. */
 void result_encode(const struct result *r, struct buf *out);
 /* Decodes the output of result_encode. The caller owns out->notes. */
-int result_decode(struct str bytes, struct result *out, struct error *err);
+MUST_CHECK int result_decode(struct str bytes, struct result *out, struct error *err);
 void result_refuse(struct result *r, int http, const char *reason, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

@@ -23,5 +23,5 @@ struct entry_summary {
 
 /* Summarizes a log entry, whose bytes must stay valid until the result is freed. Returns the same errors as entry_read,
  * but does not validate the documents. */
-int entry_summary_read(struct entry_summary **out, struct str entry, struct error *err);
+MUST_CHECK int entry_summary_read(struct entry_summary **out, struct str entry, struct error *err);
 void entry_summary_free(struct entry_summary *s);

@@ -17,7 +17,7 @@ int image_gather(struct image_source *s, struct error *err);
 struct image_piece;
 /* Decodes the records that image_gather has collected. The result points into `bytes`, which must outlive it. Any
  * thread may call this function. */
-int image_piece_read(struct image_piece **out, struct str bytes, struct error *err);
+MUST_CHECK int image_piece_read(struct image_piece **out, struct str bytes, struct error *err);
 void image_piece_free(struct image_piece *p);
 
 /* world_restore_pieces works like world_restore, but calls this function to get the decoded pieces in order. It frees

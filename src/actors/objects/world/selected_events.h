@@ -18,6 +18,6 @@ struct selected_events {
 typedef bool event_filter_fn(const void *ctx, uint64_t revision);
 /* Decodes the events for which `chosen` returns true. The entry's bytes must stay valid until the result is freed.
  * Returns the same errors as entry_find. */
-int selected_events_read(struct selected_events **out, struct str entry, event_filter_fn *chosen,
-                         const void *ctx, struct error *err);
+MUST_CHECK int selected_events_read(struct selected_events **out, struct str entry,
+                                    event_filter_fn *chosen, const void *ctx, struct error *err);
 void selected_events_free(struct selected_events *p);

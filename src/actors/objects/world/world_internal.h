@@ -108,4 +108,4 @@ void requests_free(struct requests *r);
 void requests_add(struct requests *r, const struct request_id *id, uint64_t revision);
 uint64_t requests_find(const struct requests *r, const struct request_id *id);
 void requests_encode(const struct requests *r, struct buf *out);
-int requests_decode(struct requests *r, struct mp v, struct error *err);
+MUST_CHECK int requests_decode(struct requests *r, struct mp v, struct error *err);

@@ -40,8 +40,8 @@ struct volume_source {
 
 /* Determines where the claim can get a volume. Returns false if any node will do. If it returns true, the caller frees
  * *out with delayed_claim_free. */
-bool delayed_claim_read(const struct volume_source *from, const struct object *claim,
-                        struct delayed_claim *out);
+MUST_CHECK bool delayed_claim_read(const struct volume_source *from, const struct object *claim,
+                                   struct delayed_claim *out);
 void delayed_claim_free(struct delayed_claim *c);
 /* Returns whether the node can get a volume for each of the claims. `taken` is scratch space for `count` volumes. */
 bool delayed_claims_allow(const struct delayed_claim *claims, uint32_t count,

@@ -33,7 +33,8 @@ const struct kind *account_bound_kind(struct str api_version, struct str kind);
 void account_claims_write(const struct account_claims *c, struct buf *out);
 /* Decodes the claims into `memory`, which the slices in `out` then point into. Returns false if the JSON does not hold
  * the claims of a service account. */
-bool account_claims_read(struct str json, struct buf *memory, struct account_claims *out);
+MUST_CHECK bool account_claims_read(struct str json, struct buf *memory,
+                                    struct account_claims *out);
 /* Appends an array of the `wanted` audiences that the token is valid for, and returns their number. An empty `wanted`
  * list means this API server, which is also the audience of every legacy token. */
 uint32_t account_claims_audiences(const struct account_claims *c, struct mp wanted,

@@ -15,8 +15,8 @@ struct tls_peer;
 
 /* Loads the tokens file, whose lines have the format in token_line.h. The uid and groups are optional. If `tokens_file`
  * is NULL, there are no static tokens. */
-int auth_load(struct auth **out, const char *tokens_file, struct error *err);
-int auth_parse(struct auth **out, struct str csv, struct error *err);
+MUST_CHECK int auth_load(struct auth **out, const char *tokens_file, struct error *err);
+MUST_CHECK int auth_parse(struct auth **out, struct str csv, struct error *err);
 void auth_free(struct auth *a);
 
 /* Returns whether the client is identified by its certificate. As in Kubernetes, a valid certificate takes precedence

@@ -16,7 +16,7 @@ struct node_claims {
 void node_claims_write(const struct node_claims *c, struct buf *out);
 /* Decodes the claims into `memory`, which the slices in `out` then point into. Returns false if the JSON does not hold
  * the claims of a node. */
-bool node_claims_read(struct str json, struct buf *memory, struct node_claims *out);
+MUST_CHECK bool node_claims_read(struct str json, struct buf *memory, struct node_claims *out);
 /* Returns whether the claims are valid in this state at this time. They are invalid if the Node does not exist, or was
  * recreated after the token was issued. */
 bool node_claims_are_valid(const struct node_claims *c, struct world *w, int64_t now_s);

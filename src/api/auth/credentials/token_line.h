@@ -17,6 +17,6 @@ struct token_line {
 
 /* Parses the line and sets *names to whether it defines a user. An empty line, a comment or a header does not, and is
  * no error. Returns E_INVALID with a message that includes the line number if the line is malformed. */
-int token_line_read(struct str line, unsigned number, struct token_line *out, bool *names,
-                    struct error *err);
+MUST_CHECK int token_line_read(struct str line, unsigned number, struct token_line *out,
+                               bool *names, struct error *err);
 void token_line_free(struct token_line *l);

@@ -52,8 +52,8 @@ struct authentication_config {
 
 /* Parses, validates and compiles the YAML or JSON text. Returns E_INVALID with a message that names the first wrong
  * field. The result has one reference. */
-int authentication_config_parse(struct str text, struct authentication_config **out,
-                                struct error *err);
+MUST_CHECK int authentication_config_parse(struct str text, struct authentication_config **out,
+                                           struct error *err);
 /* Both functions accept NULL. */
 struct authentication_config *authentication_config_ref(struct authentication_config *c);
 void authentication_config_unref(struct authentication_config *c);

@@ -8,5 +8,5 @@
 
 /* Runs the command at `moment`, a map with the keys "revision" and "time", and stores its exit code. Returns an error
  * if the command could not be started or was killed by a signal. */
-int bisect_run_command(struct past_cli *p, char *const *argv, struct mp moment, int *exit_code,
-                       struct error *err);
+MUST_CHECK int bisect_run_command(struct past_cli *p, char *const *argv, struct mp moment,
+                                  int *exit_code, struct error *err);

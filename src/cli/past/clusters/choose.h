@@ -8,4 +8,4 @@ enum { SITES_MAX = 100 };
 
 /* Adds the sites of p->clusters, a comma-separated list. An entry is a context, a pattern such as "prod-*", "all", or
  * NAME=FILE for the current context of another kubeconfig. */
-int sites_choose(const struct past_cli *p, struct site_list *out, struct error *err);
+MUST_CHECK int sites_choose(const struct past_cli *p, struct site_list *out, struct error *err);

@@ -35,4 +35,4 @@ int clusters_watch(const struct clusters_query *q, struct error *err);
 /* These two functions are for a subcommand that combines the results itself. The first checks the options and chooses
  * the sites. The second prints the messages and notes of the sites, and returns sites_exit_status. */
 int clusters_open(const struct clusters_query *q, struct site_list *out, struct error *err);
-int clusters_report(const struct past_cli *p, struct site_list *l, struct error *err);
+MUST_CHECK int clusters_report(const struct past_cli *p, struct site_list *l, struct error *err);

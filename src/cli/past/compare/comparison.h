@@ -5,5 +5,5 @@
 
 /* Returns an error, 1 if there are differences, SITES_EXIT_INCOMPLETE if there are none in what could be compared, and
  * otherwise 0. `as_of` is NULL for the current state. */
-int comparison_run(struct past_cli *p, const struct past_target *t, const char *as_of,
-                   struct error *err);
+MUST_CHECK int comparison_run(struct past_cli *p, const struct past_target *t, const char *as_of,
+                              struct error *err);

@@ -12,7 +12,7 @@ struct notice_receiver {
 };
 
 /* Parses the URL, and turns a user and password in it into an Authorization header. It does no I/O. */
-int receiver_parse(struct str url, struct notice_receiver *out, struct error *err);
+MUST_CHECK int receiver_parse(struct str url, struct notice_receiver *out, struct error *err);
 /* Loads the CAs that an https receiver is verified against. If `ca_file` is NULL, they are the system's CAs. */
 int receiver_trust(struct notice_receiver *r, const char *ca_file, struct error *err);
 /* POSTs the JSON text. Returns E_INVALID if the receiver rejects this particular message, so that a retry is useless,

@@ -14,7 +14,7 @@ struct incident_state {
 
 /* Encodes the state as JSON, and decodes it. These two functions do no I/O. */
 void incident_state_encode(const struct incident_state *s, struct buf *json);
-int incident_state_decode(struct incident_state *s, struct str json, struct error *err);
+MUST_CHECK int incident_state_decode(struct incident_state *s, struct str json, struct error *err);
 
 /* Returns the default state file for the watch that `identity` describes, and creates its directory. Returns NULL if
  * the environment names no directory. The caller frees the result with mem_free. */

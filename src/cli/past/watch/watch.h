@@ -47,5 +47,5 @@ int incident_watch_check_options(const struct incident_watch_options *o, bool ha
                                  const char *output, struct error *err);
 /* Repeats the query `target` until SIGINT or SIGTERM. `ns` is its namespace, or NULL for all. Returns an error only if
  * the watch cannot start or stdout is closed. */
-int incident_watch_run(struct past_cli *p, const char *ns, const char *target,
-                       const struct incident_watch_options *o, struct error *err);
+MUST_CHECK int incident_watch_run(struct past_cli *p, const char *ns, const char *target,
+                                  const struct incident_watch_options *o, struct error *err);

@@ -9,9 +9,9 @@ struct page_states;
 
 /* Reads the events that are needed for `events`, which lists the changes in revision order and must outlive the result.
  * Set `all` if their objects have no other changes between the first and the last of them. */
-int page_states_read(struct page_states **out, struct past_log *log,
-                     const struct past_event *const *events, size_t count, bool all,
-                     struct error *err);
+MUST_CHECK int page_states_read(struct page_states **out, struct past_log *log,
+                                const struct past_event *const *events, size_t count, bool all,
+                                struct error *err);
 /* Sets *before and *after to new references to the object before and after the next change in the list, or to NULL
  * where it does not exist. The generation, and for an object that is not being deleted also the node and the deletion
  * time, are only accurate enough to show what changed, and may be missing. */

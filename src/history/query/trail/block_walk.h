@@ -19,6 +19,6 @@ static inline bool block_walk_is_done(const struct block_walk *w)
     return w->since > w->until;
 }
 /* Appends the events of the next block that `wants` accepts, in revision order. */
-int block_walk_read(struct block_walk *w, entry_wants_fn *wants, void *ctx, struct past_events *out,
-                    struct error *err);
+MUST_CHECK int block_walk_read(struct block_walk *w, entry_wants_fn *wants, void *ctx,
+                               struct past_events *out, struct error *err);
 void block_walk_free(struct block_walk *w);

@@ -8,4 +8,5 @@ const char *undo_obstacle(const struct txn *txn, const struct event *e);
 
 /* Appends the named changes to `out`, ordered by revision. A revision that only completes a deletion stands for the
  * request that began it. Returns an error that gives the reason if a revision is not a change that can be reverted. */
-int undo_read_chosen(struct past_question *q, struct past_log *log, struct past_events *out);
+MUST_CHECK int undo_read_chosen(struct past_question *q, struct past_log *log,
+                                struct past_events *out);

@@ -69,4 +69,4 @@ void capsule_each_object(struct world *w, void (*fn)(void *ctx, const struct obj
 void capsule_write(const struct capsule *c, struct buf *out);
 /* Parses a capsule file. Returns E_INVALID if it is not a capsule, E_CORRUPT if it is damaged, and E_UNSUPPORTED if a
  * newer version wrote it. */
-int capsule_read(struct str file, struct capsule **out, struct error *err);
+MUST_CHECK int capsule_read(struct str file, struct capsule **out, struct error *err);

@@ -15,7 +15,8 @@ struct pod_device_owner {
 };
 /* Reads the owner of the device `name` for the node whose directory is `node`. Returns false if there is no such
  * device. */
-bool pod_device_owner_read(const char *node, const char *name, struct pod_device_owner *out);
+MUST_CHECK bool pod_device_owner_read(const char *node, const char *name,
+                                      struct pod_device_owner *out);
 /* Returns whether the agent or any pod of the device's owner is still running. */
 bool pod_device_is_used(const char *name, const struct pod_device_owner *owner,
                         const struct ip_range *pods, unsigned count);

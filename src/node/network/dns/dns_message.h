@@ -74,7 +74,7 @@ struct dns_question {
 };
 /* Parses a query. Returns 0 on success, or -1 if the message must be ignored. Any other result is the dns_code to send
  * to the client, and out->id is set for that response. */
-int dns_question_read(struct str message, struct dns_question *out);
+MUST_CHECK int dns_question_read(struct str message, struct dns_question *out);
 
 struct dns_record {
     struct dns_name name;
@@ -92,7 +92,7 @@ bool dns_record_data(struct str message, const struct dns_record *r, struct buf 
 /* Returns how many seconds a negative response with this SOA record may be cached (RFC 2308). */
 uint32_t dns_soa_negative_ttl(struct str message, const struct dns_record *soa);
 /* Reads the name at *at and advances *at past it. Returns false if the name is damaged. */
-bool dns_name_read(struct str message, size_t *at, struct dns_name *out);
+MUST_CHECK bool dns_name_read(struct str message, size_t *at, struct dns_name *out);
 static inline unsigned dns_u16(struct str message, size_t at)
 {
     return (unsigned)(unsigned char)message.p[at] << 8 | (unsigned char)message.p[at + 1];

@@ -80,8 +80,8 @@ int nft_remove_tables(struct nft *n, const char *prefix, struct error *err);
  * the struct nft. nft_read returns E_BUSY if the set changed during the read, in which case some elements may have been
  * missed. */
 typedef void nft_each_fn(void *arg, const struct nft_element *e);
-int nft_read(struct nft *n, const char *table, const char *set, nft_each_fn *each, void *arg,
-             struct error *err);
+MUST_CHECK int nft_read(struct nft *n, const char *table, const char *set, nft_each_fn *each,
+                        void *arg, struct error *err);
 
 /* Runs `nft -f` on the text, which is applied atomically. The call blocks for about 30 ms. */
 int nft_run(const struct buf *text, struct error *err);

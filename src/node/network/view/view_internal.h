@@ -28,10 +28,10 @@ struct view_entry *view_entry_find(struct view *v, enum network_type type, struc
 
 /* The view_parse_* functions (view_parse.c) free the entry's previous contents and fill it from the body of a record.
  * If the body is damaged, they return false and leave the entry empty. */
-bool view_parse_node(struct view_node *n, struct mp body);
-bool view_parse_service(struct view_service *s, struct mp body);
-bool view_parse_slice(struct view_slice *s, struct mp body, struct str *service);
-bool view_parse_pod(struct view *v, struct view_pod *p, struct mp body);
+MUST_CHECK bool view_parse_node(struct view_node *n, struct mp body);
+MUST_CHECK bool view_parse_service(struct view_service *s, struct mp body);
+MUST_CHECK bool view_parse_slice(struct view_slice *s, struct mp body, struct str *service);
+MUST_CHECK bool view_parse_pod(struct view *v, struct view_pod *p, struct mp body);
 /* Frees the Service's contents and clears `exists`. */
 void view_service_clear(struct view_service *s);
 void view_slice_clear(struct view_slice *s);
