@@ -14,6 +14,49 @@
 #define MASTER_KUBECONFIG "/etc/logship/admin.conf"
 #define POD_ACCOUNT       "/var/run/secrets/kubernetes.io/serviceaccount/"
 
+void access_append_options(struct access_options *a, struct buf *rows)
+{
+    const struct option_row own[] = {
+        {.name = "kubeconfig",
+         OPTION_IN(a->kubeconfig),
+         .help = "FILE  path to the kubeconfig file (default: $KUBECONFIG, then ~/.kube/config)"},
+        {.name = "context", OPTION_IN(a->context), .help = "NAME  kubeconfig context to use"},
+        {.name = "cluster", OPTION_IN(a->cluster), .help = "NAME  kubeconfig cluster to use"},
+        {.name = "user", OPTION_IN(a->user), .help = "NAME  kubeconfig user to use"},
+        {.name = "server",
+         .letter = 's',
+         OPTION_IN(a->server),
+         .help = "URL  use only this master, such as https://192.0.2.1:6443"},
+        {.name = "token",
+         OPTION_IN(a->token),
+         .help = "TOKEN  bearer token to use instead of the kubeconfig user's"},
+        {.name = "certificate-authority",
+         .aliases = "ca",
+         OPTION_IN(a->ca),
+         .help = "FILE  CA certificate for verifying the master's certificate"},
+        {.name = "client-certificate",
+         .aliases = "cert",
+         OPTION_IN(a->cert),
+         .help = "FILE  client certificate to use instead of the kubeconfig user's"},
+        {.name = "client-key",
+         .aliases = "key",
+         OPTION_IN(a->key),
+         .help = "FILE  private key of the client certificate"},
+        {.name = "tls-server-name",
+         OPTION_IN(a->tls_server_name),
+         .help =
+             "NAME  name to expect in the master's certificate (default: the host of --server)"},
+        {.name = "insecure-skip-tls-verify",
+         OPTION_IN(a->insecure),
+         .help = "do not verify the master's certificate"},
+        {.name = "as", OPTION_IN(a->as), .help = "USER  user to impersonate"},
+        {.name = "as-group",
+         OPTION_IN(a->as_groups),
+         .help = "GROUP  group to impersonate, together with --as; may be repeated"},
+    };
+    options_append((struct option_rows){own, COUNT_OF(own)}, rows);
+}
+
 static int add_file(struct kubeconfig *files, const char *path, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -47,7 +90,7 @@ int access_use_local_cluster(struct access_options *o, const char *dir, struct e
 {
     if (!dir) return 0;
     if (o->kubeconfig)
-        return error_set(err, E_INVALID, "--dir and --kubeconfig exclude each other");
+        return error_set(err, E_INVALID, "--dir and --kubeconfig cannot be used together");
     mem_auto char *path = mem_printf("%s/kubeconfig", dir);
     o->kubeconfig = istr_of(path);
     if (files_exists(path)) return 0;
@@ -68,13 +111,13 @@ int access_add_files(const struct access_options *o, struct kubeconfig *files, u
     return add_listed(files, on_master ? MASTER_KUBECONFIG : path, count, err);
 }
 
-/* Fills *out from the service account of the pod in which this process runs. Returns false if there is none. */
-static bool find_pod_account(struct kube_access *out)
+/* Fills *out from the service account of the pod in which this process runs, if there is one. */
+static void use_pod_account(struct kube_access *out)
 {
     static char server[300], ns[256];
     const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
     size_t n = 0;
-    if (!host || !port || !files_exists(POD_ACCOUNT "token")) return false;
+    if (!host || !port || !files_exists(POD_ACCOUNT "token")) return;
     snprintf(server, sizeof server, strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host,
              port);
     if (files_read(POD_ACCOUNT "namespace", ns, sizeof ns - 1, &n, NULL) == 0) ns[n] = '\0';
@@ -82,7 +125,6 @@ static bool find_pod_account(struct kube_access *out)
                                 .ns = ns[0] ? ns : NULL,
                                 .token.file = POD_ACCOUNT "token",
                                 .ca.file = POD_ACCOUNT "ca.crt"};
-    return true;
 }
 
 /* Returns whether --server is a plain HTTP URL, such as that of 'kubectl proxy'. */
@@ -134,18 +176,22 @@ int access_find(const struct access_options *o, struct kubeconfig *files, struct
     int rc = access_add_files(o, files, &count, err);
     if (!rc) rc = kubeconfig_choose(files, &choice, out, err);
     if (rc && !(is_plain(o) && !o->kubeconfig && !o->context && !o->cluster)) return rc;
-    if (!count && !o->server && find_pod_account(out)) return 0;
+    if (!count && !o->server) use_pod_account(out);
     apply_options(o, out);
+    if (o->as_groups.count && !out->as)
+        return error_set(err, E_INVALID, "--as-group requires --as USER");
+    if (o->as_groups.count)
+        out->as_groups = kubeconfig_keep_list(files, o->as_groups.items, o->as_groups.count);
     if (out->server) return 0;
     mem_auto char *usual = default_path();
     if (!count)
         return error_set(err, E_NOTFOUND,
-                         "there is no kubeconfig: set KUBECONFIG, give --kubeconfig FILE, or copy "
-                         "the cluster's to %s",
+                         "there is no kubeconfig: set KUBECONFIG, use --kubeconfig FILE, or copy "
+                         "the cluster's kubeconfig to %s",
                          usual);
     return error_set(err, E_NOTFOUND,
-                     "the kubeconfig names no cluster to ask: choose one with --context NAME or "
-                     "'kubectl config use-context NAME', or give --server URL");
+                     "the kubeconfig has no current context: choose one with --context NAME or "
+                     "'kubectl config use-context NAME', or use --server URL");
 }
 
 static bool is_same_text(const struct kube_text *a, const struct kube_text *b)

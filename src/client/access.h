@@ -6,18 +6,25 @@
 #include "client/kubeconfig.h"
 #include "terminal/options.h"
 
+/* How HTTPS_PROXY applies. The kubeconfig's proxy-url always takes precedence. */
+enum access_proxy {
+    ACCESS_PROXY_PREFERRED, /* The session connects directly if the proxy fails. */
+    ACCESS_PROXY_REQUIRED, /* The cluster may be outside the local network, so a failure of the proxy is an error. */
+    ACCESS_PROXY_IGNORED, /* The server is on this machine. */
+};
+
 /* The command-line options that select a cluster and a user. An option that was not given is NULL. */
 struct access_options {
     const char *kubeconfig, *context, *cluster, *server, *token, *ca, *cert, *key, *tls_server_name,
         *as, *user;
     struct option_list as_groups;
     bool insecure;
-    /* The session connects through the kubeconfig's proxy-url, or else through HTTPS_PROXY. A command sets this if its
-     * cluster may be outside the local network. */
-    bool uses_proxies;
+    enum access_proxy proxy;
 };
 
-/* The option table rows for OPTIONS_PARSE. `a` is the struct access_options that receives the values. */
+/* Appends the rows of these options with options_append. */
+void access_append_options(struct access_options *a, struct buf *rows);
+/* OBSOLETE */
 #define ACCESS_OPTIONS(a)                                                                          \
     {.name = "kubeconfig",                                                                         \
      OPTION_IN((a).kubeconfig),                                                                    \

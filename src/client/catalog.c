@@ -94,25 +94,17 @@ void catalog_free(struct catalog *c)
     *c = (struct catalog){0};
 }
 
-static int get(struct session *s, const char *path, struct session_answer *out, struct error *err)
-{
-    const struct session_call call = {.method = "GET", .path = path};
-    int rc = session_request(s, &call, out, err);
-    if (rc || out->status == 200) return rc;
-    return session_refusal(s, out, NULL, err);
-}
-
 int catalog_load(struct catalog *c, struct session *s, const char *prefix, struct error *err)
 {
     session_answer_auto struct session_answer groups = {0}, types = {0};
     buf_auto struct buf path = BUF_INIT;
     buf_printf(&path, "%s/api/v1", prefix);
-    int rc = get(s, path.data, &types, err);
+    int rc = session_fetch(s, SESSION_CALL(.path = path.data), &types, err);
     if (rc) return rc;
     catalog_add(c, mp_read_buf(&types.packed));
     buf_clear(&path);
     buf_printf(&path, "%s/apis", prefix);
-    rc = get(s, path.data, &groups, err);
+    rc = session_fetch(s, SESSION_CALL(.path = path.data), &groups, err);
     struct mp list = mp_get(mp_read_buf(&groups.packed), "groups");
     for (struct mp_iter group = mp_items(list); !rc && mp_iter_next(&group);)
         for (struct mp_iter it = mp_items(mp_get(group.value, "versions"));
@@ -120,7 +112,7 @@ int catalog_load(struct catalog *c, struct session *s, const char *prefix, struc
             struct str version = mp_str(mp_get(it.value, "groupVersion"));
             buf_clear(&path);
             buf_printf(&path, "%s/apis/%.*s", prefix, STR_ARGS(version));
-            rc = get(s, path.data, &types, err);
+            rc = session_fetch(s, SESSION_CALL(.path = path.data), &types, err);
             if (!rc) catalog_add(c, mp_read_buf(&types.packed));
             if (!c->unavailable || types.status < 500) continue;
             buf_printf(c->unavailable, "%.*s\n", STR_ARGS(mp_str(mp_get(group.value, "name"))));

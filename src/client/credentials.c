@@ -195,3 +195,15 @@ void credentials_free(struct credentials *c)
     tls_config_free(c->tls);
     buf_free(&c->headers);
 }
+
+bool credentials_have_logship_ca(const struct kube_access *access)
+{
+    buf_auto struct buf storage = BUF_INIT;
+    struct tls_peer ca = {0};
+    struct str pem;
+    bool is_own = !read_text(&access->ca, &storage, &pem, NULL) && pem.n &&
+                  !tls_peer_of_pem(pem, &ca, NULL) &&
+                  str_starts(str_of(ca.common_name), "logship-ca");
+    tls_peer_clear(&ca);
+    return is_own;
+}

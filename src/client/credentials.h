@@ -25,6 +25,8 @@ struct credentials {
 MUST_CHECK int credentials_load(const struct kube_access *access, bool secure,
                                 struct credentials *out, struct error *err);
 void credentials_free(struct credentials *c);
+/* Returns whether Logship generated the CA, which then belongs to exactly one cluster. */
+bool credentials_have_logship_ca(const struct kube_access *access);
 
 /* The credentials in the ExecCredential that an exec plugin has printed. exec_answer_parse stores the parsed document
  * in `packed`, into which these strings point. It does no I/O. */

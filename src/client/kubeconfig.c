@@ -226,3 +226,11 @@ const char *kubeconfig_context(struct kubeconfig *k, size_t i)
         }
     return NULL;
 }
+
+struct mp kubeconfig_keep_list(struct kubeconfig *k, const char *const *items, size_t count)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    mp_put_array(&packed, (uint32_t)count);
+    for (size_t i = 0; i < count; i++) mp_put_str(&packed, str_of(items[i]));
+    return mp_read(arena_text(k->texts, buf_str(&packed)), packed.len);
+}

@@ -54,3 +54,5 @@ int kubeconfig_choose(struct kubeconfig *k, const struct kube_choice *choice,
                       struct kube_access *out, struct error *err);
 /* Returns the name of the i-th context across all files, or NULL if there are no more. */
 const char *kubeconfig_context(struct kubeconfig *k, size_t i);
+/* Returns the strings as an array that lives as long as `k`. */
+struct mp kubeconfig_keep_list(struct kubeconfig *k, const char *const *items, size_t count);

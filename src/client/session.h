@@ -1,29 +1,45 @@
-/* A synchronous API client for command-line tools. It sends one request at a time over a single connection. */
+/* The API client of all commands. A session sends one request at a time and waits for the response. It applies the
+ * kubeconfig's credentials, impersonation and proxy, renews expired credentials, fails over to the other masters of the
+ * kubeconfig, and retries as retry.h decides. A response that cannot be read is always an error. */
 #pragma once
 
 #include "client/access.h"
 #include "net/http_client/server_url.h"
 
 struct session;
+struct tls_config;
 
 /* Opens a session with the cluster that the options select. `agent` is the program name for the User-Agent header, such
  * as "kubectl-past". */
 MUST_CHECK int session_open(const struct access_options *o, const char *agent, struct session **out,
                             struct error *err);
+/* Opens a session with the one server at "host:port", without a kubeconfig or a proxy. `tls` must outlive the session,
+ * and is NULL for plain HTTP. */
+MUST_CHECK int session_open_at(const char *address, struct tls_config *tls, const char *agent,
+                               struct session **out, struct error *err);
 void session_close(struct session *s); /* `s` may be NULL. */
-/* Returns whether the kubeconfig names other masters of the cluster, and the options do not insist on one. */
+static inline void session_release(struct session **s)
+{
+    session_close(*s);
+}
+#define session_auto __attribute__((cleanup(session_release)))
+
+/* Returns the number of masters that the session can use. It is 1 with --server. */
+size_t session_master_count(const struct session *s);
+/* Sends later requests to the next master, as the same user. Only a caller that compares masters needs this. */
+void session_next_master(struct session *s);
+/* OBSOLETE: these three go when their last caller has gone. */
 bool session_has_other_masters(struct session *s);
-/* Switches to the next master, if there are others, and loads the credentials again, because tokens expire. The cluster
- * and the user stay the same even if the kubeconfig has changed. On failure, the session is unchanged and stays usable,
- * and the next call tries the master after that one. */
 MUST_CHECK int session_reconnect(struct session *s, struct error *err);
-/* Loads the credentials again, which runs the exec plugin, and stays with the same server. */
+/* Loads the credentials again, which runs the exec plugin. It changes nothing on failure. */
 MUST_CHECK int session_renew_credentials(struct session *s, struct error *err);
-/* Returns the server's URL, such as https://host:port. */
+/* Returns the URL of the server in use, such as https://host:port. */
 const char *session_server(const struct session *s);
+/* Returns how to reach the server in use, for a kubeconfig of another program. */
+const struct kube_access *session_access(const struct session *s);
 /* Returns the namespace of the kubeconfig context, or "default". */
 const char *session_namespace(const struct session *s);
-/* Returns the largest lag that a follower has reported in its responses, or 0 for a leading cluster. */
+/* Returns the largest lag that a standby site has reported in its responses, or 0 for a leading site. */
 int64_t session_lag_ms(const struct session *s);
 /* Returns how far the server's clock was ahead of this machine's in the last response, to within a second. */
 int64_t session_clock_offset_ms(const struct session *s);
@@ -34,47 +50,86 @@ void session_add_header(struct session *s, const char *name, struct str value);
 void session_show_progress(struct session *s, const char *text);
 
 struct session_call {
-    /* The path includes the query string, and is relative to the server's URL. */
+    /* The method defaults to GET. The path includes the query string, and is relative to the server's URL. */
     const char *method, *path;
-    const char *content_type; /* The content type of `body`, or NULL. */
+    const char *content_type; /* The content type of `body`. It defaults to JSON. */
     struct str body;
     const char *headers; /* Additional header lines, each ending with CRLF, or NULL. */
     /* If this is set, it receives the body of a 200 response as it arrives, and the body is not stored in the
-     * session_answer. It is meant for streams. */
-    void (*stream)(const void *bytes, size_t n);
+     * session_answer. An error that it returns ends the request. */
+    int (*consume)(void *ctx, struct str bytes, struct error *err);
+    void *ctx;
+    void (*stream)(const void *bytes, size_t n); /* OBSOLETE */
+    bool is_text;                                /* A successful response need not be JSON. */
+    bool is_idempotent; /* The request may be repeated even if the server may have executed it. */
+    bool
+        once; /* The request is about this very master, so it is neither repeated nor sent to another. */
     /* Hides the warning that a type is deprecated, for a request about a type that the user did not ask for. */
     bool quiet;
     /* If this is set, it receives the response's warnings, one per line, and they are not printed. */
     struct buf *warnings;
-    unsigned silence_ms; /* The idle timeout. 0 means one minute, or no timeout for a stream. */
-    /* The limits on the duration of the whole request and on the size of the response body. 0 means no limit. The
-     * request fails with E_TIMEOUT or E_TOOBIG if it exceeds one. */
+    unsigned silence_ms; /* The idle timeout. 0 means one minute, or no timeout with `consume`. */
+    /* The limits on the duration of each attempt and on the size of the response body. 0 means no limit. */
     unsigned total_ms;
     size_t body_max;
+    /* How long the request is retried while the masters are busy or elect a leader. 0 means 30 seconds, or 10 for a
+     * read that finds no leader. */
+    unsigned retry_ms;
+    /* session_fetch uses these texts in its errors, and both may be NULL. `permission_hint` says how to grant a missing
+     * permission, and `feature` names what a server without this path lacks, such as "cluster settings". */
+    const char *permission_hint, *feature;
 };
 
 struct session_answer {
-    int status;        /* The HTTP status code. */
+    int status;        /* The HTTP status code, or 0 if no usable response arrived. */
     struct buf packed; /* The JSON response body, parsed into msgpack (proto/codec/mp.h). */
     struct buf text;   /* The response body as it was received. */
 };
 
-/* Sends a request and waits for the response. Returns 0 if the server responded, whatever the HTTP status. */
+/* Sends a request. Returns 0 if the server responded, whatever the HTTP status, and E_UNKNOWN if a write may have been
+ * executed although no usable response arrived. */
 MUST_CHECK int session_request(struct session *s, const struct session_call *call,
                                struct session_answer *out, struct error *err);
+/* Works like session_request, but any status other than 2xx is an error. `out` may be NULL. */
+MUST_CHECK int session_fetch(struct session *s, const struct session_call *call,
+                             struct session_answer *out, struct error *err);
+#define SESSION_CALL(...) (&(const struct session_call){__VA_ARGS__})
+
+struct session_listing {
+    /* Receives each item. An error that it returns ends the listing. */
+    int (*item)(void *ctx, struct mp object, struct error *err);
+    void *ctx;
+    unsigned page_size; /* 0 means 200, because a page may consist of objects of 1 MiB each. */
+};
+/* Reads a Kubernetes list page by page, and fails like session_fetch. If a continue token expires, the list goes on in
+ * the current state, and no item is passed twice. *last receives the final response, and may be NULL. */
+MUST_CHECK int session_list(struct session *s, const struct session_call *call,
+                            const struct session_listing *listing, struct session_answer *last,
+                            struct error *err);
+/* Appends a query parameter to a path, unless `value` is NULL. */
+void session_put_param(struct buf *path, const char *name, const char *value);
+
 /* Builds the hint for a 403 response, which explains how an administrator grants a separate permission. `what` names
  * the action, `role` is the name for a new ClusterRole, and `rule` holds the kubectl arguments with its verb and
  * target. */
 #define SEPARATE_PERMISSION_HINT(what, role, rule)                                                 \
-    what " is a right of its own. An administrator gives it with\n"                                \
+    what " requires a separate permission. To grant it:\n"                                         \
          "  kubectl create clusterrole " role " " rule "\n"                                        \
          "  kubectl create clusterrolebinding " role " --clusterrole=" role " --user=NAME"
 /* Turns an error response into `err`, with the server's message and what the user can do about it, and returns the
- * error code. `right` is a hint for a 403 on how an administrator can grant the permission, or NULL. */
+ * error code. `permission_hint` is shown for a 403, and may be NULL. */
 MUST_CHECK int session_refusal(const struct session *s, const struct session_answer *a,
-                               const char *right, struct error *err);
+                               const char *permission_hint, struct error *err);
 /* Returns true for a 404 about the endpoint itself rather than about an object. A replay server or another Kubernetes
  * implementation responds this way to /logship paths. */
 bool session_lacks_path(const struct session_answer *a);
 void session_answer_free(struct session_answer *a);
 #define session_answer_auto __attribute__((cleanup(session_answer_free)))
+
+/* These functions serve callers that send many requests at once on their own event loop. */
+struct uv_loop_s;
+/* Returns a new client for the server in use, with the session's TLS settings and proxy. The session must outlive it. */
+struct http_client *session_new_http_client(struct session *s, struct uv_loop_s *loop);
+/* Returns the header lines with the credentials and the impersonation. */
+struct str session_credential_headers(const struct session *s);
+const struct server_url *session_url(const struct session *s);

@@ -265,7 +265,8 @@ static int parse_import_options(struct import_args *a, int argc, char **argv, in
 
 static int cmd_import(int argc, char **argv)
 {
-    struct import_args a = {.wait = "2m", .source.uses_proxies = true, .target.uses_proxies = true};
+    struct import_args a = {
+        .wait = "2m", .source.proxy = ACCESS_PROXY_REQUIRED, .target.proxy = ACCESS_PROXY_REQUIRED};
     struct error err = {0};
     int names = 0;
     import_plan_init(&a.plan);

@@ -222,6 +222,8 @@ void http_client_next(struct http_client *hc)
             .handshake_ms =
                 call->timeout_ms < CLIENT_CONNECT_MS ? call->timeout_ms : CLIENT_CONNECT_MS,
         };
+        if (hc->connect_ms && (!target.handshake_ms || hc->connect_ms < target.handshake_ms))
+            target.handshake_ms = hc->connect_ms;
         hc->reused = hc->opened = false;
         hc->conn = hc->dialer ? http_dial(hc->dialer, hc->loop, &target, &client_events, hc)
                               : conn_connect(hc->loop, &target, &client_events, hc);
@@ -254,6 +256,16 @@ void http_client_set_tls_name(struct http_client *hc, const char *name)
 {
     mem_free(hc->tls_name);
     hc->tls_name = mem_strdup(name);
+}
+
+void http_client_limit_connect(struct http_client *hc, unsigned ms)
+{
+    hc->connect_ms = ms;
+}
+
+bool http_client_last_call_was_sent(const struct http_client *hc)
+{
+    return hc->opened;
 }
 
 void http_client_set_dialer(struct http_client *hc, const struct http_dialer *dialer)

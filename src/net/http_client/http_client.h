@@ -33,6 +33,10 @@ void http_client_close(struct http_client *hc);
 void http_client_set_host(struct http_client *hc, struct str host);
 /* Sets the name that the server's certificate must have, which defaults to the host in the client's address. */
 void http_client_set_tls_name(struct http_client *hc, const char *name);
+/* Limits the time for opening later connections. 0 restores the default. */
+void http_client_limit_connect(struct http_client *hc, unsigned ms);
+/* Returns whether the last call had an open connection, so that the server may have received it. */
+bool http_client_last_call_was_sent(const struct http_client *hc);
 struct http_dialer;
 /* Makes the client open its connections through a dialer (http_dial.h), so that its address does not need to be
  * reachable. The client must use TLS, and the dialer must outlive the client. */

@@ -19,6 +19,7 @@ struct http_response {
 };
 
 struct http_client {
+    unsigned connect_ms;
     struct uv_loop_s *loop;
     /* The server's "host:port", and the value of the Host header, which is NULL to use `address`. */
     char *address, *host;

@@ -20,6 +20,9 @@ enum { JSON_BODY_MAX = 3 * 1024 * 1024 };
  * E_TOOBIG, or E_INVALID with a message such as "invalid character at byte 17: ...". Any thread may call it, because
  * each thread has its own parser. */
 MUST_CHECK int json_parse(const char *text, size_t n, struct buf *out, struct error *err);
+/* Parses like json_parse, but accepts 1 GiB and twice the depth. A response wraps the deepest object that a server can
+ * store in further levels, such as a list, a change or managed fields. */
+MUST_CHECK int json_parse_response(struct str text, struct buf *out, struct error *err);
 /* json_parse_noting parses like json_parse, and also appends the paths of duplicate fields to `repeated`, up to this
  * number of them. Each path is a msgpack string such as "spec.containers[0].name". Long paths are truncated. */
 enum { JSON_REPEATED_MAX = 16 };

@@ -15,7 +15,7 @@ using namespace simdjson;
 
 /* simdjson counts the elements of an array or object in 24 bits. A text of at most this size cannot overflow that
  * count. */
-static constexpr size_t JSON_TEXT_MAX = 32 * 1024 * 1024;
+static constexpr size_t JSON_TEXT_MAX = 32 * 1024 * 1024, JSON_RESPONSE_MAX = 1024 * 1024 * 1024;
 /* Up to this number of keys, comparing every pair of keys is cheaper than hashing them. */
 static constexpr size_t JSON_FEW_KEYS = 12;
 
@@ -108,7 +108,7 @@ static bool json_put_array(dom::array array, int depth, struct buf *out)
     return true;
 }
 
-/* Returns false if the value is nested deeper than MP_DEPTH_MAX. */
+/* Returns false if `depth` exceeds MP_DEPTH_MAX anywhere in the value. A negative start allows more levels. */
 static bool json_put_value(dom::element value, int depth, struct buf *out)
 {
     if (depth > MP_DEPTH_MAX) return false;
@@ -231,7 +231,7 @@ static long json_error_offset(const char *text, size_t n)
     return location >= copy.data() && location < copy.data() + n ? location - copy.data() : -1;
 }
 
-static int json_fail(error_code code, const char *text, size_t n, struct error *err)
+static int json_fail(error_code code, const char *text, size_t n, int depth_max, struct error *err)
 {
     long at = -1;
     switch (code) {
@@ -246,7 +246,7 @@ static int json_fail(error_code code, const char *text, size_t n, struct error *
     case UNESCAPED_CHARS:
         return error_set(err, E_INVALID, "invalid control character in a JSON string");
     case DEPTH_ERROR:
-        return error_set(err, E_INVALID, "JSON nests deeper than %d levels", MP_DEPTH_MAX);
+        return error_set(err, E_INVALID, "JSON nests deeper than %d levels", depth_max);
     default:
         if (err) at = json_error_offset(text, n);
     }
@@ -294,13 +294,14 @@ static void json_widen_integers(const char *text, size_t n, struct buf *out)
     }
 }
 
-static error_code json_convert(const char *text, size_t n, struct buf *out, struct buf *repeated)
+static error_code json_convert(const char *text, size_t n, int depth_max, struct buf *out,
+                               struct buf *repeated)
 {
     size_t before = out->len;
     dom::element root;
     json_has_repeated = false;
     error_code code = json_parser.parse(reinterpret_cast<const uint8_t *>(text), n, true).get(root);
-    if (!code && !json_put_value(root, 0, out)) {
+    if (!code && !json_put_value(root, MP_DEPTH_MAX - depth_max, out)) {
         out->len = before;
         code = DEPTH_ERROR;
     }
@@ -317,24 +318,37 @@ extern "C" void json_forget(void)
     json_parser = dom::parser();
 }
 
+static int json_parse_within(const char *text, size_t n, int depth_max, struct buf *out,
+                             struct buf *repeated, struct error *err)
+{
+    if (n > (depth_max > MP_DEPTH_MAX ? JSON_RESPONSE_MAX : JSON_TEXT_MAX))
+        return json_fail(CAPACITY, text, n, depth_max, err);
+    error_code code = json_convert(text, n, depth_max, out, repeated);
+    /* The error for an integer beyond 64 bits depends on the version of simdjson. */
+    if (code && code != DEPTH_ERROR) {
+        struct buf widened = {};
+        json_widen_integers(text, n, &widened);
+        if (widened.len != n)
+            code = json_convert(widened.data, widened.len, depth_max, out, repeated);
+        buf_free(&widened);
+    }
+    /* The parser is reset after a large text, because each thread would otherwise keep that much memory. */
+    if (json_parser.capacity() > 2 * (size_t)JSON_BODY_MAX) json_parser = dom::parser();
+    return code ? json_fail(code, text, n, depth_max, err) : 0;
+}
+
 extern "C" int json_parse(const char *text, size_t n, struct buf *out, struct error *err)
 {
-    return json_parse_noting(text, n, out, nullptr, err);
+    return json_parse_within(text, n, MP_DEPTH_MAX, out, nullptr, err);
 }
 
 extern "C" int json_parse_noting(const char *text, size_t n, struct buf *out, struct buf *repeated,
                                  struct error *err)
 {
-    if (n > JSON_TEXT_MAX) return json_fail(CAPACITY, text, n, err);
-    error_code code = json_convert(text, n, out, repeated);
-    /* The error for an integer beyond 64 bits depends on the version of simdjson. */
-    if (code && code != DEPTH_ERROR) {
-        struct buf widened = {};
-        json_widen_integers(text, n, &widened);
-        if (widened.len != n) code = json_convert(widened.data, widened.len, out, repeated);
-        buf_free(&widened);
-    }
-    /* The parser is reset after a large text, because each thread would otherwise keep that much memory. */
-    if (json_parser.capacity() > 2 * (size_t)JSON_BODY_MAX) json_parser = dom::parser();
-    return code ? json_fail(code, text, n, err) : 0;
+    return json_parse_within(text, n, MP_DEPTH_MAX, out, repeated, err);
+}
+
+extern "C" int json_parse_response(struct str text, struct buf *out, struct error *err)
+{
+    return json_parse_within(str_not_null(text.p), text.n, 2 * MP_DEPTH_MAX, out, nullptr, err);
 }

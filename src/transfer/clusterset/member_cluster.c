@@ -67,7 +67,7 @@ int member_cluster_open(struct member_cluster *m, const char *kubeconfig, const 
     bool is_file = place && stat(place, &file) == 0 && !S_ISDIR(file.st_mode);
     const struct access_options options = {.kubeconfig = is_file ? place : kubeconfig,
                                            .context = is_file ? NULL : place,
-                                           .uses_proxies = true};
+                                           .proxy = ACCESS_PROXY_REQUIRED};
     m->place = place ? place : "the current context";
     int rc = session_open(&options, CLUSTERSET_AGENT, &m->session, err);
     if (rc) return error_wrap(err, rc, "%s", m->place);
