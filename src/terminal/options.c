@@ -3,6 +3,8 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "base/spelling.h"
+#include "proto/scalar/duration.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -10,33 +12,31 @@
 
 const char *cli_program = "logship";
 
-static void options_help(const char *verb, const char *about, const struct option_row *rows,
-                         size_t count)
+char *option_form(const struct option_row *row)
 {
-    printf("usage: %s %s [options]\n\n%s\n\noptions:\n", cli_program, verb, about);
-    for (size_t i = 0; i < count; i++) {
-        char left[64];
-        const char *meaning = rows[i].help, *dashes = rows[i].name[1] ? "--" : "-";
-        if (rows[i].type == OPTION_FLAG) {
-            snprintf(left, sizeof left, "%s%s", dashes, rows[i].name);
-        } else {
-            const char *gap = strstr(meaning, "  ");
-            snprintf(left, sizeof left, "%s%s %.*s", dashes, rows[i].name, (int)(gap - meaning),
-                     meaning);
-            meaning = gap + 2;
-        }
-        printf("  %-26s %s%s\n", left, meaning, rows[i].required ? " (required)" : "");
-    }
-    printf("  %-26s show this help\n", "--help");
-    bool some = false;
-    for (size_t i = 0; i < count; i++) {
-        if (rows[i].name[1]) continue;
-        printf("%s --%s",
-               some ? "" : "\nFor backward compatibility, these forms are also accepted:",
-               rows[i].name);
-        some = true;
-    }
-    if (some) putchar('\n');
+    struct buf text = BUF_INIT;
+    if (row->letter) buf_printf(&text, "-%c, ", row->letter);
+    buf_printf(&text, "--%s", row->name);
+    if (row->type != OPTION_FLAG)
+        buf_printf(&text, " %.*s", (int)(strstr(row->help, "  ") - row->help), row->help);
+    return buf_detach(&text);
+}
+
+char *option_meaning(const struct option_row *row)
+{
+    struct buf text = BUF_INIT;
+    buf_puts(&text, row->type == OPTION_FLAG ? row->help : strstr(row->help, "  ") + 2);
+    if (row->required) buf_puts(&text, " (required)");
+    return buf_detach(&text);
+}
+
+static bool option_has_alias(const struct option_row *row, struct str name)
+{
+    if (row->letter && name.n == 1 && *name.p == row->letter) return true;
+    if (!row->aliases) return false;
+    for (struct str rest = str_of(row->aliases), alias; str_split(&rest, ' ', &alias);)
+        if (str_eq(alias, name)) return true;
+    return false;
 }
 
 const struct option_row *options_find(struct option_rows rows, struct str name)
@@ -45,9 +45,33 @@ const struct option_row *options_find(struct option_rows rows, struct str name)
         const struct option_row *row = &rows.items[i];
         if (row->type == OPTION_ROWS)
             row = options_find(*(const struct option_rows *)row->value, name);
-        if (row && str_is(name, row->name)) return row;
+        if (row && (str_is(name, row->name) || option_has_alias(row, name))) return row;
     }
     return NULL;
+}
+
+static void option_put_aliases(struct option_rows rows, const struct option_row *row,
+                               struct buf *out)
+{
+    if (row->letter) buf_printf(out, " --%c", row->letter);
+    if (!row->aliases) return;
+    for (struct str rest = str_of(row->aliases), alias; str_split(&rest, ' ', &alias);)
+        if (options_find(rows, alias) == row)
+            buf_printf(out, " --%.*s (for --%s)", STR_ARGS(alias), row->name);
+}
+
+void options_print(struct option_rows rows, FILE *out)
+{
+    buf_auto struct buf aliases = BUF_INIT;
+    fputs("\noptions:\n", out);
+    for (size_t i = 0; i < rows.count; i++) {
+        mem_auto char *form = option_form(&rows.items[i]),
+                      *meaning = option_meaning(&rows.items[i]);
+        fprintf(out, "  %-25s  %s\n", form, meaning);
+        option_put_aliases(rows, &rows.items[i], &aliases);
+    }
+    fprintf(out, "  %-25s  show this help\n", "--help");
+    if (aliases.len) fprintf(out, "\nThese older spellings are also accepted:%s\n", aliases.data);
 }
 
 void option_list_add(struct option_list *list, const char *item)
@@ -57,10 +81,26 @@ void option_list_add(struct option_list *list, const char *item)
     list->items[list->count] = NULL;
 }
 
+static const char *options_store_duration(struct option_duration *d, const char *value)
+{
+    enum { MS_NS = 1000 * 1000 };
+    uint64_t seconds;
+    int64_t ns;
+    if (str_to_u64(str_of(value), &seconds) && seconds <= UINT_MAX)
+        d->ms = seconds * 1000;
+    else if (!duration_parse(str_of(value), &ns, NULL) && ns >= 0)
+        d->ms = ((uint64_t)ns + MS_NS - 1) / MS_NS;
+    else
+        return "the value must be a duration, such as 30s, 5m or 2h";
+    d->text = value;
+    return NULL;
+}
+
 /* Stores the value in the row's variable. Returns an error message if the value is invalid, and NULL otherwise. */
 static const char *options_store(const struct option_row *row, const char *value)
 {
     uint64_t number;
+    if (row->type == OPTION_DURATION) return options_store_duration(row->value, value);
     if (row->type == OPTION_TEXT)
         *(const char **)row->value = value;
     else if (row->type == OPTION_READER)
@@ -92,6 +132,7 @@ const char *option_text(const struct option_row *row)
     if (row->type == OPTION_LIST) return option_list_text(row->value);
     if (row->type == OPTION_TEXT) return *(const char **)row->value;
     if (row->type == OPTION_READER) return ((const struct option_reader *)row->value)->text;
+    if (row->type == OPTION_DURATION) return ((const struct option_duration *)row->value)->text;
     assert(row->type == OPTION_NUMBER || row->type == OPTION_UNSIGNED);
     unsigned long long number = 0;
     if (row->type == OPTION_UNSIGNED)
@@ -101,11 +142,30 @@ const char *option_text(const struct option_row *row)
     return number ? mem_printf("%llu", number) : NULL;
 }
 
+void options_report_mistake(const char *verb, const char *text)
+{
+    buf_auto struct buf message = BUF_INIT;
+    mem_auto char *command = mem_printf("%s%s%s", cli_program, *verb ? " " : "", verb);
+    buf_printf(&message, "%s: %s\nTry '%s --help'.\n", command, text, command);
+    printable_escape(&message, 0, PRINTABLE_LINES);
+    fputs(message.data, stderr);
+}
+
 static int options_mistake(const char *verb, const char *text, const char *word)
 {
-    fprintf(stderr, "%s %s: %s: %s\nTry '%s %s --help'.\n", cli_program, verb, word, text,
-            cli_program, verb);
+    mem_auto char *message = mem_printf("%s: %s", word, text);
+    options_report_mistake(verb, message);
     return -1;
+}
+
+static int options_unknown(const char *verb, struct option_rows rows, struct str name,
+                           const char *word)
+{
+    struct spelling near = {.typed = name};
+    for (size_t i = 0; i < rows.count; i++) spelling_consider(&near, rows.items[i].name);
+    if (!near.closest) return options_mistake(verb, "there is no such option", word);
+    mem_auto char *text = mem_printf("there is no such option; did you mean --%s?", near.closest);
+    return options_mistake(verb, text, word);
 }
 
 struct option_word {
@@ -126,38 +186,51 @@ static bool options_split(const char *word, struct option_word *out)
     return true;
 }
 
-static void options_flatten(struct option_rows rows, struct buf *out)
+struct option_rows options_of(const struct buf *array)
+{
+    return (struct option_rows){(const void *)array->data, array->len / sizeof(struct option_row)};
+}
+
+void options_append(struct option_rows rows, struct buf *array)
 {
     for (size_t i = 0; i < rows.count; i++)
         if (rows.items[i].type == OPTION_ROWS)
-            options_flatten(*(const struct option_rows *)rows.items[i].value, out);
-        else
-            buf_append(out, &rows.items[i], sizeof *rows.items);
+            options_append(*(const struct option_rows *)rows.items[i].value, array);
+        else if (!options_find(options_of(array), str_of(rows.items[i].name)))
+            buf_append(array, &rows.items[i], sizeof *rows.items);
 }
 
-int options_parse(const char *verb, const char *about, const struct option_row *rows, size_t count,
-                  int argc, char **argv, int *operands)
+bool options_is_help(const char *word)
 {
-    buf_auto struct buf flat = BUF_INIT;
-    options_flatten((struct option_rows){rows, count}, &flat);
-    rows = (const void *)flat.data;
-    count = flat.len / sizeof *rows;
-    int kept = 0;
-    mem_auto bool *given = mem_zalloc(count + 1);
+    return !strcmp(word, "--help") || !strcmp(word, "-h");
+}
+
+bool options_are_complete(struct option_rows rows, int count, char *const *words)
+{
+    for (int i = 0; i < count; i++) {
+        struct option_word w;
+        const struct option_row *row =
+            options_split(words[i], &w) ? options_find(rows, w.name) : NULL;
+        if (!row || (row->type != OPTION_FLAG && !w.value && ++i == count)) return false;
+    }
+    return true;
+}
+
+int options_read(const char *verb, struct option_rows rows, int argc, char **argv, int *operands,
+                 bool *given)
+{
+    *operands = 0;
     for (int i = 1; i < argc; i++) {
         const char *word = argv[i];
-        if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
-            options_help(verb, about, rows, count);
-            return 1;
-        }
         struct option_word w;
+        if (options_is_help(word)) return 1;
         if (!options_split(word, &w)) {
-            argv[++kept] = argv[i];
+            argv[++*operands] = argv[i];
             continue;
         }
-        const struct option_row *row = options_find((struct option_rows){rows, count}, w.name);
-        if (!row) return options_mistake(verb, "there is no such option", word);
-        given[row - rows] = true;
+        const struct option_row *row = options_find(rows, w.name);
+        if (!row) return options_unknown(verb, rows, w.name, word);
+        given[row - rows.items] = true;
         if (row->type == OPTION_FLAG) {
             bool off = w.value && strcmp(w.value, "false") == 0;
             if (w.value && !off && strcmp(w.value, "true") != 0)
@@ -170,21 +243,39 @@ int options_parse(const char *verb, const char *about, const struct option_row *
         const char *mistake = options_store(row, value);
         if (mistake) return options_mistake(verb, mistake, word);
     }
-    for (size_t i = 0; i < count; i++)
-        if (rows[i].required && !given[i]) {
-            fprintf(stderr, "%s %s: option --%s is required\nTry '%s %s --help'.\n", cli_program,
-                    verb, rows[i].name, cli_program, verb);
-            return -1;
-        }
-    if (operands)
-        *operands = kept;
-    else if (kept)
-        return options_mistake(verb, "unexpected argument", argv[1]);
-    for (size_t i = 0; i < count; i++) {
-        const struct option_reader *reader = rows[i].value;
-        if (rows[i].type == OPTION_READER && !reader->read(verb, reader->text)) return -1;
-    }
     return 0;
+}
+
+bool options_finish(const char *verb, struct option_rows rows, const bool *given)
+{
+    for (size_t i = 0; i < rows.count; i++) {
+        if (!rows.items[i].required || given[i]) continue;
+        mem_auto char *text = mem_printf("option --%s is required", rows.items[i].name);
+        options_report_mistake(verb, text);
+        return false;
+    }
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct option_reader *reader = rows.items[i].value;
+        if (rows.items[i].type == OPTION_READER && !reader->read(verb, reader->text)) return false;
+    }
+    return true;
+}
+
+int options_parse(const char *verb, const char *about, const struct option_row *rows, size_t count,
+                  int argc, char **argv, int *operands)
+{
+    buf_auto struct buf flat = BUF_INIT;
+    options_append((struct option_rows){rows, count}, &flat);
+    const struct option_rows all = options_of(&flat);
+    mem_auto bool *given = mem_zalloc(all.count + 1);
+    int kept, rc = options_read(verb, all, argc, argv, &kept, given);
+    if (rc > 0)
+        printf("usage: %s %s [options]\n\n%s\n", cli_program, verb, about),
+            options_print(all, stdout);
+    if (rc) return rc;
+    if (operands) *operands = kept;
+    if (kept && !operands) return options_mistake(verb, "unexpected argument", argv[1]);
+    return options_finish(verb, all, given) ? 0 : -1;
 }
 
 void arg_list_add(struct arg_list *a, const char *name, const char *value)

@@ -1,11 +1,13 @@
 /* Parses the command-line options of a subcommand. One table of options drives both the parser and the --help text. */
 #pragma once
 
+#include "base/buf.h"
 #include "base/error.h"
 #include "base/str.h"
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 /* The type of an option, which determines what a row's `value` points to. Values are given as "--name VALUE" or
  * "--name=VALUE", and for one-letter names also as "-oVALUE". */
@@ -15,6 +17,7 @@ enum option_type {
     OPTION_UNSIGNED, /* Stored in an unsigned int. */
     OPTION_FLAG,     /* Stored in a bool. */
     OPTION_LIST,     /* Appended to a struct option_list. */
+    OPTION_DURATION, /* Stored in a struct option_duration. */
     OPTION_READER,   /* Stored in a struct option_reader. */
     /* This row is not an option. It points to a struct option_rows, whose rows are inserted in its place. */
     OPTION_ROWS,
@@ -23,6 +26,12 @@ enum option_type {
 struct option_list {
     const char **items; /* The array is NULL-terminated. */
     size_t count;
+};
+
+/* A duration such as 90s or 2m. A plain number means seconds. */
+struct option_duration {
+    uint64_t ms;
+    const char *text; /* The value as it was given, or NULL. */
 };
 
 /* An option whose text needs its own parser. `read` is called after all options have been parsed, with NULL if this
@@ -40,6 +49,8 @@ struct option_row {
      * placeholder. */
     const char *help;
     bool required;
+    char letter;         /* The short form, such as 'o' for -o, or 0. */
+    const char *aliases; /* Other accepted names, separated by spaces, or NULL. */
 };
 
 struct option_rows {
@@ -51,7 +62,8 @@ struct option_rows {
  * C type. OPTION_READ_BY takes a function that parses the text. */
 #define OPTION_IN(v)                                                                               \
     .type = _Generic((v), const char *: OPTION_TEXT, unsigned long: OPTION_NUMBER, unsigned long long: OPTION_NUMBER, \
-        unsigned: OPTION_UNSIGNED, bool: OPTION_FLAG, struct option_list: OPTION_LIST), .value = &(v)
+        unsigned: OPTION_UNSIGNED, bool: OPTION_FLAG, struct option_list: OPTION_LIST, \
+        struct option_duration: OPTION_DURATION), .value = &(v)
 #define OPTION_READ_BY(function)                                                                   \
     .type = OPTION_READER, .value = &(struct option_reader)                                        \
     {                                                                                              \
@@ -77,7 +89,28 @@ void arg_list_add_number(struct arg_list *a, const char *name, unsigned long lon
 /* The program name for --help and messages. It is "logship", or "kubectl" when running as the kubectl plugin. */
 extern const char *cli_program;
 
-/* Parses the command line. Returns 0 if the command should run, 1 if help was printed (exit with status 0), and a
+/* Appends the rows to an array, with nested rows in their places. It skips a row whose name is already taken. */
+void options_append(struct option_rows rows, struct buf *array);
+struct option_rows options_of(const struct buf *array);
+
+/* These functions take rows from options_of. `verb` is the command's name for messages.
+ *
+ * options_read stores the values, sets given[i] for each row that occurs, and moves the positional arguments to
+ * argv[1..*operands]. It returns 1 if the user asks for help, and a negative value after printing a mistake. */
+MUST_CHECK int options_read(const char *verb, struct option_rows rows, int argc, char **argv,
+                            int *operands, bool *given);
+/* Checks the required options and runs the readers. Returns false after printing a mistake. */
+MUST_CHECK bool options_finish(const char *verb, struct option_rows rows, const bool *given);
+/* Returns whether the words are known options, none of which lacks its value. */
+bool options_are_complete(struct option_rows rows, int count, char *const *words);
+bool options_is_help(const char *word);
+void options_report_mistake(const char *verb, const char *text);
+void options_print(struct option_rows rows, FILE *out);
+/* These functions return the two columns of an option's help. The caller frees the result with mem_free. */
+char *option_form(const struct option_row *row);
+char *option_meaning(const struct option_row *row);
+
+/* OBSOLETE for commands. Parses the command line. Returns 0 if the command should run, 1 if help was printed (exit with status 0), and a
  * negative value if an error was printed (exit with status 2).
  *
  * Positional arguments are moved to argv[1..*operands]. If `operands` is NULL, a positional argument is an error. */

@@ -192,9 +192,9 @@ static void fork_tell(const struct forked *f)
 
 static int fork_start(const struct fork_args *w, const struct forked *f)
 {
-    const char *up[] = {"up", "--dir", w->dir, "--detach", NULL};
+    const char *up[] = {"logship", "up", "--dir", w->dir, "--detach", NULL};
     fork_tell(f);
-    int status = verb_up.run(4, (char **)up);
+    int status = commands_run(5, (char **)up);
     if (status) return status;
     printf("compare:  logship fork compare --dir %s\n"
            "end:      logship down --dir %s && rm -r %s\n",

@@ -1,7 +1,11 @@
 /* The subcommands of the `logship` program. They are implemented in the cmd_*.c files of this directory. */
 #pragma once
 
-#include "terminal/options.h"
+#include "cli/command/command.h"
+
+/* Runs the command line, and returns the exit status. */
+int commands_run(int argc, char **argv);
+int cmd_version(struct invocation *c, struct error *err);
 
 struct verb {
     const char *name;
@@ -19,23 +23,23 @@ extern const struct verb verb_capsule, verb_mcp, verb_reset, verb_address, verb_
 extern const struct verb verb_clusterset, verb_settings;
 extern const struct verb verb_follow, verb_switch, verb_promote, verb_site;
 
-int cmd_master_replace(int argc, char **argv); /* Runs `logship master replace`. */
+int cmd_master_replace(); /* Runs `logship master replace`. */
 /* Runs `logship master list`, `add`, `remove` or `move`. */
-int cmd_masters(int argc, char **argv);
+int cmd_masters();
 /* Returns whether cmd_masters implements this subcommand of `logship master`. */
 bool cmd_masters_has_subcommand(const char *verb);
-int cmd_backup_schedule(int argc, char **argv); /* Runs `logship backup schedule`. */
-int cmd_backup_resume(int argc, char **argv);   /* Runs `logship backup resume`. */
+int cmd_backup_schedule(); /* Runs `logship backup schedule`. */
+int cmd_backup_resume();   /* Runs `logship backup resume`. */
 /* Runs `logship backup rehearse`. */
-int cmd_backup_rehearse(int argc, char **argv);
+int cmd_backup_rehearse();
 /* Runs `logship backup now`, `delete` or `unschedule`. */
-int cmd_backup_action(int argc, char **argv);
-int cmd_backup_list(int argc, char **argv);             /* Runs `logship backup list`. */
-int cmd_backup_verify(int argc, char **argv);           /* Runs `logship backup verify`. */
-MUST_CHECK int cmd_backup_fetch(int argc, char **argv); /* Runs `logship backup fetch`. */
-int cmd_bench_run(int argc, char **argv);               /* Runs `logship bench run`. */
-int cmd_bench_table(int argc, char **argv);             /* Runs `logship bench table`. */
-int cmd_bench_replay(int argc, char **argv);            /* Runs `logship bench replay`. */
-int cmd_node_explain(int argc, char **argv);            /* Runs `logship node explain`. */
-int cmd_fork_compare(int argc, char **argv);            /* Runs `logship fork compare`. */
-int cmd_fork_replay(int argc, char **argv);             /* Runs `logship fork --replay`. */
+int cmd_backup_action();
+int cmd_backup_list();             /* Runs `logship backup list`. */
+int cmd_backup_verify();           /* Runs `logship backup verify`. */
+MUST_CHECK int cmd_backup_fetch(); /* Runs `logship backup fetch`. */
+int cmd_bench_run();               /* Runs `logship bench run`. */
+int cmd_bench_table();             /* Runs `logship bench table`. */
+int cmd_bench_replay();            /* Runs `logship bench replay`. */
+int cmd_node_explain();            /* Runs `logship node explain`. */
+int cmd_fork_compare();            /* Runs `logship fork compare`. */
+int cmd_fork_replay();             /* Runs `logship fork --replay`. */

@@ -14,7 +14,7 @@
 static int parse(enum passing_verb verb, char *option, char *value)
 {
     char *argv[] = {"verb", option, value, NULL};
-    const struct option_row rows[] = {{"", OPTION_ROWS, passed_options_rows(verb), "", false}};
+    const struct option_row rows[] = {{.type = OPTION_ROWS, .value = passed_options_rows(verb)}};
     return OPTIONS_PARSE("verb", "", rows, 3, argv, NULL);
 }
 

@@ -1,0 +1,170 @@
+#include "cli/command/command.h"
+
+#include "base/arena.h"
+#include "base/mem.h"
+#include "cli/command/help.h"
+#include "cli/command/lookup.h"
+#include "terminal/print.h"
+
+#include <limits.h>
+#include <stdarg.h>
+
+static const struct {
+    const char *name;
+    enum cli_output output;
+} output_names[] = {
+    {.name = "text", .output = OUTPUT_TEXT},
+    {.name = "json", .output = OUTPUT_JSON},
+    {.name = "yaml", .output = OUTPUT_YAML},
+    {.name = "wide", .output = OUTPUT_WIDE},
+};
+
+int cli_usage(const struct invocation *c, const char *format, ...)
+{
+    buf_auto struct buf text = BUF_INIT;
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    options_report_mistake(c->command->path, text.data);
+    return EXIT_USAGE;
+}
+
+static char *list_outputs(const struct cli_command *command)
+{
+    struct buf names = BUF_INIT;
+    for (size_t i = 0; i < COUNT_OF(output_names); i++)
+        if (!(output_names[i].output & ~command->outputs))
+            buf_printf(&names, "%s%s", i ? ", " : "", output_names[i].name);
+    return buf_detach(&names);
+}
+
+static int choose_output(struct invocation *c, const char *name)
+{
+    for (size_t i = 0; i < COUNT_OF(output_names); i++) {
+        c->output = output_names[i].output;
+        if (!strcmp(name, output_names[i].name) && !(c->output & ~c->command->outputs)) return 0;
+    }
+    mem_auto char *names = list_outputs(c->command);
+    return cli_usage(c, "unknown output format '%s'; use one of: %s", name, names);
+}
+
+static int check_operands(const struct invocation *c)
+{
+    const char *syntax = c->command->operands ? c->command->operands : "";
+    int least = 0, most = 0, depth = 0;
+    for (const char *p = syntax; *p; p++) {
+        depth += (*p == '[') - (*p == ']');
+        if (p != syntax && p[-1] != ' ') continue;
+        most++;
+        least += !depth;
+    }
+    if (strstr(syntax, "...")) most = INT_MAX;
+    if (c->operand_count < least) return cli_usage(c, "missing argument: expected %s", syntax);
+    if (c->operand_count <= most) return 0;
+    if (!most && cli_has_children(c->table, c->command))
+        return cli_report_unknown(c, c->operands[0]);
+    return cli_usage(c, "%s: unexpected argument", c->operands[most]);
+}
+
+static void add_shared_options(struct invocation *c, const char **output, const char *output_help,
+                               struct buf *rows)
+{
+    const struct option_row own[] = {
+        {.name = "output", .letter = 'o', OPTION_IN(*output), .help = output_help},
+        {.name = "yes", .letter = 'y', OPTION_IN(c->yes), .help = "do not ask for confirmation"},
+        {.name = "dir", OPTION_IN(c->dir), .help = "DIR  use the kubeconfig of this local cluster"},
+    };
+    unsigned uses = c->command->uses;
+    const bool is_used[] = {c->command->outputs, uses & USES_CONFIRMATION, uses & USES_LOCAL_DIR};
+    for (size_t i = 0; i < COUNT_OF(own); i++)
+        if (is_used[i]) options_append((struct option_rows){&own[i], 1}, rows);
+    if (uses & USES_CLUSTER) access_append_options(&c->access, rows);
+}
+
+int cli_parse(struct invocation *c, const char *about, const struct option_row *rows, size_t count)
+{
+    mem_auto char *formats = list_outputs(c->command),
+                  *output_help = mem_printf("FORMAT  output format: %s", formats);
+    const char *output = "text";
+    buf_auto struct buf flat = BUF_INIT;
+    options_append((struct option_rows){rows, count}, &flat);
+    add_shared_options(c, &output, output_help, &flat);
+    const struct option_rows all = options_of(&flat);
+    if (c->visitor) {
+        c->visitor->visit(c, about, all, c->visitor->ctx);
+        return CLI_DESCRIBED;
+    }
+    mem_auto bool *given = mem_zalloc(all.count + 1);
+    c->operands = c->argv + 1;
+    int rc = options_read(c->command->path, all, c->argc, c->argv, &c->operand_count, given);
+    if (rc > 0) help_print(c, about, all, stdout);
+    if (rc) return rc > 0 ? CLI_DESCRIBED : EXIT_USAGE;
+    if (check_operands(c) || choose_output(c, output) ||
+        !options_finish(c->command->path, all, given))
+        return EXIT_USAGE;
+    struct error err = {0};
+    rc = access_use_local_cluster(&c->access, c->dir, &err);
+    return rc == E_INVALID ? cli_usage(c, "%s", err.text)
+           : rc            ? cli_fail(c->command->path, &err)
+                           : 0;
+}
+
+int cli_connect(struct invocation *c, struct error *err)
+{
+    const char *path = c->command->path;
+    mem_auto char *agent = mem_printf("logship-%.*s", (int)strcspn(path, " "), path);
+    return c->session ? 0 : session_open(&c->access, istr_of(agent), &c->session, err);
+}
+
+bool cli_print_document(const struct invocation *c, struct mp document)
+{
+    if (!(c->output & OUTPUT_DOCUMENTS)) return false;
+    print_document(document, c->output == OUTPUT_YAML);
+    return true;
+}
+
+/* Runs a row that has only subcommands. */
+static int run_parent(struct invocation *c, struct error *err)
+{
+    bool wants_help = false;
+    for (int i = 1; i < c->argc; i++) wants_help |= options_is_help(c->argv[i]);
+    if (c->argc > 1 && !strcmp(c->argv[1], "help")) {
+        c->argv[1] = "--help";
+        for (const struct cli_command *row = c->table; c->argc > 2 && row->path; row++) {
+            const char *name = cli_child_name(c->command, row->path);
+            if (!name || !row->run || strcmp(name, c->argv[2]) != 0) continue;
+            c->command = row;
+            return row->run(c, err);
+        }
+        wants_help = true;
+    }
+    if (c->argc > 1 && c->argv[1][0] != '-') return cli_report_unknown(c, c->argv[1]);
+    if (c->argc > 1 && !wants_help)
+        return cli_usage(c, "expected a command, or an option of that command, instead of %s",
+                         c->argv[1]);
+    cli_visit(c->table, c->command,
+              &(struct cli_visitor){help_print, wants_help ? stdout : stderr});
+    return wants_help ? 0 : EXIT_USAGE;
+}
+
+int (*cli_legacy)(int argc, char **argv);
+
+int cli_dispatch(const struct cli_command *table, int argc, char **argv)
+{
+    /* The words are reordered in a copy, because the caller's array may be constant. */
+    mem_auto char **words = mem_zalloc(((size_t)argc + 1) * sizeof *words);
+    memcpy(words, argv, (size_t)argc * sizeof *words);
+    struct invocation c = {.table = table, .argc = argc, .argv = words};
+    struct error err = {0};
+    cli_resolve(&c);
+    int old = c.command->run || !cli_legacy ? -1 : cli_legacy(argc, argv);
+    if (old >= 0) return old;
+    int rc = c.command->run ? c.command->run(&c, &err) : run_parent(&c, &err);
+    session_close(c.session);
+    mem_free(c.access.as_groups.items);
+    if (rc >= 0) return rc == CLI_DESCRIBED ? 0 : rc;
+    if (!err.code) err.code = rc;
+    cli_fail(c.command->path, &err);
+    return c.command->failure_status ? c.command->failure_status : 1;
+}
