@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "node/host/exec.h"
+#include "terminal/grid.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -52,4 +53,12 @@ void output_show(struct str text)
     enum { NOT_FOUND = 127 };
     if (written == text.n && WIFEXITED(status) && WEXITSTATUS(status) == NOT_FOUND)
         fwrite(text.p, 1, text.n, stdout);
+}
+
+void output_show_grid(struct grid *g)
+{
+    buf_auto struct buf text = BUF_INIT;
+    grid_write(g, output_has_colors(), &text);
+    output_show(buf_str(&text));
+    grid_free(g);
 }

@@ -9,3 +9,6 @@ bool output_has_colors(void);
 void output_keep_colors(void);
 /* Writes the text to the pager or to stdout. With a pager, it returns after the user has quit the pager. */
 void output_show(struct str text);
+struct grid;
+/* Shows the table like output_show, and frees it. */
+void output_show_grid(struct grid *g);

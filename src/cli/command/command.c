@@ -52,12 +52,13 @@ static int choose_output(struct invocation *c, const char *name)
 static int check_operands(const struct invocation *c)
 {
     const char *syntax = c->command->operands ? c->command->operands : "";
+    const char *alternative = strstr(syntax, " | ");
     int least = 0, most = 0, depth = 0;
     for (const char *p = syntax; *p; p++) {
         depth += (*p == '[') - (*p == ']');
         if (p != syntax && p[-1] != ' ') continue;
         most++;
-        least += !depth;
+        least += !depth && (!alternative || p < alternative);
     }
     if (strstr(syntax, "...")) most = INT_MAX;
     if (c->operand_count < least) return cli_usage(c, "missing argument: expected %s", syntax);
@@ -124,8 +125,7 @@ bool cli_print_document(const struct invocation *c, struct mp document)
     return true;
 }
 
-/* Runs a row that has only subcommands. */
-static int run_parent(struct invocation *c, struct error *err)
+int cli_run_parent(struct invocation *c, struct error *err)
 {
     bool wants_help = false;
     for (int i = 1; i < c->argc; i++) wants_help |= options_is_help(c->argv[i]);
@@ -160,7 +160,7 @@ int cli_dispatch(const struct cli_command *table, int argc, char **argv)
     cli_resolve(&c);
     int old = c.command->run || !cli_legacy ? -1 : cli_legacy(argc, argv);
     if (old >= 0) return old;
-    int rc = c.command->run ? c.command->run(&c, &err) : run_parent(&c, &err);
+    int rc = c.command->run ? c.command->run(&c, &err) : cli_run_parent(&c, &err);
     session_close(c.session);
     mem_free(c.access.as_groups.items);
     if (rc >= 0) return rc == CLI_DESCRIBED ? 0 : rc;

@@ -43,7 +43,8 @@ struct invocation;
 struct cli_command {
     const char *path,
         *alias; /* The words after the program's name, such as "site promote", and an older spelling. */
-    /* The positional arguments, such as "NAME [FILE...]". Their number is checked against this text. */
+    /* The positional arguments, such as "NAME [FILE...]". Their number is checked against this text. Of
+     * alternatives such as "A | B C", the shortest comes first, and the command rejects extra arguments itself. */
     const char *operands;
     const char *summary;
     const char *about; /* The help of a row that has only subcommands. It may be NULL. */
@@ -92,6 +93,8 @@ MUST_CHECK int cli_connect(struct invocation *c, struct error *err);
 /* Prints the document and returns true if -o asks for JSON or YAML. */
 bool cli_print_document(const struct invocation *c, struct mp document);
 
+/* Handles a command line that lacks a subcommand: prints the help, or reports the mistake. */
+int cli_run_parent(struct invocation *c, struct error *err);
 /* Runs the command that argv[1] and the following words name, prints its error, and returns the exit status. */
 int cli_dispatch(const struct cli_command *table, int argc, char **argv);
 /* OBSOLETE */

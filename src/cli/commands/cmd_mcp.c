@@ -40,20 +40,12 @@ static int mcp_serve(struct mcp_backend *backend, struct error *err)
     return 0;
 }
 
-static int cmd_mcp(int argc, char **argv)
+int cmd_mcp(struct invocation *c, struct error *err)
 {
-    struct access_options access = {0};
-    const struct option_row rows[] = {ACCESS_OPTIONS(access)};
     struct mcp_backend *backend = NULL;
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("mcp", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = mcp_backend_open(&access, &backend, &err);
-    if (!rc) rc = mcp_serve(backend, &err);
+    int rc = cli_parse(c, about, NULL, 0);
+    if (!rc) rc = mcp_backend_open(&c->access, &backend, err);
+    if (!rc) rc = mcp_serve(backend, err);
     if (backend) mcp_backend_close(backend);
-    mem_free(access.as_groups.items);
-    return rc ? cli_fail("mcp", &err) : 0;
+    return rc;
 }
-
-const struct verb verb_mcp = {
-    .name = "mcp", .summary = "Let an AI assistant query the history, read-only", .run = cmd_mcp};

@@ -25,51 +25,38 @@ static const char *view_of(const char *link)
     return view && !view[1 + strspn(view + 1, plain)] ? view + 1 : NULL;
 }
 
-static int cmd_ui(int argc, char **argv)
+int cmd_ui(struct invocation *c, struct error *err)
 {
-    struct access_options access = {0};
     unsigned long long port = 0;
     bool quiet = false;
     const struct option_row rows[] = {
-        ACCESS_OPTIONS(access),
         {.name = "port",
          OPTION_IN(port),
          .help = "PORT  port to listen on at 127.0.0.1 (default: any free port)"},
         {.name = "no-browser", OPTION_IN(quiet), .help = "print the URL without opening a browser"},
     };
-    int links = 0, rc = OPTIONS_PARSE("ui", about, rows, argc, argv, &links);
-    if (rc) return rc > 0 ? 0 : 2;
-    const char *view = links ? view_of(argv[1]) : NULL;
-    if (links > 1 || (links && !view)) {
-        fputs("logship ui: the only argument is a link from the page's 'Copy link', in quotes\n",
-              stderr);
-        return 2;
-    }
-    struct error err = {0};
+    int rc = CLI_PARSE(c, about, rows);
+    if (rc) return rc;
+    const char *view = c->operand_count ? view_of(c->operands[0]) : NULL;
+    if (c->operand_count && !view)
+        return cli_usage(c,
+                         "the argument must be a link from 'Copy link' in the web UI, in quotes");
+    if (port > 65535) return cli_usage(c, "--port must be at most 65535");
+    if (!page_exists())
+        return error_set(err, E_UNSUPPORTED,
+                         "this program was built without the web UI, because npm was missing. "
+                         "Install npm and build it again.");
     struct ui_server *server;
     uv_loop_t *loop = uv_default_loop();
-    if (port > 65535) {
-        fputs("logship ui: --port must be at most 65535\n", stderr);
-        return 2;
-    }
-    if (!page_exists()) {
-        fputs(
-            "logship ui: this program was built without the page, because npm was missing. Install "
-            "npm and build it again.\n",
-            stderr);
-        return 1;
-    }
-    if (ui_server_start(&server,
-                        &(struct ui_server_options){
-                            .loop = loop, .access = &access, .port = (unsigned)port, .view = view},
-                        &err))
-        return cli_fail("ui", &err);
+    rc = ui_server_start(
+        &server,
+        &(struct ui_server_options){
+            .loop = loop, .access = &c->access, .port = (unsigned)port, .view = view},
+        err);
+    if (rc) return rc;
     printf("%s\nshows %s until Ctrl-C. Whoever has the address acts as you.\n",
            ui_server_link(server), ui_server_cluster(server));
     fflush(stdout);
     if (!quiet) browser_open(loop, ui_server_link(server));
     return uv_run(loop, UV_RUN_DEFAULT);
 }
-
-const struct verb verb_ui = {
-    .name = "ui", .summary = "Browse a cluster and its history in the web UI", .run = cmd_ui};

@@ -1,7 +1,144 @@
 #include "cli/commands/commands.h"
 
+int cmd_past(struct invocation *c, struct error *err);
+int cmd_past_changes(struct invocation *c, struct error *err);
+int cmd_past_blame(struct invocation *c, struct error *err);
+int cmd_past_get(struct invocation *c, struct error *err);
+int cmd_past_describe(struct invocation *c, struct error *err);
+int cmd_past_why(struct invocation *c, struct error *err);
+int cmd_past_restore(struct invocation *c, struct error *err);
+int cmd_past_undo(struct invocation *c, struct error *err);
+int cmd_past_bisect(struct invocation *c, struct error *err);
+int cmd_past_diff(struct invocation *c, struct error *err);
+int cmd_past_what_broke(struct invocation *c, struct error *err);
+int cmd_past_outages(struct invocation *c, struct error *err);
+int cmd_past_drift(struct invocation *c, struct error *err);
+int cmd_past_audit(struct invocation *c, struct error *err);
+int cmd_past_trail(struct invocation *c, struct error *err);
+int cmd_past_access(struct invocation *c, struct error *err);
+int cmd_past_search(struct invocation *c, struct error *err);
+int cmd_past_erase(struct invocation *c, struct error *err);
+int cmd_ui(struct invocation *c, struct error *err);
+int cmd_mcp(struct invocation *c, struct error *err);
+
 const struct cli_command commands_past[] = {
+    {.path = "past",
+     .operands = "COMMAND",
+     .group = CLI_GROUP_HISTORY,
+     .summary = "Query a cluster's history, undo changes and restore objects",
+     .run = cmd_past},
+    {.path = "past changes",
+     .operands = "[TYPE/NAME | TYPE [NAME]]",
+     .summary = "Show who changed what, field by field",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_changes},
+    {.path = "past blame",
+     .operands = "TYPE/NAME | TYPE NAME",
+     .summary = "Show who last set each line of a manifest, and when",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_blame},
+    {.path = "past get",
+     .operands = "[KUBECTL-ARGUMENT...]",
+     .summary = "Run 'kubectl get' at an earlier point in time",
+     .uses = USES_CLUSTER,
+     .run = cmd_past_get},
+    {.path = "past describe",
+     .operands = "[KUBECTL-ARGUMENT...]",
+     .summary = "Run 'kubectl describe' at an earlier point in time",
+     .uses = USES_CLUSTER,
+     .run = cmd_past_describe},
+    {.path = "past why",
+     .operands = "TYPE/NAME | TYPE NAME",
+     .summary = "Trace an object's state back to the request that caused it",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_why},
+    {.path = "past restore",
+     .operands = "TYPE/NAME...",
+     .summary = "Restore objects or a whole namespace to an earlier state",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_restore},
+    {.path = "past undo",
+     .operands = "[TYPE/NAME | TYPE [NAME]]",
+     .summary = "Revert the changes made since a given time",
+     .uses = USES_CLUSTER | USES_CONFIRMATION,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_undo},
+    {.path = "past bisect",
+     .operands = "[OBJECTS CONDITION | -- COMMAND...]",
+     .summary = "Find the change that made a condition false",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_bisect},
+    {.path = "past diff",
+     .operands = "[TYPE/NAME | TYPE [NAME]]",
+     .summary = "Show the differences between two points in time, or two clusters",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_diff},
+    {.path = "past what-broke",
+     .operands = "[TYPE/NAME | TYPE NAME]",
+     .summary = "Show problems and the changes that likely caused them",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_what_broke},
+    {.path = "past outages",
+     .operands = "[svc/NAME | svc NAME]",
+     .summary = "Show when and why Services had too few endpoints or none",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_outages},
+    {.path = "past drift",
+     .summary = "Show how objects differ from their manifests, and who changed them",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .failure_status = 2,
+     .run = cmd_past_drift},
+    {.path = "past audit",
+     .operands = "[TYPE/NAME | TYPE [NAME]]",
+     .summary = "Show everything that a user changed",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_audit},
+    {.path = "past trail",
+     .operands = "[USER]",
+     .summary = "Show what a person did, including with --as, tokens and certificates",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_trail},
+    {.path = "past access",
+     .operands = "[TYPE/NAME | TYPE [NAME]]",
+     .summary = "Show who opened shells, forwarded ports and read Secrets",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_access},
+    {.path = "past search",
+     .operands = "TEXT [TYPE/NAME | TYPE [NAME]]",
+     .summary = "Find where a value is or was stored",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_search},
+    {.path = "past erase",
+     .operands = "TYPE/NAME | TYPE NAME",
+     .summary = "Permanently erase old values",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
+     .run = cmd_past_erase},
+    {.path = "ui",
+     .operands = "[LINK]",
+     .group = CLI_GROUP_HISTORY,
+     .summary = "Browse a cluster and its history in the web UI",
+     .uses = USES_CLUSTER,
+     .run = cmd_ui},
+    {.path = "mcp",
+     .group = CLI_GROUP_HISTORY,
+     .summary = "Let an AI assistant query the history, read-only",
+     .uses = USES_CLUSTER,
+     .run = cmd_mcp},
     {0},
 };
 
-const struct verb *const legacy_past[] = {&verb_past, &verb_ui, &verb_mcp, NULL};
+const struct verb *const legacy_past[] = {NULL};

@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/bisect/bisection.h"
+#include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "client/catalog.h"
 #include "client/past/past_list.h"
@@ -248,12 +249,14 @@ static int tell_turn(struct bisect_args *w, struct mp answer, struct error *err)
     return rc;
 }
 
-static int bisect_run(struct bisect_args *w, char **words, int count, struct error *err)
+static int bisect_run(const struct invocation *c, struct bisect_args *w, struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
     /* The master resolves "now" with its own clock. */
     if (w->q.bad && strcmp(w->q.bad, "now") == 0) w->q.bad = NULL;
-    int rc = read_question(w, words, count, err);
+    if (read_question(w, c->operands, c->operand_count, err)) return cli_usage(c, "%s", err->text);
+    int rc = past_check_time(c, &w->past, "good", w->q.good);
+    if (!rc) rc = past_check_time(c, &w->past, "bad", w->q.bad);
     if (!rc) rc = past_cli_open(&w->past, err);
     if (!rc) rc = past_cli_resolve(&w->past, &w->q.target, err);
     if (rc) return rc;
@@ -262,10 +265,10 @@ static int bisect_run(struct bisect_args *w, char **words, int count, struct err
     return rc ? rc : tell_turn(w, mp_read_buf(&answer), err);
 }
 
-int past_verb_bisect(int argc, char **argv)
+int cmd_past_bisect(struct invocation *c, struct error *err)
 {
     struct bisect_args w = {.q.past = &w.past};
-    int words = 0, own = 1;
+    int own = 1;
     const struct option_row rows[] = {
         {.name = "good",
          OPTION_IN(w.q.good),
@@ -278,23 +281,21 @@ int past_verb_bisect(int argc, char **argv)
          OPTION_IN(w.wait_for),
          .help = "CONDITION  condition to test, as for kubectl wait"},
         {.name = "selector",
+         .letter = 'l',
          OPTION_IN(w.q.selector),
          .help = "LABELS  select objects of the type by label"},
-        {.name = "l", OPTION_IN(w.q.selector), .help = "LABELS  same as --selector"},
         {.name = "all",
          OPTION_IN(w.every),
          .help = "select all objects of the type (the default if no name is given)"},
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    while (own < argc && strcmp(argv[own], "--") != 0) own++;
-    if (own < argc) w.q.command = argv + own + 1;
-    int rc = OPTIONS_PARSE("past bisect", about, rows, own, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = bisect_run(&w, argv + 1, words, &err);
+    while (own < c->argc && strcmp(c->argv[own], "--") != 0) own++;
+    if (own < c->argc) w.q.command = c->argv + own + 1;
+    c->argc = own;
+    int rc = PAST_PARSE(c, &w.past, about, rows, "it searches the revisions of one cluster");
+    if (!rc) rc = bisect_run(c, &w, err);
     past_target_free(&w.q.target);
     buf_free(&w.text);
     buf_free(&w.condition);
     past_cli_close(&w.past);
-    return rc ? cli_fail("past bisect", &err) : 0;
+    return rc;
 }

@@ -1,6 +1,7 @@
 /* `logship past blame` prints a manifest with the author, time and request of each line's last change. */
 #include "base/mem.h"
 #include "base/printable.h"
+#include "cli/past/clusters/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/releases_text.h"
 #include "client/past/past_list.h"
@@ -18,7 +19,7 @@ static const char about[] =
     "the full request ID, which you can pass to 'past changes --request'. Secret values are not\n"
     "shown. Lines that Helm, Argo CD or Flux set also name the release or commit.\n\n"
     "    kubectl past blame deploy/web\n"
-    "    kubectl past blame cm/nginx --as-of 00:05";
+    "    kubectl past blame cm/nginx --at 00:05";
 
 /* Appends the request that made the change, such as "patch scale 0012c4". A controller's change has no request, so the
  * revision that it reacted to is shown instead. */
@@ -86,7 +87,6 @@ static void blame_show(const struct past_cli *p, struct mp answer)
 {
     static const char *const titles[] = {"REVISION", "TIME", "WHO", "REQUEST"};
     struct grid g = {0};
-    buf_auto struct buf text = BUF_INIT;
     struct mp list = mp_get(answer, "changes");
     mem_auto struct mp *changes = mem_zalloc((list.count + 1) * sizeof *changes);
     uint32_t count = 0;
@@ -108,33 +108,37 @@ static void blame_show(const struct past_cli *p, struct mp answer)
         grid_end_row(&g);
     }
     say_deleted(p, mp_get(answer, "deleted"));
-    grid_write(&g, output_has_colors(), &text);
-    output_show(buf_str(&text));
-    grid_free(&g);
+    output_show_grid(&g);
 }
 
-static int blame_run(struct past_cli *p, struct past_target *t, const char *as_of,
-                     struct error *err)
+static int blame_work(void *ctx, const struct site *s, struct error *err)
 {
+    struct past_cli *p = ctx;
+    const struct past_target *t = &p->target;
+    (void)s;
     buf_auto struct buf target = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
-    if (!t->name) return error_set(err, E_INVALID, "name an object, as TYPE/NAME");
-    if (p->all) return error_set(err, E_INVALID, "name one namespace, with -n");
-    int rc = past_cli_open(p, err);
-    if (!rc) rc = past_cli_resolve(p, t, err);
-    buf_puts(&target, "/logship/past/blame");
-    if (!rc) past_cli_target_params(p, t, &target);
-    if (!rc) rc = past_cli_moment_param(p, &target, "at", as_of, err);
+    int rc = past_cli_put_query(p, "blame", &target, err);
     if (rc) return rc;
     rc = past_cli_ask(p, target.data, &answer, err);
-    if (rc == E_NOTFOUND && !as_of && strstr(err->text, "up to then"))
+    if (rc == E_NOTFOUND && !p->at && strstr(err->text, "up to then"))
         return past_cli_error_never_existed(p, t, (struct mp){0}, err);
     if (!rc && !past_cli_print_document(p, buf_str(&answer.packed)))
         blame_show(p, mp_read_buf(&answer.packed));
     return rc;
 }
 
-int past_verb_blame(int argc, char **argv)
+int cmd_past_blame(struct invocation *c, struct error *err)
 {
-    return past_cli_object_verb("past blame", about, blame_run, argc, argv);
+    past_cli_auto struct past_cli p = {0};
+    const struct option_row rows[] = {
+        {.name = "at",
+         .aliases = "as-of",
+         OPTION_IN(p.at),
+         .help = "TIME  use the state at this time or revision (default: now)"},
+    };
+    int rc = PAST_PARSE(c, &p, about, rows, NULL);
+    if (!rc) rc = past_read_object(c, &p);
+    if (!rc && p.all) rc = cli_usage(c, "-A is not supported; specify the namespace with -n");
+    return rc ? rc : clusters_print_sections(&p, blame_work, &p, err);
 }

@@ -1,6 +1,7 @@
 /* `logship past changes` and `logship past audit` show what was changed, field by field. */
 #include "base/mem.h"
 #include "cli/past/clusters/clusters.h"
+#include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/releases_text.h"
 #include "client/past/past_list.h"
@@ -35,10 +36,9 @@ static const char audit_about[] =
 
 struct changes_args {
     struct past_cli past;
-    const char *since, *until, *user, *request;
+    const char *user, *request;
     unsigned long long limit;
     bool reverse, no_consequences, people, details;
-    struct past_target target;
     uint64_t shown,
         status_updates; /* The number of entries that are shown, and of status updates that are not. */
 };
@@ -57,7 +57,7 @@ static bool is_condensed(const struct changes_args *w)
 static int list_condensed(struct changes_args *w, const char *target, struct buf *out,
                           struct error *err)
 {
-    struct condensed_changes list = {.limit = w->limit, .groups = !w->target.name};
+    struct condensed_changes list = {.limit = w->limit, .groups = !w->past.target.name};
     buf_auto struct buf part = BUF_INIT, next = BUF_INIT;
     int rc = 0;
     for (uint64_t parts = 0; !rc && !list.cut && (!parts || next.len); parts++) {
@@ -83,15 +83,12 @@ static int list_condensed(struct changes_args *w, const char *target, struct buf
 static int ask(struct changes_args *w, const char *user, struct buf *out, struct error *err)
 {
     buf_auto struct buf target = BUF_INIT;
-    buf_puts(&target, "/logship/past/changes");
-    past_cli_target_params(&w->past, &w->target, &target);
+    int rc = past_cli_put_query(&w->past, "changes", &target, err);
     past_cli_param(&target, "user", user);
     past_cli_param(&target, "request", w->request);
     past_cli_param(&target, "order", w->reverse ? "oldest" : "newest");
     if (w->no_consequences) past_cli_param(&target, "consequences", "false");
     if (w->people) past_cli_param(&target, "people", "true");
-    int rc = past_cli_moment_param(&w->past, &target, "since", w->since, err);
-    if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", w->until, err);
     if (rc) return rc;
     if (is_condensed(w)) return list_condensed(w, target.data, out, err);
     w->shown = w->limit;
@@ -115,24 +112,21 @@ static void changes_show(void *ctx, struct mp list)
 {
     const struct changes_args *w = ctx;
     struct grid g = {0};
-    buf_auto struct buf text = BUF_INIT;
     const struct changes_style style = {.zone = w->past.zone,
                                         .wide = w->past.wide,
-                                        .one_object = w->target.name != NULL,
+                                        .one_object = w->past.target.name != NULL,
                                         .clusters = w->past.clusters != NULL,
                                         .namespaces = w->past.all,
-                                        .releases = is_condensed(w) && !w->target.name};
+                                        .releases = is_condensed(w) && !w->past.target.name};
     changes_put_header(&g, &style);
     changes_put(&g, mp_get(list, "items"), &style);
-    grid_write(&g, output_has_colors(), &text);
-    output_show(buf_str(&text));
-    grid_free(&g);
+    output_show_grid(&g);
 }
 
 /* The message repeats the namespace and user, because they are easy to mistype. */
 static void say_nothing_found(const struct changes_args *w, struct mp list)
 {
-    const char *ns = past_cli_namespace(&w->past, &w->target);
+    const char *ns = past_cli_namespace(&w->past, &w->past.target);
     const char *user = w->user ? w->user : w->people ? "people" : NULL;
     print_line(stderr, "No changes%s%s found%s%s%s.", user ? " by " : "", user ? user : "",
                ns ? " in the namespace " : "", ns ? ns : "",
@@ -167,17 +161,15 @@ static void mention_details(const struct changes_args *w, struct mp items)
 static int changes_run(struct changes_args *w, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
-    int rc = past_cli_open(&w->past, err);
-    if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
-    if (!rc) rc = ask_by_shown_name(w, &packed, err);
+    int rc = ask_by_shown_name(w, &packed, err);
     if (rc) return rc;
     struct str whole = {packed.data, packed.len};
     struct mp list = mp_read_buf(&packed);
     bool printed = past_cli_print_document(&w->past, whole);
     if (!printed && mp_get(list, "items").count)
         changes_show(w, list);
-    else if (!printed &&
-             (!w->target.name || !(rc = past_cli_check_existed(&w->past, &w->target, err))))
+    else if (!printed && (!w->past.target.name ||
+                          !(rc = past_cli_check_existed(&w->past, &w->past.target, err))))
         say_nothing_found(w, list);
     if (mp_get(list, "continue").type == MP_STR)
         fprintf(stderr, "Only the %s %" PRIu64 " shown: --limit 0 shows all.\n",
@@ -192,10 +184,10 @@ static int changes_of_site(void *ctx, const struct site *s, struct error *err)
     struct changes_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
     (void)s;
-    int rc = past_cli_resolve(&w->past, &w->target, err);
-    if (!rc) rc = ask_by_shown_name(w, &packed, err);
+    int rc = ask_by_shown_name(w, &packed, err);
     bool is_empty = !items_of(&packed).count;
-    if (!rc && is_empty && w->target.name) rc = past_cli_check_existed(&w->past, &w->target, err);
+    if (!rc && is_empty && w->past.target.name)
+        rc = past_cli_check_existed(&w->past, &w->past.target, err);
     if (rc) return rc;
     if (is_empty) say_nothing_found(w, mp_read_buf(&packed));
     if (is_condensed(w)) mention_details(w, items_of(&packed));
@@ -205,25 +197,22 @@ static int changes_of_site(void *ctx, const struct site *s, struct error *err)
 
 static int changes_of_clusters(struct changes_args *w, struct error *err)
 {
-    const struct clusters_query q = {
-        .past = &w->past, .since = w->since, .until = w->until, .work = changes_of_site, .ctx = w};
-    int rc = past_cli_prepare(&w->past, err);
+
     const struct merge_options merge = {.oldest_first = w->reverse,
                                         .limit = w->limit,
-                                        .groups_releases = is_condensed(w) && !w->target.name};
-    return rc ? rc : clusters_print_merged(&q, &merge, changes_show, err);
+                                        .groups_releases = is_condensed(w) && !w->past.target.name};
+    return clusters_print_merged(&w->past, changes_of_site, w, &merge, changes_show, err);
 }
 
-static int changes_main(const char *verb, const char *about, struct changes_args *w, int argc,
-                        char **argv)
+static int changes_main(struct invocation *c, const char *about, struct changes_args *w,
+                        struct error *err)
 {
-    int words = 0;
     const struct option_row rows[] = {
         {.name = "since",
-         OPTION_IN(w->since),
+         OPTION_IN(w->past.since),
          .help = "TIME  show only changes at or after this time or revision"},
         {.name = "until",
-         OPTION_IN(w->until),
+         OPTION_IN(w->past.until),
          .help = "TIME  show only changes at or before this time or revision"},
         {.name = "user",
          OPTION_IN(w->user),
@@ -246,30 +235,24 @@ static int changes_main(const char *verb, const char *about, struct changes_args
         {.name = "limit",
          OPTION_IN(w->limit),
          .help = "N  maximum number of changes to show (default: 1000; 0: no limit)"},
-        CLUSTERS_OPTIONS(w->past),
-        PAST_OPTIONS(w->past),
     };
-    struct error err = {0};
-    w->past.verb = verb;
     w->limit = LIMIT;
-    int rc = OPTIONS_PARSE(verb, about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = PAST_PARSE(c, &w->past, about, rows, NULL);
     if (w->past.ns) w->past.all = false;
-    rc = past_target_parse(argv + 1, words, &w->target, &err);
-    if (!rc) rc = w->past.clusters ? changes_of_clusters(w, &err) : changes_run(w, &err);
-    past_target_free(&w->target);
+    if (!rc) rc = past_read_target(c, &w->past.target);
+    if (!rc) rc = w->past.clusters ? changes_of_clusters(w, err) : changes_run(w, err);
     past_cli_close(&w->past);
-    return rc < 0 ? cli_fail(verb, &err) : rc;
+    return rc;
 }
 
-int past_verb_changes(int argc, char **argv)
+int cmd_past_changes(struct invocation *c, struct error *err)
 {
     struct changes_args w = {0};
-    return changes_main("past changes", changes_about, &w, argc, argv);
+    return changes_main(c, changes_about, &w, err);
 }
 
-int past_verb_audit(int argc, char **argv)
+int cmd_past_audit(struct invocation *c, struct error *err)
 {
     struct changes_args w = {.past.all = true};
-    return changes_main("past audit", audit_about, &w, argc, argv);
+    return changes_main(c, audit_about, &w, err);
 }

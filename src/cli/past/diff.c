@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "cli/past/clusters/clusters.h"
 #include "cli/past/compare/comparison.h"
+#include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "client/past/past_list.h"
 #include "terminal/pager.h"
@@ -20,7 +21,7 @@ static const char about[] =
     "and what it depends on, a namespace, or everything (-A). The exit status is then 1 if there\n"
     "are differences. -n A,B compares namespaces of different names.\n\n"
     "    kubectl past diff deploy/web --clusters staging,prod\n"
-    "    kubectl past diff -n shop --clusters east,west --as-of 03:00";
+    "    kubectl past diff -n shop --clusters east,west --at 03:00";
 
 /* Returns the users who changed the object. Masters that do not report impersonation send only "who", without
  * "actors". */
@@ -101,20 +102,15 @@ static void diff_show(const struct past_cli *p, struct mp items, bool no_consequ
 {
     static const char *const titles[] = {"OBJECT", "CHANGE", "WHO", "FIELD", "OLD", "NEW"};
     struct grid g = {0};
-    buf_auto struct buf text = BUF_INIT;
     if (p->all) grid_cell(&g, GRID_BOLD, STR("NAMESPACE"));
     grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
         if (!no_consequences || was_touched_by_users(it.value)) put_item(p, &g, it.value);
-    grid_write(&g, output_has_colors(), &text);
-    output_show(buf_str(&text));
-    grid_free(&g);
+    output_show_grid(&g);
 }
 
 struct diff_args {
     struct past_cli past;
-    struct past_target target;
-    const char *since, *until, *as_of;
     bool no_consequences;
 };
 
@@ -122,16 +118,11 @@ static int diff_work(void *ctx, const struct site *s, struct error *err)
 {
     struct diff_args *w = ctx;
     struct past_cli *p = &w->past;
-    struct past_target *t = &w->target;
+    struct past_target *t = &w->past.target;
     (void)s;
     buf_auto struct buf target = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
-    int rc = past_cli_open(p, err);
-    if (!rc) rc = past_cli_resolve(p, t, err);
-    buf_puts(&target, "/logship/past/diff");
-    if (!rc) past_cli_target_params(p, t, &target);
-    if (!rc) rc = past_cli_moment_param(p, &target, "since", w->since, err);
-    if (!rc) rc = past_cli_moment_param(p, &target, "until", w->until, err);
+    int rc = past_cli_put_query(p, "diff", &target, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
     if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
     struct mp items = mp_get(mp_read_buf(&answer.packed), "items");
@@ -145,49 +136,41 @@ static int diff_work(void *ctx, const struct site *s, struct error *err)
 /* Returns a message if the options mix the two kinds of diff, or select neither. */
 static const char *diff_mistake(const struct diff_args *w)
 {
-    if (w->since)
-        return w->as_of ? "--as-of compares two clusters; with --since, use --until" : NULL;
+    if (w->past.since)
+        return w->past.at ? "--at compares two clusters; with --since, use --until" : NULL;
     if (!w->past.clusters)
         return "option --since is required, unless --clusters names two clusters to compare";
-    if (w->until || w->no_consequences)
+    if (w->past.until || w->no_consequences)
         return "--until and --no-consequences need --since; to compare two clusters at an earlier "
-               "time, use --as-of";
+               "time, use --at";
     return NULL;
 }
 
-int past_verb_diff(int argc, char **argv)
+int cmd_past_diff(struct invocation *c, struct error *err)
 {
     struct diff_args w = {0};
-    int words = 0;
     const struct option_row rows[] = {
-        {.name = "since", OPTION_IN(w.since), .help = "TIME  the earlier time or revision"},
+        {.name = "since", OPTION_IN(w.past.since), .help = "TIME  the earlier time or revision"},
         {.name = "until",
-         OPTION_IN(w.until),
+         OPTION_IN(w.past.until),
          .help = "TIME  the later time or revision (default: now)"},
         {.name = "no-consequences",
          OPTION_IN(w.no_consequences),
          .help = "omit objects that only controllers and nodes changed"},
-        {.name = "as-of",
-         OPTION_IN(w.as_of),
+        {.name = "at",
+         .aliases = "as-of",
+         OPTION_IN(w.past.at),
          .help = "TIME  compare two clusters as they were at this time (default: now)"},
-        CLUSTERS_OPTIONS(w.past),
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("past diff", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = PAST_PARSE(c, &w.past, about, rows, NULL);
     const char *mistake = diff_mistake(&w);
-    const struct clusters_query q = {
-        .past = &w.past, .since = w.since, .until = w.until, .work = diff_work, .ctx = &w};
-    rc = mistake ? error_set(&err, E_INVALID, "%s", mistake)
-                 : past_target_parse(argv + 1, words, &w.target, &err);
+    if (!rc) rc = mistake ? cli_usage(c, "%s", mistake) : past_read_target(c, &w.past.target);
     if (!rc)
-        rc = w.since ? clusters_print_sections(&q, &err)
-                     : comparison_run(&w.past, &w.target, w.as_of, &err);
-    past_target_free(&w.target);
+        rc = w.past.since ? clusters_print_sections(&w.past, diff_work, &w, err)
+                          : comparison_run(&w.past, err);
     past_cli_close(&w.past);
-    if (rc >= 0) return rc;
-    cli_fail("past diff", &err);
+    if (rc >= 0 || w.past.since) return rc;
+    cli_fail(c->command->path, err);
     /* In a comparison, as in `kubectl diff`, 1 means that there are differences. */
-    return mistake || !w.since ? 2 : 1;
+    return 2;
 }

@@ -32,12 +32,6 @@ struct drift_args {
     unsigned seen;            /* The number of objects read from the files so far. */
 };
 
-static int ask(struct drift_args *w, const char *path, struct session_answer *out,
-               struct error *err)
-{
-    return past_cli_ask(&w->past, path, out, err);
-}
-
 /* Requests a dry run of server-side apply, which returns the object that applying the manifest would produce. */
 static int ask_applied(struct drift_args *w, const char *path, struct mp object,
                        struct session_answer *out, struct error *err)
@@ -48,10 +42,9 @@ static int ask_applied(struct drift_args *w, const char *path, struct mp object,
     const struct session_call call = {.method = "PATCH",
                                       .path = target.data,
                                       .content_type = "application/apply-patch+yaml",
-                                      .body = {json.data, json.len}};
-    int rc = session_request(w->past.session, &call, out, err);
-    if (rc || out->status == 200 || out->status == 201) return rc;
-    return session_refusal(w->past.session, out, NULL, err);
+                                      .body = buf_str(&json),
+                                      .is_idempotent = true};
+    return session_fetch(w->past.session, &call, out, err);
 }
 
 static int ask_changes(struct drift_args *w, const struct api_type *t, const char *ns,
@@ -62,7 +55,7 @@ static int ask_changes(struct drift_args *w, const struct api_type *t, const cha
     past_cli_param(&target, "resource", t->key);
     past_cli_param(&target, "namespace", t->namespaced ? ns : NULL);
     past_cli_param(&target, "name", name);
-    return ask(w, target.data, out, err);
+    return past_cli_ask(&w->past, target.data, out, err);
 }
 
 static void put_item(struct drift_args *w, const struct api_type *t, const char *ns,
@@ -125,7 +118,7 @@ static int take_object(void *ctx, const char *file, struct mp object, struct err
                          STR_ARGS(kind.s), STR_ARGS(version.s));
     if (!*name) return error_set(err, E_INVALID, "%s: a %s has no name", file, t->kind);
     type_path(t, ns, name, &path);
-    int rc = ask(w, path.data, &live, err);
+    int rc = past_cli_ask(&w->past, path.data, &live, err);
     if (rc == E_NOTFOUND) {
         rc = ask_changes(w, t, ns, name, &changes, err);
         if (!rc) put_missing(w, t, ns, name, mp_get(mp_read_buf(&changes.packed), "items"));
@@ -159,7 +152,6 @@ static void drift_show(const struct drift_args *w, struct mp items)
 {
     static const char *const titles[] = {"OBJECT", "FIELD", "FILE", "LIVE", "WHO", "TIME"};
     struct grid g = {0};
-    buf_auto struct buf text = BUF_INIT;
     grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
         struct mp fields = mp_get(it.value, "fields");
@@ -167,9 +159,7 @@ static void drift_show(const struct drift_args *w, struct mp items)
         for (struct mp_iter f = mp_items(fields); mp_iter_next(&f);)
             put_row(w, &g, it.value, f.value);
     }
-    grid_write(&g, output_has_colors(), &text);
-    output_show(buf_str(&text));
-    grid_free(&g);
+    output_show_grid(&g);
 }
 
 static bool is_stream(const char *path)
@@ -205,32 +195,25 @@ static int drift_work(void *ctx, const struct site *s, struct error *err)
     return w->items.count > 0;
 }
 
-int past_verb_drift(int argc, char **argv)
+int cmd_past_drift(struct invocation *c, struct error *err)
 {
     struct drift_args w = {0};
     const struct option_row rows[] = {
         {.name = "filename",
+         .letter = 'f',
+         .required = true,
          OPTION_IN(w.files),
          .help = "FILE  manifests to compare with; may be repeated"},
-        {.name = "f", OPTION_IN(w.files), .help = "FILE  same as --filename"},
         {.name = "recursive",
+         .letter = 'R',
          OPTION_IN(w.recursive),
          .help = "read the directories in --filename recursively"},
-        {.name = "R", OPTION_IN(w.recursive), .help = "same as --recursive"},
-        CLUSTERS_OPTIONS(w.past),
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("past drift", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    const struct clusters_query q = {.past = &w.past, .work = drift_work, .ctx = &w};
-    rc = w.files.count ? clusters_print_sections(&q, &err)
-                       : error_set(&err, E_INVALID, "name the manifests with -f");
+    int rc = PAST_PARSE(c, &w.past, about, rows, NULL);
+    if (!rc) rc = clusters_print_sections(&w.past, drift_work, &w, err);
     catalog_free(&w.types);
     record_list_free(&w.items);
     mem_free(w.files.items);
     past_cli_close(&w.past);
-    if (rc >= 0) return rc;
-    cli_fail("past drift", &err);
-    return 2;
+    return rc;
 }

@@ -17,25 +17,14 @@ static const char about[] =
     "    kubectl past erase secret/db --dry-run\n"
     "    kubectl past erase cm/customers --field data.carol";
 
-static const char right[] = SEPARATE_PERMISSION_HINT(
+static const char erase_hint[] = SEPARATE_PERMISSION_HINT(
     "Erasing", "past-erase", "--verb=post --non-resource-url=/logship/past/erase");
 
 struct erase_args {
     struct past_cli past;
-    const char *until;
     struct option_list fields;
     bool dry_run;
-    struct past_target target;
 };
-
-static int erase_target(struct erase_args *w, struct buf *path, struct error *err)
-{
-    buf_puts(path, "/logship/past/erase");
-    past_cli_target_params(&w->past, &w->target, path);
-    for (size_t i = 0; i < w->fields.count; i++) past_cli_param(path, "field", w->fields.items[i]);
-    if (w->dry_run) past_cli_param(path, "dryRun", "true");
-    return past_cli_moment_param(&w->past, path, "until", w->until, err);
-}
 
 static void put_version(const struct erase_args *w, struct mp version, struct buf *out)
 {
@@ -48,8 +37,9 @@ static void erase_show(const struct erase_args *w, struct mp answer)
     struct mp versions = mp_get(answer, "versions");
     int64_t documents = mp_i64(mp_get(answer, "documents"), 0);
     buf_auto struct buf line = BUF_INIT;
-    buf_printf(&line, "%s/%s: %" PRId64 " old version%s %s, ", w->target.type, w->target.name,
-               documents, documents == 1 ? "" : "s", w->dry_run ? "would be erased" : "erased");
+    buf_printf(&line, "%s/%s: %" PRId64 " old version%s %s, ", w->past.target.type,
+               w->past.target.name, documents, documents == 1 ? "" : "s",
+               w->dry_run ? "would be erased" : "erased");
     if (versions.count > 1) buf_puts(&line, "from ");
     if (versions.count) put_version(w, mp_at(versions, 0), &line);
     if (versions.count > 1) buf_puts(&line, " to ");
@@ -131,14 +121,15 @@ static int erase_run(struct erase_args *w, struct error *err)
 {
     buf_auto struct buf path = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
-    int rc = past_cli_open(&w->past, err);
-    if (!rc && w->past.all) rc = error_set(err, E_INVALID, "name one namespace, with -n");
-    if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
-    if (!rc) rc = erase_target(w, &path, err);
-    const struct session_call call = {.method = "POST", .path = path.data};
-    if (!rc) rc = session_request(w->past.session, &call, &answer, err);
+    int rc = past_cli_put_query(&w->past, "erase", &path, err);
+    for (size_t i = 0; i < w->fields.count; i++) past_cli_param(&path, "field", w->fields.items[i]);
+    if (w->dry_run) past_cli_param(&path, "dryRun", "true");
+    const struct session_call call = {.method = "POST",
+                                      .path = path.data,
+                                      .is_idempotent = w->dry_run,
+                                      .permission_hint = erase_hint};
+    if (!rc) rc = session_fetch(w->past.session, &call, &answer, err);
     if (rc) return rc;
-    if (answer.status != 200) return session_refusal(w->past.session, &answer, right, err);
     struct str packed = {answer.packed.data, answer.packed.len};
     struct mp document = mp_read(packed.p, packed.n);
     if (!past_cli_print_document(&w->past, packed)) erase_show(w, document);
@@ -147,30 +138,26 @@ static int erase_run(struct erase_args *w, struct error *err)
     return 0;
 }
 
-int past_verb_erase(int argc, char **argv)
+int cmd_past_erase(struct invocation *c, struct error *err)
 {
     struct erase_args w = {0};
-    int words = 0;
     const struct option_row rows[] = {
         {.name = "field",
          OPTION_IN(w.fields),
          .help = "FIELD  erase only this field, such as data.carol; may be repeated"},
         {.name = "until",
-         OPTION_IN(w.until),
+         OPTION_IN(w.past.until),
          .help = "TIME  erase only versions up to this time or revision"},
         {.name = "dry-run",
          OPTION_IN(w.dry_run),
          .help = "show what would be erased, without erasing it"},
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("past erase", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = past_target_parse(argv + 1, words, &w.target, &err);
-    if (!rc && !w.target.name) rc = error_set(&err, E_INVALID, "name one object, as TYPE/NAME");
-    if (!rc) rc = erase_run(&w, &err);
-    past_target_free(&w.target);
+    int rc = PAST_PARSE(c, &w.past, about, rows,
+                        "an erasure is permanent, so each cluster must be named on its own");
+    if (!rc) rc = past_read_object(c, &w.past);
+    if (!rc && w.past.all) rc = cli_usage(c, "-A is not supported; specify the namespace with -n");
+    if (!rc) rc = erase_run(&w, err);
     mem_free(w.fields.items);
     past_cli_close(&w.past);
-    return rc ? cli_fail("past erase", &err) : 0;
+    return rc;
 }

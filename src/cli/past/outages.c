@@ -1,6 +1,7 @@
 /* `logship past outages` shows when Services had no endpoints or too few, what happened, and why. */
 #include "base/mem.h"
 #include "cli/past/clusters/clusters.h"
+#include "cli/past/past.h"
 #include "cli/past/text/cluster_column.h"
 #include "cli/past/text/symptoms_text.h"
 #include "cli/past/text/values.h"
@@ -20,12 +21,6 @@ static const char about[] =
     "NAME or svc/NAME. Without a name, show all Services for the last 24 hours.\n\n"
     "    kubectl past outages svc/web --since 1d\n"
     "    kubectl past outages -A --since 20:00";
-
-struct outages_args {
-    struct past_cli past;
-    struct past_target service;
-    const char *since, *until;
-};
 
 /* `marked` is the outage if the time is the one by which the rows are ordered, and otherwise MP_END. */
 static void put_time(const struct past_cli *p, struct grid *g, struct mp moment, struct mp marked)
@@ -132,16 +127,13 @@ static void put_all_outages(struct mp root, struct buf *out)
 static void outages_show(void *ctx, struct mp list)
 {
     static const char *const titles[] = {"SERVICE", "FROM", "TO", "SECONDS", "WHAT HAPPENED"};
-    const struct outages_args *w = ctx;
-    struct outage_table t = {.cli = &w->past, .of_all = !w->service.name};
-    buf_auto struct buf text = BUF_INIT;
-    if (w->past.clusters) grid_cell(&t.grid, GRID_BOLD, STR("CLUSTER"));
+    const struct past_cli *p = ctx;
+    struct outage_table t = {.cli = p, .of_all = !p->target.name};
+    if (p->clusters) grid_cell(&t.grid, GRID_BOLD, STR("CLUSTER"));
     grid_titles(&t.grid, titles + !t.of_all, COUNT_OF(titles) - !t.of_all);
     for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);)
         put_outage(&t, it.value);
-    grid_write(&t.grid, output_has_colors(), &text);
-    output_show(buf_str(&text));
-    grid_free(&t.grid);
+    output_show_grid(&t.grid);
 }
 
 /* Tells the user how to see older outages. A response holds only as many of the newest ones as the master can analyze
@@ -155,17 +147,16 @@ static void mention_older(struct str before)
 /* Prints the result, or passes it on for merging if there is a site. */
 static int outages_work(void *ctx, const struct site *s, struct error *err)
 {
-    struct outages_args *w = ctx;
-    struct past_cli *p = &w->past;
-    const struct past_target *service = &w->service;
+    struct past_cli *p = ctx;
+    const struct past_target *service = &p->target;
     buf_auto struct buf target = BUF_INIT, all = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_open(p, err);
     buf_puts(&target, "/logship/past/outages");
     past_cli_param(&target, "name", service->name);
     if (!rc) past_cli_param(&target, "namespace", past_cli_namespace(p, service));
-    if (!rc) rc = past_cli_moment_param(p, &target, "since", w->since, err);
-    if (!rc) rc = past_cli_moment_param(p, &target, "until", w->until, err);
+    if (!rc) rc = past_cli_moment_param(p, &target, "since", p->since, err);
+    if (!rc) rc = past_cli_moment_param(p, &target, "until", p->until, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
     if (rc || (!s && past_cli_print_document(p, buf_str(&answer.packed)))) return rc;
     struct mp root = mp_read_buf(&answer.packed);
@@ -175,7 +166,7 @@ static int outages_work(void *ctx, const struct site *s, struct error *err)
     if (any && s)
         site_reply(&all);
     else if (any)
-        outages_show(w, mp_read_buf(&all));
+        outages_show(p, mp_read_buf(&all));
     else if (unfinished)
         fputs(unfinished, stderr);
     else if (!service->name)
@@ -196,44 +187,33 @@ static int outages_work(void *ctx, const struct site *s, struct error *err)
 }
 
 /* Parses "web", "svc/web" or "svc web" as one Service. No argument, or just "svc", selects all Services. */
-static int read_service(char *const *words, int count, struct past_target *out, struct error *err)
+static int read_service(const struct invocation *c, struct past_target *out)
 {
-    int rc = past_target_parse(words, count, out, err);
-    if (rc || !count) return rc;
+    int rc = past_read_target(c, out);
+    if (rc || !out->type) return rc;
     if (!out->name && kind_find_by_name(out->type, NULL) == kind_service) return 0;
     if (!out->name) {
         out->name = out->type;
         out->type = mem_strdup("services");
     }
     if (kind_find_by_name(out->type, NULL) != kind_service)
-        return error_set(err, E_INVALID, "name one Service, as svc/NAME");
+        return cli_usage(c, "specify one Service, as svc/NAME");
     out->key = mem_strdup(kind_service->key);
     return 0;
 }
 
-int past_verb_outages(int argc, char **argv)
+int cmd_past_outages(struct invocation *c, struct error *err)
 {
-    struct outages_args w = {0};
-    int words = 0;
+    past_cli_auto struct past_cli p = {0};
     const struct option_row rows[] = {
-        {.name = "since", OPTION_IN(w.since), .help = "TIME  start at this time or revision"},
-        {.name = "until", OPTION_IN(w.until), .help = "TIME  end at this time or revision"},
-        CLUSTERS_OPTIONS(w.past),
-        PAST_OPTIONS(w.past),
+        {.name = "since", OPTION_IN(p.since), .help = "TIME  start at this time or revision"},
+        {.name = "until", OPTION_IN(p.until), .help = "TIME  end at this time or revision"},
     };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("past outages", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = read_service(argv + 1, words, &w.service, &err);
-    if (!rc && w.past.all && w.service.name)
-        rc = error_set(&err, E_INVALID, "name the namespace of the Service, with -n");
-    const struct clusters_query q = {
-        .past = &w.past, .since = w.since, .until = w.until, .work = outages_work, .ctx = &w};
+    int rc = PAST_PARSE(c, &p, about, rows, NULL);
+    if (!rc) rc = read_service(c, &p.target);
+    if (rc) return rc;
+    if (p.all && p.target.name)
+        return cli_usage(c, "specify the namespace of the Service with -n instead of -A");
     const struct merge_options merge = {.oldest_first = true, .moment = "from"};
-    if (!rc)
-        rc = w.past.clusters ? clusters_print_merged(&q, &merge, outages_show, &err)
-                             : outages_work(&w, NULL, &err);
-    past_target_free(&w.service);
-    past_cli_close(&w.past);
-    return rc < 0 ? cli_fail("past outages", &err) : rc;
+    return clusters_print_merged(&p, outages_work, &p, &merge, outages_show, err);
 }

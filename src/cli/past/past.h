@@ -1,34 +1,26 @@
-/* The subcommands of `logship past` (also `kubectl past`), which query the history of a cluster and restore objects
- * from it. They connect to any master with a kubeconfig (cli/access), and use the endpoints /logship/past and
- * /logship/at. */
+/* The command line that the subcommands of `logship past` (also `kubectl past`) share. Like cli_parse, the functions
+ * that return a status have already reported the mistake. */
 #pragma once
 
+#include "cli/command/command.h"
 #include "client/past/past_cli.h"
 
-/* Runs a subcommand and returns the exit status. argv[0] is "past". */
-int past_cli_main(int argc, char **argv);
+/* Parses the command's own options and the shared ones into `p`, which the caller closes in any case. `single` says why
+ * the command works on only one cluster, or is NULL if it takes --clusters. */
+MUST_CHECK int past_parse(struct invocation *c, struct past_cli *p, const char *about,
+                          struct option_rows own, const char *single);
+#define PAST_PARSE(c, p, about, rows, single)                                                      \
+    past_parse(c, p, about, (struct option_rows){rows, sizeof(rows) / sizeof(rows)[0]}, single)
+/* These are the steps of past_parse before and after cli_parse, for a command that passes its arguments on. */
+void past_append_clusters_options(struct past_cli *p, struct buf *rows);
+MUST_CHECK int past_finish_options(const struct invocation *c, struct past_cli *p);
 
-/* past_cli_object_verb runs a subcommand of the form `COMMAND TYPE/NAME [--as-of TIME]` and returns the exit status.
- * This callback does the work. Its `as_of` is NULL for the current state. */
-typedef int past_object_fn(struct past_cli *p, struct past_target *t, const char *as_of,
-                           struct error *err);
-int past_cli_object_verb(const char *verb, const char *about, past_object_fn *run, int argc,
-                         char **argv);
-
-int past_verb_changes(int argc, char **argv);
-int past_verb_audit(int argc, char **argv);
-int past_verb_blame(int argc, char **argv);
-int past_verb_get(int argc, char **argv);
-int past_verb_describe(int argc, char **argv);
-int past_verb_why(int argc, char **argv);
-int past_verb_restore(int argc, char **argv);
-int past_verb_undo(int argc, char **argv);
-int past_verb_bisect(int argc, char **argv);
-int past_verb_diff(int argc, char **argv);
-int past_verb_what_broke(int argc, char **argv);
-int past_verb_outages(int argc, char **argv);
-int past_verb_drift(int argc, char **argv);
-int past_verb_trail(int argc, char **argv);
-int past_verb_access(int argc, char **argv);
-int past_verb_search(int argc, char **argv);
-int past_verb_erase(int argc, char **argv);
+/* Checks the value of an option for a point in time, which may be NULL. past_parse checks those that are in `p`. */
+MUST_CHECK int past_check_time(const struct invocation *c, const struct past_cli *p,
+                               const char *option, const char *text);
+/* Parses the operands as TYPE/NAME, TYPE NAME, TYPE or nothing. */
+MUST_CHECK int past_read_target(const struct invocation *c, struct past_target *out);
+/* Works like past_read_target for p->target, but requires a name. */
+MUST_CHECK int past_read_object(const struct invocation *c, struct past_cli *p);
+/* Returns how many arguments the option --clusters takes up if it starts with this one, and otherwise 0. */
+int past_clusters_words(const char *word);

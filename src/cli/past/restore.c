@@ -1,6 +1,7 @@
 /* `logship past restore` brings objects back to the state that they had at an earlier time. */
 #include "base/mem.h"
 #include "base/printable.h"
+#include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "proto/record/record.h"
 #include "terminal/pager.h"
@@ -18,11 +19,10 @@ static const char about[] =
     "again; objects that are already restored are left unchanged.\n\n"
     "    kubectl past restore ns/payments --dry-run\n"
     "    kubectl past restore ns/payments\n"
-    "    kubectl past restore cm/web-config --as-of 00:05:10";
+    "    kubectl past restore cm/web-config --at 00:05:10";
 
 struct restore_args {
     struct past_cli past;
-    const char *as_of;
     bool dry_run, remove_added;
     unsigned done, failed, left, added;
     /* The objects that the user named but that are not restored, each with the reason. */
@@ -178,7 +178,6 @@ static int restore_targets(struct restore_args *w, char **words, int count, stru
     /* A restore reads every type of a namespace, including the deprecated ones that the user has never used. */
     w->past.quiet = true;
     int rc = past_cli_open(&w->past, err);
-    if (!rc && !count) return error_set(err, E_INVALID, "name what to restore, as TYPE/NAME");
     if (!rc && w->past.all) return error_set(err, E_INVALID, "name one namespace, with -n");
     bool pair = count == 2 && !strchr(words[0], '/');
     for (int i = 0; !rc && i < count; i += pair ? 2 : 1) {
@@ -188,7 +187,7 @@ static int restore_targets(struct restore_args *w, char **words, int count, stru
         rc = past_target_parse(words + i, pair ? 2 : 1, &t, err);
         if (!rc && !t.name) rc = error_set(err, E_INVALID, "'%s' is no TYPE/NAME", words[i]);
         if (!rc) rc = past_cli_resolve(&w->past, &t, err);
-        if (!rc) rc = restore_from_open(&from, &w->past, &t, w->as_of, err);
+        if (!rc) rc = restore_from_open(&from, &w->past, &t, w->past.at, err);
         if (!rc && !w->dry_run) rc = restore_wait(&from, &t, err);
         if (!rc) rc = restore_gather(&from, &t, &plan, err);
         if (!rc) rc = run_plan(w, &from, &plan, err);
@@ -200,13 +199,13 @@ static int restore_targets(struct restore_args *w, char **words, int count, stru
     return rc;
 }
 
-int past_verb_restore(int argc, char **argv)
+int cmd_past_restore(struct invocation *c, struct error *err)
 {
     struct restore_args w = {0};
-    int words = 0;
     const struct option_row rows[] = {
-        {.name = "as-of",
-         OPTION_IN(w.as_of),
+        {.name = "at",
+         .aliases = "as-of",
+         OPTION_IN(w.past.at),
          .help = "TIME  restore the state at this time or revision (default: just before the "
                  "deletion)"},
         {.name = "dry-run",
@@ -216,14 +215,11 @@ int past_verb_restore(int argc, char **argv)
          OPTION_IN(w.remove_added),
          .help = "when restoring a namespace, also delete objects that were added later; "
                  "PersistentVolumeClaims and their data are kept"},
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    past_cli_accept_dry_run(argc, argv);
-    int rc = OPTIONS_PARSE("past restore", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = restore_targets(&w, argv + 1, words, &err);
+    int rc = PAST_PARSE(c, &w.past, about, rows,
+                        "it writes objects, and each cluster has its own preview and result");
+    if (!rc) rc = restore_targets(&w, c->operands, c->operand_count, err);
     past_cli_close(&w.past);
     buf_free(&w.refused);
-    return rc ? cli_fail("past restore", &err) : 0;
+    return rc;
 }

@@ -28,9 +28,7 @@ static const char about[] =
 
 struct search_args {
     struct past_cli past;
-    const char *since, *until;
     unsigned long long limit;
-    struct past_target target;
     struct buf header; /* The text to find, in base64. */
 };
 
@@ -53,7 +51,7 @@ static int put_header(const char *word, struct buf *header, struct error *err)
 static void search_show(const struct search_args *w, struct mp answer)
 {
     buf_auto struct buf text = BUF_INIT;
-    const char *ns = past_cli_namespace(&w->past, &w->target);
+    const char *ns = past_cli_namespace(&w->past, &w->past.target);
     if (!mp_get(answer, "items").count) {
         fprintf(stderr, "Not found in %" PRId64 " versions of objects%s%s%s.\n",
                 mp_i64(mp_get(answer, "searched"), 0), ns ? " in the namespace " : "", ns ? ns : "",
@@ -68,15 +66,10 @@ static int search_work(void *ctx, const struct site *s, struct error *err)
 {
     struct search_args *w = ctx;
     buf_auto struct buf target = BUF_INIT, packed = BUF_INIT;
-    int rc = past_cli_open(&w->past, err);
-    if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
+    int rc = past_cli_put_query(&w->past, "search", &target, err);
     if (rc) return rc;
-    buf_puts(&target, "/logship/past/search");
-    past_cli_target_params(&w->past, &w->target, &target);
-    rc = past_cli_moment_param(&w->past, &target, "since", w->since, err);
-    if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", w->until, err);
     session_add_header(w->past.session, SEARCH_HEADER, buf_str(&w->header));
-    if (!rc) rc = past_cli_list(&w->past, target.data, w->limit, &packed, err);
+    rc = past_cli_list(&w->past, target.data, w->limit, &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed), next = mp_get(answer, "continue");
     if (!past_cli_print_document(&w->past, buf_str(&packed))) search_show(w, answer);
@@ -90,16 +83,15 @@ static int search_work(void *ctx, const struct site *s, struct error *err)
     return 0;
 }
 
-int past_verb_search(int argc, char **argv)
+int cmd_past_search(struct invocation *c, struct error *err)
 {
-    struct search_args w = {.past.verb = "past search", .limit = LIMIT};
-    int words = 0;
+    struct search_args w = {.limit = LIMIT};
     const struct option_row rows[] = {
         {.name = "since",
-         OPTION_IN(w.since),
+         OPTION_IN(w.past.since),
          .help = "TIME  search only versions written at or after this time or revision"},
         {.name = "until",
-         OPTION_IN(w.until),
+         OPTION_IN(w.past.until),
          .help = "TIME  search only versions written at or before this time or revision"},
         {.name = "limit",
          OPTION_IN(w.limit),
@@ -107,24 +99,17 @@ int past_verb_search(int argc, char **argv)
         {.name = "continue",
          OPTION_IN(w.past.resume),
          .help = "PLACE  resume a search from the position that it printed when it stopped"},
-        CLUSTERS_OPTIONS(w.past),
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE(w.past.verb, about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = PAST_PARSE(c, &w.past, about, rows, NULL);
     if (!w.past.ns) w.past.all = true;
-    rc = words ? past_target_parse(argv + 2, words - 1, &w.target, &err)
-               : error_set(&err, E_INVALID, "name the text, or - to read it from standard input");
     if (!rc && w.past.clusters && w.past.resume)
-        rc = error_set(&err, E_INVALID,
-                       "--continue is a place in one cluster: use --context instead of --clusters");
-    if (!rc) rc = put_header(argv[1], &w.header, &err);
-    const struct clusters_query q = {
-        .past = &w.past, .since = w.since, .until = w.until, .work = search_work, .ctx = &w};
-    if (!rc) rc = clusters_print_sections(&q, &err);
+        rc = cli_usage(
+            c, "--continue is a position in one cluster: use --context instead of --clusters");
+    if (!rc && (past_target_parse(c->operands + 1, c->operand_count - 1, &w.past.target, err) ||
+                put_header(c->operands[0], &w.header, err)))
+        rc = cli_usage(c, "%s", err->text);
+    if (!rc) rc = clusters_print_sections(&w.past, search_work, &w, err);
     buf_free(&w.header);
-    past_target_free(&w.target);
     past_cli_close(&w.past);
-    return rc < 0 ? cli_fail(w.past.verb, &err) : rc;
+    return rc;
 }

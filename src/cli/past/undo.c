@@ -1,5 +1,6 @@
 /* `logship past undo` reverts the changes made since a point in time, after showing a preview. */
 #include "base/mem.h"
+#include "cli/past/past.h"
 #include "cli/past/undo/commands.h"
 #include "cli/past/undo/heading.h"
 #include "cli/past/undo/preview.h"
@@ -385,7 +386,8 @@ static int undo_run(struct undo_args *w, struct error *err)
     if (!rc) rc = read_recovery_options(w, err);
     if (!rc) rc = past_cli_open(&w->past, err);
     if (!rc && !is_for_people(w) && !w->yes && !w->dry_run)
-        return error_set(err, E_INVALID, "with -o %s, say --yes or --dry-run", w->past.output);
+        return error_set(err, E_INVALID, "with -o %s, say --yes or --dry-run",
+                         w->past.json ? "json" : "yaml");
     if (!rc) rc = past_cli_resolve(&w->past, t, err);
     if (!rc && t->name && strcmp(t->key, "namespaces") == 0) {
         /* As in `past restore`, a namespace includes its contents. */
@@ -420,10 +422,9 @@ static void undo_args_free(struct undo_args *w)
     past_cli_close(&w->past);
 }
 
-int past_verb_undo(int argc, char **argv)
+int cmd_past_undo(struct invocation *c, struct error *err)
 {
     struct undo_args w = {.wait = true};
-    int words = 0;
     const struct option_row rows[] = {
         {.name = "since",
          OPTION_IN(w.since),
@@ -453,23 +454,16 @@ int past_verb_undo(int argc, char **argv)
          OPTION_IN(w.timeout),
          .help = "DURATION  how long to wait for the symptoms to end (default: 60s)"},
         {.name = "dry-run", OPTION_IN(w.dry_run), .help = "only show what would be done"},
-        {.name = "yes", OPTION_IN(w.yes), .help = "do not ask for confirmation"},
-        {.name = "y", OPTION_IN(w.yes), .help = "same as --yes"},
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    past_cli_accept_dry_run(argc, argv);
-    for (int i = 1; i < argc; i++)
-        w.must_recover |= strcmp(argv[i], "--wait") == 0 || strcmp(argv[i], "--wait=true") == 0;
-    int rc = OPTIONS_PARSE("past undo", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    if (!w.since && !w.revisions.count) {
-        fprintf(stderr, "%s past undo: --since or --revision is required\n", cli_program);
-        rc = 2;
-    }
-    bool misused = rc;
-    if (!rc) rc = past_target_parse(argv + 1, words, &w.target, &err);
-    if (!rc) rc = undo_run(&w, &err);
+    for (int i = 1; i < c->argc; i++)
+        w.must_recover |= !strcmp(c->argv[i], "--wait") || !strcmp(c->argv[i], "--wait=true");
+    int rc = PAST_PARSE(c, &w.past, about, rows,
+                        "it selects changes by their revisions, which belong to one cluster");
+    w.yes = c->yes;
+    if (!rc && !w.since && !w.revisions.count)
+        rc = cli_usage(c, "--since or --revision is required");
+    if (!rc) rc = past_read_target(c, &w.target);
+    if (!rc) rc = undo_run(&w, err);
     undo_args_free(&w);
-    return misused ? 2 : rc ? cli_fail("past undo", &err) : 0;
+    return rc;
 }

@@ -33,23 +33,16 @@ static const char trail_about[] =
 
 struct user_actions_args {
     struct past_cli past;
-    const char *since, *until, *user;
+    const char *user;
     unsigned long long limit;
-    struct past_target target;
 };
 
-static int ask_user_actions(struct user_actions_args *w, const char *path, struct buf *out,
+static int ask_user_actions(struct user_actions_args *w, const char *query, struct buf *out,
                             struct error *err)
 {
     buf_auto struct buf target = BUF_INIT;
-    int rc = past_cli_open(&w->past, err);
-    if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
-    if (rc) return rc;
-    buf_puts(&target, path);
-    past_cli_target_params(&w->past, &w->target, &target);
+    int rc = past_cli_put_query(&w->past, query, &target, err);
     past_cli_param(&target, "user", w->user);
-    rc = past_cli_moment_param(&w->past, &target, "since", w->since, err);
-    if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", w->until, err);
     return rc ? rc : past_cli_list(&w->past, target.data, w->limit, out, err);
 }
 
@@ -84,13 +77,13 @@ static int access_work(void *ctx, const struct site *s, struct error *err)
 {
     struct user_actions_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
-    int rc = ask_user_actions(w, "/logship/past/access", &packed, err);
+    int rc = ask_user_actions(w, "access", &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);
-    const char *key = w->target.key, *ns = past_cli_namespace(&w->past, &w->target);
+    const char *key = w->past.target.key, *ns = past_cli_namespace(&w->past, &w->past.target);
     /* The object must have existed, because recorded list requests would match any name, even a mistyped one. */
-    if (w->target.name && mp_get(answer, "notKept").type == MP_END)
-        rc = past_cli_check_existed(&w->past, &w->target, err);
+    if (w->past.target.name && mp_get(answer, "notKept").type == MP_END)
+        rc = past_cli_check_existed(&w->past, &w->past.target, err);
     if (rc) return rc;
     if (s) site_reply(&packed);
     bool printed = !s && past_cli_print_document(&w->past, buf_str(&packed));
@@ -107,13 +100,12 @@ static int access_work(void *ctx, const struct site *s, struct error *err)
     return 0;
 }
 
-static int access_run(struct user_actions_args *w, char **words, int count, struct error *err)
+static int access_run(struct user_actions_args *w, struct invocation *c, struct error *err)
 {
-    const struct clusters_query q = {
-        .past = &w->past, .since = w->since, .until = w->until, .work = access_work, .ctx = w};
-    int rc = past_target_parse(words, count, &w->target, err);
-    if (rc || !w->past.clusters) return rc ? rc : access_work(w, NULL, err);
-    return clusters_print_merged(&q, &(struct merge_options){.limit = w->limit}, access_show, err);
+    int rc = past_read_target(c, &w->past.target);
+    if (rc) return rc;
+    return clusters_print_merged(&w->past, access_work, w,
+                                 &(struct merge_options){.limit = w->limit}, access_show, err);
 }
 
 static void say_steps_left_out(struct mp answer)
@@ -136,7 +128,7 @@ static int trail_work(void *ctx, const struct site *s, struct error *err)
     struct user_actions_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
     (void)s;
-    int rc = ask_user_actions(w, "/logship/past/trail", &packed, err);
+    int rc = ask_user_actions(w, "trail", &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);
     bool printed = past_cli_print_document(&w->past, buf_str(&packed));
@@ -157,52 +149,45 @@ static int trail_work(void *ctx, const struct site *s, struct error *err)
     return 0;
 }
 
-static int trail_run(struct user_actions_args *w, char **words, int count, struct error *err)
+static int trail_run(struct user_actions_args *w, struct invocation *c, struct error *err)
 {
-    const struct clusters_query q = {
-        .past = &w->past, .since = w->since, .until = w->until, .work = trail_work, .ctx = w};
-    if (count + (w->user != NULL) != 1)
-        return error_set(err, E_INVALID, "name one user, as in: %s past trail carol", cli_program);
-    if (count) w->user = words[0];
+    if (c->operand_count + (w->user != NULL) != 1)
+        return cli_usage(c, "specify one user, as in: %s past trail carol", cli_program);
+    if (c->operand_count) w->user = c->operands[0];
     w->past.all = !w->past.ns;
-    return clusters_print_sections(&q, err);
+    return clusters_print_sections(&w->past, trail_work, w, err);
 }
 
-static int user_actions_main(const char *verb, const char *about,
-                             int (*run)(struct user_actions_args *, char **, int, struct error *),
-                             int argc, char **argv)
+static int user_actions_main(struct invocation *c, const char *about,
+                             int (*run)(struct user_actions_args *, struct invocation *,
+                                        struct error *),
+                             struct error *err)
 {
-    struct user_actions_args w = {.past.verb = verb, .limit = LIMIT};
-    int words = 0;
+    struct user_actions_args w = {.limit = LIMIT};
     const struct option_row rows[] = {
         {.name = "since",
-         OPTION_IN(w.since),
+         OPTION_IN(w.past.since),
          .help = "TIME  show only activity at or after this time or revision"},
         {.name = "until",
-         OPTION_IN(w.until),
+         OPTION_IN(w.past.until),
          .help = "TIME  show only activity at or before this time or revision"},
         {.name = "user", OPTION_IN(w.user), .help = "NAME  show the activity of this user"},
         {.name = "limit",
          OPTION_IN(w.limit),
          .help = "N  maximum number of lines to show (default: 1000; 0: no limit)"},
-        CLUSTERS_OPTIONS(w.past),
-        PAST_OPTIONS(w.past),
     };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE(verb, about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = run(&w, argv + 1, words, &err);
-    past_target_free(&w.target);
+    int rc = PAST_PARSE(c, &w.past, about, rows, NULL);
+    if (!rc) rc = run(&w, c, err);
     past_cli_close(&w.past);
-    return rc < 0 ? cli_fail(verb, &err) : rc;
+    return rc;
 }
 
-int past_verb_access(int argc, char **argv)
+int cmd_past_access(struct invocation *c, struct error *err)
 {
-    return user_actions_main("past access", access_about, access_run, argc, argv);
+    return user_actions_main(c, access_about, access_run, err);
 }
 
-int past_verb_trail(int argc, char **argv)
+int cmd_past_trail(struct invocation *c, struct error *err)
 {
-    return user_actions_main("past trail", trail_about, trail_run, argc, argv);
+    return user_actions_main(c, trail_about, trail_run, err);
 }

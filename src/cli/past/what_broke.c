@@ -1,6 +1,7 @@
 /* `logship past what-broke` shows which objects have problems, and which change caused them. */
 #include "base/clock.h"
 #include "cli/past/clusters/clusters.h"
+#include "cli/past/past.h"
 #include "cli/past/text/symptoms_text.h"
 #include "cli/past/watch/watch.h"
 #include "client/past/past_list.h"
@@ -38,93 +39,87 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
     grid_free(&g);
 }
 
-/* Connects to the cluster, and appends the path of the query without its times. */
-static int what_broke_open(struct past_cli *p, struct past_target *t, struct buf *target,
-                           struct error *err)
-{
-    if (t->type && !t->name)
-        return error_set(err, E_INVALID, "name an object as TYPE/NAME, such as deploy/%s, or none",
-                         t->type);
-    int rc = past_cli_open(p, err);
-    if (!rc) rc = past_cli_resolve(p, t, err);
-    if (!rc && t->name && p->all && !t->cluster_wide)
-        rc = error_set(err, E_INVALID, "name the namespace of the object, with -n");
-    buf_puts(target, "/logship/past/what-broke");
-    if (!rc) past_cli_target_params(p, t, target);
-    return rc;
-}
-
-static int what_broke_watch(struct past_cli *p, struct past_target *t,
-                            const struct incident_watch_options *o, struct error *err)
-{
-    buf_auto struct buf target = BUF_INIT;
-    int rc = what_broke_open(p, t, &target, err);
-    return rc ? rc : incident_watch_run(p, past_cli_namespace(p, t), target.data, o, err);
-}
-
-static int what_broke_run(struct past_cli *p, struct past_target *t, const char *since,
-                          const char *until, struct error *err)
-{
-    buf_auto struct buf target = BUF_INIT;
-    session_answer_auto struct session_answer answer = {0};
-    uint64_t started_ms = clock_now_ms();
-    int rc = what_broke_open(p, t, &target, err);
-    if (!rc) rc = past_cli_moment_param(p, &target, "since", since, err);
-    if (!rc) rc = past_cli_moment_param(p, &target, "until", until, err);
-    if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
-    if (rc == E_NOTFOUND && t->name && !until && past_cli_check_existed(p, t, err))
-        return err->code;
-    /* A container's log is read as it is now, so it would not match an earlier point in time. */
-    if (!rc && !until)
-        pod_logs_use_as_evidence(p->session, target.data, started_ms, &answer.packed);
-    if (!rc && !until) pod_logs_add(p->session, started_ms, &answer.packed);
-    if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
-    what_broke_show(p, mp_read_buf(&answer.packed), !past_cli_namespace(p, t));
-    return 0;
-}
-
 struct what_broke_args {
     struct past_cli past;
-    struct past_target target;
-    const char *since, *until;
     struct incident_watch_options watch;
 };
 
 static int what_broke_work(void *ctx, const struct site *s, struct error *err)
 {
     struct what_broke_args *w = ctx;
+    struct past_cli *p = &w->past;
+    const struct past_target *t = &p->target;
+    buf_auto struct buf target = BUF_INIT;
+    session_answer_auto struct session_answer answer = {0};
+    uint64_t started_ms = clock_now_ms();
     (void)s;
-    return w->watch.enabled ? what_broke_watch(&w->past, &w->target, &w->watch, err)
-                            : what_broke_run(&w->past, &w->target, w->since, w->until, err);
+    int rc = past_cli_put_query(p, "what-broke", &target, err);
+    if (rc) return rc;
+    if (t->name && p->all && !t->cluster_wide)
+        return error_set(err, E_INVALID,
+                         "specify the namespace of the object with -n instead of -A");
+    if (w->watch.enabled)
+        return incident_watch_run(p, past_cli_namespace(p, t), target.data, &w->watch, err);
+    rc = past_cli_ask(p, target.data, &answer, err);
+    if (rc == E_NOTFOUND && t->name && !p->until && past_cli_check_existed(p, t, err))
+        return err->code;
+    /* A container's log is read as it is now, so it would not match an earlier point in time. */
+    if (!rc && !p->until)
+        pod_logs_use_as_evidence(p->session, target.data, started_ms, &answer.packed);
+    if (!rc && !p->until) pod_logs_add(p->session, started_ms, &answer.packed);
+    if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
+    what_broke_show(p, mp_read_buf(&answer.packed), !past_cli_namespace(p, t));
+    return 0;
 }
 
-int past_verb_what_broke(int argc, char **argv)
+int cmd_past_what_broke(struct invocation *c, struct error *err)
 {
-    struct what_broke_args w = {.watch.settle_s = INCIDENT_SETTLE_S};
-    int words = 0;
+    struct what_broke_args w = {.watch.settle.ms = INCIDENT_SETTLE_MS};
     const struct option_row rows[] = {
         {.name = "since",
-         OPTION_IN(w.since),
+         OPTION_IN(w.past.since),
          .help =
              "TIME  omit problems that ended before this time (default: one hour before --until)"},
         {.name = "until",
-         OPTION_IN(w.until),
+         OPTION_IN(w.past.until),
          .help = "TIME  use only what was known at this time or revision (default: now)"},
-        INCIDENT_WATCH_OPTIONS(w.watch),
-        CLUSTERS_OPTIONS(w.past),
-        PAST_OPTIONS(w.past),
+        {.name = "watch",
+         .letter = 'w',
+         OPTION_IN(w.watch.enabled),
+         .help = "keep running, and report each incident once, and its end"},
+        {.name = "settle",
+         OPTION_IN(w.watch.settle),
+         .help =
+             "DURATION  how long an incident or its end must last to be reported (default: 15s)"},
+        {.name = "webhook",
+         OPTION_IN(w.watch.url),
+         .help =
+             "URL  also POST each incident to this URL as JSON (default: $LOGSHIP_WEBHOOK_URL)"},
+        {.name = "webhook-file",
+         OPTION_IN(w.watch.url_file),
+         .help = "FILE  read the webhook's URL from this file, which hides it from 'ps'"},
+        {.name = "webhook-ca",
+         OPTION_IN(w.watch.ca_file),
+         .help = "FILE  CA certificates for verifying the webhook (default: the system's)"},
+        {.name = "webhook-ended",
+         OPTION_IN(w.watch.sends_ends),
+         .help = "also POST the end of each incident"},
+        {.name = "webhook-logs",
+         OPTION_IN(w.watch.sends_logs),
+         .help = "include the last log lines of failed containers in what is POSTed"},
+        {.name = "state",
+         OPTION_IN(w.watch.state_file),
+         .help = "FILE  remember reported incidents here (default with a webhook: in "
+                 "~/.local/state/logship)"},
     };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("past what-broke", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = past_target_parse(argv + 1, words, &w.target, &err);
-    if (!rc) rc = incident_watch_check_options(&w.watch, w.since || w.until, w.past.output, &err);
-    const struct clusters_query q = {
-        .past = &w.past, .since = w.since, .until = w.until, .work = what_broke_work, .ctx = &w};
+    int rc = PAST_PARSE(c, &w.past, about, rows, NULL);
+    if (!rc && c->operand_count) rc = past_read_object(c, &w.past);
+    if (!rc && incident_watch_check_options(&w.watch, &w.past, err))
+        rc = cli_usage(c, "%s", err->text);
     if (!rc)
-        rc = w.watch.enabled && w.past.clusters ? clusters_watch(&q, &err)
-                                                : clusters_print_sections(&q, &err);
-    past_target_free(&w.target);
+        rc = w.watch.enabled && w.past.clusters
+                 ? clusters_watch(&w.past, what_broke_work, &w, err)
+                 : clusters_print_sections(&w.past, what_broke_work, &w, err);
     past_cli_close(&w.past);
-    return rc < 0 ? cli_fail("past what-broke", &err) : rc;
+    return rc;
 }

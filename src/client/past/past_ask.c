@@ -2,63 +2,43 @@
  * or YAML. */
 #include "base/clock.h"
 #include "base/mem.h"
-#include "base/printable.h"
 #include "client/catalog.h"
 #include "client/past/past_cli.h"
 #include "history/replay/event_line.h"
 #include "net/http_client/http_client.h"
-#include "proto/codec/json.h"
-#include "proto/codec/json_indent.h"
-#include "proto/codec/yaml_write.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
 #include "terminal/local_time.h"
-#include "terminal/pager.h"
+#include "terminal/print.h"
 
-int past_cli_prepare(struct past_cli *p, struct error *err)
+void past_cli_read_clock(struct past_cli *p)
 {
-    if (p->now_ms) return 0;
-    struct str format = str_of(p->output ? p->output : "");
-    p->json = str_is(format, "json");
-    p->yaml = str_is(format, "yaml");
-    p->wide = str_is(format, "wide");
-    if (p->output && !p->json && !p->yaml && !p->wide)
-        return error_set(err, E_INVALID, "--output can be json, yaml or wide, not %s", p->output);
-    if (p->connect_timeout_s && !p->clusters)
-        return error_set(err, E_INVALID, "--connect-timeout needs --clusters");
+    if (p->now_ms) return;
     p->now_ms = clock_wall_ms();
     p->zone = p->utc ? NULL : local_zone();
-    return 0;
 }
 
 int past_cli_open(struct past_cli *p, struct error *err)
 {
     if (p->session) return 0;
-    int rc = past_cli_prepare(p, err);
-    if (!rc) rc = session_open(&p->access, PAST_AGENT, &p->session, err);
+    past_cli_read_clock(p);
+    int rc = session_open(&p->access, PAST_AGENT, &p->session, err);
     if (!rc) session_show_progress(p->session, "Waiting for the master");
     return rc;
-}
-
-void past_cli_accept_dry_run(int argc, char **argv)
-{
-    for (int i = 1; i < argc; i++)
-        if (strcmp(argv[i], "--dry-run=client") == 0 || strcmp(argv[i], "--dry-run=server") == 0)
-            argv[i] = "--dry-run";
 }
 
 void past_cli_close(struct past_cli *p)
 {
     session_close(p->session);
     time_zone_free(p->zone);
-    mem_free(p->access.as_groups.items);
+    past_target_free(&p->target);
 }
 
 int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *err)
 {
     const struct kind *kind = t->type ? kind_find_by_name(t->type, NULL) : NULL;
     struct catalog now = {0};
-    if (!t->type) return 0;
+    if (!t->type || t->key) return 0;
     if (kind && !kind->custom) {
         t->key = mem_strdup(kind->key);
         t->cluster_wide = !kind->namespaced;
@@ -111,6 +91,18 @@ int past_cli_moment_param(const struct past_cli *p, struct buf *target, const ch
     return 0;
 }
 
+int past_cli_put_query(struct past_cli *p, const char *query, struct buf *path, struct error *err)
+{
+    buf_printf(path, "/logship/past/%s", query);
+    int rc = past_cli_open(p, err);
+    if (!rc) rc = past_cli_resolve(p, &p->target, err);
+    if (rc) return rc;
+    past_cli_target_params(p, &p->target, path);
+    rc = past_cli_moment_param(p, path, "since", p->since, err);
+    if (!rc) rc = past_cli_moment_param(p, path, "until", p->until, err);
+    return rc ? rc : past_cli_moment_param(p, path, "at", p->at, err);
+}
+
 /* Returns advice on how to grant the history permission that the rejection names, or NULL if an ordinary permission is
  * missing. */
 static const char *missing_right(const struct session_answer *a)
@@ -146,17 +138,7 @@ int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *
 
 bool past_cli_print_document(const struct past_cli *p, struct str packed)
 {
-    buf_auto struct buf text = BUF_INIT, compact = BUF_INIT;
-    struct mp document = mp_read(packed.p, packed.n);
     if (!p->json && !p->yaml) return false;
-    if (p->yaml) {
-        yaml_write(document, &text);
-    } else {
-        json_write(document, &compact);
-        json_indent(&(struct json_indent){0}, buf_str(&compact), &text);
-        printable_escape(&text, 0, PRINTABLE_JSON);
-        buf_putc(&text, '\n');
-    }
-    output_show(buf_str(&text));
+    print_document(mp_read(packed.p, packed.n), p->yaml);
     return true;
 }

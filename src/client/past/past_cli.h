@@ -9,14 +9,25 @@ struct time_zone;
 /* The User-Agent of the subcommands, and therefore the field manager of their writes. */
 #define PAST_AGENT "kubectl-past"
 
+/* The objects that a command applies to: one object (TYPE/NAME or TYPE NAME), all objects of a type (TYPE), or
+ * everything (no argument). */
+struct past_target {
+    char *type, *name; /* The type and name as the user typed them, or NULL if omitted. */
+    /* The full resource name, such as "deployments.apps". It is set by past_cli_resolve. */
+    char *key;
+    bool cluster_wide; /* Whether the type is cluster-scoped. */
+};
+
 /* The state that every subcommand has: the common options and, after past_cli_open, the connection to the cluster. */
 struct past_cli {
-    const char *verb; /* The command's name, such as "past changes". */
+
     struct access_options access;
-    const char *ns, *output;
+    const char *ns;
+    struct past_target target;
+    const char *since, *until, *at; /* The times as the user gave them, or NULL. */
     bool all, utc;
     const char *clusters; /* The value of --clusters, or NULL. */
-    unsigned connect_timeout_s;
+    struct option_duration connect_timeout;
     const char
         *site; /* The name of the cluster that this process queries for --clusters, or NULL. */
 
@@ -31,32 +42,16 @@ struct past_cli {
     const char *resume;
 };
 
-#define PAST_OPTIONS(p)                                                                            \
-    {.name = "namespace",                                                                          \
-     OPTION_IN((p).ns),                                                                            \
-     .help = "NS  namespace to use (default: the context's namespace)"},                           \
-        {.name = "n", OPTION_IN((p).ns), .help = "NS  same as --namespace"},                       \
-        {.name = "all-namespaces", OPTION_IN((p).all), .help = "include all namespaces"},          \
-        {.name = "A", OPTION_IN((p).all), .help = "same as --all-namespaces"},                     \
-        {.name = "output",                                                                         \
-         OPTION_IN((p).output),                                                                    \
-         .help = "FORMAT  output format: json, yaml, or wide (do not truncate long values)"},      \
-        {.name = "o", OPTION_IN((p).output), .help = "FORMAT  same as --output"},                  \
-        {.name = "utc",                                                                            \
-         OPTION_IN((p).utc),                                                                       \
-         .help = "show times in UTC instead of the local time zone"},                              \
-        ACCESS_OPTIONS((p).access)
-
-/* Rewrites --dry-run=client and --dry-run=server, which people know from kubectl, to --dry-run. Call it before parsing
- * the options. */
-void past_cli_accept_dry_run(int argc, char **argv);
-/* Checks the output format, and reads the clock and the time zone, unless that has been done. */
-MUST_CHECK int past_cli_prepare(struct past_cli *p, struct error *err);
-/* Calls past_cli_prepare and opens the session with the cluster, unless it is open. Returns an error if the options are
- * invalid or the cluster cannot be found. */
+/* Sets now_ms and zone, unless that has been done. */
+void past_cli_read_clock(struct past_cli *p);
+/* Opens the session with the cluster, unless it is open. */
 MUST_CHECK int past_cli_open(struct past_cli *p, struct error *err);
 void past_cli_close(struct past_cli *p);
-struct past_target;
+#define past_cli_auto __attribute__((cleanup(past_cli_close)))
+/* Opens the session, resolves p->target, and appends the path of a query such as "why", with the target and the times
+ * in `p`. */
+MUST_CHECK int past_cli_put_query(struct past_cli *p, const char *query, struct buf *path,
+                                  struct error *err);
 /* Returns the namespace for a query about `t`, which may be NULL for all types. Returns NULL with --all-namespaces, and
  * for cluster-scoped types. */
 const char *past_cli_namespace(const struct past_cli *p, const struct past_target *t);
@@ -76,14 +71,6 @@ MUST_CHECK int past_cli_ask(struct past_cli *p, const char *target, struct sessi
  * text. */
 bool past_cli_print_document(const struct past_cli *p, struct str packed);
 
-/* The objects that a command applies to: one object (TYPE/NAME or TYPE NAME), all objects of a type (TYPE), or
- * everything (no argument). */
-struct past_target {
-    char *type, *name; /* The type and name as the user typed them, or NULL if omitted. */
-    /* The full resource name, such as "deployments.apps". It is set by past_cli_resolve. */
-    char *key;
-    bool cluster_wide; /* Whether the type is cluster-scoped. */
-};
 MUST_CHECK int past_target_parse(char *const *words, int count, struct past_target *out,
                                  struct error *err);
 void past_target_free(struct past_target *t);

@@ -90,16 +90,10 @@ static int add_entry(const struct past_cli *p, struct kubeconfig *files, const c
 
 int sites_choose(const struct past_cli *p, struct site_list *out, struct error *err)
 {
-    const struct access_options *a = &p->access;
-    /* One credential must not be sent to every cluster. */
-    if (a->context || a->cluster || a->server || a->user || a->token || a->ca || a->cert ||
-        a->key || a->tls_server_name)
-        return error_set(err, E_INVALID,
-                         "--clusters takes each address and credential from the kubeconfig: omit "
-                         "--context, --cluster, --server, --token and the certificate options");
+
     unsigned file_count = 0;
     struct kubeconfig *files = kubeconfig_new();
-    int rc = access_add_files(a, files, &file_count, err);
+    int rc = access_add_files(&p->access, files, &file_count, err);
     for (struct str rest = str_of(p->clusters), word; !rc && str_split(&rest, ',', &word);) {
         mem_auto char *entry = mem_strndup(word.p, word.n);
         rc = add_entry(p, files, entry, out, err);

@@ -11,30 +11,16 @@
 
 #include <inttypes.h>
 
-enum { CONNECT_TIMEOUT_S = 5 };
+enum { CONNECT_TIMEOUT_MS = 5000 };
 
-static int read_time(const struct past_cli *p, const char *text, int64_t *out_ms, struct error *err)
+int clusters_open(struct past_cli *p, struct site_list *out, struct error *err)
 {
-    struct moment m = {0};
-    if (!text) return 0;
-    int rc = parse_local_moment(p->zone, p->now_ms, text, &m, err);
-    if (!rc && m.is_revision)
-        return error_set(err, E_INVALID,
-                         "revision %s is a different point in each cluster: give a time, such as "
-                         "10m or 00:05, or query one cluster with --context",
-                         text);
-    if (!rc && out_ms) *out_ms = m.last_ms;
-    return rc;
-}
-
-int clusters_open(const struct clusters_query *q, struct site_list *out, struct error *err)
-{
-    struct past_cli *p = q->past;
-    int rc = past_cli_prepare(p, err);
-    if (!p->connect_timeout_s) p->connect_timeout_s = CONNECT_TIMEOUT_S;
-    out->now_ms = out->until_ms = p->now_ms;
-    if (!rc) rc = read_time(p, q->since, NULL, err);
-    if (!rc) rc = read_time(p, q->until, &out->until_ms, err);
+    const char *until = p->at ? p->at : p->until;
+    struct moment end = {.last_ms = p->now_ms};
+    int rc = until ? parse_local_moment(p->zone, p->now_ms, until, &end, err) : 0;
+    if (!p->connect_timeout.ms) p->connect_timeout.ms = CONNECT_TIMEOUT_MS;
+    out->now_ms = p->now_ms;
+    out->until_ms = end.last_ms;
     return rc ? rc : sites_choose(p, out, err);
 }
 
@@ -54,15 +40,6 @@ int clusters_report(const struct past_cli *p, struct site_list *l, struct error 
 }
 
 /* --- sections --- */
-
-/* The parent process writes the YAML, from the JSON of its children. */
-static int work_for_section(void *ctx, const struct site *s, struct error *err)
-{
-    const struct clusters_query *q = ctx;
-    q->past->json |= q->past->yaml;
-    q->past->yaml = false;
-    return q->work(q->ctx, s, err);
-}
 
 static bool has_section(const struct site *s)
 {
@@ -110,15 +87,14 @@ static void print_section_text(const struct site_list *l)
     if (text.len) output_show(buf_str(&text));
 }
 
-int clusters_print_sections(const struct clusters_query *q, struct error *err)
+int clusters_print_sections(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err)
 {
-    struct past_cli *p = q->past;
+
     struct site_list sites = {0};
-    struct clusters_query query = *q;
-    if (!p->clusters) return q->work(q->ctx, NULL, err);
-    int rc = clusters_open(q, &sites, err);
+    if (!p->clusters) return work(ctx, NULL, err);
+    int rc = clusters_open(p, &sites, err);
     if (!rc) {
-        sites_query(p, &sites, work_for_section, &query);
+        sites_query(p, &sites, work, ctx);
         if (p->json || p->yaml)
             print_section_document(p, &sites);
         else
@@ -145,7 +121,7 @@ static void explain_merged(const struct site_list *l, const struct merge_options
                 o->oldest_first ? "oldest" : "newest", merged->entries);
 }
 
-static void print_merged(const struct clusters_query *q, const struct site_list *l,
+static void print_merged(struct past_cli *p, void *ctx, const struct site_list *l,
                          const struct merge_options *o, void (*show)(void *ctx, struct mp list))
 {
     record_list_auto struct record_list clusters = {0};
@@ -155,27 +131,29 @@ static void print_merged(const struct clusters_query *q, const struct site_list 
     for (const struct site *s = l->items; s < l->items + l->count; s++) {
         site_add_record(l, s, (struct mp){0}, &clusters);
         /* The table needs a column for the namespace if the contexts have different ones. */
-        q->past->all |= strcmp(s->ns, l->items->ns) != 0;
+        p->all |= strcmp(s->ns, l->items->ns) != 0;
     }
     record_write(&document,
                  RECORD(FIELD_TEXT("kind", "MergedList"), FIELD_LIST("clusters", &clusters),
                         FIELD_INT("uncertaintyMs", sites_uncertainty_ms(l)),
                         FIELD_BOOL("more", merged.is_cut), FIELD_LIST("items", &merged.items)));
-    bool is_table = !past_cli_print_document(q->past, buf_str(&document));
-    if (is_table && merged.items.count) show(q->ctx, mp_read_buf(&document));
+    bool is_table = !past_cli_print_document(p, buf_str(&document));
+    if (is_table && merged.items.count) show(ctx, mp_read_buf(&document));
     explain_merged(l, o, &merged, is_table);
     record_list_free(&merged.items);
 }
 
-int clusters_print_merged(const struct clusters_query *q, const struct merge_options *o,
-                          void (*show)(void *ctx, struct mp list), struct error *err)
+int clusters_print_merged(struct past_cli *p, site_work_fn *work, void *ctx,
+                          const struct merge_options *o, void (*show)(void *ctx, struct mp list),
+                          struct error *err)
 {
     struct site_list sites = {0};
-    int rc = clusters_open(q, &sites, err);
+    if (!p->clusters) return work(ctx, NULL, err);
+    int rc = clusters_open(p, &sites, err);
     if (!rc) {
-        sites_query(q->past, &sites, q->work, q->ctx);
-        print_merged(q, &sites, o, show);
-        rc = clusters_report(q->past, &sites, err);
+        sites_query(p, &sites, work, ctx);
+        print_merged(p, ctx, &sites, o, show);
+        rc = clusters_report(p, &sites, err);
     }
     sites_free(&sites);
     return rc;
@@ -204,15 +182,14 @@ static size_t choose_watched(struct site_list *l)
     return count;
 }
 
-int clusters_watch(const struct clusters_query *q, struct error *err)
+int clusters_watch(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err)
 {
     struct site_list sites = {0};
-    int rc = clusters_open(q, &sites, err);
+    int rc = clusters_open(p, &sites, err);
     if (!rc) {
-        sites_query(q->past, &sites, only_connect, NULL);
-        print_notes(q->past, &sites);
-        size_t watched = choose_watched(&sites),
-               failed = sites_stream(q->past, &sites, q->work, q->ctx);
+        sites_query(p, &sites, only_connect, NULL);
+        print_notes(p, &sites);
+        size_t watched = choose_watched(&sites), failed = sites_stream(p, &sites, work, ctx);
         if (ferror(stdout))
             rc = error_set(err, E_IO, "cannot write to stdout");
         else if (failed == watched)

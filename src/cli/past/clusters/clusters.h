@@ -5,34 +5,18 @@
 #include "cli/past/clusters/merge.h"
 #include "cli/past/clusters/workers.h"
 
-#define CLUSTERS_OPTIONS(p)                                                                        \
-    {.name = "clusters",                                                                           \
-     OPTION_IN((p).clusters),                                                                      \
-     .help = "LIST  query several clusters: contexts, patterns, 'all' or NAME=KUBECONFIG"},        \
-    {                                                                                              \
-        .name = "connect-timeout", OPTION_IN((p).connect_timeout_s),                               \
-        .help = "SECONDS  with --clusters, how long to wait for a first response (default: 5)"     \
-    }
-
-struct clusters_query {
-    struct past_cli *past;
-    const char *since,
-        *until; /* The times that the user gave, or NULL. `until` also stands for --as-of. */
-    site_work_fn *work;
-    void *ctx;
-};
-
 /* Prints the output of each cluster under its name, or in one document. Without --clusters, it just runs the work, with
  * NULL as the site. */
-int clusters_print_sections(const struct clusters_query *q, struct error *err);
+int clusters_print_sections(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err);
 /* Merges the lists that the work passes to site_reply, and calls `show` to print the items unless the user asked for a
- * document. */
-int clusters_print_merged(const struct clusters_query *q, const struct merge_options *o,
-                          void (*show)(void *ctx, struct mp list), struct error *err);
+ * document. Without --clusters, it also just runs the work. */
+int clusters_print_merged(struct past_cli *p, site_work_fn *work, void *ctx,
+                          const struct merge_options *o, void (*show)(void *ctx, struct mp list),
+                          struct error *err);
 /* Runs the work for one site of each cluster until it is stopped. */
-int clusters_watch(const struct clusters_query *q, struct error *err);
+int clusters_watch(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err);
 
-/* These two functions are for a subcommand that combines the results itself. The first checks the options and chooses
+/* These two functions are for a subcommand that combines the results itself. The first chooses
  * the sites. The second prints the messages and notes of the sites, and returns sites_exit_status. */
-int clusters_open(const struct clusters_query *q, struct site_list *out, struct error *err);
+int clusters_open(struct past_cli *p, struct site_list *out, struct error *err);
 MUST_CHECK int clusters_report(const struct past_cli *p, struct site_list *l, struct error *err);

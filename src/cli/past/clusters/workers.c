@@ -80,6 +80,9 @@ static _Noreturn void run_worker(const struct worker_pool *pool, const struct si
 {
     struct past_cli *p = pool->past;
     struct site_report r = {0};
+    /* The parent process writes the YAML, from the JSON of its children. */
+    p->json |= p->yaml;
+    p->yaml = false;
     p->site = s->name;
     p->access.context = s->context;
     if (s->kubeconfig) p->access.kubeconfig = s->kubeconfig;
@@ -224,8 +227,8 @@ static void serve_worker(struct worker_pool *pool, size_t i, bool is_late)
     if (is_open && is_late && s->report.state == SITE_UNREACHABLE && !s->report.is_final) {
         kill(pool->pids[i], SIGKILL);
         s->report.is_final = true;
-        error_set(&s->report.error, E_TIMEOUT, "it does not answer within %u s (--connect-timeout)",
-                  pool->past->connect_timeout_s);
+        error_set(&s->report.error, E_TIMEOUT, "it does not answer within %g s (--connect-timeout)",
+                  (double)pool->past->connect_timeout.ms / 1000);
         is_open = false;
     }
     if (!is_open) end_worker(pool, i);
@@ -255,7 +258,7 @@ static size_t run_pool(struct worker_pool *pool)
         signal(SIGINT, on_pool_signal);
         signal(SIGTERM, on_pool_signal);
     }
-    uint64_t deadline_ms = clock_now_ms() + (uint64_t)pool->past->connect_timeout_s * 1000;
+    uint64_t deadline_ms = clock_now_ms() + pool->past->connect_timeout.ms;
     for (bool has_stopped = false; pool->running;) {
         poll(pipes, count * PIPES, WORKER_TICK_MS);
         bool stops = !has_stopped && pool->streams && (pool_must_stop || ferror(stdout));

@@ -10,7 +10,7 @@
 typedef int site_work_fn(void *ctx, const struct site *s, struct error *err);
 
 /* Fills in the report, output and messages of each site, and assesses them. A site that has not responded within
- * p->connect_timeout_s is unreachable. */
+ * p->connect_timeout is unreachable. */
 void sites_query(struct past_cli *p, struct site_list *l, site_work_fn *work, void *ctx);
 /* Runs `work` for the sites that are their own source, even if they cannot be reached yet, and passes their output on
  * as it arrives. Returns when all have ended, or after SIGINT or SIGTERM, with the number that failed. */

@@ -12,8 +12,6 @@
 
 struct comparison {
     struct past_cli *past;
-    const struct past_target *target;
-    const char *as_of;
     struct site_list sites;
     struct buf snapshots[SIDES];
     struct pair_list pairs;
@@ -25,7 +23,7 @@ static int read_snapshot(void *ctx, const struct site *s, struct error *err)
     struct comparison *c = ctx;
     buf_auto struct buf snapshot = BUF_INIT;
     (void)s;
-    int rc = snapshot_read(c->past, c->target, c->as_of, &snapshot, err);
+    int rc = snapshot_read(c->past, &c->past->target, c->past->at, &snapshot, err);
     if (!rc) site_reply(&snapshot);
     return rc;
 }
@@ -34,7 +32,7 @@ static int read_authors(void *ctx, const struct site *s, struct error *err)
 {
     struct comparison *c = ctx;
     buf_auto struct buf authors = BUF_INIT;
-    int rc = snapshot_read_authors(c->past, &c->pairs, (int)(s - c->sites.items), c->as_of,
+    int rc = snapshot_read_authors(c->past, &c->pairs, (int)(s - c->sites.items), c->past->at,
                                    &authors, err);
     if (!rc) site_reply(&authors);
     return rc;
@@ -48,8 +46,7 @@ static struct mp snapshot_member(const struct comparison *c, int side, const cha
 /* "-n staging,prod" gives each side its own namespace. */
 static int choose_sides(struct comparison *c, struct error *err)
 {
-    const struct clusters_query q = {.past = c->past, .until = c->as_of};
-    int rc = clusters_open(&q, &c->sites, err);
+    int rc = clusters_open(c->past, &c->sites, err);
     if (rc) return rc;
     if (c->sites.count != SIDES)
         return error_set(err, E_INVALID,
@@ -97,7 +94,7 @@ static bool is_skipped(const struct comparison *c, const struct object_pair *p)
 
 static int select_pairs(struct comparison *c, struct error *err)
 {
-    const struct past_target *t = c->target;
+    const struct past_target *t = &c->past->target;
     struct mp resource =
         snapshot_member(c, snapshot_member(c, 0, "resource").type == MP_END, "resource");
     bool is_all = !*c->pairs.ns[0], has_any = false;
@@ -164,7 +161,7 @@ static bool report_skipped(const struct comparison *c, struct record_list *out)
 
 static void say_nothing_differs(const struct comparison *c)
 {
-    const struct past_target *t = c->target;
+    const struct past_target *t = &c->past->target;
     buf_auto struct buf what = BUF_INIT;
     if (t->name)
         buf_printf(&what, " in %s/%s%s", t->type, t->name,
@@ -180,13 +177,10 @@ static void say_nothing_differs(const struct comparison *c)
 static void show_comparison(const struct comparison *c, struct mp items)
 {
     struct grid g = {0};
-    buf_auto struct buf text = BUF_INIT;
     const struct changes_style style = {
         .zone = c->past->zone, .wide = c->past->wide, .namespaces = c->past->all};
     comparison_put(&g, items, &style);
-    grid_write(&g, output_has_colors(), &text);
-    output_show(buf_str(&text));
-    grid_free(&g);
+    output_show_grid(&g);
 }
 
 static int print_comparison(struct comparison *c, struct error *err)
@@ -216,10 +210,9 @@ static int print_comparison(struct comparison *c, struct error *err)
     return differing ? 1 : status;
 }
 
-int comparison_run(struct past_cli *p, const struct past_target *t, const char *as_of,
-                   struct error *err)
+int comparison_run(struct past_cli *p, struct error *err)
 {
-    struct comparison c = {.past = p, .target = t, .as_of = as_of};
+    struct comparison c = {.past = p};
     int rc = choose_sides(&c, err);
     if (!rc) rc = read_sides(&c, err);
     if (!rc) rc = select_pairs(&c, err);

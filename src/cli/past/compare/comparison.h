@@ -4,6 +4,5 @@
 #include "client/past/past_cli.h"
 
 /* Returns an error, 1 if there are differences, SITES_EXIT_INCOMPLETE if there are none in what could be compared, and
- * otherwise 0. `as_of` is NULL for the current state. */
-MUST_CHECK int comparison_run(struct past_cli *p, const struct past_target *t, const char *as_of,
-                              struct error *err);
+ * otherwise 0. */
+MUST_CHECK int comparison_run(struct past_cli *p, struct error *err);

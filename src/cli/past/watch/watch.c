@@ -210,15 +210,16 @@ static const char *webhook_variable(void)
     return url && *url ? url : NULL;
 }
 
-int incident_watch_check_options(const struct incident_watch_options *o, bool has_period,
-                                 const char *output, struct error *err)
+int incident_watch_check_options(const struct incident_watch_options *o, const struct past_cli *p,
+                                 struct error *err)
 {
     bool has_url = o->url || o->url_file, tunes = o->ca_file || o->sends_ends || o->sends_logs;
-    if (!o->enabled && (has_url || tunes || o->state_file || o->settle_s != INCIDENT_SETTLE_S))
+    if (!o->enabled && (has_url || tunes || o->state_file || o->settle.ms != INCIDENT_SETTLE_MS))
         return error_set(err, E_INVALID, "--settle, --state and the webhook options need --watch");
     if (!o->enabled) return 0;
-    if (has_period) return error_set(err, E_INVALID, "--watch cannot have --since or --until");
-    if (output && strcmp(output, "yaml") == 0)
+    if (p->since || p->until)
+        return error_set(err, E_INVALID, "--watch cannot have --since or --until");
+    if (p->yaml)
         return error_set(err, E_INVALID, "--watch prints text, or JSON lines with -o json");
     if (o->url && o->url_file)
         return error_set(err, E_INVALID, "give either --webhook or --webhook-file");
@@ -270,7 +271,7 @@ int incident_watch_run(struct past_cli *p, const char *ns, const char *target,
                                .options = o,
                                .ns = ns,
                                .target = target,
-                               .state.tracker.settle_ms = (int64_t)o->settle_s * 1000};
+                               .state.tracker.settle_ms = (int64_t)o->settle.ms};
     session_show_progress(p->session, NULL);
     int rc = open_webhook(&w, &url, err);
     if (!rc) rc = open_state(&w, buf_str(&url), err);
