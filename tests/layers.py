@@ -45,6 +45,7 @@ FOLDERS = {
 
     "kube": [
         "selector",
+        "references",
         "aggregation",
         "protobuf",
         "patch",

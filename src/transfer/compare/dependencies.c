@@ -1,67 +1,16 @@
 #include "transfer/compare/dependencies.h"
 
 #include "base/mem.h"
+#include "kube/references/references.h"
 #include "kube/selector/selector.h"
 
 #include <ctype.h>
 
 #define RBAC      ".rbac.authorization.k8s.io"
 #define ADMISSION ".admissionregistration.k8s.io"
-#define CLASSES   "storageclasses.storage.k8s.io"
 #define INGRESSES "ingresses.networking.k8s.io"
 #define ROUTES    "httproutes.gateway.networking.k8s.io"
 #define POLICIES  "validatingadmissionpolicies" ADMISSION
-
-/* `pod` is the path of the pod's template, or "" for the object itself. */
-static const struct {
-    const char *resource, *pod;
-} workloads[] = {
-    {.resource = "pods", .pod = ""},
-    {.resource = "deployments.apps", .pod = "spec.template"},
-    {.resource = "statefulsets.apps", .pod = "spec.template"},
-    {.resource = "daemonsets.apps", .pod = "spec.template"},
-    {.resource = "replicasets.apps", .pod = "spec.template"},
-    {.resource = "replicationcontrollers", .pod = "spec.template"},
-    {.resource = "jobs.batch", .pod = "spec.template"},
-    {.resource = "cronjobs.batch", .pod = "spec.jobTemplate.spec.template"},
-    {.resource = "rollouts.argoproj.io", .pod = "spec.template"},
-};
-
-/* The objects of the type `from` name one of the type `to` at `path`, in which * stands for each element of a list. If
- * `from` is NULL, the path starts at the spec of a workload's pods. */
-static const struct reference {
-    const char *from, *path, *to;
-} references[] = {
-    {.path = "containers.*.envFrom.*.configMapRef.name", .to = "configmaps"},
-    {.path = "containers.*.envFrom.*.secretRef.name", .to = "secrets"},
-    {.path = "containers.*.env.*.valueFrom.configMapKeyRef.name", .to = "configmaps"},
-    {.path = "containers.*.env.*.valueFrom.secretKeyRef.name", .to = "secrets"},
-    {.path = "initContainers.*.envFrom.*.configMapRef.name", .to = "configmaps"},
-    {.path = "initContainers.*.envFrom.*.secretRef.name", .to = "secrets"},
-    {.path = "initContainers.*.env.*.valueFrom.configMapKeyRef.name", .to = "configmaps"},
-    {.path = "initContainers.*.env.*.valueFrom.secretKeyRef.name", .to = "secrets"},
-    {.path = "volumes.*.configMap.name", .to = "configmaps"},
-    {.path = "volumes.*.secret.secretName", .to = "secrets"},
-    {.path = "volumes.*.projected.sources.*.configMap.name", .to = "configmaps"},
-    {.path = "volumes.*.projected.sources.*.secret.name", .to = "secrets"},
-    {.path = "volumes.*.persistentVolumeClaim.claimName", .to = "persistentvolumeclaims"},
-    {.path = "volumes.*.ephemeral.volumeClaimTemplate.spec.storageClassName", .to = CLASSES},
-    {.path = "imagePullSecrets.*.name", .to = "secrets"},
-    {.path = "serviceAccountName", .to = "serviceaccounts"},
-    {.path = "priorityClassName", .to = "priorityclasses.scheduling.k8s.io"},
-    {.path = "runtimeClassName", .to = "runtimeclasses.node.k8s.io"},
-    {.from = "statefulsets.apps", .path = "spec.serviceName", .to = "services"},
-    {.from = "statefulsets.apps",
-     .path = "spec.volumeClaimTemplates.*.spec.storageClassName",
-     .to = CLASSES},
-    {.from = "persistentvolumeclaims", .path = "spec.storageClassName", .to = CLASSES},
-    {.from = "serviceaccounts", .path = "imagePullSecrets.*.name", .to = "secrets"},
-    {.from = "rolebindings" RBAC, .path = "roleRef.name", .to = "roles" RBAC},
-    {.from = "rolebindings" RBAC, .path = "roleRef.name", .to = "clusterroles" RBAC},
-    {.from = "clusterrolebindings" RBAC, .path = "roleRef.name", .to = "clusterroles" RBAC},
-    {.from = INGRESSES, .path = "spec.tls.*.secretName", .to = "secrets"},
-    {.from = INGRESSES, .path = "spec.ingressClassName", .to = "ingressclasses.networking.k8s.io"},
-};
 
 struct dependency_search {
     struct pair_list *list;
@@ -92,17 +41,9 @@ static bool any_at(const struct candidate *c, struct mp value, struct str path, 
     return false;
 }
 
-static const char *pod_path(const char *resource)
-{
-    for (size_t i = 0; i < COUNT_OF(workloads); i++)
-        if (!strcmp(workloads[i].resource, resource)) return workloads[i].pod;
-    return NULL;
-}
-
 static struct mp pod_of(const struct object_pair *p, int side)
 {
-    const char *path = pod_path(p->resource);
-    return !path ? (struct mp){0} : *path ? mp_path(p->objects[side], path) : p->objects[side];
+    return references_pod_template(p->resource, p->objects[side]);
 }
 
 /* --- what an object names --- */
@@ -116,10 +57,11 @@ static void select_pair(struct dependency_search *s, struct object_pair *p)
     follow_references(s, p);
 }
 
-static bool select_named(const struct candidate *c, struct mp name)
+/* The other backends of a workload's Ingress do not affect that workload. */
+static void select_named(void *search, const struct named_reference *r)
 {
-    select_pair(c->search, pair_list_find(c->search->list, c->to, mp_str(name)));
-    return false;
+    struct dependency_search *s = search;
+    if (r->use != REFERENCE_BACKEND) select_pair(s, pair_list_find(s->list, r->resource, r->name));
 }
 
 static void follow_references(struct dependency_search *s, struct object_pair *p)
@@ -128,10 +70,7 @@ static void follow_references(struct dependency_search *s, struct object_pair *p
         struct mp spec = mp_get(pod_of(p, side), "spec");
         if (spec.type == MP_MAP && !mp_str(mp_get(spec, "serviceAccountName")).n)
             select_pair(s, pair_list_find(s->list, "serviceaccounts", STR("default")));
-        for (const struct reference *r = references; r < references + COUNT_OF(references); r++)
-            if (!r->from || !strcmp(r->from, p->resource))
-                any_at(&(struct candidate){.search = s, .to = r->to},
-                       r->from ? p->objects[side] : spec, str_of(r->path), select_named);
+        references_each(p->resource, p->objects[side], select_named, s);
     }
 }
 
@@ -144,10 +83,28 @@ static bool always(const struct candidate *c, struct mp value)
     return true;
 }
 
-static bool names_selected(const struct candidate *c, struct mp name)
+static bool names_selected(const struct candidate *c, struct str name)
 {
-    const struct object_pair *p = pair_list_find(c->search->list, c->to, mp_str(name));
+    const struct object_pair *p = pair_list_find(c->search->list, c->to, name);
     return p && p->is_selected;
+}
+
+struct selected_search {
+    const struct candidate *candidate;
+    bool found;
+};
+
+static void note_selected(void *ctx, const struct named_reference *r)
+{
+    struct selected_search *s = ctx;
+    s->found |= !strcmp(r->resource, s->candidate->to) && names_selected(s->candidate, r->name);
+}
+
+static bool refers_to_selected(const struct candidate *c, struct mp object)
+{
+    struct selected_search s = {.candidate = c};
+    references_each(c->pair->resource, object, note_selected, &s);
+    return s.found;
 }
 
 static bool names_workload(const struct candidate *c, struct mp target)
@@ -167,7 +124,7 @@ static bool names_account(const struct candidate *c, struct mp subject)
     struct mp ns = mp_get(subject, "namespace");
     return mp_is(mp_get(subject, "kind"), "ServiceAccount") &&
            (ns.type == MP_END || mp_is(ns, c->search->list->ns[c->side])) &&
-           names_selected(c, mp_get(subject, "name"));
+           names_selected(c, mp_str(mp_get(subject, "name")));
 }
 
 static bool selects_pods(const struct candidate *c, struct mp value)
@@ -250,18 +207,8 @@ static const struct applying_type {
      .test = names_workload},
     {.resource = "poddisruptionbudgets.policy", .path = "spec.selector", .test = selects_pods},
     {.resource = "services", .path = "spec.selector", .test = selects_pods},
-    {.resource = INGRESSES,
-     .path = "spec.rules.*.http.paths.*.backend.service.name",
-     .to = "services",
-     .test = names_selected},
-    {.resource = INGRESSES,
-     .path = "spec.defaultBackend.service.name",
-     .to = "services",
-     .test = names_selected},
-    {.resource = ROUTES,
-     .path = "spec.rules.*.backendRefs.*.name",
-     .to = "services",
-     .test = names_selected},
+    {.resource = INGRESSES, .to = "services", .test = refers_to_selected},
+    {.resource = ROUTES, .to = "services", .test = refers_to_selected},
     {.resource = "services", .test = is_called},
     {.resource = "rolebindings" RBAC,
      .path = "subjects.*",
@@ -281,9 +228,8 @@ static const struct applying_type {
      .path = "spec.matchConstraints.resourceRules.*.resources.*",
      .test = admits_workload},
     {.resource = "validatingadmissionpolicybindings" ADMISSION,
-     .path = "spec.policyName",
      .to = POLICIES,
-     .test = names_selected},
+     .test = refers_to_selected},
 };
 
 static void select_applying(struct dependency_search *s, const struct applying_type *t)
@@ -303,7 +249,8 @@ void dependencies_select(struct pair_list *l)
         .list = l, .workloads = mem_alloc((l->count + 1) * sizeof(struct object_pair *))};
     for (size_t i = 0; i < l->count; i++) {
         if (!l->items[i]->is_selected) continue;
-        if (pod_path(l->items[i]->resource)) s.workloads[s.workload_count++] = l->items[i];
+        if (references_is_workload(l->items[i]->resource))
+            s.workloads[s.workload_count++] = l->items[i];
         follow_references(&s, l->items[i]);
     }
     for (size_t i = 0; i < COUNT_OF(applying_types); i++) select_applying(&s, &applying_types[i]);
@@ -312,14 +259,14 @@ void dependencies_select(struct pair_list *l)
 
 bool dependencies_is_workload(const char *resource)
 {
-    return pod_path(resource) != NULL;
+    return references_is_workload(resource);
 }
 
 bool dependencies_has_type(const char *resource)
 {
-    for (size_t i = 0; i < COUNT_OF(references); i++)
-        if (!strcmp(references[i].to, resource)) return true;
     for (size_t i = 0; i < COUNT_OF(applying_types); i++)
-        if (!strcmp(applying_types[i].resource, resource)) return true;
-    return false;
+        if (!strcmp(applying_types[i].resource, resource) ||
+            references_can_name(applying_types[i].resource, resource))
+            return true;
+    return references_can_name("pods", resource);
 }

@@ -4,6 +4,7 @@
 #include "history/query/release_marks.h"
 #include "kube/admission/pod_security/pod_security.h"
 #include "kube/network/network_record.h"
+#include "kube/references/references.h"
 #include "proto/node/local_path.h"
 #include "transfer/import/choose.h"
 #include "transfer/import/helm_record.h"
@@ -250,7 +251,7 @@ void import_advise(struct import_plan *p, const struct import_surroundings *targ
         /* An interrupted import may never have shown its notes to the person who resumes it. */
         if (i->action != IMPORT_CREATE && i->action != IMPORT_FINISH) continue;
         if (import_history_owner(p, i)) continue;
-        struct mp template = import_pod_template(i);
+        struct mp template = references_pod_template(i->type->api.key, i->source);
         if (template.type == MP_MAP && !import_job_is_finished(i->source)) {
             advise_placement(&a, mp_get(template, "spec"));
             advise_pod_security(&a, template);

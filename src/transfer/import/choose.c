@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "history/query/release_marks.h"
+#include "kube/references/references.h"
 #include "kube/selector/selector.h"
 #include "transfer/import/helm_record.h"
 #include "transfer/import/omit.h"
@@ -52,12 +53,6 @@ static void choose_linked(struct chooser *c, struct map *m, struct str key)
         choose(c, l->item);
 }
 
-struct str import_storage_class(struct mp object)
-{
-    struct str name = release_annotation(object, "volume.beta.kubernetes.io/storage-class");
-    return name.n ? name : mp_str(mp_path(object, "spec.storageClassName"));
-}
-
 struct mp import_next_called_service(const struct import_item *i, uint32_t *at)
 {
     struct mp hooks = mp_get(i->source, "webhooks"), service = {0};
@@ -74,46 +69,22 @@ struct mp import_next_called_service(const struct import_item *i, uint32_t *at)
 
 /* --- what an object needs --- */
 
-static void need_for_pods(struct chooser *c, const struct import_item *i)
+struct referrer {
+    struct chooser *chooser;
+    const struct import_item *item;
+};
+
+/* Objects of a namespace come with that namespace. Roles are the exception, because a binding may be imported alone. */
+static void need_named(void *ctx, const struct named_reference *r)
 {
-    struct mp spec = mp_get(import_pod_template(i), "spec");
-    choose_named(c, "priorityclasses.scheduling.k8s.io", mp_str(mp_get(spec, "priorityClassName")));
-    choose_named(c, "runtimeclasses.node.k8s.io", mp_str(mp_get(spec, "runtimeClassName")));
-    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
-        choose_named(c, TYPE_STORAGE_CLASSES,
-                     import_storage_class(mp_path(it.value, "ephemeral.volumeClaimTemplate")));
-    for (struct mp_iter it = mp_items(mp_path(i->source, "spec.volumeClaimTemplates"));
-         mp_iter_next(&it);)
-        choose_named(c, TYPE_STORAGE_CLASSES, import_storage_class(it.value));
+    const struct referrer *from = ctx;
+    struct str ns = str_of(strcmp(r->resource, TYPE_ROLES) ? "" : from->item->ns);
+    choose(from->chooser, import_find(from->chooser->plan, r->resource, ns, r->name));
 }
 
 static void need_for_claim(struct chooser *c, const struct import_item *i)
 {
-    choose_named(c, TYPE_STORAGE_CLASSES, import_storage_class(i->source));
-    choose_named(c, "volumeattributesclasses.storage.k8s.io",
-                 mp_str(mp_path(i->source, "spec.volumeAttributesClassName")));
     choose(c, import_bound_to(c->plan, i));
-}
-
-static void need_for_ingress(struct chooser *c, const struct import_item *i)
-{
-    choose_named(c, TYPE_INGRESS_CLASSES, mp_str(mp_path(i->source, "spec.ingressClassName")));
-}
-
-static void need_for_gateway(struct chooser *c, const struct import_item *i)
-{
-    choose_named(c, "gatewayclasses.gateway.networking.k8s.io",
-                 mp_str(mp_path(i->source, "spec.gatewayClassName")));
-}
-
-static void need_for_binding(struct chooser *c, const struct import_item *i)
-{
-    struct mp role = mp_get(i->source, "roleRef");
-    struct str name = mp_str(mp_get(role, "name"));
-    if (mp_is(mp_get(role, "kind"), "ClusterRole"))
-        choose_named(c, TYPE_CLUSTER_ROLES, name);
-    else
-        choose(c, import_find(c->plan, TYPE_ROLES, str_of(i->ns), name));
 }
 
 static void need_aggregated_roles(struct chooser *c, struct mp label_selector)
@@ -160,15 +131,6 @@ static void need_for_record(struct chooser *c, const struct import_item *i)
         helm_record_each_crd(i->source, choose_released_crd, c);
 }
 
-static void need_for_policy_binding(struct chooser *c, const struct import_item *i)
-{
-    choose_named(c,
-                 str_starts(str_of(i->type->api.key), "mutating")
-                     ? "mutatingadmissionpolicies.admissionregistration.k8s.io"
-                     : "validatingadmissionpolicies.admissionregistration.k8s.io",
-                 mp_str(mp_path(i->source, "spec.policyName")));
-}
-
 /* By convention, a custom resource refers to another object by a map with `kind` and `name`. */
 static void need_referenced(struct chooser *c, struct mp value)
 {
@@ -185,25 +147,17 @@ static const struct {
     void (*follow)(struct chooser *c, const struct import_item *i);
 } need_rules[] = {
     {.type = TYPE_CLAIMS, .follow = need_for_claim},
-    {.type = TYPE_INGRESSES, .follow = need_for_ingress},
-    {.type = "gateways.gateway.networking.k8s.io", .follow = need_for_gateway},
-    {.type = TYPE_ROLE_BINDINGS, .follow = need_for_binding},
-    {.type = TYPE_CLUSTER_BINDINGS, .follow = need_for_binding},
     {.type = TYPE_ROLES, .follow = need_for_role},
     {.type = TYPE_CLUSTER_ROLES, .follow = need_for_role},
     {.type = TYPE_CRDS, .follow = need_for_crd},
     {.type = "secrets", .follow = need_for_record},
     {.type = "configmaps", .follow = need_for_record},
-    {.type = "validatingadmissionpolicybindings.admissionregistration.k8s.io",
-     .follow = need_for_policy_binding},
-    {.type = "mutatingadmissionpolicybindings.admissionregistration.k8s.io",
-     .follow = need_for_policy_binding},
 };
 
 static void follow_needs(struct chooser *c, const struct import_item *i)
 {
     choose_named(c, "namespaces", str_of(i->ns));
-    if (i->type->traits & IMPORT_WORKLOAD) need_for_pods(c, i);
+    references_each(i->type->api.key, i->source, need_named, &(struct referrer){c, i});
     if (i->type->is_custom) {
         choose_named(c, TYPE_CRDS, str_of(i->type->api.key));
         need_referenced(c, mp_get(i->source, "spec"));

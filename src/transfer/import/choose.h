@@ -11,5 +11,3 @@ int import_choose(struct import_plan *p, struct error *err);
 /* Iterates over the Services that a webhook configuration, an APIService or a CRD directs the API server to. Start with
  * *at set to 0. Returns a map with `namespace` and `name`, or MP_END at the end. */
 struct mp import_next_called_service(const struct import_item *i, uint32_t *at);
-/* Returns the name of the StorageClass of a claim, a claim template or a volume. */
-struct str import_storage_class(struct mp object);

@@ -209,14 +209,6 @@ bool import_is_wanted(const struct import_item *i)
     return i && i->action != IMPORT_UNNEEDED && i->action != IMPORT_OMIT;
 }
 
-struct mp import_pod_template(const struct import_item *i)
-{
-    if (!(i->type->traits & IMPORT_WORKLOAD)) return (struct mp){0};
-    if (import_is(i, "pods")) return i->source;
-    return mp_path(i->source, import_is(i, "cronjobs.batch") ? "spec.jobTemplate.spec.template"
-                                                             : "spec.template");
-}
-
 bool import_job_is_finished(struct mp job)
 {
     for (struct mp_iter it = mp_items(mp_path(job, "status.conditions")); mp_iter_next(&it);) {

@@ -146,8 +146,6 @@ struct import_item *import_bound_to(const struct import_plan *p, const struct im
 bool import_is(const struct import_item *i, const char *type);
 /* Returns whether the object is meant to exist in the target in the end. `i` may be NULL. */
 bool import_is_wanted(const struct import_item *i);
-/* Returns the pod template of a workload, or the pod itself. It is MP_END for other objects. */
-struct mp import_pod_template(const struct import_item *i);
 bool import_job_is_finished(struct mp job);
 bool import_is_token(const struct import_item *i); /* Recognizes a ServiceAccount's token Secret. */
 /* Returns whether `secret` has the form of the names that a cluster generates for the tokens of this account. */

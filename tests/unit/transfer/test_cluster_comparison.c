@@ -70,7 +70,8 @@ static void a_workload_depends_on_what_names_or_selects_it(void **state)
              "kind: CronJob, spec: {jobTemplate: {spec: {template: {metadata: {labels: {app: "
              "web}}, spec: {"
              "initContainers: [{envFrom: [{configMapRef: {name: settings}}]}],"
-             "volumes: [{persistentVolumeClaim: {claimName: data}}]}}}}}");
+             "volumes: [{csi: {nodePublishSecretRef: {name: mount}}}, {persistentVolumeClaim: "
+             "{claimName: data}}]}}}}}");
     static const char *const others[] = {
         ITEM("configmaps", "settings", "data: {url: 'http://cache:80/nodb'}"),
         ITEM("configmaps", "not", "data: {url: 'http://no-called'}"),
@@ -83,6 +84,7 @@ static void a_workload_depends_on_what_names_or_selects_it(void **state)
         ITEM("ingresses.networking.k8s.io", "not",
              "spec: {defaultBackend: {service: {name: cache}}}"),
         ITEM("secrets", "tls", ""),
+        ITEM("secrets", "mount", ""),
         ITEM("persistentvolumeclaims", "data", "spec: {storageClassName: fast}"),
         ITEM("storageclasses.storage.k8s.io", "fast", ""),
         ITEM("serviceaccounts", "default", ""),
