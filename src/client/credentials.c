@@ -19,7 +19,7 @@ int exec_answer_parse(struct str json, struct buf *packed, struct exec_answer *o
                                 mp_str(mp_get(status, "clientCertificateData")),
                                 mp_str(mp_get(status, "clientKeyData"))};
     if (!out->token.n && !(out->cert.n && out->key.n))
-        return error_set(err, E_INVALID, "it printed neither a token nor a certificate with key");
+        return error_set(err, E_INVALID, "it printed neither a token nor a certificate and key");
     return 0;
 }
 
@@ -107,7 +107,7 @@ static int put_header(struct buf *out, const char *name, struct str value, struc
 {
     for (size_t i = 0; i < value.n; i++)
         if ((unsigned char)value.p[i] < ' ')
-            return error_set(err, E_INVALID, "the value for %s holds a line break", name);
+            return error_set(err, E_INVALID, "the value for %s contains a line break", name);
     buf_printf(out, "%s: %.*s\r\n", name, STR_ARGS(value));
     return 0;
 }
@@ -142,8 +142,8 @@ static int check_supported(const struct kube_access *a, struct error *err)
                          a->cluster, remedy);
     if (a->auth_provider && !a->token.text.p && !a->token.file)
         return error_set(err, E_UNSUPPORTED,
-                         "user '%s' has the auth-provider '%s', which this tool does not know: "
-                         "give --token, or %s",
+                         "user '%s' has the auth-provider '%s', which Logship does not support: "
+                         "use --token, or %s",
                          a->user, a->auth_provider, remedy);
     return 0;
 }
@@ -162,7 +162,7 @@ int credential_texts_read(const struct kube_access *a, struct credential_texts *
     if (rc || a->exec.type != MP_MAP || out->bearer.p || out->tls.cert.p) return rc;
     rc = run_program(a, &printed, err);
     if (!rc) rc = exec_answer_parse(buf_str(&printed), &out->packed, &answer, err);
-    if (rc) return error_wrap(err, rc, "the program that makes the credentials");
+    if (rc) return error_wrap(err, rc, "the exec credential plugin");
     if (answer.cert.n) out->tls.cert = answer.cert, out->tls.key = answer.key;
     out->bearer = answer.token;
     return 0;

@@ -122,7 +122,7 @@ static int read_data(struct kubeconfig *k, struct mp user, const char *field, st
     for (const char *p = data; *p; p++)
         if (!strchr(" \t\r\n", *p)) buf_putc(&dense, *p);
     if (!base64_decode(buf_str(&dense), &bytes))
-        return error_set(err, E_INVALID, "%s is not in base64", data_field);
+        return error_set(err, E_INVALID, "%s is not valid base64", data_field);
     out->text = (struct str){arena_text(k->texts, buf_str(&bytes)), bytes.len};
     return 0;
 }

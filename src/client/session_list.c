@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "net/http_client/http_client.h"
 
-enum { LIST_PAGE_SIZE = 200, LIST_RESTARTS_MAX = 3 };
+enum { LIST_PAGE_SIZE = 200, LIST_EXPIRIES_MAX = 10 };
 
 void session_put_param(struct buf *path, const char *name, const char *value)
 {
@@ -18,8 +18,16 @@ void session_put_param(struct buf *path, const char *name, const char *value)
 struct list_progress {
     struct map seen; /* The namespaces and names of the items that were passed on. */
     struct arena *names;
-    unsigned restarts;
+    unsigned expiries;
+    bool has_restarted;
 };
+
+static bool list_has_objects(struct mp items)
+{
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
+        if (!mp_str(mp_path(it.value, "metadata.name")).n) return false;
+    return items.type == MP_ARRAY || items.type == MP_NIL;
+}
 
 static int list_take_page(struct mp items, const struct session_listing *listing,
                           struct list_progress *p, struct error *err)
@@ -31,7 +39,7 @@ static int list_take_page(struct mp items, const struct session_listing *listing
             mem_printf("%.*s/%.*s", STR_ARGS(mp_str(mp_get(metadata, "namespace"))),
                        STR_ARGS(mp_str(mp_get(metadata, "name"))));
         bool was_seen = map_put(&p->seen, arena_text(p->names, str_of(name)), strlen(name), p);
-        if (!was_seen || !p->restarts) rc = listing->item(listing->ctx, it.value, err);
+        if (!was_seen || !p->has_restarted) rc = listing->item(listing->ctx, it.value, err);
     }
     return rc;
 }
@@ -50,17 +58,20 @@ static int list_read_pages(struct session *s, const struct session_call *call,
         session_put_param(&path, "continue", token);
         next.path = path.data;
         int rc = session_fetch(s, &next, last, err);
-        if (token && last->status == 410 && p->restarts++ < LIST_RESTARTS_MAX) {
-            token = NULL;
+        struct mp page = mp_read_buf(&last->packed), items = mp_get(page, "items");
+        struct str rest = mp_str(mp_path(page, "metadata.continue"));
+        /* The response to an expired token may have another, which continues in the current state. Otherwise the list
+         * starts over. */
+        if (token && last->status == 410 && p->expiries++ < LIST_EXPIRIES_MAX) {
+            p->has_restarted |= !rest.n;
+            token = rest.n ? arena_text(p->names, rest) : NULL;
             continue;
         }
         if (rc) return rc;
-        struct mp page = mp_read_buf(&last->packed), items = mp_get(page, "items");
-        if (items.type != MP_ARRAY && items.type != MP_NIL)
-            return error_set(err, E_INVALID, "the response of %s for %s is not a list",
+        if (!list_has_objects(items))
+            return error_set(err, E_INVALID, "the response of %s for %s is not a list of objects",
                              session_server(s), call->path);
         rc = list_take_page(items, listing, p, err);
-        struct str rest = mp_str(mp_path(page, "metadata.continue"));
         if (rc || !rest.n) return rc;
         token = arena_text(p->names, rest);
     }

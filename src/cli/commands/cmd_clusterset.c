@@ -1,94 +1,133 @@
-/* `logship clusterset` connects clusters so that they share Services. transfer/clusterset/membership.h does the work. */
+/* `logship clusterset` connects clusters so that they share Services. */
 #include "cli/commands/commands.h"
 
+#include "base/mem.h"
+#include "terminal/grid.h"
 #include "transfer/clusterset/membership.h"
 
-#include <stdio.h>
-
-static const char about_clusterset[] =
-    "Connect Logship clusters, so that a Service with a ServiceExport in one of them is reachable\n"
-    "in all of them as SERVICE.NAMESPACE.svc.clusterset.local. A CLUSTER is a kubeconfig context\n"
-    "or the path of a kubeconfig file. The clusters store no credential of yours.\n\n"
-    "  logship clusterset join [ID=]CLUSTER...   connect each cluster with each other one; to add\n"
-    "                                            a cluster, name it and all present members\n"
-    "  logship clusterset status [CLUSTER...]    show the members that each cluster knows\n"
-    "  logship clusterset leave ID [CLUSTER...]  remove the member ID from these clusters; name\n"
-    "                                            all that still run, including the one that "
-    "leaves\n\n"
-    "An ID is a DNS label, and defaults to the name of the context. The clusters need different\n"
-    "pod ranges, and your network must route each cluster's pod range to its nodes.\n\n"
-    "    logship clusterset join east=east.conf west=west.conf";
+#define ABOUT_CLUSTER "A CLUSTER is a kubeconfig context or the path of a kubeconfig file."
 
 struct clusterset_args {
-    const char *kubeconfig;
     struct option_list addresses;
-    unsigned wait_s;
+    struct option_duration timeout;
     struct member_cluster clusters[CLUSTERSET_MEMBERS_MAX];
     struct str ids[CLUSTERSET_MEMBERS_MAX];
     size_t count;
 };
 
-/* Without words, it opens the current context. */
-static int open_named_clusters(struct clusterset_args *a, char **words, int count, bool takes_ids,
-                               struct error *err)
+static void clusterset_args_free(struct clusterset_args *a)
 {
-    int rc = 0;
+    for (size_t i = 0; i < a->count; i++) member_cluster_close(&a->clusters[i]);
+    mem_free(a->addresses.items);
+}
+#define clusterset_args_auto __attribute__((cleanup(clusterset_args_free)))
+
+/* Opens the clusters that the operands from `first` on name, or else the current context. */
+static int open_named_clusters(struct invocation *c, struct clusterset_args *a, int first,
+                               bool takes_ids, struct error *err)
+{
+    int rc = 0, count = c->operand_count - first;
     if (count > CLUSTERSET_MEMBERS_MAX)
         return error_set(err, E_TOOBIG, "a cluster set has at most %d members",
                          CLUSTERSET_MEMBERS_MAX);
+    if (count && (c->access.context || c->access.cluster || c->access.server))
+        return cli_usage(c, "--context, --cluster and --server cannot be used with a CLUSTER");
     for (int i = 0; !rc && i < (count ? count : 1); i++) {
-        const char *word = count ? words[i] : NULL;
+        const char *word = count ? c->operands[first + i] : NULL;
         const char *equals = word && takes_ids ? strchr(word, '=') : NULL;
         if (equals) a->ids[i] = (struct str){word, (size_t)(equals - word)};
-        rc = member_cluster_open(&a->clusters[a->count++], a->kubeconfig,
-                                 equals ? equals + 1 : word, err);
+        rc = member_cluster_open(&a->clusters[a->count++], &c->access, equals ? equals + 1 : word,
+                                 err);
     }
     return rc;
 }
 
-static int run_clusterset(struct clusterset_args *a, struct str verb, char **words, int count,
-                          struct error *err)
+static int print_set_members(struct invocation *c, struct clusterset_args *a, struct error *err)
 {
-    bool joins = str_is(verb, "join"), leaves = str_is(verb, "leave");
-    int rc = open_named_clusters(a, words + leaves, count - leaves, joins, err);
-    for (size_t i = 0; !rc && leaves && i < a->count; i++)
-        rc = clusterset_leave(&a->clusters[i], words[0], err);
-    if (!rc && joins) rc = clusterset_join(a->clusters, a->ids, a->count, &a->addresses, err);
-    if (rc || leaves) return rc;
-    return clusterset_print_status(a->clusters, a->count, joins ? a->wait_s * 1000 : 0, err);
+    static const char *const titles[] = {"CLUSTER", "MEMBER", "POD RANGE", "STATE", "MESSAGE"};
+    static const char *const fields[] = {"cluster", "member", "podRange", "state", "message"};
+    record_list_auto struct record_list members = {0};
+    buf_auto struct buf packed = BUF_INIT, text = BUF_INIT;
+    struct grid grid = {0};
+    bool are_ready = true;
+    int rc = clusterset_list_members(a->clusters, a->count, a->timeout.ms, &members, err);
+    if (rc) return rc;
+    record_write(&packed, RECORD(FIELD_LIST("items", &members)));
+    grid_titles(&grid, titles, COUNT_OF(titles));
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&packed), "items")); mp_iter_next(&it);) {
+        for (size_t i = 0; i < COUNT_OF(fields); i++)
+            grid_cell(&grid, GRID_PLAIN, mp_str(mp_get(it.value, fields[i])));
+        grid_end_row(&grid);
+        are_ready &= mp_bool(mp_get(it.value, "ready"), false);
+    }
+    grid_write(&grid, false, &text);
+    grid_free(&grid);
+    if (!cli_print_document(c, mp_read_buf(&packed))) fputs(text.data, stdout);
+    fflush(stdout);
+    if (are_ready) return 0;
+    return error_set(err, E_BUSY,
+                     "not all members are ready, and the masters keep trying. If a member's API "
+                     "has another address, run 'logship clusterset join' with --address");
 }
 
-static int cmd_clusterset(int argc, char **argv)
+int cmd_clusterset_join(struct invocation *c, struct error *err)
 {
-    struct clusterset_args a = {.wait_s = 20};
-    struct error err = {0};
-    int count = 0;
+    static const char about[] =
+        "Connect Logship clusters, so that a Service with a ServiceExport in one of them is "
+        "reachable\n"
+        "in all of them as SERVICE.NAMESPACE.svc.clusterset.local. To add a cluster, name it and "
+        "all\n"
+        "present members. The clusters do not store your credentials.\n\n" ABOUT_CLUSTER "\n"
+        "An ID is a DNS label, and defaults to the name of the context. The clusters need "
+        "different\n"
+        "pod ranges, and your network must route each cluster's pod range to its nodes.\n\n"
+        "    logship clusterset join east=east.conf west=west.conf";
+    clusterset_args_auto struct clusterset_args a = {.timeout.ms = 20000};
     const struct option_row rows[] = {
-        {.name = "kubeconfig",
-         OPTION_IN(a.kubeconfig),
-         .help = "FILE  kubeconfig with the contexts (default: $KUBECONFIG, then ~/.kube/config)"},
         {.name = "address",
          OPTION_IN(a.addresses),
-         .help = "ID=HOST:PORT  for join: where the others reach a cluster's API; may be repeated "
+         .help = "ID=HOST:PORT  where the others reach a cluster's API; may be repeated "
                  "(default: the kubeconfig's server and the masters' addresses)"},
-        {.name = "wait-seconds",
-         OPTION_IN(a.wait_s),
-         .help = "N  for join: how long to wait until the clusters reach each other (default: 20)"},
+        {.name = "timeout",
+         .aliases = "wait-seconds",
+         OPTION_IN(a.timeout),
+         .help = "DURATION  how long to wait until the clusters reach each other (default: 20s)"},
     };
-    int rc = OPTIONS_PARSE("clusterset", about_clusterset, rows, argc, argv, &count);
-    if (rc) return rc > 0 ? 0 : 2;
-    struct str verb = str_of(count ? argv[1] : "");
-    bool has_operand = count > 1 && (str_is(verb, "join") || str_is(verb, "leave"));
-    if (!(has_operand || str_is(verb, "status")) || (a.addresses.count && !str_is(verb, "join"))) {
-        fputs("logship clusterset: say 'join CLUSTER...', 'status' or 'leave ID'\n"
-              "Try 'logship clusterset --help'.\n",
-              stderr);
-        return 2;
-    }
-    rc = run_clusterset(&a, verb, argv + 2, count - 1, &err);
-    for (size_t i = 0; i < a.count; i++) member_cluster_close(&a.clusters[i]);
-    return rc ? cli_fail("clusterset", &err) : 0;
+    int rc = CLI_PARSE(c, about, rows);
+    if (!rc) rc = open_named_clusters(c, &a, 0, true, err);
+    if (!rc) rc = clusterset_join(a.clusters, a.ids, a.count, &a.addresses, err);
+    return rc ? rc : print_set_members(c, &a, err);
 }
 
-const struct verb verb_clusterset = {
-    .name = "clusterset", .summary = "Share Services between clusters", .run = cmd_clusterset};
+int cmd_clusterset_status(struct invocation *c, struct error *err)
+{
+    clusterset_args_auto struct clusterset_args a = {0};
+    const struct option_row rows[] = {
+        {.name = "timeout",
+         .aliases = "wait-seconds",
+         OPTION_IN(a.timeout),
+         .help = "DURATION  how long to wait until all members are ready (default: 0)"},
+    };
+    int rc = CLI_PARSE(c, "Show the members that each cluster knows.\n" ABOUT_CLUSTER, rows);
+    if (!rc) rc = open_named_clusters(c, &a, 0, false, err);
+    return rc ? rc : print_set_members(c, &a, err);
+}
+
+int cmd_clusterset_leave(struct invocation *c, struct error *err)
+{
+    static const char about[] = "Remove the member ID from these clusters. Name all clusters that "
+                                "still run, including the\n"
+                                "one that leaves. " ABOUT_CLUSTER;
+    clusterset_args_auto struct clusterset_args a = {0};
+    const struct option_row rows[] = {
+        {.name = "timeout",
+         .aliases = "wait-seconds",
+         OPTION_IN(a.timeout),
+         .help = "DURATION  accepted for compatibility; this command does not wait"},
+    };
+    int rc = CLI_PARSE(c, about, rows);
+    if (!rc) rc = open_named_clusters(c, &a, 1, false, err);
+    for (size_t i = 0; !rc && i < a.count; i++)
+        rc = clusterset_leave(&a.clusters[i], c->operands[0], err);
+    return rc;
+}

@@ -2,9 +2,9 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "proto/scalar/duration.h"
 #include "terminal/confirm.h"
 #include "terminal/print.h"
+#include "transfer/import/calls.h"
 #include "transfer/import/choose.h"
 #include "transfer/import/inspect.h"
 #include "transfer/import/report.h"
@@ -27,11 +27,10 @@ static const char import_about[] =
     "    logship import --from-context old --all-namespaces --include clusterrolebindings";
 
 struct import_args {
-    struct access_options source, target;
+    struct access_options source;
     struct option_list include, exclude;
-    const char *wait;
-    bool all_namespaces, dry_run, yes, keep_existing, verbose;
-    int64_t wait_ns;
+    struct option_duration timeout;
+    bool all_namespaces, dry_run, keep_existing, verbose;
     struct import_plan plan;
     struct session *from, *to;
 };
@@ -81,14 +80,11 @@ static int read_import_args(struct import_args *a, char **names, int count, stru
         return error_set(err, E_INVALID, "name the namespaces to import, or pass --all-namespaces");
     if (a->keep_existing && a->plan.options.overwrite)
         return error_set(err, E_INVALID, "--keep-existing and --overwrite contradict each other");
-    if (duration_parse(str_of(a->wait), &a->wait_ns, NULL) || a->wait_ns < 0)
-        return error_set(err, E_INVALID, "--wait '%s': write a duration such as 90s or 5m",
-                         a->wait);
     for (int k = 0; k < count; k++)
         for (struct str rest = str_of(names[k]), name; str_split(&rest, ',', &name);) {
             if (!name.n || memchr(name.p, '/', name.n))
                 return error_set(err, E_INVALID,
-                                 "'%s' is no namespace; name single objects with --include",
+                                 "'%s' is not a namespace; name single objects with --include",
                                  names[k]);
             import_add_namespace(&a->plan, name);
         }
@@ -97,48 +93,6 @@ static int read_import_args(struct import_args *a, char **names, int count, stru
 }
 
 /* --- the steps --- */
-
-/* Appends the UID of the kube-system namespace, which identifies a cluster, or nothing if it cannot be read. */
-static void put_cluster_uid(struct session *s, struct buf *out)
-{
-    const struct session_call call = {.method = "GET", .path = "/api/v1/namespaces/kube-system"};
-    session_answer_auto struct session_answer answer = {0};
-    if (session_request(s, &call, &answer, &(struct error){0}) || answer.status != 200) return;
-    const struct str uid = mp_str(mp_path(mp_read_buf(&answer.packed), "metadata.uid"));
-    buf_append(out, uid.p, uid.n);
-}
-
-/* `kubectl proxy` gives the source another URL. Other sources are not compared by UID, because a restored copy or a
- * fork has the same one and is a useful source. */
-static bool source_is_target(struct import_args *a)
-{
-    buf_auto struct buf from = BUF_INIT, to = BUF_INIT;
-    if (strcmp(session_server(a->from), session_server(a->to)) == 0) return true;
-    if (!str_starts(str_of(session_server(a->from)), "http://")) return false;
-    put_cluster_uid(a->from, &from);
-    put_cluster_uid(a->to, &to);
-    return from.len && str_eq(buf_str(&from), buf_str(&to));
-}
-
-static int open_clusters(struct import_args *a, struct error *err)
-{
-    /* Two contexts of one file need only --kubeconfig. */
-    if (!a->source.kubeconfig && a->source.context) a->source.kubeconfig = a->target.kubeconfig;
-    int rc = session_open(&a->source, IMPORT_MANAGER, &a->from, err);
-    if (rc == E_UNSUPPORTED)
-        return error_set(err, rc,
-                         "the source needs a SOCKS or TLS proxy or an auth-provider, which this "
-                         "command does not support: run 'kubectl proxy' for it, and pass "
-                         "--from-server http://127.0.0.1:8001");
-    if (rc) return error_wrap(err, rc, "the source");
-    rc = session_open(&a->target, IMPORT_MANAGER, &a->to, err);
-    if (rc) return error_wrap(err, rc, "the target");
-    if (!source_is_target(a)) return 0;
-    return error_set(err, E_INVALID,
-                     "the source and the target are both %s; name the target with --context or "
-                     "--kubeconfig",
-                     session_server(a->to));
-}
 
 static int make_import_plan(struct import_args *a, struct error *err)
 {
@@ -188,11 +142,11 @@ static int check_complete(const struct import_args *a, struct error *err)
                      text.data);
 }
 
-static int run_import(struct import_args *a, struct error *err)
+static int run_import(const struct invocation *c, struct import_args *a, struct error *err)
 {
     struct import_plan *p = &a->plan;
     buf_auto struct buf text = BUF_INIT;
-    int rc = open_clusters(a, err);
+    int rc = import_open_clusters(a->source, c->access, &a->from, &a->to, err);
     if (!rc) rc = make_import_plan(a, err);
     if (rc) return rc;
     size_t advice = p->advice.count;
@@ -203,18 +157,18 @@ static int run_import(struct import_args *a, struct error *err)
         buf_puts(&text, writes ? "\nThis was a dry run.\n" : "\nThere is nothing to write.\n");
     print_report(&text);
     if (a->dry_run || !writes) return check_complete(a, err);
-    if (!a->yes && !is_import_confirmed(writes, session_server(a->to)))
+    if (!c->yes && !is_import_confirmed(writes, session_server(a->to)))
         return error_set(
             err, E_DENIED,
-            "not confirmed, so nothing was changed; a script passes --yes or --dry-run");
-    rc = import_transfer(p, a->to, (uint64_t)a->wait_ns / 1000000, err);
+            "not confirmed, so nothing was changed; in a script, pass --yes or --dry-run");
+    rc = import_transfer(p, a->to, a->timeout.ms, err);
     import_put_result(p, a->verbose, advice, &text);
     print_report(&text);
     if (rc) return error_wrap(err, rc, "interrupted; run this command again to continue");
     return check_complete(a, err);
 }
 
-static int parse_import_options(struct import_args *a, int argc, char **argv, int *names)
+static int parse_import_options(struct invocation *c, struct import_args *a)
 {
     struct import_options *o = &a->plan.options;
     const struct option_row rows[] = {
@@ -228,9 +182,9 @@ static int parse_import_options(struct import_args *a, int argc, char **argv, in
          OPTION_IN(a->source.server),
          .help = "URL  address of the source, such as that of 'kubectl proxy'"},
         {.name = "all-namespaces",
+         .letter = 'A',
          OPTION_IN(a->all_namespaces),
          .help = "import all namespaces but kube-system, kube-public and kube-node-lease"},
-        {.name = "A", OPTION_IN(a->all_namespaces), .help = "same as --all-namespaces"},
         {.name = "include",
          OPTION_IN(a->include),
          .help = "OBJECTS  also import TYPE, TYPE/NAME or NAMESPACE/TYPE/NAME; may be repeated"},
@@ -252,35 +206,29 @@ static int parse_import_options(struct import_args *a, int argc, char **argv, in
         {.name = "keep-existing",
          OPTION_IN(a->keep_existing),
          .help = "do not count objects that are different in the target as a failure"},
-        {.name = "wait",
-         OPTION_IN(a->wait),
+        {.name = "timeout",
+         .aliases = "wait",
+         OPTION_IN(a->timeout),
          .help = "DURATION  how long to wait for the pods of webhooks (default: 2m)"},
         {.name = "dry-run", OPTION_IN(a->dry_run), .help = "only show the preview"},
-        {.name = "yes", OPTION_IN(a->yes), .help = "do not ask for confirmation"},
         {.name = "verbose", OPTION_IN(a->verbose), .help = "name every object in the preview"},
-        ACCESS_OPTIONS(a->target),
     };
-    return OPTIONS_PARSE("import", import_about, rows, argc, argv, names);
+    return CLI_PARSE(c, import_about, rows);
 }
 
-static int cmd_import(int argc, char **argv)
+int cmd_import(struct invocation *c, struct error *err)
 {
-    struct import_args a = {
-        .wait = "2m", .source.proxy = ACCESS_PROXY_REQUIRED, .target.proxy = ACCESS_PROXY_REQUIRED};
-    struct error err = {0};
-    int names = 0;
+    struct import_args a = {.timeout.ms = 120000};
     import_plan_init(&a.plan);
-    int rc = parse_import_options(&a, argc, argv, &names), status = rc < 0 ? 2 : 0;
-    if (!rc && read_import_args(&a, argv + 1, names, &err))
-        status = cli_fail("import", &err) + 1;
-    else if (!rc && run_import(&a, &err))
-        status = cli_fail("import", &err);
+    int rc = parse_import_options(c, &a);
+    if (!rc && read_import_args(&a, c->operands, c->operand_count, err))
+        rc = cli_usage(c, "%s", err->text);
+    if (!rc) rc = run_import(c, &a, err);
     session_close(a.from);
     session_close(a.to);
+    mem_free(a.include.items);
+    mem_free(a.exclude.items);
     mem_free(a.plan.options.patterns);
     import_plan_free(&a.plan);
-    return status;
+    return rc;
 }
-
-const struct verb verb_import = {
-    .name = "import", .summary = "Copy namespaces from a Kubernetes cluster", .run = cmd_import};

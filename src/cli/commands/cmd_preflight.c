@@ -34,20 +34,14 @@ static bool print_count(struct preflight_count count, const char *what)
     return count.bad > 0;
 }
 
-static int cmd_preflight(int argc, char **argv)
+int cmd_preflight(struct invocation *c, struct error *err)
 {
-    struct access_options access = {0};
-    const struct option_row rows[] = {ACCESS_OPTIONS(access)};
-    struct preflight p = {0};
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("preflight", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    schema_init();
-    rc = session_open(&access, "logship-preflight", &p.session, &err);
-    if (!rc) rc = preflight_objects(&p, &err);
-    if (!rc) rc = preflight_servers(&p, &err);
-    session_close(p.session);
-    if (rc) return cli_fail("preflight", &err);
+    int rc = cli_parse(c, about, NULL, 0);
+    if (!rc) rc = cli_connect(c, err);
+    struct preflight p = {.session = c->session};
+    if (!rc) rc = preflight_objects(&p, err);
+    if (!rc) rc = preflight_servers(&p, err);
+    if (rc) return rc;
     bool found = print_count(p.built_in, "objects of built-in kinds fail validation");
     found |= print_count(p.custom, "custom resources violate their CRD");
     found |= print_count(p.pods, "pods in namespaces with Pod Security violate its level");
@@ -57,8 +51,3 @@ static int cmd_preflight(int argc, char **argv)
     if (p.unread) puts("The check is incomplete, because some objects could not be read");
     return found || p.unusable_crds || p.unread;
 }
-
-const struct verb verb_preflight = {
-    .name = "preflight",
-    .summary = "Check a running cluster before upgrading it to this version",
-    .run = cmd_preflight};

@@ -2,7 +2,6 @@
 #include "setup/preflight/preflight.h"
 
 #include "base/mem.h"
-#include "net/http_client/http_client.h"
 #include "terminal/print.h"
 
 enum { PAGE_ITEMS = 500 };
@@ -14,27 +13,23 @@ static void report_unread(struct preflight *p, const char *path, const char *why
     p->unread++;
 }
 
-/* The response to an expired continue token has another, which continues the list in the newest state. */
-static bool offers_to_continue(const struct session_answer *answer)
+/* The check continues after an error that concerns only this request. */
+static int note_failure(struct preflight *p, const char *path, int rc,
+                        struct session_answer *answer, const struct error *why, struct error *err)
 {
-    return answer->status == 410 &&
-           mp_str(mp_path(mp_read_buf(&answer->packed), "metadata.continue")).n;
+    if (answer->status == 401 || (!answer->status && rc != E_INVALID))
+        return error_set(err, rc, "%s", why->text);
+    report_unread(p, path, why->text);
+    answer->status = 0;
+    return 0;
 }
 
 int preflight_get(struct preflight *p, const char *path, struct session_answer *out,
                   struct error *err)
 {
-    const struct session_call call = {.method = "GET", .path = path, .quiet = true};
-    /* The text of an invalid response is never shown, because it may be a list of Secrets. */
-    struct error why = {.text = "the response is not a JSON object"};
-    int rc = session_request(p->session, &call, out, err);
-    if (rc || out->status == 404 || offers_to_continue(out)) return rc;
-    if (out->status == 401) return session_refusal(p->session, out, NULL, err);
-    if (out->status == 200 && mp_read_buf(&out->packed).type == MP_MAP) return 0;
-    if (out->status != 200) (void)session_refusal(p->session, out, NULL, &why);
-    report_unread(p, path, why.text);
-    out->status = 0;
-    return 0;
+    struct error why = {0};
+    int rc = session_fetch(p->session, SESSION_CALL(.path = path, .quiet = true), out, &why);
+    return rc && out->status != 404 ? note_failure(p, path, rc, out, &why, err) : 0;
 }
 
 static char *version_path(const struct kind_version *v)
@@ -59,42 +54,32 @@ static int confirm_absence(struct preflight *p, const struct kind_version *v, co
     return 0;
 }
 
-static bool is_list_of_objects(struct mp items)
+struct listed_version {
+    struct preflight *preflight;
+    const struct kind_version *version;
+    preflight_item_fn *fn;
+    void *arg;
+};
+
+static int take_listed(void *ctx, struct mp object, struct error *err)
 {
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
-        if (!mp_str(mp_path(it.value, "metadata.name")).n) return false;
-    return items.type == MP_ARRAY;
+    const struct listed_version *l = ctx;
+    return l->fn(l->preflight, l->version, object, l->arg, err);
 }
 
 static int list_version(struct preflight *p, const struct kind_version *v, preflight_item_fn *fn,
                         void *arg, bool *is_absent, struct error *err)
 {
-    buf_auto struct buf next = BUF_INIT;
-    mem_auto char *base = version_path(v);
-    do {
-        buf_auto struct buf path = BUF_INIT;
-        session_answer_auto struct session_answer answer = {0};
-        buf_printf(&path, "%s/%s?limit=%d", base, v->kind->resource, PAGE_ITEMS);
-        if (next.len) {
-            buf_puts(&path, "&continue=");
-            http_put_escaped(buf_str(&next), "", &path);
-        }
-        int rc = preflight_get(p, path.data, &answer, err);
-        if (rc || !answer.status) return rc;
-        if (answer.status == 404) return confirm_absence(p, v, path.data, is_absent, err);
-        struct mp list = mp_read_buf(&answer.packed), items = mp_get(list, "items");
-        if (answer.status == 200 && !is_list_of_objects(items)) {
-            report_unread(p, path.data, "the response is not a list of objects");
-            return 0;
-        }
-        for (struct mp_iter it = mp_items(items); !rc && mp_iter_next(&it);)
-            rc = fn(p, v, it.value, arg, err);
-        if (rc) return rc;
-        struct str more = mp_str(mp_path(list, "metadata.continue"));
-        buf_clear(&next);
-        if (more.n) buf_append(&next, more.p, more.n);
-    } while (next.len);
-    return 0;
+    mem_auto char *base = version_path(v), *path = mem_printf("%s/%s", base, v->kind->resource);
+    const struct session_listing listing = {.item = take_listed,
+                                            .ctx = &(struct listed_version){p, v, fn, arg},
+                                            .page_size = PAGE_ITEMS};
+    session_answer_auto struct session_answer answer = {0};
+    struct error why = {0};
+    int rc = session_list(p->session, SESSION_CALL(.path = path, .quiet = true), &listing, &answer,
+                          &why);
+    if (answer.status == 404) return confirm_absence(p, v, path, is_absent, err);
+    return rc ? note_failure(p, path, rc, &answer, &why, err) : 0;
 }
 
 int preflight_list(struct preflight *p, const struct kind *kind, preflight_item_fn *fn, void *arg,

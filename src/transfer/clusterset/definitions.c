@@ -1,8 +1,8 @@
 #include "transfer/clusterset/definitions.h"
 
 #include "base/mem.h"
+#include "client/polling.h"
 #include "proto/object/condition.h"
-#include "transfer/import/calls.h"
 
 #define CRDS_PATH "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
@@ -112,9 +112,9 @@ static void put_definition(const struct clusterset_definition *d, struct buf *ou
 
 static int await_established(struct member_cluster *m, const char *name, struct error *err)
 {
-    enum { TRIES = 600, PAUSE_MS = 50 };
+    enum { TIMEOUT_MS = 30000, PAUSE_MS = 50 };
     session_answer_auto struct session_answer answer = {0};
-    for (unsigned i = 0; i < TRIES; i++, import_pause(PAUSE_MS)) {
+    for (struct polling p = polling_start(TIMEOUT_MS, PAUSE_MS); polling_next(&p);) {
         int rc = member_cluster_call(m, "GET", &answer, err, CRDS_PATH "/%s", name);
         struct mp conditions = mp_path(mp_read_buf(&answer.packed), "status.conditions");
         if (rc || condition_is_true(conditions, STR("Established"))) return rc;

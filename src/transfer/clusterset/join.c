@@ -135,11 +135,10 @@ static void add_member_addresses(const struct member_cluster *m, const struct op
                                  struct record_list *out)
 {
     struct mp masters = member_cluster_field(m, "addresses");
-    struct server_url url = {0};
+    const struct server_url url = *session_url(m->session);
     for (size_t k = 0; k < options->count; k++)
         record_list_add(out, OMIT_EMPTY(FIELD_TEXT(NULL, address_for(m, options->items[k]))));
     if (out->count) return;
-    server_url_parse(session_server(m->session), &url, NULL);
     bool uses_server = url.secure && !is_local_address(str_of(url.address));
     if (uses_server) record_list_add(out, FIELD_TEXT(NULL, (const char *)url.address));
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);)

@@ -11,11 +11,11 @@
 static int member_request(struct member_cluster *m, const struct session_call *call, int tolerated,
                           struct session_answer *out, struct error *err)
 {
-    int rc = session_request(m->session, call, out, err);
-    if (!rc && out->status == tolerated)
+    int rc = session_fetch(m->session, call, out, err);
+    if (tolerated && out->status == tolerated) {
         buf_clear(&out->packed);
-    else if (!rc && out->status / 100 != 2)
-        rc = session_refusal(m->session, out, NULL, err);
+        return 0;
+    }
     return rc ? error_wrap(err, rc, "%s", m->place) : 0;
 }
 
@@ -35,8 +35,11 @@ int member_cluster_create(struct member_cluster *m, const char *collection, stru
                           struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};
-    const struct session_call call = {
-        .method = "POST", .path = collection, .content_type = "application/yaml", .body = manifest};
+    const struct session_call call = {.method = "POST",
+                                      .path = collection,
+                                      .content_type = "application/yaml",
+                                      .body = manifest,
+                                      .is_idempotent = true};
     return member_request(m, &call, 409, &answer, err);
 }
 
@@ -51,7 +54,8 @@ int member_cluster_apply(struct member_cluster *m, const char *collection, const
     const struct session_call call = {.method = "PATCH",
                                       .path = path,
                                       .content_type = "application/apply-patch+yaml",
-                                      .body = buf_str(&json)};
+                                      .body = buf_str(&json),
+                                      .is_idempotent = true};
     return member_request(m, &call, 0, &answer, err);
 }
 
@@ -60,14 +64,14 @@ struct mp member_cluster_field(const struct member_cluster *m, const char *name)
     return mp_get(mp_read_buf(&m->description.packed), name);
 }
 
-int member_cluster_open(struct member_cluster *m, const char *kubeconfig, const char *place,
-                        struct error *err)
+int member_cluster_open(struct member_cluster *m, const struct access_options *access,
+                        const char *place, struct error *err)
 {
     struct stat file;
     bool is_file = place && stat(place, &file) == 0 && !S_ISDIR(file.st_mode);
-    const struct access_options options = {.kubeconfig = is_file ? place : kubeconfig,
-                                           .context = is_file ? NULL : place,
-                                           .proxy = ACCESS_PROXY_REQUIRED};
+    struct access_options options = *access;
+    options.proxy = ACCESS_PROXY_REQUIRED;
+    if (place) *(is_file ? &options.kubeconfig : &options.context) = place;
     m->place = place ? place : "the current context";
     int rc = session_open(&options, CLUSTERSET_AGENT, &m->session, err);
     if (rc) return error_wrap(err, rc, "%s", m->place);

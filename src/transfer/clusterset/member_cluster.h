@@ -20,18 +20,19 @@ struct member_cluster {
 
 /* Connects to a cluster. `place` is a kubeconfig file or a context, or NULL for the current context. `id` is set if the
  * cluster is a member. Call member_cluster_close even after a failure. */
-int member_cluster_open(struct member_cluster *m, const char *kubeconfig, const char *place,
-                        struct error *err);
+MUST_CHECK int member_cluster_open(struct member_cluster *m, const struct access_options *access,
+                                   const char *place, struct error *err);
 void member_cluster_close(struct member_cluster *m);
 struct mp member_cluster_field(const struct member_cluster *m, const char *name);
 
 /* Sends a request without a body to the formatted path. A 404 is not an error, and leaves out->packed empty. */
-int member_cluster_call(struct member_cluster *m, const char *method, struct session_answer *out,
-                        struct error *err, const char *format, ...)
-    __attribute__((format(printf, 5, 6)));
+MUST_CHECK int member_cluster_call(struct member_cluster *m, const char *method,
+                                   struct session_answer *out, struct error *err,
+                                   const char *format, ...) __attribute__((format(printf, 5, 6)));
 /* Creates an object from JSON or YAML, unless one with its name exists. */
-int member_cluster_create(struct member_cluster *m, const char *collection, struct str manifest,
-                          struct error *err);
+MUST_CHECK int member_cluster_create(struct member_cluster *m, const char *collection,
+                                     struct str manifest, struct error *err);
 /* Creates or updates an object with server-side apply, which keeps the fields that the administrator has added. */
-int member_cluster_apply(struct member_cluster *m, const char *collection, const char *name,
-                         struct record_field object, struct error *err);
+MUST_CHECK int member_cluster_apply(struct member_cluster *m, const char *collection,
+                                    const char *name, struct record_field object,
+                                    struct error *err);

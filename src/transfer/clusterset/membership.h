@@ -9,6 +9,7 @@ int clusterset_join(struct member_cluster *all, const struct str *wanted_ids, si
                     const struct option_list *addresses, struct error *err);
 /* Removes the member with this ID from the cluster. If that is the cluster itself, it removes all members. */
 int clusterset_leave(struct member_cluster *m, const char *id, struct error *err);
-/* Prints the members of each cluster, once all are ready or `wait_ms` has passed. Fails if a member is not ready. */
-int clusterset_print_status(struct member_cluster *all, size_t count, unsigned wait_ms,
-                            struct error *err);
+/* Lists the members that each cluster knows, once all are ready or `wait_ms` has passed. Each record has the fields
+ * cluster, member, podRange, state, message and ready. */
+MUST_CHECK int clusterset_list_members(struct member_cluster *all, size_t count, uint64_t wait_ms,
+                                       struct record_list *out, struct error *err);

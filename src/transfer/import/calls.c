@@ -1,52 +1,66 @@
 #include "transfer/import/calls.h"
 
 #include "base/mem.h"
-#include "net/http_client/http_client.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "transfer/import/body.h"
 
-#include <time.h>
-
-enum {
-    /* A page is small because it may consist of CRDs or Helm records of 1 MiB each. */
-    PAGE_OBJECTS = 200,
-    LIST_RESTARTS = 3,
-    BUSY_TRIES = 30,
-    BUSY_PAUSE_MS = 1000,
-};
-
-void import_pause(unsigned ms)
+/* Appends the UID of the kube-system namespace, which identifies a cluster, or nothing if it cannot be read. */
+static void put_cluster_uid(struct session *s, struct buf *out)
 {
-    nanosleep(&(struct timespec){ms / 1000, (long)(ms % 1000) * 1000000}, NULL);
+    const struct session_call call = {.method = "GET", .path = "/api/v1/namespaces/kube-system"};
+    session_answer_auto struct session_answer answer = {0};
+    if (session_request(s, &call, &answer, &(struct error){0}) || answer.status != 200) return;
+    const struct str uid = mp_str(mp_path(mp_read_buf(&answer.packed), "metadata.uid"));
+    buf_append(out, uid.p, uid.n);
 }
 
-/* A write gets 503 while the masters elect a leader. A read gets it from an aggregated API that is down, and waiting
- * would not help there. */
-static bool is_busy(const struct session_call *call, int status)
+/* `kubectl proxy` gives the source another URL. Other sources are not compared by UID, because a restored copy or a
+ * fork has the same one and is a useful source. */
+static bool source_is_target(struct session *source, struct session *target)
 {
-    return status == 429 || (status == 503 && strcmp(call->method, "GET") != 0);
+    buf_auto struct buf from = BUF_INIT, to = BUF_INIT;
+    if (strcmp(session_server(source), session_server(target)) == 0) return true;
+    if (!str_starts(str_of(session_server(source)), "http://")) return false;
+    put_cluster_uid(source, &from);
+    put_cluster_uid(target, &to);
+    return from.len && str_eq(buf_str(&from), buf_str(&to));
+}
+
+int import_open_clusters(struct access_options source, struct access_options target,
+                         struct session **from, struct session **to, struct error *err)
+{
+    source.proxy = target.proxy = ACCESS_PROXY_REQUIRED;
+    /* Two contexts of one file need only --kubeconfig. */
+    if (!source.kubeconfig && source.context) source.kubeconfig = target.kubeconfig;
+    int rc = session_open(&source, IMPORT_MANAGER, from, err);
+    if (rc == E_UNSUPPORTED)
+        return error_set(err, rc,
+                         "the source needs a SOCKS or TLS proxy or an auth-provider, which this "
+                         "command does not support: run 'kubectl proxy' for it, and pass "
+                         "--from-server http://127.0.0.1:8001");
+    if (rc) return error_wrap(err, rc, "the source");
+    rc = session_open(&target, IMPORT_MANAGER, to, err);
+    if (rc) return error_wrap(err, rc, "the target");
+    if (!source_is_target(*from, *to)) return 0;
+    return error_set(err, E_INVALID,
+                     "the source and the target are both %s; name the target with --context or "
+                     "--kubeconfig",
+                     session_server(*to));
+}
+
+/* These statuses outlast the session's retries only if the whole cluster is unusable, so they end the import. A read
+ * also gets 503 from an aggregated API that is down. */
+static bool ends_import(int status, bool is_write)
+{
+    return status < 300 || status == 401 || status == 429 || (status == 503 && is_write);
 }
 
 static int request(struct session *s, const struct session_call *call, struct session_answer *out,
                    struct error *err)
 {
-    int rc = session_request(s, call, out, err);
-    if (!rc && out->status == 401) {
-        rc = session_renew_credentials(s, err);
-        if (!rc) rc = session_request(s, call, out, err);
-        if (!rc && out->status == 401) return session_refusal(s, out, NULL, err);
-    }
-    for (unsigned n = 0; !rc && is_busy(call, out->status); n++) {
-        if (n == BUSY_TRIES) return session_refusal(s, out, NULL, err);
-        import_pause(BUSY_PAUSE_MS);
-        rc = session_request(s, call, out, err);
-    }
-    /* A login page of a gateway must not pass for an empty list. */
-    if (!rc && out->status / 100 == 2 && mp_read_buf(&out->packed).type != MP_MAP)
-        return error_set(err, E_INVALID, "%s does not respond like a Kubernetes API server",
-                         session_server(s));
-    return rc;
+    int rc = session_fetch(s, call, out, err);
+    return ends_import(out->status, call->body.n) ? rc : 0;
 }
 
 int import_get(struct session *s, const char *path, struct session_answer *out, struct error *err)
@@ -65,29 +79,15 @@ int import_get_live(struct session *s, const struct import_item *i, struct sessi
 }
 
 int import_list(struct session *s, const char *path, const char *selector,
-                void (*fn)(void *ctx, struct mp object), void *ctx, struct session_answer *last,
-                struct error *err)
+                int (*fn)(void *ctx, struct mp object, struct error *err), void *ctx,
+                struct session_answer *last, struct error *err)
 {
-    struct str token = {0};
-    for (unsigned restarts = 0;;) {
-        buf_auto struct buf target = BUF_INIT;
-        buf_printf(&target, "%s?limit=%d", path, PAGE_OBJECTS);
-        if (selector) buf_puts(&target, "&labelSelector=");
-        if (selector) http_put_escaped(str_of(selector), "", &target);
-        if (token.n) buf_puts(&target, "&continue=");
-        if (token.n) http_put_escaped(token, "", &target);
-        int rc = import_get(s, target.data, last, err);
-        if (!rc && last->status == 410 && restarts++ < LIST_RESTARTS) {
-            token.n = 0;
-            continue;
-        }
-        if (rc || last->status != 200) return rc;
-        struct mp page = mp_read_buf(&last->packed);
-        for (struct mp_iter it = mp_items(mp_get(page, "items")); mp_iter_next(&it);)
-            fn(ctx, it.value);
-        token = mp_str(mp_path(page, "metadata.continue"));
-        if (!token.n) return 0;
-    }
+    buf_auto struct buf target = BUF_INIT, deprecations = BUF_INIT;
+    buf_puts(&target, path);
+    session_put_param(&target, "labelSelector", selector);
+    int rc = session_list(s, SESSION_CALL(.path = target.data, .warnings = &deprecations),
+                          &(struct session_listing){.item = fn, .ctx = ctx}, last, err);
+    return ends_import(last->status, false) ? rc : 0;
 }
 
 void import_write_free(struct import_write *w)
@@ -139,8 +139,8 @@ static bool reveals_secret(const struct import_item *i, struct str text)
     if (!i || !import_is(i, "secrets")) return false;
     for (struct mp_iter it = mp_items(mp_get(i->source, "data")); mp_iter_next(&it);) {
         buf_auto struct buf value = BUF_INIT;
-        base64_decode(mp_str(it.value), &value);
-        if (contains(text, mp_str(it.value))) return true;
+        if (!base64_decode(mp_str(it.value), &value) || contains(text, mp_str(it.value)))
+            return true;
         for (struct str rest = buf_str(&value), line; value.len && str_split(&rest, '\n', &line);)
             if (contains(text, line)) return true;
     }

@@ -1,19 +1,23 @@
-/* The API requests of an import, to either cluster. They survive expired credentials and throttling. */
+/* The API requests of an import, to either cluster. */
 #pragma once
 
 #include "client/session.h"
 #include "transfer/import/plan.h"
 
-/* All functions return 0 if the server has responded, whatever the HTTP status. */
+/* Opens both sessions, and fails if they reach the same cluster. The caller closes them even after a failure. */
+MUST_CHECK int import_open_clusters(struct access_options source, struct access_options target,
+                                    struct session **from, struct session **to, struct error *err);
+
+/* These functions return 0 also for an error response that concerns only this object or type. */
 MUST_CHECK int import_get(struct session *s, const char *path, struct session_answer *out,
                           struct error *err);
 /* Reads the target's object with the item's name. */
 MUST_CHECK int import_get_live(struct session *s, const struct import_item *i,
                                struct session_answer *out, struct error *err);
-/* Reads a list page by page, and calls `fn` for each object. `selector` is a label selector, or NULL. If a continue
- * token expires, the list starts over, so `fn` may see an object twice. *last is the final response. */
+/* Reads a list page by page, and calls `fn` for each object. `selector` is a label selector, or NULL. *last is the
+ * final response. */
 MUST_CHECK int import_list(struct session *s, const char *path, const char *selector,
-                           void (*fn)(void *ctx, struct mp object), void *ctx,
+                           int (*fn)(void *ctx, struct mp object, struct error *err), void *ctx,
                            struct session_answer *last, struct error *err);
 
 struct import_write {
@@ -37,4 +41,3 @@ const char *import_rejection(struct import_plan *p, const struct import_item *i,
                              const struct session_answer *answer);
 /* Adds the warnings and the dropped addresses of a write to the plan's advice. */
 void import_note_write(struct import_plan *p, const struct import_write *w);
-void import_pause(unsigned ms);

@@ -224,13 +224,15 @@ struct release_check {
     bool conflicts;
 };
 
-static void check_record(void *ctx, struct mp live)
+static int check_record(void *ctx, struct mp live, struct error *err)
 {
+    (void)err;
     struct release_check *c = ctx;
     const struct import_item *own =
         import_find(c->plan, c->record->type->api.key, str_of(c->record->ns),
                     mp_str(mp_path(live, "metadata.name")));
     c->conflicts |= !own || own->action == IMPORT_DIFFERS;
+    return 0;
 }
 
 /* Helm takes the record with the highest number for the state of a release. Adding records to a different history
@@ -266,9 +268,11 @@ static int guard_releases(struct inspection *n, struct error *err)
 
 /* --- the whole plan --- */
 
-static void collect_metadata(void *list, struct mp object)
+static int collect_metadata(void *list, struct mp object, struct error *err)
 {
+    (void)err;
     record_list_add(list, RECORD(FIELD_COPY("metadata", object)));
+    return 0;
 }
 
 static int advise(struct inspection *n, struct error *err)

@@ -71,7 +71,7 @@ static void put_section(const struct import_plan *p, enum import_action action, 
     static const char *const titles[IMPORT_ACTIONS] = {
         [IMPORT_CREATE] = "To create",
         [IMPORT_UPDATE] = "To update",
-        [IMPORT_FINISH] = "To get their owners, which an earlier import has not set",
+        [IMPORT_FINISH] = "To update with the owner references that an earlier import did not set",
         [IMPORT_SAME] = "Already in the target",
         [IMPORT_OMIT] = "Left out",
         [IMPORT_UNNEEDED] =

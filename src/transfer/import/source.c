@@ -129,12 +129,14 @@ struct type_reader {
     struct session_answer answer;
 };
 
-static void take_object(void *ctx, struct mp object)
+static int take_object(void *ctx, struct mp object, struct error *err)
 {
+    (void)err;
     const struct type_reader *r = ctx;
     if (!r->filters || import_is_released(r->plan, object) ||
         import_has_namespace(r->plan, mp_str(mp_path(object, "metadata.namespace"))))
         import_add(r->plan, r->type, object);
+    return 0;
 }
 
 /* Reads the objects of one namespace, or of all if `ns` is NULL. */
@@ -258,12 +260,14 @@ int import_read_types(struct import_plan *p, struct session *source, struct sess
 
 /* --- namespaces --- */
 
-static void take_namespace(void *plan, struct mp object)
+static int take_namespace(void *plan, struct mp object, struct error *err)
 {
+    (void)err;
     struct str name = mp_str(mp_path(object, "metadata.name"));
     if (!str_is(name, "kube-system") && !str_is(name, "kube-public") &&
         !str_is(name, "kube-node-lease") && !mp_path(object, "metadata.deletionTimestamp").type)
         import_add_namespace(plan, name);
+    return 0;
 }
 
 int import_read_namespaces(struct import_plan *p, struct session *source, struct error *err)

@@ -2,13 +2,14 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "client/polling.h"
 #include "proto/record/record.h"
 #include "terminal/print.h"
 #include "transfer/import/body.h"
 #include "transfer/import/choose.h"
 #include "transfer/import/inspect.h"
 
-enum { CONFLICT_TRIES = 50, ESTABLISH_TRIES = 300, ESTABLISH_PAUSE_MS = 100, READY_PAUSE_MS = 250 };
+enum { CONFLICT_TRIES = 50, ESTABLISH_MS = 30000, ESTABLISH_PAUSE_MS = 100, READY_PAUSE_MS = 250 };
 enum { PROGRESS_OBJECTS = 1000 };
 
 struct transfer {
@@ -193,10 +194,11 @@ static int post(struct transfer *t, struct import_write *w, struct session_answe
     const struct import_item *crd = import_find(t->plan, TYPE_CRDS, STR(""), str_of(type->api.key));
     bool is_coming = !type->is_served && !type->is_missing && crd && crd->uid;
     import_create_body(t->plan, w->item, &w->body);
-    int rc = import_send(t->target, w, answer, err);
-    for (unsigned n = 0; !rc && answer->status == 404 && is_coming && n < ESTABLISH_TRIES; n++) {
-        import_pause(ESTABLISH_PAUSE_MS);
+    int rc = 0;
+    for (struct polling p = polling_start(is_coming ? ESTABLISH_MS : 0, ESTABLISH_PAUSE_MS);
+         polling_next(&p);) {
         rc = import_send(t->target, w, answer, err);
+        if (rc || answer->status != 404) break;
     }
     if (is_coming) *(answer->status == 404 ? &type->is_missing : &type->is_served) = true;
     return rc;
@@ -272,14 +274,15 @@ static int await_services(struct transfer *t, struct import_item *i, struct erro
             import_text(t->plan, "%.*s/%.*s", STR_ARGS(mp_str(mp_get(service, "namespace"))),
                         STR_ARGS(mp_str(mp_get(service, "name"))));
         bool is_ready = false, exists = false;
-        int rc = check_service(t, service, &is_ready, &exists, err);
-        if (!rc && !is_ready && exists && clock_now_ms() < t->deadline_ms)
-            print_line(stderr, "Waiting for a ready pod of the Service %s...", name);
-        while (!rc && !is_ready && exists && clock_now_ms() < t->deadline_ms) {
-            import_pause(READY_PAUSE_MS);
-            rc = check_service(t, service, &is_ready, &exists, err);
+        uint64_t now_ms = clock_now_ms(),
+                 left_ms = now_ms < t->deadline_ms ? t->deadline_ms - now_ms : 0;
+        for (struct polling p = polling_start(left_ms, READY_PAUSE_MS); polling_next(&p);) {
+            int rc = check_service(t, service, &is_ready, &exists, err);
+            if (rc) return rc;
+            if (is_ready || !exists) break;
+            if (p.checks == 1 && left_ms)
+                print_line(stderr, "Waiting for a ready pod of the Service %s...", name);
         }
-        if (rc) return rc;
         if (is_ready) continue;
         i->action = IMPORT_POSTPONE;
         i->reason = import_text(t->plan, "the Service %s has no ready pod yet", name);

@@ -128,7 +128,7 @@ static void mistakes_are_named(void **state)
         {CONTEXT, "no cluster 'k'; it has none"},
         {CONTEXT CLUSTER, "no user 'u'"},
         {CONTEXT CLUSTER "    certificate-authority-data: '*'\n" USERS "token: a\n",
-         "certificate-authority-data is not in base64"},
+         "certificate-authority-data is not valid base64"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct fixture f;
