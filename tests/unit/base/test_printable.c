@@ -68,9 +68,19 @@ static void any_bytes_become_one_line_of_utf8(void **state)
         }
 }
 
+static void commands_quote_every_text(void **state)
+{
+    (void)state;
+    buf_auto struct buf out = BUF_INIT;
+    printable_put_command(&out, "helm rollback %s %llu -n %.*s --to=%s %s", "a;$(b)", 7ull,
+                          STR_ARGS(STR("it's\n")), "web-1", "");
+    assert_string_equal(out.data, "helm rollback 'a;$(b)' 7 -n 'it'\\''s\\n' --to=web-1 ''");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(commands_quote_every_text),
         cmocka_unit_test(each_form_has_its_escapes),
         cmocka_unit_test(a_word_is_quoted_if_it_could_be_several),
         cmocka_unit_test(any_bytes_become_one_line_of_utf8),
