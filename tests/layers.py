@@ -210,6 +210,10 @@ FOLDERS = {
     "client": [
         ".",
         "past",
+        "bisect",
+        "clusters",
+        "incidents",
+        "mcp",
         "ui",
     ],
 
@@ -252,12 +256,7 @@ FOLDERS = {
         "command",
         "past/text",
         "past/undo",
-        "past/bisect",
-        "past/watch",
-        "past/clusters",
-        "past/compare",
         "past",
-        "mcp",
         "status",
         "fork",
         "commands",

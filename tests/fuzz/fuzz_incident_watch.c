@@ -1,8 +1,8 @@
 /* The input is used as everything that what-broke --watch reads: a webhook's URL, a container's log, a state file, and
  * a response of the master. Each notice must be one line, and the resulting state must be readable. */
-#include "cli/past/watch/notice.h"
-#include "cli/past/watch/receiver.h"
-#include "cli/past/watch/state.h"
+#include "cli/past/text/notice.h"
+#include "client/incidents/receiver.h"
+#include "client/incidents/state.h"
 #include "client/past/pod_logs.h"
 #include "proto/codec/json.h"
 

@@ -1,6 +1,6 @@
 /* The input's first line is a message to logship mcp, and the rest is the master's response. The server must write at
  * most one line of valid JSON, and must never request a Secret, a subresource or an unlisted history query. */
-#include "cli/mcp/protocol.h"
+#include "client/mcp/protocol.h"
 #include "proto/codec/json.h"
 
 #include <assert.h>

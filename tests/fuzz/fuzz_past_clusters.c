@@ -1,8 +1,8 @@
 /* Input: a JSON array with the responses of two clusters. Their `items` are merged as changes, and compared as objects
  * of the type `resource`. */
 #include "base/mem.h"
-#include "cli/past/clusters/merge.h"
 #include "cli/past/text/comparison_text.h"
+#include "client/clusters/merge.h"
 #include "proto/codec/json.h"
 #include "proto/schema/schema.h"
 #include "transfer/compare/comparable.h"

@@ -2,8 +2,8 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/mcp/backend.h"
-#include "cli/mcp/protocol.h"
+#include "client/mcp/backend.h"
+#include "client/mcp/protocol.h"
 
 #include <stdio.h>
 #include <unistd.h>

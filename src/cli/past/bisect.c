@@ -1,9 +1,9 @@
 /* `logship past bisect` finds the change after which a condition no longer holds, and the cause of that change. */
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/bisect/bisection.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
+#include "client/bisect/bisection.h"
 #include "client/catalog.h"
 #include "client/past/past_list.h"
 #include "proto/record/record.h"

@@ -1,7 +1,7 @@
 /* `logship past blame` prints a manifest with the author, time and request of each line's last change. */
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/releases_text.h"
 #include "client/past/past_list.h"

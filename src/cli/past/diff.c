@@ -1,7 +1,7 @@
 /* `logship past diff` shows what differs between two points in time or two clusters, and who changed it. */
 #include "base/mem.h"
-#include "cli/past/clusters/clusters.h"
-#include "cli/past/compare/comparison.h"
+#include "cli/past/clusters.h"
+#include "cli/past/comparison.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "client/past/past_list.h"

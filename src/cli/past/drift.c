@@ -1,6 +1,6 @@
 /* `logship past drift` compares live objects with their manifests. */
 #include "base/mem.h"
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "client/catalog.h"

@@ -1,7 +1,7 @@
 /* `logship past get` and `logship past describe` run kubectl itself against an earlier state of the cluster. */
 #include "base/mem.h"
 #include "cli/command/lookup.h"
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "client/past/kubectl.h"
 

@@ -1,6 +1,6 @@
 /* `logship past outages` shows when Services had no endpoints or too few, what happened, and why. */
 #include "base/mem.h"
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/cluster_column.h"
 #include "cli/past/text/symptoms_text.h"

@@ -1,7 +1,7 @@
 /* `logship past search` finds the objects and fields that contain a text, or once contained it. */
 #include "history/query/search/search.h"
 
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/occurrences_text.h"
 #include "client/past/past_list.h"

@@ -1,6 +1,6 @@
 /* `logship past access` shows who opened shells, forwarded ports and read Secrets. `logship past trail` shows
  * everything that one person did, including under other identities. */
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/user_actions_text.h"
 #include "client/past/past_list.h"

@@ -1,9 +1,9 @@
 /* `logship past what-broke` shows which objects have problems, and which change caused them. */
 #include "base/clock.h"
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/symptoms_text.h"
-#include "cli/past/watch/watch.h"
+#include "cli/past/watch.h"
 #include "client/past/past_list.h"
 #include "client/past/pod_logs.h"
 #include "terminal/pager.h"

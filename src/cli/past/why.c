@@ -1,5 +1,5 @@
 /* `logship past why` explains the chain of causes that led to an object's state. */
-#include "cli/past/clusters/clusters.h"
+#include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "client/past/past_list.h"

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/suggestions.h"
+#include "client/past/suggestions.h"
 #include "terminal/local_time.h"
 #include "terminal/who.h"
 

@@ -1,7 +1,7 @@
 #include "cli/past/text/symptoms_text.h"
 
 #include "base/mem.h"
-#include "cli/past/text/suggestions.h"
+#include "client/past/suggestions.h"
 #include "proto/scalar/timefmt.h"
 #include "terminal/local_time.h"
 

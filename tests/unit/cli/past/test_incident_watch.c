@@ -8,10 +8,10 @@
 #include <cmocka.h>
 
 #include "base/mem.h"
-#include "cli/past/watch/notice.h"
-#include "cli/past/watch/pace.h"
-#include "cli/past/watch/receiver.h"
-#include "cli/past/watch/state.h"
+#include "cli/past/text/notice.h"
+#include "client/incidents/pace.h"
+#include "client/incidents/receiver.h"
+#include "client/incidents/state.h"
 
 enum { SETTLE_S = 15, START_S = 1800000000 };
 

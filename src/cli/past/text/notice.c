@@ -1,0 +1,88 @@
+#include "cli/past/text/notice.h"
+
+#include "base/digest.h"
+#include "base/mem.h"
+#include "base/printable.h"
+#include "base/text_file.h"
+#include "cli/past/text/symptoms_text.h"
+#include "client/catalog.h"
+#include "terminal/local_time.h"
+
+static struct mp notice_symptoms(const struct incident_notice *n, struct record_list *shown)
+{
+    for (struct mp_iter it = mp_items(n->symptoms);
+         shown->count < NOTICE_SYMPTOMS_MAX && mp_iter_next(&it);)
+        record_list_add(shown, FIELD_VALUE(NULL, it.value));
+    return record_list_end(shown);
+}
+
+static void notice_put_end(const struct time_zone *zone, const struct incident_notice *n,
+                           struct grid *g)
+{
+    buf_auto struct buf line = BUF_INIT;
+    struct str text = mp_str(mp_get(n->first, "text")), ns = mp_str(mp_get(n->first, "namespace"));
+    buf_puts(&line, "Ended at ");
+    put_local_time(zone, n->ended_ms / 1000, &line);
+    buf_printf(&line, ": %.*s", STR_ARGS(text));
+    if (ns.n) buf_printf(&line, " (in %.*s)", STR_ARGS(ns));
+    grid_cell(g, GRID_GREEN, buf_str(&line));
+    grid_end_row(g);
+}
+
+void notice_put_text(const struct time_zone *zone, const struct incident_notice *n, bool colors,
+                     struct buf *out)
+{
+    record_list_auto struct record_list shown = {0};
+    struct grid g = {0};
+    if (n->cluster) {
+        grid_printf(&g, GRID_BOLD, "== %s ==", n->cluster);
+        grid_end_row(&g);
+    }
+    if (n->ended)
+        notice_put_end(zone, n, &g);
+    else
+        put_symptoms(zone, notice_symptoms(n, &shown), true, &g);
+    grid_write(&g, colors, out);
+    if (n->symptoms.count > NOTICE_SYMPTOMS_MAX)
+        buf_printf(out, "Symptoms not shown: %u\n", n->symptoms.count - NOTICE_SYMPTOMS_MAX);
+    grid_free(&g);
+}
+
+/* Writes an ID that is the same for every copy of a notice, even from another process, so that a receiver can
+ * recognize duplicates. */
+static void notice_id(const struct incident_notice *n, char out[DIGEST_HEX])
+{
+    mem_auto char *from = object_text(n->first, "from.time"),
+                  *key =
+                      mem_printf("%s %s %d%s", n->id, from, n->ended, n->cluster ? n->cluster : "");
+    struct digest digest = digest_of(key, strlen(key));
+    digest_hex(&digest, out);
+    out[32] = 0;
+}
+
+void notice_put_json(const struct time_zone *zone, const struct incident_notice *n, bool for_chat,
+                     struct buf *out)
+{
+    record_list_auto struct record_list shown = {0};
+    buf_auto struct buf lines = BUF_INIT, text = BUF_INIT;
+    struct mp cause = mp_at(n->symptoms, 0), symptoms = notice_symptoms(n, &shown);
+    char id[DIGEST_HEX];
+    size_t start = out->len;
+    notice_id(n, id);
+    notice_put_text(zone, n, false, &lines);
+    for (size_t i = 0; i < lines.len; i++) {
+        if (for_chat && lines.data[i] == '<')
+            buf_puts(&text, "&lt;");
+        else
+            buf_putc(&text, lines.data[i]);
+    }
+    record_write_json(
+        out,
+        RECORD(FIELD_TEXT("event", n->ended ? "ended" : "started"), FIELD_TEXT("id", id),
+               OMIT_EMPTY(FIELD_TEXT("cluster", n->cluster)), FIELD_TEXT("incident", n->id),
+               FIELD_TEXT("text", text_trim(buf_str(&text))), FIELD_OTHERS(n->first),
+               FIELD_IF(n->ended, FIELD_MAP("to", FIELD_TIME_MS("time", n->ended_ms))),
+               FIELD_COPY("verdict", cause), FIELD_COPY("summary", cause),
+               FIELD_COPY("undo", cause), FIELD_IF(!n->ended, FIELD_VALUE("items", symptoms))));
+    printable_escape(out, start, PRINTABLE_JSON);
+}

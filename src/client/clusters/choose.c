@@ -1,0 +1,107 @@
+#include "client/clusters/choose.h"
+
+#include "base/mem.h"
+#include "base/text_file.h"
+#include "terminal/print.h"
+
+#include <fnmatch.h>
+
+static struct site *find_site(const struct site_list *l, const char *name)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (!strcmp(l->items[i].name, name)) return &l->items[i];
+    return NULL;
+}
+
+/* `access` is empty if the context is broken. Its query then fails, and names the cause. */
+static struct site *add_site(const struct past_cli *p, const char *name,
+                             const struct kube_access *access, struct site_list *l)
+{
+    buf_auto struct buf file = BUF_INIT;
+    if (!access->ca.text.p && access->ca.file) text_file_read(access->ca.file, &file, NULL);
+    struct str ca = access->ca.text.p ? access->ca.text : buf_str(&file);
+    const char *ns = p->all ? "" : p->ns ? p->ns : access->ns ? access->ns : "default";
+    mem_grow(l->items, l->count, l->cap, 8);
+    struct site *s = &l->items[l->count++];
+    *s = (struct site){.name = mem_strdup(name), .ns = mem_strdup(ns), .has_ca = ca.n};
+    if (ca.n) s->ca = digest_of(ca.p, ca.n);
+    return s;
+}
+
+static int add_file_entry(const struct past_cli *p, const char *entry, struct site_list *l,
+                          struct error *err)
+{
+    const char *path = strchr(entry, '=') + 1;
+    mem_auto char *name = mem_strndup(entry, strcspn(entry, "="));
+    if (!*name || !*path) return error_set(err, E_INVALID, "'%s' is not NAME=FILE", entry);
+    if (find_site(l, name)) return error_set(err, E_INVALID, "two clusters are called '%s'", name);
+    struct kube_access access;
+    struct kubeconfig *file = kubeconfig_new();
+    int rc = access_find(&(struct access_options){.kubeconfig = path}, file, &access, err);
+    if (!rc) add_site(p, name, &access, l)->kubeconfig = mem_strdup(path);
+    kubeconfig_free(file);
+    return rc ? error_wrap(err, rc, "%s", name) : 0;
+}
+
+static size_t count_contexts(struct kubeconfig *files, const char *wanted)
+{
+    size_t count = 0;
+    const char *name;
+    for (size_t i = 0; (name = kubeconfig_context(files, i)); i++) count += !strcmp(name, wanted);
+    return count;
+}
+
+static void add_context(const struct past_cli *p, struct kubeconfig *files, const char *name,
+                        struct site_list *l)
+{
+    struct kube_access access;
+    if (find_site(l, name)) return;
+    if (kubeconfig_choose(files, &(struct kube_choice){.context = name}, &access, NULL))
+        access = (struct kube_access){0};
+    add_site(p, name, &access, l)->context = mem_strdup(name);
+    /* The kubeconfigs of different clusters often use the same names, and kubectl silently takes the first. */
+    if (count_contexts(files, name) > 1)
+        print_line(stderr,
+                   "Warning: several kubeconfig files have a context '%s', and only the first is "
+                   "used. Name the files instead: --clusters NAME=FILE,NAME=FILE",
+                   name);
+}
+
+static int add_entry(const struct past_cli *p, struct kubeconfig *files, const char *entry,
+                     struct site_list *l, struct error *err)
+{
+    if (!*entry) return error_set(err, E_INVALID, "a name is empty");
+    bool is_all = !strcmp(entry, "all"), is_context = !is_all && count_contexts(files, entry);
+    if (!is_context && strchr(entry, '=')) return add_file_entry(p, entry, l, err);
+    size_t matches = 0;
+    const char *name;
+    for (size_t i = 0; (name = kubeconfig_context(files, i)); i++) {
+        if (is_context ? strcmp(entry, name) != 0 : !is_all && fnmatch(entry, name, 0)) continue;
+        add_context(p, files, name, l);
+        matches++;
+    }
+    if (matches) return 0;
+    struct kube_access access;
+    kubeconfig_choose(files, &(struct kube_choice){.context = entry}, &access, err);
+    mem_auto char *cause = mem_strdup(err->text);
+    return error_set(err, E_NOTFOUND, "%s\n  For a cluster in another kubeconfig, write NAME=FILE.",
+                     cause);
+}
+
+int sites_choose(const struct past_cli *p, struct site_list *out, struct error *err)
+{
+
+    unsigned file_count = 0;
+    struct kubeconfig *files = kubeconfig_new();
+    int rc = access_add_files(&p->access, files, &file_count, err);
+    for (struct str rest = str_of(p->clusters), word; !rc && str_split(&rest, ',', &word);) {
+        mem_auto char *entry = mem_strndup(word.p, word.n);
+        rc = add_entry(p, files, entry, out, err);
+    }
+    kubeconfig_free(files);
+    if (!rc && !out->count) rc = error_set(err, E_INVALID, "name at least one context");
+    if (!rc && out->count > SITES_MAX)
+        rc = error_set(err, E_TOOBIG, "%zu contexts are too many: name at most %d", out->count,
+                       SITES_MAX);
+    return rc ? error_wrap(err, rc, "--clusters") : 0;
+}
