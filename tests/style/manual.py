@@ -9,7 +9,8 @@ from pages import TOP, anchors, line_of, prose, tracked, without_blocks
 WORDS_MAX = 2000
 CELL_WORDS_MAX = 30
 INDEX = "docs/README.md"
-GENERATED = "docs/reference/differences.md"  # It has one row for each difference, however many there are.
+# Each of these pages is the one place for all facts of its kind, however many there are.
+COMPLETE_LISTS = {f"docs/reference/{name}.md" for name in ("differences", "limits", "performance")}
 LINK = re.compile(r"\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]*))?\)")
 COMMIT_ID = re.compile(r"\b(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{7,40}\b")
 
@@ -29,7 +30,7 @@ def broken_links(path: str, pages: dict[str, str], files: set[str]) -> Iterator[
 
 
 def bad_form(path: str, page: str) -> Iterator[str]:
-    if (words := len(page.split())) > WORDS_MAX and path != GENERATED:
+    if (words := len(page.split())) > WORDS_MAX and path not in COMPLETE_LISTS:
         yield f"{path}:1: {words} words; split the page so that each has at most {WORDS_MAX}"
     if path.startswith("docs/guides/") and not re.search(r"^1\. ", page, re.MULTILINE):
         yield f"{path}:1: a guide needs numbered steps"
