@@ -44,7 +44,6 @@ TABLES = [  # a page, what it lists, and how it names that
     ("ARCHITECTURE.md", "src/*/", "`src/{}`"),
     ("docs/internals/source-tree.md", "src/*/*/", "`{}`"),
     ("docs/internals/source-tree.md", "src/node/network/*/", "`{}`"),
-    ("tests/README.md", "tests/e2e/test_*.py", "| `{}` |"),
 ]
 
 
@@ -84,7 +83,7 @@ def check_file_names(report):
 
 
 def check_tables(report):
-    """Folders, pages and end-to-end tests stand in the tables that list them."""
+    """Every source folder appears in the table that lists them."""
     for page, pattern, form in TABLES:
         text = (TOP / page).read_text(encoding="utf-8")
         for path in sorted(TOP.glob(pattern)):

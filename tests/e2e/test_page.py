@@ -1,10 +1,7 @@
-"""The page that shows the cluster, in a real browser: by `logship ui`, and at a master.
-
-PICTURES=docs/images writes the screenshots of the docs."""
+"""The page that shows the cluster, in a real browser: by `logship ui`, and at a master."""
 import functools
 import gzip
 import json
-import os
 import shutil
 import subprocess
 import unittest
@@ -141,13 +138,11 @@ class Page(ClusterTest):
 
     def test_page(self):
         token, pods = self.make_token(), self.make_history()
-        pictures = os.environ.get("PICTURES")
         port = self.cluster.port + self.cluster.entry - 1  # links name the master of the kubeconfig
         facts = {"chromium": shutil.which("chromium"), "page": self.cluster.serve_page(self),
                  "master": f"https://127.0.0.1:{port}/logship/ui/", "token": token,
                  "viewer": self.viewer, "markup": MARKUP,
-                 "now": "3 problems", "before": f"· {pods} pods",
-                 "pictures": pictures and str(UI.parent / pictures)}
+                 "now": "3 problems", "before": f"· {pods} pods"}
         done = subprocess.run(["node", UI / "tests/browser.mjs", json.dumps(facts)], capture_output=True, text=True)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         notes = self.cluster.get("/api/v1/namespaces/shop/configmaps/notes")

@@ -1,8 +1,6 @@
 // Drives the page in a real browser, for tests/e2e/test_page.py: node browser.mjs FACTS
-// FACTS is JSON: chromium (path), page and master (addresses), token, viewer (the token of one who may read one namespace),
-// pictures (a folder, or null).
+// FACTS is JSON: chromium (path), page and master (addresses), token, viewer (the token of one who may read one namespace).
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { button, drag, launch, open, shows } from "./tabs.mjs";
 
 const facts = JSON.parse(process.argv[2]);
@@ -250,28 +248,6 @@ const firstEvent = (token) =>
 
 try {
   begin("the page opens");
-  for (const scheme of facts.pictures ? ["light", "dark"] : []) {
-    const picture = await open(browser, facts.page, scheme);
-    await shows(picture.page, facts.now);
-    const take = async (name) => {
-      await picture.page.waitForTimeout(2000);
-      await picture.page.screenshot({ path: join(facts.pictures, `page-${name}.png`) });
-    };
-    if (scheme === "light") {
-      await take("light");
-      await button(picture.page, "Details of Deployment web").click();
-      await button(picture.page, "Tree").click();
-      await take("tree");
-      await button(picture.page, "Pods").click();
-      await button(picture.page, "Undo…").first().click();
-      await take("undo");
-    } else {
-      await button(picture.page, "Services").click();
-      await take("dark");
-    }
-    await picture.close();
-  }
-
   const { page, close } = await open(browser, facts.page);
   for (const [name, step] of Object.entries(steps)) {
     begin(name);

@@ -1,0 +1,30 @@
+// Takes the manual's screenshots for tests/e2e/screenshots.py: node screenshots.mjs CHROMIUM ADDRESS FOLDER
+import { join } from "node:path";
+import { button, launch, open, shows } from "./tabs.mjs";
+
+const [chromium, address, folder] = process.argv.slice(2);
+const browser = await launch(chromium);
+
+async function take(page, name) {
+  await page.waitForTimeout(3000);
+  await page.screenshot({ path: join(folder, `page-${name}.png`) });
+}
+
+try {
+  const { page } = await open(browser, address);
+  await shows(page, "Likely cause");
+  await button(page, "Workload").click();
+  await take(page, "light");
+  await button(page, "Details of Deployment web").click();
+  await button(page, "Tree").click();
+  await take(page, "tree");
+  await button(page, "Pods").click();
+  await button(page, "Undo…").first().click();
+  await take(page, "undo");
+
+  const dark = await open(browser, address, "dark");
+  await button(dark.page, "Services").click();
+  await take(dark.page, "dark");
+} finally {
+  await browser.close();
+}
