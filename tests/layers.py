@@ -238,6 +238,7 @@ FOLDERS = {
         "machine/reset",
         "join",
         "confinement",
+        "procedures",
         "sites",
     ],
 

@@ -16,11 +16,10 @@ static const char about[] =
     "reachable.\n\n"
     "    logship node explain --dir /var/lib/logship/node --from shop/client web.shop:80";
 
-int cmd_node_explain(int argc, char **argv)
+int cmd_node_explain(struct invocation *c, struct error *err)
 {
     const char *dir = NULL, *protocol = "tcp";
     struct explain_question q = {.protocol = IPPROTO_TCP};
-    int operands = 0;
     const struct option_row rows[] = {
         {.name = "dir", OPTION_IN(dir), .help = "DIR  the node's data directory", .required = true},
         {.name = "from",
@@ -29,20 +28,16 @@ int cmd_node_explain(int argc, char **argv)
                  "(default: the node itself)"},
         {.name = "protocol", OPTION_IN(protocol), .help = "NAME  tcp (the default), udp or sctp"},
     };
-    int rc = OPTIONS_PARSE("node explain", about, rows, argc, argv, &operands);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = CLI_PARSE(c, about, rows);
+    if (rc) return rc;
     if (strcmp(protocol, "udp") == 0) q.protocol = IPPROTO_UDP;
     if (strcmp(protocol, "sctp") == 0) q.protocol = IPPROTO_SCTP;
-    if (operands != 1 || (q.protocol == IPPROTO_TCP && strcmp(protocol, "tcp") != 0)) {
-        fprintf(stderr, "logship node explain: %s\n",
-                operands == 1 ? "--protocol must be tcp, udp or sctp"
-                              : "name one address, such as web.shop:80");
-        return 2;
-    }
-    q.to = argv[1];
+    if (q.protocol == IPPROTO_TCP && strcmp(protocol, "tcp") != 0)
+        return cli_usage(c, "--protocol must be tcp, udp or sctp");
+    q.to = c->operands[0];
     struct explain_answer answer = {0};
-    struct error err = {0};
-    if (explain_node(dir, &q, &answer, &err)) return cli_fail("node explain", &err);
+    rc = explain_node(dir, &q, &answer, err);
+    if (rc) return rc;
     printable_escape(&answer.text, 0, PRINTABLE_LINES);
     fputs(answer.text.data, stdout);
     buf_free(&answer.text);

@@ -8,7 +8,6 @@
 #include "setup/master/master_args.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -19,13 +18,6 @@ static const char about[] =
     "All masters need the same --cluster, and the same --peer and --node-port-of lists in the\n"
     "same order. --id is the master's position in those lists, starting at 1. A replacement\n"
     "master uses the ID that 'logship master replace' printed.\n\n"
-    "To manage the masters of a running cluster:\n"
-    "  logship master list                  list the masters and show which of them vote\n"
-    "  logship master add HOST:PORT         add a master; start it with --join and only its\n"
-    "                                       own addresses in --peer and --node-port-of\n"
-    "  logship master remove m4             remove a master\n"
-    "  logship master move m2 HOST:PORT     change a master's address\n"
-    "  logship master replace m3            replace a master that has lost its disk\n\n"
     "The unit logship-master.service runs the master without root, with the help of\n"
     "'logship master prepare' and 'logship master broker'. Only systemd runs these.";
 
@@ -40,48 +32,35 @@ static _Noreturn void start_again(int argc, char **argv)
 }
 
 /* The options are only parsed, because completing them would read files that the master can write. */
-static int cmd_master_prepare(int argc, char **argv)
+int cmd_master_prepare(struct invocation *c, struct error *err)
 {
     static const char purpose[] =
         "Prepare the sandbox of logship-master.service for a master with these options.";
-    struct error err = {0};
-    int rc = options_parse("master prepare", purpose, master_rows.items, master_rows.count, argc,
-                           argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    return confinement_prepare(master_args(), &err) ? cli_fail("master prepare", &err) : 0;
+    int rc = cli_parse(c, purpose, master_rows.items, master_rows.count);
+    return rc ? rc : confinement_prepare(master_args(), err);
 }
 
-static int cmd_master_broker(int argc, char **argv)
+int cmd_master_broker(struct invocation *c, struct error *err)
 {
     static const char purpose[] =
         "Open the files that the master of logship-master.service needs outside its sandbox.";
-    struct error err = {0};
-    int rc = options_parse("master broker", purpose, NULL, 0, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    confinement_run_broker(&err);
-    return cli_fail("master broker", &err);
+    int rc = cli_parse(c, purpose, NULL, 0);
+    return rc ? rc : confinement_run_broker(err);
 }
 
-static int cmd_master(int argc, char **argv)
+int cmd_master(struct invocation *c, struct error *err)
 {
-    if (argc > 1 && strcmp(argv[1], "prepare") == 0) return cmd_master_prepare(argc - 1, argv + 1);
-    if (argc > 1 && strcmp(argv[1], "broker") == 0) return cmd_master_broker(argc - 1, argv + 1);
-    if (argc > 1 && strcmp(argv[1], "replace") == 0) return cmd_master_replace(argc - 1, argv + 1);
-    if (argc > 1 && cmd_masters_has_subcommand(argv[1])) return cmd_masters(argc - 1, argv + 1);
-    large_pages_use(argc, argv);
-    mem_auto char **words =
-        mem_copy(argv, (size_t)argc * sizeof *argv); /* Parsing reorders `argv`. */
-    int rc = options_parse("master", about, master_rows.items, master_rows.count, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    struct error err = {0};
-    if (confinement_enter(master_args(), &err)) return cli_fail("master", &err);
-    if (!master_args_complete()) return 2;
-    rc = master_run(master_args(), &err);
-    if (rc == MASTER_CHANGES_ROLE) start_again(argc, words);
-    int status = rc ? cli_fail("master", &err) : 0;
+    /* The command line is copied for a restart, because parsing reorders it. */
+    mem_auto char **words = mem_copy(c->argv, (size_t)c->argc * sizeof *c->argv);
+    words[0] = "master";
+    if (!c->visitor) large_pages_use(c->argc, words);
+    int rc = cli_parse(c, about, master_rows.items, master_rows.count);
+    if (!rc) rc = confinement_enter(master_args(), err);
+    if (rc) return rc;
+    if (!master_args_complete()) return EXIT_USAGE;
+    rc = master_run(master_args(), err);
+    if (rc == MASTER_CHANGES_ROLE) start_again(c->argc, words);
+    int status = rc ? cli_fail("master", err) : 0;
     /* The systemd unit does not restart the master after EX_CONFIG. */
     return rc == MASTER_REMOVED ? EX_CONFIG : status;
 }
-
-const struct verb verb_master = {
-    .name = "master", .summary = "Run one master (control plane) process", .run = cmd_master};

@@ -5,9 +5,6 @@
 #include "node/node.h"
 
 #include <limits.h>
-#include <stdio.h>
-
-#include <string.h>
 
 static const char about_node[] =
     "Run the node agent, which joins a cluster as a node and runs the pods that are bound to\n"
@@ -130,27 +127,32 @@ static const struct option_row node_rows[] = {
     {.name = "pods", OPTION_IN(node.pods), .help = "N  maximum number of pods (default: 110)"},
 };
 
-static int cmd_node(int argc, char **argv)
+int cmd_node(struct invocation *c, struct error *err)
 {
-    if (argc > 1 && strcmp(argv[1], "explain") == 0) return cmd_node_explain(argc - 1, argv + 1);
-    if (argc == 2 && strcmp(argv[1], "dns") == 0) dns_process_run();
-    int rc = OPTIONS_PARSE("node", about_node, node_rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    if (!node_masters.count && !node.masters_file) {
-        fputs("logship node: option --master is required\nTry 'logship node --help'.\n", stderr);
-        return 2;
-    }
+    int rc = CLI_PARSE(c, about_node, node_rows);
+    if (rc) return rc;
+    if (!node_masters.count && !node.masters_file)
+        return cli_usage(c, "option --master is required");
     node.masters = node_masters.items;
     node.labels = node_labels.items;
-    struct error err = {0};
-    return node_run(&node, &err) ? cli_fail("node", &err) : 0;
+    return node_run(&node, err);
+}
+
+int cmd_node_dns(struct invocation *c, struct error *err)
+{
+    (void)err;
+    int rc = cli_parse(
+        c, "Run the unprivileged DNS server of a node. Only the node agent runs this command.",
+        NULL, 0);
+    if (!rc) dns_process_run();
+    return rc;
 }
 
 static const char about_simnodes[] =
     "Run many simulated nodes in one process, each with its own connection to the cluster.\n"
     "Their pods are reported as running, but no containers are started.";
 
-static int cmd_simnodes(int argc, char **argv)
+int cmd_simnodes(struct invocation *c, struct error *err)
 {
     struct simnodes_options o = {0};
     struct option_list masters = {0}, labels = {0};
@@ -202,25 +204,13 @@ static int cmd_simnodes(int argc, char **argv)
          OPTION_IN(o.stop_ms),
          .help = "MS  time that a pod takes to stop (default: 0)"},
     };
-    int rc = OPTIONS_PARSE("simnodes", about_simnodes, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = CLI_PARSE(c, about_simnodes, rows);
+    if (rc) return rc;
     bool counted = count != ULLONG_MAX;
-    if (!counted && !o.like) {
-        fputs("logship simnodes: give --count or --like\nTry 'logship simnodes --help'.\n", stderr);
-        return 2;
-    }
-    if (counted && count > UINT_MAX) {
-        fputs("logship simnodes: --count can be at most 4294967295\n", stderr);
-        return 2;
-    }
+    if (!counted && !o.like) return cli_usage(c, "give --count or --like");
+    if (counted && count > UINT_MAX) return cli_usage(c, "--count can be at most 4294967295");
     o.count = counted ? (unsigned)count : 0;
     o.masters = masters.items;
     o.labels = labels.items;
-    struct error err = {0};
-    return simnodes_run(&o, &err) ? cli_fail("simnodes", &err) : 0;
+    return simnodes_run(&o, err);
 }
-
-const struct verb verb_node = {
-    .name = "node", .summary = "Run the node agent, which runs pods", .run = cmd_node};
-const struct verb verb_simnodes = {
-    .name = "simnodes", .summary = "Join simulated nodes to a cluster", .run = cmd_simnodes};

@@ -4,8 +4,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "master/members/key_check.h"
-#include "net/http_client/http_client.h"
-#include "proto/codec/json.h"
+#include "net/tls/tls.h"
 
 #include <stdio.h>
 
@@ -24,25 +23,36 @@ struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *
     return tls;
 }
 
-void cluster_client_free(struct cluster_client *c)
+struct access_options cluster_admin_access(const struct cluster_dir *d)
 {
-    for (size_t i = 0; i < COUNT_OF(c->masters); i++) http_fetcher_free(c->masters[i]);
+    mem_auto char *kubeconfig = cluster_file(d, "kubeconfig"),
+                  *cert = cluster_file(d, "pki/admin.crt"), *key = cluster_file(d, "pki/admin.key");
+    return (struct access_options){.kubeconfig = istr_of(kubeconfig),
+                                   .cert = istr_of(cert),
+                                   .key = istr_of(key),
+                                   .proxy = ACCESS_PROXY_IGNORED};
 }
 
-/* Sends a GET request to the k-th master. Returns the HTTP status code, or a negative E_* code on failure. */
-static int master_get(struct cluster_client *c, unsigned k, const char *path, unsigned timeout_ms,
-                      struct buf *body)
+void cluster_client_free(struct cluster_client *c)
 {
-    struct error err = {0};
-    struct http_fetcher **master = &c->masters[k - 1];
-    struct tls_config *tls = cluster_admin_tls(c->dir, &err);
-    if (!tls) return err.code;
-    if (!*master) {
-        mem_auto char *address = cluster_api_address(c->dir, k);
-        *master = http_fetcher_new(address, tls);
-    }
-    return http_fetcher_call(*master, "GET", path, NULL, NULL, 0, timeout_ms, body, NULL);
+    for (size_t i = 0; i < COUNT_OF(c->masters); i++) session_close(c->masters[i]);
 }
+
+/* Sends one request to the master in slot K. Returns the HTTP status code, or 0 if no usable response arrives. */
+static int master_get(struct cluster_client *c, unsigned k, struct session_call call,
+                      struct session_answer *a)
+{
+    struct session **master = &c->masters[k - 1];
+    struct tls_config *tls = cluster_admin_tls(c->dir, &(struct error){0});
+    mem_auto char *address = cluster_api_address(c->dir, k);
+    if (!tls || !cluster_has_master(c->dir, k)) return 0;
+    if (!*master && session_open_at(address, tls, "logship-up", master, NULL)) return 0;
+    call.once = true;
+    if (!call.silence_ms) call.silence_ms = STATUS_CALL_MS;
+    return session_request(*master, &call, a, NULL) ? 0 : a->status;
+}
+
+static const struct session_call readiness_call = {.path = "/readyz", .is_text = true};
 
 /* Sets out->builds if the masters run different versions. Only masters that are up and have reported a version
  * count. */
@@ -64,12 +74,8 @@ static void status_compare_builds(struct mp masters, struct cluster_status *out)
     if (!differ) out->builds[0] = '\0';
 }
 
-static int status_parse(const struct buf *json, struct cluster_status *out)
+static void status_read(struct mp v, struct cluster_status *out)
 {
-    buf_auto struct buf packed = BUF_INIT;
-    int rc = json_parse(json->data, json->len, &packed, NULL);
-    if (rc) return rc;
-    struct mp v = mp_read_buf(&packed);
     struct str leader = mp_str(mp_get(v, "leader"));
     snprintf(out->leader, sizeof out->leader, "%.*s", STR_ARGS(leader));
     status_compare_builds(mp_get(v, "masters"), out);
@@ -82,40 +88,48 @@ static int status_parse(const struct buf *json, struct cluster_status *out)
     snprintf(out->problems, sizeof out->problems, "%s", str_not_null(problems.data));
     out->term = (unsigned long long)mp_i64(mp_get(v, "term"), 0);
     out->revision = (unsigned long long)mp_i64(mp_get(v, "revision"), 0);
-    return 0;
 }
 
 int cluster_status_get(struct cluster_client *c, struct cluster_status *out)
 {
+    session_answer_auto struct session_answer a = {0};
     for (unsigned k = 1; k <= c->dir->settings.masters; k++) {
-        if (!cluster_has_master(c->dir, k)) continue;
-        buf_auto struct buf body = BUF_INIT;
-        if (master_get(c, k, "/logship/status", STATUS_CALL_MS, &body) != 200) continue;
-        out->ready = master_get(c, k, "/readyz", STATUS_CALL_MS, NULL) == 200;
-        return status_parse(&body, out);
+        if (master_get(c, k, (struct session_call){.path = "/logship/status"}, &a) != 200) continue;
+        status_read(mp_read_buf(&a.packed), out);
+        out->ready = master_get(c, k, readiness_call, &a) == 200;
+        return 0;
     }
     return E_TIMEOUT;
 }
 
 bool cluster_master_responds(struct cluster_client *c, unsigned k)
 {
-    return master_get(c, k, "/livez", STATUS_CALL_MS, NULL) > 0;
+    session_answer_auto struct session_answer a = {0};
+    return master_get(c, k, (struct session_call){.path = "/livez", .is_text = true}, &a) > 0;
 }
 
 bool cluster_master_has_started(struct cluster_client *c, unsigned k)
 {
-    buf_auto struct buf body = BUF_INIT;
-    return master_get(c, k, "/readyz", STATUS_CALL_MS, &body) > 0 &&
-           !(body.len && strstr(body.data, KEY_WAITS_TEXT));
+    session_answer_auto struct session_answer a = {0};
+    return master_get(c, k, readiness_call, &a) > 0 &&
+           !(a.text.len && strstr(a.text.data, KEY_WAITS_TEXT));
+}
+
+bool cluster_master_votes(struct cluster_client *c, unsigned k)
+{
+    session_answer_auto struct session_answer a = {0};
+    return master_get(c, k, (struct session_call){.path = "/logship/masters"}, &a) == 200 &&
+           mp_bool(mp_get(mp_read_buf(&a.packed), "votes"), false);
 }
 
 int cluster_get(struct cluster_client *c, const char *path, struct buf *packed)
 {
+    const struct session_call call = {.path = path, .silence_ms = DOCUMENT_CALL_MS};
+    session_answer_auto struct session_answer a = {0};
     for (unsigned k = 1; k <= c->dir->settings.masters; k++) {
-        if (!cluster_has_master(c->dir, k)) continue;
-        buf_auto struct buf body = BUF_INIT;
-        if (master_get(c, k, path, DOCUMENT_CALL_MS, &body) == 200)
-            return json_parse(body.data, body.len, packed, NULL);
+        if (master_get(c, k, call, &a) != 200) continue;
+        buf_append(packed, a.packed.data, a.packed.len);
+        return 0;
     }
     return E_TIMEOUT;
 }

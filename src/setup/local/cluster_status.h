@@ -1,17 +1,14 @@
 /* Queries the state of a local cluster, by sending GET /logship/status to the first master that responds. */
 #pragma once
 
-#include "base/buf.h"
+#include "client/session.h"
 #include "setup/local/cluster_dir.h"
-
-struct http_fetcher;
-struct tls_config;
 
 /* A client that authenticates as the administrator and keeps its connection to each master that it has queried. The
  * caller sets `dir` and zeroes the other fields. */
 struct cluster_client {
     const struct cluster_dir *dir;
-    struct http_fetcher *masters[CLUSTER_MASTERS_MAX];
+    struct session *masters[CLUSTER_MASTERS_MAX];
 };
 void cluster_client_free(struct cluster_client *c);
 #define cluster_client_auto __attribute__((cleanup(cluster_client_free)))
@@ -31,8 +28,12 @@ bool cluster_master_responds(struct cluster_client *c, unsigned k);
 /* Returns whether the master in slot K responds and has compared its keys with those of the other masters. Until it
  * has, it rejects requests. */
 bool cluster_master_has_started(struct cluster_client *c, unsigned k);
+/* Returns whether the master in slot K responds, has caught up, and is a voting member. */
+bool cluster_master_votes(struct cluster_client *c, unsigned k);
 /* Fetches the document at this path and appends it to `packed` as msgpack. Returns E_TIMEOUT if no master sends it. */
-int cluster_get(struct cluster_client *c, const char *path, struct buf *packed);
+MUST_CHECK int cluster_get(struct cluster_client *c, const char *path, struct buf *packed);
 /* Returns the TLS configuration with the administrator's certificate, or NULL on failure. It is loaded once per
  * process. */
 struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *err);
+/* Returns the options for an administrator's session, whichever user the cluster's kubeconfig selects. */
+struct access_options cluster_admin_access(const struct cluster_dir *d);

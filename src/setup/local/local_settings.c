@@ -130,9 +130,7 @@ static enum settings_consent consent_of(const struct local_settings *s, const st
 
 int local_settings_apply(struct local_settings *s, struct cluster_dir *d, struct error *err)
 {
-    mem_auto char *kubeconfig = cluster_file(d, "kubeconfig"),
-                  *cert = cluster_file(d, "pki/admin.crt"), *key = cluster_file(d, "pki/admin.key");
-    const struct access_options access = {.kubeconfig = kubeconfig, .cert = cert, .key = key};
+    const struct access_options access = cluster_admin_access(d);
     int rc = compare_options(s, d, err);
     if (rc || !s->file.name) return rc;
     rc = settings_manifest_apply(&access, &s->file, consent_of(s, d), err);
@@ -142,9 +140,9 @@ int local_settings_apply(struct local_settings *s, struct cluster_dir *d, struct
 void local_settings_note_legacy(const struct local_settings *s, const struct cluster_dir *d,
                                 const struct passed_options *passed)
 {
-    mem_auto char *kubeconfig = cluster_file(d, "kubeconfig");
+    const struct access_options access = cluster_admin_access(d);
     if (s->file.legacy_behavior || passed_options_get(passed, LEGACY_KEY)) return;
-    settings_call_note_legacy(&(struct access_options){.kubeconfig = kubeconfig});
+    settings_call_note_legacy(&access);
 }
 
 int local_settings_note_applied(const struct access_options *access,

@@ -2,38 +2,32 @@
 
 #include "base/mem.h"
 #include "master/join/join_rules.h"
-#include "proto/record/record.h"
 #include "setup/machine/master_setup.h"
 
 #define ROLE_LABEL "node-role.kubernetes.io/control-plane"
 #define ROLE_NODES "/api/v1/nodes?labelSelector=" ROLE_LABEL
 
-static int node_patch(struct session *s, struct str name, const char *subresource,
+int master_node_patch(struct session *s, struct str name, const char *subresource,
                       struct record_field change, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
     buf_auto struct buf json = BUF_INIT;
     mem_auto char *path = mem_printf("/api/v1/nodes/%.*s%s", STR_ARGS(name), subresource);
     record_write_json(&json, change);
     const struct session_call call = {.method = "PATCH",
                                       .path = path,
                                       .content_type = "application/merge-patch+json",
-                                      .body = buf_str(&json)};
-    int rc = session_request(s, &call, &a, err);
-    return rc || a.status == 200 ? rc : session_refusal(s, &a, NULL, err);
+                                      .body = buf_str(&json),
+                                      .is_idempotent = true};
+    return session_fetch(s, &call, NULL, err);
 }
 
 static int own_node_patch(const struct machine *m, const char *subresource,
                           struct record_field change, struct error *err)
 {
-    mem_auto char *server = mem_printf("https://%s", master_setup_api(m));
-    const struct access_options access = {
-        .kubeconfig = master_setup_option(m, "--admin-kubeconfig"), .server = server};
-    struct session *s = NULL;
+    const struct access_options access = master_setup_access(m);
+    session_auto struct session *s = NULL;
     int rc = session_open(&access, "logship-join", &s, err);
-    if (!rc) rc = node_patch(s, str_of(m->name), subresource, change, err);
-    session_close(s);
-    return rc;
+    return rc ? rc : master_node_patch(s, str_of(m->name), subresource, change, err);
 }
 
 int master_node_mark(const struct machine *m, struct error *err)
@@ -68,41 +62,41 @@ static struct str master_address(struct mp node)
     return mp_str(mp_get(mp_path(node, "metadata.annotations"), JOIN_MASTER_ADDRESS));
 }
 
-struct str master_node_find_master(struct session *s, struct mp members, const char *machine)
+int master_node_find_master(struct session *s, struct mp members, const char *machine,
+                            struct str *out, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
-    struct error ignored;
+    session_answer_auto struct session_answer a = {0};
+    *out = (struct str){0};
     for (struct mp_iter it = mp_items(members); mp_iter_next(&it);) {
         struct str host = mp_str(mp_get(it.value, "host")), rest = host, first = {0};
         str_split(&rest, '.', &first);
-        if (host.n && (str_is(host, machine) || str_is(first, machine)))
-            return mp_str(mp_get(it.value, "name"));
+        if (!host.n || (!str_is(host, machine) && !str_is(first, machine))) continue;
+        *out = mp_str(mp_get(it.value, "name"));
+        return 0;
     }
     /* A master that is down or runs an older version has not reported its host name, so the Nodes are searched as
      * well. */
-    session_request(s, &(struct session_call){.method = "GET", .path = ROLE_NODES}, &a, &ignored);
+    int rc = session_fetch(s, SESSION_CALL(.path = ROLE_NODES), &a, err);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&a.packed), "items")); mp_iter_next(&it);)
         if (mp_is(mp_path(it.value, "metadata.name"), machine))
-            return member_at(members, master_address(it.value));
-    return (struct str){0};
+            *out = member_at(members, master_address(it.value));
+    return rc;
 }
 
 int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
                               struct error *err)
 {
     struct session_answer session_answer_auto a = {0};
-    int rc =
-        session_request(s, &(struct session_call){.method = "GET", .path = ROLE_NODES}, &a, err);
-    if (!rc && a.status != 200) rc = session_refusal(s, &a, NULL, err);
+    int rc = session_fetch(s, SESSION_CALL(.path = ROLE_NODES), &a, err);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&a.packed), "items"));
          !rc && mp_iter_next(&it);) {
         struct str address = master_address(it.value), master = member_at(members, address);
         if (!address.n || (master.n && !str_is(master, removed))) continue;
-        rc =
-            node_patch(s, mp_str(mp_path(it.value, "metadata.name")), "",
-                       RECORD(FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_NULL(ROLE_LABEL)),
-                                        FIELD_MAP("annotations", FIELD_NULL(JOIN_MASTER_ADDRESS)))),
-                       err);
+        rc = master_node_patch(
+            s, mp_str(mp_path(it.value, "metadata.name")), "",
+            RECORD(FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_NULL(ROLE_LABEL)),
+                             FIELD_MAP("annotations", FIELD_NULL(JOIN_MASTER_ADDRESS)))),
+            err);
     }
     return rc;
 }

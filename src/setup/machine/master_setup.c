@@ -46,6 +46,14 @@ const char *master_setup_api(const struct machine *m)
     return at_port(m, m->api_port);
 }
 
+struct access_options master_setup_access(const struct machine *m)
+{
+    mem_auto char *server = mem_printf("https://%s", master_setup_api(m));
+    return (struct access_options){.kubeconfig = master_setup_option(m, "--admin-kubeconfig"),
+                                   .server = istr_of(server),
+                                   .proxy = ACCESS_PROXY_IGNORED};
+}
+
 const char *master_setup_dir(const struct machine *m, uint64_t id)
 {
     mem_auto char *dir = mem_printf("%s/m%" PRIu64, m->data_dir, id);

@@ -1,6 +1,7 @@
 /* Sets up the options, keys and certificate of this machine's master. Each step is safe to repeat. */
 #pragma once
 
+#include "client/access.h"
 #include "net/tls/tls.h"
 #include "proto/codec/mp.h"
 #include "setup/machine/machine.h"
@@ -62,6 +63,8 @@ int master_setup_certify(const struct machine *m, bool again, struct error *err)
 /* Loads a TLS configuration for making requests as this master, which has administrator permissions. */
 int master_setup_tls(const struct machine *m, struct tls_config **out, struct error *err);
 const char *master_setup_api(const struct machine *m);
+/* Returns the options for an administrator's session with this machine's own master, which never uses a proxy. */
+struct access_options master_setup_access(const struct machine *m);
 /* Starts the master, waits until it serves requests and is a voting member, and points kubectl to the cluster. If
  * `again` is set, a running master is restarted. */
 int master_setup_start(struct machine *m, bool again, struct error *err);

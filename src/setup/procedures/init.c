@@ -1,0 +1,286 @@
+#include "setup/procedures/init.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "net/tls/authority.h"
+#include "proto/node/join_token.h"
+#include "proto/scalar/address.h"
+#include "proto/scalar/timefmt.h"
+#include "setup/local/cluster_create.h"
+#include "setup/machine/api_address.h"
+#include "setup/machine/checks/machine_checks.h"
+#include "setup/machine/init_settings.h"
+#include "setup/machine/joining.h"
+#include "setup/machine/master_fetch.h"
+#include "setup/machine/master_restore.h"
+#include "setup/machine/master_setup.h"
+#include "setup/machine/range_check.h"
+#include "setup/machine/service.h"
+#include "setup/machine/tokens.h"
+#include "setup/settings/settings_apply.h"
+#include "setup/settings/settings_call.h"
+#include "setup/settings/settings_start.h"
+
+#include <glob.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+/* While this file exists, `logship init` may be run again. */
+#define UNFINISHED "init-unfinished"
+
+/* Returns the first file in `dir` that matches the glob pattern, or NULL if none does. */
+static const char *find_file(const char *dir, const char *pattern)
+{
+    mem_auto char *whole = mem_printf("%s/%s", dir, pattern);
+    glob_t found;
+    if (glob(whole, 0, NULL, &found)) return NULL;
+    const char *first = istr_of(found.gl_pathv[0]);
+    globfree(&found);
+    return first;
+}
+
+static int init_check_empty(const struct machine *m, struct error *err)
+{
+    const char *found = m->master.exists ? machine_file(m, "master")
+                        : m->node.exists ? machine_file(m, "node")
+                                         : find_file(m->config_dir, "seal.key");
+    if (!found) found = find_file(m->data_dir, "*/identity");
+    if (!found) found = find_file(m->data_dir, "*/masters");
+    if (!found || files_exists(machine_file(m, UNFINISHED))) return 0;
+    return error_set(
+        err, E_EXISTS,
+        "this machine has data of a cluster (%s), so nothing was changed. 'logship token "
+        "create' lets more machines in; see also --adopt and --restore. To start from scratch, run "
+        "'logship reset' first",
+        found);
+}
+
+static void init_put_given(const struct init_args *w, struct options_file *o)
+{
+    if (w->pod_ranges) options_file_set(o, "--cluster-cidr", w->pod_ranges);
+    if (w->service_ranges) options_file_set(o, "--service-cluster-ip-range", w->service_ranges);
+    if (w->legacy_behavior) options_file_set(o, "--legacy-behavior", w->legacy_behavior);
+    options_file_merge(o, &w->machine.master_words);
+}
+
+int init_read_settings(struct init_args *w, struct error *err)
+{
+    struct options_file given = {0};
+    init_put_given(w, &given);
+    int rc =
+        init_settings_read(&w->machine, w->settings_path, &given, !w->backup, &w->settings, err);
+    options_file_free(&given);
+    return rc;
+}
+
+static void init_set_options(struct init_args *w)
+{
+    struct options_file *o = &w->machine.master.options;
+    struct option_list from_file = {0};
+    /* A restored master that has its former options also has the cluster's ranges. */
+    settings_start_put_words(&w->settings, !w->backup || !o->words.count, &from_file);
+    master_setup_files(&w->machine);
+    options_file_merge(o, &from_file);
+    mem_free((void *)from_file.items);
+    init_put_given(w, o);
+    range_check_read_options(&w->machine);
+}
+
+static int init_apply_settings(const struct init_args *w, struct error *err)
+{
+    const struct access_options access = master_setup_access(&w->machine);
+    if (!w->settings_path) return 0;
+    if (!w->backup)
+        return settings_manifest_apply(&access, &w->settings, SETTINGS_NEW_CLUSTER, err);
+    int rc = settings_manifest_apply(&access, &w->settings,
+                                     w->yes ? SETTINGS_CONFIRMED : SETTINGS_ASK, err);
+    return rc ? error_wrap(
+                    err, rc,
+                    "the cluster is restored, but still needs 'logship settings apply -f %s'",
+                    w->settings_path)
+              : 0;
+}
+
+static struct address_change init_address_change(const struct init_args *w)
+{
+    return (struct address_change){.address = w->floating ? w->floating : w->balancer,
+                                   .floating = w->floating != NULL,
+                                   .added = w->machine.names,
+                                   .unchecked = true};
+}
+
+static int init_print_tokens(const struct init_args *w, struct error *err)
+{
+    const struct address_change change = init_address_change(w);
+    const struct access_options access = master_setup_access(&w->machine);
+    struct session *s = NULL;
+    int rc = session_open(&access, "logship-init", &s, err);
+    if (!rc && w->backup && !change.address)
+        rc = api_address_restored(s, access.kubeconfig, master_setup_option(&w->machine, "--id"),
+                                  err);
+    if (!rc && (change.address || change.added.count)) rc = api_address_init(s, &change, err);
+    if (!rc) printf("\nOn each machine that is to be a node, within 24 hours:\n");
+    if (!rc) rc = tokens_create(s, "node", NODE_TOKEN_S, "  ", err);
+    if (!rc && w->masters > 1)
+        printf("On each further master one of these, within 15 minutes; each works once:\n");
+    for (unsigned i = 1; !rc && i < w->masters; i++)
+        rc = tokens_create(s, "master", MASTER_TOKEN_S, "  ", err);
+    if (!rc) printf("For more:  logship token create [--master]\n");
+    session_close(s);
+    return rc;
+}
+
+static void init_note_legacy(const struct init_args *w)
+{
+    const struct access_options access = master_setup_access(&w->machine);
+    if (!w->settings.legacy_behavior && !master_setup_option(&w->machine, "--legacy-behavior"))
+        settings_call_note_legacy(&access);
+}
+
+static int init_start(struct init_args *w, struct error *err)
+{
+    struct machine *m = &w->machine;
+    int rc = master_setup_certify(m, true, err);
+    if (!rc) rc = master_setup_start(m, true, err);
+    if (rc) return rc;
+    /* Later starts use --join. Without it, the master would start a new cluster if its disk were not mounted. */
+    options_file_set(&m->master.options, "--join", NULL);
+    rc = service_save(m, &m->master, err);
+    if (rc) return rc;
+    /* A restore is finished even if the settings fail, because repeating it would discard what was written since. */
+    struct error refusal = {0};
+    int refused = init_apply_settings(w, &refusal);
+    if (!refused || w->backup) {
+        if (!m->no_node) rc = joining_own_node(m, err);
+        if (!rc) init_note_legacy(w);
+        if (!rc) rc = init_print_tokens(w, err);
+    }
+    return rc || !refused ? rc : error_set(err, refused, "%s", refusal.text);
+}
+
+/* A master that is running already may hold the floating address itself, so the address is not probed then. */
+static int init_check_address(const struct init_args *w, struct error *err)
+{
+    const struct address_change change = init_address_change(w);
+    return api_address_check(&change, !service_runs(&w->machine, &w->machine.master), err);
+}
+
+static int init_found(struct init_args *w, struct error *err)
+{
+    struct machine *m = &w->machine;
+    const char *begun = master_setup_option(m, "--cluster");
+    char cluster[37];
+    int rc = init_check_empty(m, err);
+    if (!rc) rc = machine_find_address(m, NULL, err);
+    if (rc) return rc;
+    cluster_make_id(cluster);
+    master_setup_member(m, begun ? begun : cluster, 1);
+    init_set_options(w);
+    rc = master_setup_check(m, err);
+    if (!rc) rc = init_check_address(w, err);
+    if (!rc) rc = machine_checks_for_init(m, false, err);
+    if (rc || m->checks_only) return rc;
+    rc = machine_lock(m, err);
+    if (!rc) rc = files_replace(machine_file(m, UNFINISHED), "", 0, 0600, true, err);
+    if (!rc) rc = master_setup_make_keys(m, err);
+    if (!rc) rc = init_start(w, err);
+    if (!rc)
+        printf("Set up backups with 'logship backup schedule'. Until then, keep a copy of %s in a "
+               "safe place.\n",
+               m->config_dir);
+    return rc ? rc : files_remove(machine_file(m, UNFINISHED), err);
+}
+
+static int init_check_keys(const struct machine *m, const char *remedy, struct error *err)
+{
+    static const char *const options[] = {"--ca", "--ca-key", "--account-key", "--seal-key"};
+    authority_auto struct authority a = {0};
+    for (size_t i = 0; i < COUNT_OF(options); i++)
+        if (!files_exists(master_setup_option(m, options[i])))
+            return error_set(err, E_NOTFOUND, "%s is missing, so nothing was changed. %s",
+                             master_setup_option(m, options[i]), remedy);
+    return authority_load(&a, master_setup_option(m, "--ca"), master_setup_option(m, "--ca-key"),
+                          err);
+}
+
+static int init_check_api_address(const struct machine *m, struct error *err)
+{
+    const char *api = master_setup_option(m, "--api");
+    struct ip own = {0}, given = {0};
+    if (!api || !m->address_is_given || address_is_wildcard(api) ||
+        !ip_parse(address_host(api), &own) || !ip_parse(str_of(m->address), &given) ||
+        ip_equal(own, given))
+        return 0;
+    return error_set(
+        err, E_INVALID,
+        "the master listens at %s, not at --address %s. 'logship move' changes that, after --adopt",
+        api, m->address);
+}
+
+static int init_adopt(struct init_args *w, struct error *err)
+{
+    struct machine *m = &w->machine;
+    if (!m->master.exists)
+        return error_set(err, E_NOTFOUND,
+                         "%s is missing, so this is no master. A node that was set up by hand gets "
+                         "its certificate by 'logship join'",
+                         machine_file(m, "master"));
+    init_set_options(w);
+    int rc = machine_find_address(m, NULL, err);
+    if (!rc)
+        rc = init_check_keys(m, "Copy the cluster's there: every master needs all keys from now on",
+                             err);
+    if (!rc) rc = init_check_api_address(m, err);
+    if (!rc) rc = master_setup_check(m, err);
+    if (!rc) rc = machine_lock(m, err);
+    if (!rc) rc = master_setup_certify(m, false, err);
+    if (!rc && !service_runs(m, &m->master) && machine_check_port(m, m->api_port, NULL)) {
+        printf("Something else has started the master. Restart it with the options in %s.\n",
+               machine_file(m, "master"));
+        return service_save(m, &m->master, err);
+    }
+    if (!rc) rc = master_setup_start(m, false, err);
+    if (!rc)
+        printf("Go on with the next master. When all are done, 'logship token create' prints the\n"
+               "command that gives a node a certificate of its own.\n");
+    return rc;
+}
+
+static int init_restore(struct init_args *w, struct error *err)
+{
+    struct machine *m = &w->machine;
+    struct restore_result restored;
+    char when[TIME_TEXT];
+    int rc = machine_find_address(m, NULL, err);
+    if (!rc) rc = init_check_address(w, err);
+    if (!rc) rc = machine_checks_for_init(m, true, err);
+    if (rc || m->checks_only) return rc;
+    rc = master_fetch_backup(m, &w->fetch, &w->backup, err);
+    init_set_options(w);
+    if (!rc)
+        rc = init_check_keys(m, "Put your copy of a master's " MACHINE_CONFIG_DIR " there", err);
+    if (!rc) machine_checks_for_restored_options(m);
+    if (!rc) rc = machine_lock(m, err);
+    if (!rc) rc = master_restore_data(m, w->backup, &restored, err);
+    master_fetch_discard(m);
+    if (!rc) rc = service_stop(m, &m->master, err);
+    if (rc) return rc;
+    time_format_ms(restored.info.time_ms, when);
+    printf("  restored all changes up to revision %" PRIu64 " of %s\n", restored.info.revision,
+           when);
+    printf("  keep earlier masters stopped until they join again: a majority of them would be a "
+           "second cluster\n");
+    restore_print_notes(&restored);
+    m->no_node = m->no_node || (m->master.exists && !m->node.exists);
+    if (options_file_get(&m->node.options, "--address"))
+        options_file_set(&m->node.options, "--address", m->address);
+    master_setup_member(m, restored.info.cluster, restored.ids[0]);
+    return init_start(w, err);
+}
+
+int init_run(struct init_args *w, struct error *err)
+{
+    int rc = machine_open(&w->machine, err);
+    if (rc) return rc;
+    return w->adopts ? init_adopt(w, err) : w->backup ? init_restore(w, err) : init_found(w, err);
+}

@@ -1,0 +1,162 @@
+#include "setup/procedures/join.h"
+
+#include "base/mem.h"
+#include "client/polling.h"
+#include "node/identity/join_call.h"
+#include "setup/join/join_steps.h"
+#include "setup/machine/master_setup.h"
+#include "setup/machine/service.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static int join_start_master(struct machine *m, struct mp answer, struct error *err)
+{
+    uint64_t id = (uint64_t)mp_i64(mp_get(answer, "id"), 0);
+    int64_t replaced = mp_i64(mp_get(answer, "replaces"), 0);
+    bool is_new = mp_bool(mp_get(answer, "new"), false);
+    if (replaced) printf("  m%" PRIu64 " takes the place of m%" PRId64 "\n", id, replaced);
+    int rc = is_new ? service_stop(m, &m->master, err) : 0;
+    if (!rc && is_new) rc = join_clear_dir(m, id, err);
+    if (rc) return rc;
+    if (is_new) master_setup_member(m, istr_get(mp_str(mp_get(answer, "cluster"))), id);
+    master_setup_address(m);
+    master_setup_files(m);
+    join_take_options(m, answer, is_new);
+    /* A running master updates its key files itself. */
+    if (!service_runs(m, &m->master)) rc = master_setup_save_keys(m, mp_get(answer, "keys"), err);
+    if (!rc) rc = master_setup_certify(m, is_new, err);
+    return rc ? rc : master_setup_start(m, false, err);
+}
+
+/* Waits until the master `other` reports this master as serving, so that a `logship status` right afterwards shows no
+ * problem. Masters exchange their status once a second. */
+static void join_await_being_seen(const struct machine *m, const char *other)
+{
+    enum { WAIT_MS = 2000, LOOK_MS = 100, CALL_MS = 1000 };
+    buf_auto struct buf answer = BUF_INIT;
+    const char *name = master_setup_name(m);
+    struct tls_config *tls = NULL;
+    bool seen = master_setup_tls(m, &tls, NULL) != 0;
+    for (struct polling p = polling_start(WAIT_MS, LOOK_MS); !seen && polling_next(&p);) {
+        if (join_call(other, tls, "/logship/status", (struct str){0}, CALL_MS, &answer, NULL))
+            break;
+        for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer), "masters"));
+             mp_iter_next(&it);)
+            seen |=
+                mp_is(mp_get(it.value, "name"), name) && mp_bool(mp_get(it.value, "serves"), false);
+    }
+    tls_config_free(tls);
+}
+
+int join_run(struct machine *m, const struct join_token *token, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct joining j = {.master = token->address,
+                        .token = token,
+                        .as_master = token->master,
+                        .as_node = !m->no_node};
+    if (!token->master &&
+        (m->no_node || m->names.count || m->master_words.count || m->api_port || m->advertised))
+        return error_set(err, E_INVALID,
+                         "--no-node, --api-port, --advertise-address, --tls-san and --master-arg "
+                         "are for masters, and this is a "
+                         "node's token. 'logship token create --master' prints one for a master");
+    int rc = machine_open(m, err);
+    if (!rc) rc = join_prepare(m, &j, err);
+    if (rc || m->checks_only) {
+        tls_config_free(j.tls);
+        return rc;
+    }
+    rc = joining_ask(m, &j, &answer, err);
+    if (!rc && token->master) rc = join_start_master(m, mp_read_buf(&answer), err);
+    if (!rc && j.as_node) rc = joining_start_node(m, &j, mp_read_buf(&answer), err);
+    if (!rc && token->master) join_await_being_seen(m, token->address);
+    if (!rc) printf("%s has joined the cluster.\n", m->name);
+    tls_config_free(j.tls);
+    return rc;
+}
+
+/* --- logship move --- */
+
+/* Returns whether an interrupted run has already recorded the new address. The query needs no quorum, because a cluster
+ * of two masters has none from that point until this master restarts. */
+static bool move_is_known(const struct machine *m, const char *master, struct tls_config *tls)
+{
+    enum { CALL_MS = 5000 };
+    buf_auto struct buf answer = BUF_INIT;
+    const char *name = master_setup_name(m);
+    if (join_call(master, tls, "/logship/masters", (struct str){0}, CALL_MS, &answer, NULL))
+        return false;
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer), "members")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "name"), name))
+            return mp_is(mp_get(it.value, "address"), master_setup_peer(m));
+    return false;
+}
+
+static int move_announce(const struct machine *m, const char *master, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct joining j = {.master = master, .as_master = true};
+    int rc = master_setup_tls(m, &j.tls, err);
+    if (!rc && !move_is_known(m, master, j.tls)) rc = joining_ask(m, &j, &answer, err);
+    if (rc == E_BUSY && move_is_known(m, master, j.tls)) rc = 0;
+    tls_config_free(j.tls);
+    return rc;
+}
+
+/* Announces the new address to the other masters. This runs before the restart, because a cluster of two needs this
+ * master to commit the change, and because a rejection then leaves the master unchanged. */
+static int move_tell_others(const struct machine *m, const struct option_list *others,
+                            struct error *err)
+{
+    int rc = E_CLOSED;
+    for (size_t i = 0; rc == E_CLOSED && i < others->count; i++)
+        rc = move_announce(m, others->items[i], err);
+    if (rc != E_BUSY || others->count > 1) return rc;
+    return error_set(err, rc,
+                     "of two masters both must agree, so this one must run at its old address "
+                     "meanwhile: give the machine both addresses for this command. If that cannot "
+                     "be: 'logship init --restore' on the other master, and 'logship join' here");
+}
+
+static int move_master(struct machine *m, struct error *err)
+{
+    static struct master_list known;
+    const struct option_list *others = &known.apis;
+    int rc = master_setup_list_masters(m, false, &known, err);
+    if (!rc) rc = machine_find_address(m, others->count ? others->items[0] : NULL, err);
+    if (!rc) rc = master_setup_check_new_address(m, err);
+    if (rc) return rc;
+    master_setup_address(m);
+    if (others->count) rc = move_tell_others(m, others, err);
+    if (!rc) rc = master_setup_certify(m, false, err);
+    if (!rc) rc = master_setup_start(m, false, err);
+    if (!rc && others->count) join_await_being_seen(m, others->items[0]);
+    if (rc || others->count) return rc;
+    printf("  this is the only master, so other nodes cannot ask for its address: 'logship join' "
+           "on each again\n");
+    puts("  if another site follows this one, run 'logship follow' again on each of its masters");
+    return move_announce(m, master_setup_api(m), err);
+}
+
+int join_move(struct machine *m, struct error *err)
+{
+    int rc = machine_open(m, err);
+    m->keeps_proxy = true;
+    if (!rc && !m->master.exists && !m->node.exists)
+        return error_set(err, E_NOTFOUND, "this machine belongs to no cluster: %s has no options",
+                         m->config_dir);
+    if (!rc && master_setup_follows(m))
+        return error_set(err, E_CONFLICT,
+                         "a follower cannot move: run 'logship follow' again with a new token, and "
+                         "'logship site remove' with its old address");
+    if (!rc && m->advertised && !m->master.exists)
+        return error_set(err, E_INVALID, "--advertise-address is for masters, and this is a node");
+    if (!rc) rc = machine_lock(m, err);
+    if (!rc) rc = m->master.exists ? move_master(m, err) : machine_find_address(m, NULL, err);
+    if (rc || !m->node.exists) return rc;
+    if (m->address_is_given || options_file_get(&m->node.options, "--address"))
+        options_file_set(&m->node.options, "--address", m->address);
+    return m->master.exists ? joining_own_node(m, err) : service_start(m, &m->node, true, err);
+}

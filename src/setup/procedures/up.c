@@ -1,0 +1,219 @@
+#include "setup/procedures/up.h"
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "node/node.h"
+#include "setup/local/cluster_create.h"
+#include "setup/local/cluster_open.h"
+#include "setup/local/cluster_start.h"
+#include "setup/local/cluster_stop.h"
+#include "setup/local/cluster_wait.h"
+#include "setup/local/pod_range.h"
+#include "setup/local/ports.h"
+#include "setup/local/processes.h"
+#include "setup/machine/checks/firewall_check.h"
+#include "setup/master/setting_args.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static void node_argv(const struct cluster_dir *d, unsigned k, struct arg_list *a)
+{
+    arg_list_add(a, "node", NULL);
+    arg_list_add(a, "--dir", cluster_file(d, "n%u", k));
+    arg_list_add(a, "--name", mem_printf("n%u", k));
+    arg_list_add(a, "--driver", d->settings.runtime);
+    arg_list_add(a, "--images", cluster_file(d, "images"));
+    /* Pods get IPv6 addresses if the Service range includes IPv6. */
+    unsigned second = pod_range_of(&d->settings);
+    bool six = strchr(d->settings.service_range, ':') != NULL;
+    arg_list_add(a, "--pod-cidr",
+                 six ? mem_printf("10.%u.%u.0/24,fd00:10:%u:%u::/64", second, k, second, k)
+                     : mem_printf("10.%u.%u.0/24", second, k));
+    cluster_join_options(d, a);
+}
+
+/* Returns whether the cluster is a fork in which simulated nodes replace the original's nodes. */
+static bool up_is_fork_with_nodes(const struct cluster_dir *d)
+{
+    mem_auto char *nodes = cluster_file(d, CLUSTER_FORKED_NODES);
+    return files_exists(nodes);
+}
+
+static void sim_argv(const struct cluster_dir *d, const struct up_args *w, struct arg_list *a)
+{
+    arg_list_add(a, "simnodes", NULL);
+    arg_list_add(a, "--count", mem_printf("%llu", d->settings.sim_nodes));
+    if (up_is_fork_with_nodes(d)) arg_list_add(a, "--like", cluster_file(d, CLUSTER_FORKED_NODES));
+    arg_list_add_number(a, "--start-ms", w->sim_delay);
+    cluster_join_options(d, a);
+}
+
+/* Starts the masters. A master that has lost its data is skipped and counted in *lost, because the others would reject
+ * it. */
+static int up_masters(const struct cluster_dir *d, const struct up_args *w, struct processes *p,
+                      unsigned *lost, struct error *err)
+{
+    int rc = 0;
+    for (unsigned k = 1; !rc && k <= d->settings.masters; k++) {
+        if (!cluster_has_master(d, k)) continue;
+        if (!cluster_master_is_lost(d, k)) {
+            rc = cluster_start_master(d, &w->passed, p, k, err);
+            continue;
+        }
+        unsigned long long id = cluster_master(d, k);
+        printf("  m%-3llu not started: its data (%s/m%llu) is gone. Replace this master:\n"
+               "       logship master replace --dir %s m%llu\n",
+               id, d->path, id, d->path, id);
+        ++*lost;
+    }
+    return rc;
+}
+
+/* Returns false if nodes need to be started but this machine cannot run containers. It then prints the reason, and how
+ * to get simulated nodes instead. */
+static bool up_nodes_can_run(const struct cluster_dir *d, const struct processes *p)
+{
+    buf_auto struct buf names = BUF_INIT;
+    for (unsigned k = 1; k <= d->settings.nodes; k++) {
+        mem_auto char *name = mem_printf("n%u", k);
+        if (!processes_find(p, name)) buf_printf(&names, "%s%s", names.len ? ", " : "", name);
+    }
+    if (!names.len || strcmp(d->settings.runtime, "oci") != 0) return true;
+    struct error err = {0};
+    mem_auto char *probe = cluster_file(d, "probe");
+    if (node_check_machine(probe, &err) == 0) return true;
+    fflush(stdout);
+    fprintf(stderr,
+            "logship up: not started, because they cannot run containers here: %s\n"
+            "  reason: %s\n"
+            "  Repair that and run this command again, or get simulated nodes:\n"
+            "  logship up --dir %s --runtime sim\n",
+            names.data, err.text, d->path);
+    return false;
+}
+
+static int up_nodes(const struct cluster_dir *d, struct up_args *w, struct processes *p,
+                    struct error *err)
+{
+    int rc = 0;
+    w->nodes_missing = !up_nodes_can_run(d, p);
+    if (!w->nodes_missing && d->settings.nodes && strcmp(d->settings.runtime, "oci") == 0)
+        firewall_check_local_cluster(pod_range_of(&d->settings),
+                                     strchr(d->settings.service_range, ':'));
+    for (unsigned k = 1; !rc && !w->nodes_missing && k <= d->settings.nodes; k++) {
+        struct arg_list a = {0};
+        mem_auto char *name = mem_printf("n%u", k);
+        node_argv(d, k, &a);
+        rc = cluster_start(d, p, name, &a, err);
+    }
+    struct arg_list a = {0};
+    if (rc || (!d->settings.sim_nodes && !up_is_fork_with_nodes(d))) return rc;
+    sim_argv(d, w, &a);
+    return cluster_start(d, p, "sim", &a, err);
+}
+
+static void up_wait_for_signal(const struct cluster_dir *d)
+{
+    sigset_t set;
+    int number;
+    sigemptyset(&set);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    puts("Press Ctrl-C to stop the cluster.");
+    fflush(stdout);
+    sigwait(&set, &number);
+    cluster_stop(d, false);
+}
+
+static bool up_masters_run(const struct processes *p)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (p->items[i].name[0] == 'm') return true;
+    return false;
+}
+
+/* Tells the user that new options do not affect running masters, which keep the options they were started with. */
+static void up_note_tuning(const struct up_args *w, const struct processes *p)
+{
+    buf_auto struct buf names = BUF_INIT;
+    if (up_masters_run(p) &&
+        (passed_options_list_unsaved(&w->passed, &names) || w->given.service_range))
+        printf(
+            "  %s and --service-cluster-ip-range apply to masters that are started from now on\n",
+            names.data);
+}
+
+static void up_note_ports(const struct cluster_dir *d)
+{
+    unsigned first, last;
+    if (d->created && ports_are_ephemeral(d, &first, &last))
+        printf("  the system gives ports %u to %u to outgoing connections, too: a master that "
+               "starts again may find its port taken. Better choose another --api-port\n",
+               first, last);
+}
+
+static int up_start(struct up_args *w, struct cluster_dir *d, struct error *err)
+{
+    struct processes p;
+    processes_read(d, &p);
+    int rc = local_settings_save(&w->settings, d, &w->passed, up_masters_run(&p), err);
+    printf("cluster in %s%s\n", d->path, d->created ? " (new)" : "");
+    up_note_tuning(w, &p);
+    up_note_ports(d);
+    if (!rc) rc = cluster_create_account_key(d, err);
+    unsigned lost = 0;
+    if (!rc) rc = up_masters(d, w, &p, &lost, err);
+    if (!rc) rc = cluster_wait_masters(d, &p, err);
+    struct nodes_started nodes = {&p, p.count, clock_wall_s()};
+    if (!rc) rc = up_nodes(d, w, &p, err);
+    if (!rc && !w->nodes_missing) cluster_wait_nodes(d, &nodes);
+    if (!rc) rc = local_settings_apply(&w->settings, d, err);
+    if (!rc && !lost && !d->settings.started) {
+        d->settings.started = 1;
+        rc = cluster_dir_save(d, err);
+    }
+    if (!rc && lost)
+        rc = error_set(
+            err, E_NOTFOUND,
+            "%u of %llu masters have lost their data and were not started; the others are running",
+            lost, (unsigned long long)cluster_master_count(d));
+    if (!rc) local_settings_note_legacy(&w->settings, d, &w->passed);
+    if (!rc) printf("try:  kubectl --kubeconfig %s/kubeconfig get nodes\n", d->path);
+    processes_free(&p);
+    return rc;
+}
+
+static const char *up_option_value(const void *options, const char *name)
+{
+    return passed_options_get(options, name);
+}
+
+bool up_passed_are_valid(const struct up_args *w)
+{
+    struct cluster_dir existing;
+    struct error err = {0};
+    struct passed_options merged = {0};
+    if (!cluster_dir_open(&existing, w->dir, NULL, &err)) merged = existing.settings.kept;
+    mem_free(existing.path);
+    /* Running masters keep their last valid policy, so the saved file must not keep nodes from being added. */
+    passed_options_set(&merged, "audit-policy-file", NULL);
+    passed_options_save(&merged, &w->passed, true);
+    return setting_args_check("up", up_option_value, &merged);
+}
+
+int up_run(struct up_args *w, struct error *err)
+{
+    struct cluster_dir d;
+    int rc =
+        w->given.sim_nodes == SETTING_NOT_GIVEN ? 0 : simnodes_count_check(w->given.sim_nodes, err);
+    if (!rc) rc = cluster_open(&d, w->dir, &w->given, err);
+    if (!rc) rc = up_start(w, &d, err);
+    fflush(stdout);
+    if (!rc && !w->detach) up_wait_for_signal(&d);
+    return rc;
+}
