@@ -146,7 +146,7 @@ static void apply_options(const struct access_options *o, struct kube_access *ou
     if (o->server) {
         out->server = o->server;
         /* The proxy applied only to the kubeconfig's own server address. */
-        out->proxy_url = NULL;
+        if (!o->keeps_proxy_url) out->proxy_url = NULL;
     }
     if (o->tls_server_name) out->tls_server_name = o->tls_server_name;
     if (o->ca) out->ca = (struct kube_text){.file = o->ca};

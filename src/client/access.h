@@ -19,6 +19,8 @@ struct access_options {
         *as, *user;
     struct option_list as_groups;
     bool insecure;
+    bool
+        keeps_proxy_url; /* `server` is another master of the kubeconfig's cluster, so its proxy-url applies. */
     enum access_proxy proxy;
 };
 
