@@ -106,9 +106,7 @@ int cli_parse(struct invocation *c, const char *about, const struct option_row *
         return EXIT_USAGE;
     struct error err = {0};
     rc = access_use_local_cluster(&c->access, c->dir, &err);
-    return rc == E_INVALID ? cli_usage(c, "%s", err.text)
-           : rc            ? cli_fail(c->command->path, &err)
-                           : 0;
+    return rc ? cli_usage(c, "%s", err.text) : 0;
 }
 
 int cli_connect(struct invocation *c, struct error *err)
