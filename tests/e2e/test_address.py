@@ -56,6 +56,7 @@ class Address(unittest.TestCase):
 
         a.admin("address", "add-name", "second.example", "localhost", a.address)
         a.admin("address", "remove-name", "first.example", "localhost", a.address)
+        self.assertEqual(json.loads(a.admin("address", "-o", "json").stdout)["setting"]["names"], ["second.example"])
         self.assertEqual(names_of(a) & {"First.Example", "first.example", "second.example", "localhost", a.address},
                          {"second.example", "localhost", a.address})
 

@@ -1,4 +1,5 @@
 """`logship init`, `join`, `token` and `move`: tokens, masters that come and go, a cluster made by hand."""
+import json
 import os
 import re
 import shutil
@@ -212,6 +213,8 @@ class Tokens(MachinesTest):
         brief, revoked = self.first.token("--ttl", "1s"), self.first.token("--ttl", "0")
         name = revoked.split(".")[1]
         self.assertRegex(self.first.admin("token", "list").stdout, rf"{name} +node +never")
+        listed = json.loads(self.first.admin("token", "list", "-o", "json").stdout)
+        self.assertIn({"id": name, "role": "node"}, listed["tokens"])
         self.assertNotIn(revoked.split(".")[2], str(self.first.get(SECRETS)))
         self.first.admin("token", "revoke", name)
         self.assertNotIn(name, self.first.admin("token", "list").stdout)

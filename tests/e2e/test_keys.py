@@ -1,6 +1,7 @@
 """Certificates that renew themselves, and `logship keys`: each key is changed to the end while clients write."""
 import base64
 import itertools
+import json
 import subprocess
 import threading
 import unittest
@@ -118,6 +119,7 @@ class Changes(unittest.TestCase):
         self.keys("rotate", "seal")
         eventually(lambda: front_proxy().count("BEGIN") == 2 and derived in front_proxy())
         self.assertRegex(self.three.admin("keys", "list").stdout, r"m3 +seal +\w{8} +\w{8} *\n")
+        self.assertEqual(len(json.loads(self.three.admin("keys", "list", "-o", "json").stdout)["masters"]), 3)
         self.keys("retire", "seal")
         eventually(lambda: derived not in front_proxy())
         for master in self.masters:

@@ -72,7 +72,7 @@ class TwoSites(SitesTest):
         follow(b, token, "west", "--leading-site", "east")
         self.assert_refused(follow(self.machines.add("c1"), token, "west", check=False), "works once")
         await_equal_digests([a, b])
-        self.assertRegex(until_well(a), rf"west +Ready +follower +\d+ +\d\.\ds +\S+ +{b.address}:6443")
+        self.assertRegex(until_well(a), rf"west +Ready +standby +\d+ +\d\.\ds +\S+ +{b.address}:6443")
         self.assertIn("Site east leads.", until_well(b))
 
         watch = response_of(b, f"{CONFIG_MAPS}?watch=true&resourceVersion={self.create(a, 'before')}")
@@ -232,6 +232,7 @@ class Mishaps(SitesTest):
         add_site(a, [c], "north")
         await_equal_digests([a, b, c])
         eventually(lambda: "north" in b.admin("site", "list").stdout)
+        self.assertIn("north", [m["site"] for m in json.loads(b.admin("site", "-o", "json").stdout)["masters"]])
         a.lose_disk()
         c.kill()
         b.admin("promote", "--yes")

@@ -69,7 +69,7 @@ class Masters(Story):
         self.assertIn(f"Warning: https://127.0.0.1:{cluster.port} does not answer", broken.stderr)
         cluster.kill("m2")
         cluster.kill("m3")
-        advised(cluster, "START_ALL_MASTERS", "Nor does any other of the 3 masters")
+        advised(cluster, "START_ALL_MASTERS", "None of the 3 masters")
         cluster.up()
         until_well(cluster)
 
@@ -243,8 +243,8 @@ class SingleMaster(Story):
 
         self.assertIn("nobody", status(cluster, "--user", "nobody").stderr)
         for args, said in ((["--dir", "/nowhere"], "/nowhere is not the directory of a local cluster"),
-                           (["--request-timeout", "soon"], "--request-timeout must be a duration"),
-                           (["--dir", cluster.dir, "-o", "table"], "--output can be json, not table")):
+                           (["--request-timeout", "soon"], "must be a duration"),
+                           (["--dir", cluster.dir, "-o", "table"], "unknown output format 'table'")):
             done = status(cluster, *args)
             self.assertEqual((done.returncode, said in done.stderr), (2, True), done.stderr)
 

@@ -223,7 +223,7 @@ class Sites(HostsTest):
                    120, equals=[(east.name, "Running")] * 2)
         eventually(lambda: {self.fetch(east) for _ in range(10)}, equals={east.name})
         west.boot()
-        eventually(lambda: re.search(r"west +Ready +follower", west.run(LOGSHIP, "status").stdout))
+        eventually(lambda: re.search(r"west +Ready +standby", west.run(LOGSHIP, "status").stdout))
 
 
 class Resources(HostsTest):

@@ -12,12 +12,9 @@
 
 #include <stdio.h>
 
-static const char about[] =
+const char about_settings[] =
     "Show or change the settings of a cluster, such as retention, logins and auditing. They are\n"
-    "stored in the log, so all masters of all sites use them. Only administrators have access.\n\n"
-    "  show     print the settings, as a file that 'apply' accepts\n"
-    "  apply    apply a YAML file, and print the differences\n\n"
-    "Use 'logship settings COMMAND --help' for the options of a command.";
+    "stored in the log, so all masters of all sites use them. Only administrators have access.";
 static const char about_show[] =
     "Print the cluster's settings, as a file that 'logship settings apply' accepts. Settings that\n"
     "are not listed have their defaults. Masters that deviate are named in comments, or with\n"
@@ -33,26 +30,12 @@ static const char about_apply[] =
     "them.\n\n"
     "Keys (* needs a restart of the masters):";
 
-struct settings_args {
-    struct access_options access;
-    const char *dir, *output;
-    struct option_list files;
-    bool with_secrets, yes, dry_run;
-};
-
-#define CLUSTER_OPTIONS(w)                                                                         \
-    {.name = "dir",                                                                                \
-     OPTION_IN((w).dir),                                                                           \
-     .help = "DIR  directory of a local cluster created with 'logship up'"},                       \
-        {.name = "user", OPTION_IN((w).access.user), .help = "NAME  kubeconfig user to use"},      \
-        ACCESS_OPTIONS((w).access)
-
-static int show_print(const struct settings_args *w, struct mp state, const char *legacy,
-                      struct error *err)
+static int show_print(enum cli_output output, bool with_secrets, struct mp state,
+                      const char *legacy, struct error *err)
 {
     buf_auto struct buf shown = BUF_INIT, json = BUF_INIT, notes = BUF_INIT, text = BUF_INIT;
-    settings_put_shown(mp_get(state, "settings"), legacy, w->with_secrets, &shown);
-    if (strcmp(w->output, "json") == 0) {
+    settings_put_shown(mp_get(state, "settings"), legacy, with_secrets, &shown);
+    if (output == OUTPUT_JSON) {
         settings_put_notes(state, "", &notes);
         json_write(mp_read_buf(&shown), &json);
         json_indent(&(struct json_indent){0}, buf_str(&json), &text);
@@ -70,34 +53,19 @@ static int show_print(const struct settings_args *w, struct mp state, const char
     return 0;
 }
 
-static int cmd_settings_show(int argc, char **argv)
+int cmd_settings_show(struct invocation *c, struct error *err)
 {
-    static const char verb[] = "settings show";
-    struct settings_args w = {.output = "yaml"};
-    struct error err = {0};
-    const struct option_row rows[] = {
-        {.name = "output",
-         OPTION_IN(w.output),
-         .help = "FORMAT  output format: yaml (the default) or json"},
-        {.name = "o", OPTION_IN(w.output), .help = "FORMAT  same as --output"},
-        {.name = "show-secrets",
-         OPTION_IN(w.with_secrets),
-         .help = "also print tokens and other credentials"},
-        CLUSTER_OPTIONS(w)};
-    int rc = OPTIONS_PARSE(verb, about_show, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    if (strcmp(w.output, "yaml") != 0 && strcmp(w.output, "json") != 0)
-        rc = error_set(&err, E_INVALID, "--output can be yaml or json, not %s", w.output);
-    if (rc || access_use_local_cluster(&w.access, w.dir, &err)) return cli_fail(verb, &err) + 1;
     session_answer_auto struct session_answer state = {0};
-    struct session *s = NULL;
     const char *legacy = NULL;
-    rc = session_open(&w.access, SETTINGS_AGENT, &s, &err);
-    if (!rc) rc = settings_call_get(s, &state, &err);
-    if (!rc) rc = settings_call_get_legacy(s, &legacy, &err);
-    if (!rc) rc = show_print(&w, mp_read_buf(&state.packed), legacy, &err);
-    session_close(s);
-    return rc ? cli_fail(verb, &err) : 0;
+    bool with_secrets = false;
+    const struct option_row rows[] = {{.name = "show-secrets",
+                                       OPTION_IN(with_secrets),
+                                       .help = "also print tokens and other credentials"}};
+    int rc = CLI_PARSE(c, about_show, rows);
+    if (!rc) rc = cli_connect(c, err);
+    if (!rc) rc = settings_call_get(c->session, &state, err);
+    if (!rc) rc = settings_call_get_legacy(c->session, &legacy, err);
+    return rc ? rc : show_print(c->output, with_secrets, mp_read_buf(&state.packed), legacy, err);
 }
 
 static void put_apply_help(struct buf *out)
@@ -112,52 +80,30 @@ static void put_apply_help(struct buf *out)
     buf_puts(out, " " LEGACY_KEY);
 }
 
-static int cmd_settings_apply(int argc, char **argv)
+int cmd_settings_apply(struct invocation *c, struct error *err)
 {
-    static const char verb[] = "settings apply";
-    struct settings_args w = {0};
-    struct error err = {0};
     buf_auto struct buf help = BUF_INIT;
     settings_manifest_auto struct settings_manifest file = {0};
+    struct option_list files = {0};
+    bool dry_run = false;
     const struct option_row rows[] = {
         {.name = "filename",
-         OPTION_IN(w.files),
+         .letter = 'f',
+         OPTION_IN(files),
          .help = "FILE  the settings as YAML or JSON; - means standard input"},
-        {.name = "f", OPTION_IN(w.files), .help = "FILE  same as --filename"},
         {.name = "dry-run",
-         OPTION_IN(w.dry_run),
-         .help = "only validate the file and print the differences"},
-        {.name = "yes", OPTION_IN(w.yes), .help = "do not ask before history is dropped"},
-        CLUSTER_OPTIONS(w)};
+         OPTION_IN(dry_run),
+         .help = "only validate the file and print the differences"}};
     put_apply_help(&help);
-    int rc = OPTIONS_PARSE(verb, help.data, rows, argc, argv, NULL);
-    const char *path = w.files.count == 1 ? w.files.items[0] : NULL;
-    mem_free((void *)w.files.items);
-    if (rc) return rc > 0 ? 0 : 2;
-    if (!path) rc = error_set(&err, E_INVALID, "give one file with all settings: -f FILE");
-    if (rc || access_use_local_cluster(&w.access, w.dir, &err)) return cli_fail(verb, &err) + 1;
-    enum settings_consent consent = w.dry_run ? SETTINGS_DRY_RUN
-                                    : w.yes   ? SETTINGS_CONFIRMED
-                                              : SETTINGS_ASK;
-    rc = settings_manifest_read(path, &file, &err);
-    if (!rc) rc = settings_manifest_apply(&w.access, &file, consent, &err);
-    if (!rc && !w.dry_run) rc = local_settings_note_applied(&w.access, &file, &err);
-    return rc ? cli_fail(verb, &err) : 0;
+    int rc = CLI_PARSE(c, help.data, rows);
+    const char *path = files.count == 1 ? files.items[0] : NULL;
+    mem_free((void *)files.items);
+    if (rc) return rc;
+    if (!path) return cli_usage(c, "specify one file with all settings: -f FILE");
+    enum settings_consent consent = dry_run  ? SETTINGS_DRY_RUN
+                                    : c->yes ? SETTINGS_CONFIRMED
+                                             : SETTINGS_ASK;
+    rc = settings_manifest_read(path, &file, err);
+    if (!rc) rc = settings_manifest_apply(&c->access, &file, consent, err);
+    return rc || dry_run ? rc : local_settings_note_applied(&c->access, &file, err);
 }
-
-static int cmd_settings(int argc, char **argv)
-{
-    struct str word = str_of(argc > 1 ? argv[1] : "");
-    if (str_is(word, "show")) return cmd_settings_show(argc - 1, argv + 1);
-    if (str_is(word, "apply")) return cmd_settings_apply(argc - 1, argv + 1);
-    if (str_is(word, "--help") || str_is(word, "-h"))
-        return options_parse("settings", about, NULL, 0, argc, argv, NULL) > 0 ? 0 : 2;
-    fputs("logship settings: say 'show' or 'apply -f FILE'\nTry 'logship settings --help'.\n",
-          stderr);
-    return 2;
-}
-
-const struct verb verb_settings = {
-    .name = "settings",
-    .summary = "Show or change the cluster's settings, such as retention and logins",
-    .run = cmd_settings};

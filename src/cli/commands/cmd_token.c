@@ -1,85 +1,67 @@
 /* `logship token` creates, lists and revokes the tokens with which machines join a cluster. */
 #include "cli/commands/commands.h"
 
-#include "proto/scalar/duration.h"
+#include "proto/node/join_token.h"
 #include "setup/machine/tokens.h"
 
-#include <stdio.h>
+const char about_token[] =
+    "Manage the tokens that machines use to join a cluster created with 'logship init'.\n"
+    "'logship log --kind secrets' shows who created and used tokens.";
+static const char about_token_create[] =
+    "Create a token, and print the command that joins another machine with it.\n\n"
+    "By default, the token is for any number of nodes. It grants a node certificate, but none of\n"
+    "the cluster's keys. A token for a master or a standby master works once, and grants all keys.";
 
-static const char about[] =
-    "Manage the tokens that machines use to join a cluster created with 'logship init'.\n\n"
-    "  logship token create             print a join command for any number of nodes\n"
-    "  logship token create --master    print a single-use join command for a master\n"
-    "  logship token create --follower  print a single-use command for a master at another site\n"
-    "  logship token list               list tokens; their secret values are not stored\n"
-    "  logship token revoke ID          revoke a token; machines that already joined stay\n\n"
-    "A node token grants a certificate for a new node, but none of the cluster's keys. A master\n"
-    "or follower token grants all keys. 'logship log --kind secrets' shows who created and used\n"
-    "tokens.";
-
-struct token_args {
-    struct access_options access;
-    const char *ttl;
-    unsigned count;
-    bool master, follower;
-};
-
-static int token_create(const struct token_args *w, struct session *s, struct error *err)
+int cmd_token_create(struct invocation *c, struct error *err)
 {
-    enum { COUNT_MAX = 100, SECOND_NS = 1000000000 };
-    int64_t ns = (int64_t)(w->master || w->follower ? MASTER_TOKEN_S : NODE_TOKEN_S) * SECOND_NS;
-    if (w->ttl && (duration_parse(str_of(w->ttl), &ns, NULL) || ns < 0 || (ns && ns < SECOND_NS)))
-        return error_set(err, E_INVALID, "--ttl must be a time like 30m or 48h, or 0");
-    if (w->count > COUNT_MAX) return error_set(err, E_INVALID, "--count is at most %d", COUNT_MAX);
-    if (w->master && w->follower)
-        return error_set(err, E_INVALID, "give either --master or --follower");
-    const char *role = w->follower ? "follower" : w->master ? "master" : "node";
-    int rc = 0;
-    for (unsigned i = 0; !rc && i < w->count; i++)
-        rc = tokens_create(s, role, (uint64_t)(ns / SECOND_NS), "", err);
+    enum { COUNT_MAX = 100 };
+    struct option_duration ttl = {0};
+    unsigned count = 1;
+    bool master = false, standby = false;
+    const struct option_row rows[] = {
+        {.name = "master", OPTION_IN(master), .help = "create a token for a master"},
+        {.name = "standby",
+         .aliases = "follower",
+         OPTION_IN(standby),
+         .help = "create a token for a standby master at another site"},
+        {.name = "ttl",
+         OPTION_IN(ttl),
+         .help = "DURATION  lifetime of the token, or 0 for no expiry (default: 24h; with --master "
+                 "or --standby 15m, and at most 1h)"},
+        {.name = "count", OPTION_IN(count), .help = "N  number of tokens (default: 1)"},
+    };
+    int rc = CLI_PARSE(c, about_token_create, rows);
+    if (rc) return rc;
+    if (ttl.ms && ttl.ms < 1000) return cli_usage(c, "--ttl must be at least 1s, or 0");
+    if (count > COUNT_MAX) return cli_usage(c, "--count can be at most %d", COUNT_MAX);
+    if (master && standby) return cli_usage(c, "--master and --standby cannot be used together");
+    const char *role = standby ? "follower" : master ? "master" : "node";
+    uint64_t seconds = ttl.text ? ttl.ms / 1000 : master || standby ? MASTER_TOKEN_S : NODE_TOKEN_S;
+    rc = cli_connect(c, err);
+    for (unsigned i = 0; !rc && i < count; i++)
+        rc = tokens_create(c->session, role, seconds, "", err);
     return rc;
 }
 
-static int cmd_token(int argc, char **argv)
+int cmd_token_list(struct invocation *c, struct error *err)
 {
-    struct token_args w = {.count = 1};
-    int words = 0;
-    const struct option_row rows[] = {
-        {.name = "master", OPTION_IN(w.master), .help = "for create: create a master token"},
-        {.name = "follower",
-         OPTION_IN(w.follower),
-         .help = "for create: create a token for 'logship follow'"},
-        {.name = "ttl",
-         OPTION_IN(w.ttl),
-         .help = "TIME  for create: lifetime of the token, or 0 for no expiry (default: 24h; for a "
-                 "master or follower 15m, and at most 1h)"},
-        {.name = "count",
-         OPTION_IN(w.count),
-         .help = "N  for create: number of tokens (default: 1)"},
-        ACCESS_OPTIONS(w.access),
-    };
-    int rc = OPTIONS_PARSE("token", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    struct str verb = str_of(words ? argv[1] : "");
-    bool creates = words == 1 && str_is(verb, "create"), lists = words == 1 && str_is(verb, "list");
-    bool revokes = words == 2 && (str_is(verb, "revoke") || str_is(verb, "delete"));
-    if (!creates && (!(lists || revokes) || w.master || w.follower || w.ttl || w.count != 1)) {
-        fputs("logship token: say 'create' with its options, 'list' or 'revoke ID'\nTry 'logship "
-              "token --help'.\n",
-              stderr);
-        return 2;
-    }
-    struct session *s = NULL;
-    struct error err = {0};
-    rc = session_open(&w.access, "logship-token", &s, &err);
-    if (!rc)
-        rc = creates ? token_create(&w, s, &err)
-             : lists ? tokens_list(s, &err)
-                     : tokens_revoke(s, argv[2], &err);
-    session_close(s);
-    return rc ? cli_fail("token", &err) : 0;
+    buf_auto struct buf list = BUF_INIT;
+    int rc = cli_parse(c, "List the join tokens. Their secret values are not stored.", NULL, 0);
+    if (!rc) rc = cli_connect(c, err);
+    if (!rc) rc = tokens_list(c->session, &list, err);
+    if (!rc && !cli_print_document(c, mp_read_buf(&list))) tokens_print(mp_read_buf(&list));
+    return rc;
 }
 
-const struct verb verb_token = {.name = "token",
-                                .summary = "Create, list and revoke tokens for 'logship join'",
-                                .run = cmd_token};
+int cmd_token_revoke(struct invocation *c, struct error *err)
+{
+    struct join_token token;
+    int rc = cli_parse(c, "Revoke a join token. Machines that have already joined stay.", NULL, 0);
+    if (rc) return rc;
+    const char *id = c->operands[0];
+    if (!join_token_parse(str_of(id), &token, NULL)) id = token.id;
+    if (strlen(id) != JOIN_TOKEN_ID || strspn(id, "0123456789abcdef") != JOIN_TOKEN_ID)
+        return cli_usage(c, "expected a token, or an ID from 'logship token list'");
+    rc = cli_connect(c, err);
+    return rc ? rc : tokens_revoke(c->session, id, err);
+}

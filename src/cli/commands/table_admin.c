@@ -1,9 +1,158 @@
 #include "cli/commands/commands.h"
 
+int cmd_status(struct invocation *c, struct error *err);
+int cmd_token_create(struct invocation *c, struct error *err);
+int cmd_token_list(struct invocation *c, struct error *err);
+int cmd_token_revoke(struct invocation *c, struct error *err);
+int cmd_settings_show(struct invocation *c, struct error *err);
+int cmd_settings_apply(struct invocation *c, struct error *err);
+int cmd_keys_list(struct invocation *c, struct error *err);
+int cmd_keys_rotate(struct invocation *c, struct error *err);
+int cmd_keys_retire(struct invocation *c, struct error *err);
+int cmd_kubeconfig(struct invocation *c, struct error *err);
+int cmd_address_show(struct invocation *c, struct error *err);
+int cmd_address_set(struct invocation *c, struct error *err);
+int cmd_address_unset(struct invocation *c, struct error *err);
+int cmd_address_add_name(struct invocation *c, struct error *err);
+int cmd_address_remove_name(struct invocation *c, struct error *err);
+int cmd_site_list(struct invocation *c, struct error *err);
+int cmd_site_follow(struct invocation *c, struct error *err);
+int cmd_site_switch(struct invocation *c, struct error *err);
+int cmd_site_promote(struct invocation *c, struct error *err);
+int cmd_site_remove(struct invocation *c, struct error *err);
+int cmd_site_yield(struct invocation *c, struct error *err);
+extern const char about_token[], about_settings[], about_keys[];
+
 const struct cli_command commands_admin[] = {
+    {.path = "status",
+     .summary = "Show cluster health, problems and suggested fixes",
+     .group = CLI_GROUP_OPERATE,
+     .uses = USES_CLUSTER | USES_LOCAL_DIR,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_status},
+    {.path = "token",
+     .summary = "Create, list and revoke join tokens",
+     .group = CLI_GROUP_SETUP,
+     .about = about_token},
+    {.path = "token create",
+     .summary = "Create a token, and print the command that joins a machine",
+     .uses = USES_CLUSTER,
+     .run = cmd_token_create},
+    {.path = "token list",
+     .summary = "List the join tokens",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_token_list},
+    {.path = "token revoke",
+     .summary = "Revoke a join token",
+     .alias = "token delete",
+     .operands = "ID",
+     .uses = USES_CLUSTER,
+     .run = cmd_token_revoke},
+    {.path = "settings",
+     .summary = "Show or change the cluster's settings, such as retention and logins",
+     .group = CLI_GROUP_OPERATE,
+     .about = about_settings},
+    {.path = "settings show",
+     .summary = "Print the settings, as a file that 'apply' accepts",
+     .uses = USES_CLUSTER | USES_LOCAL_DIR,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_settings_show},
+    {.path = "settings apply",
+     .summary = "Apply a settings file, and print the differences",
+     .uses = USES_CLUSTER | USES_CONFIRMATION | USES_LOCAL_DIR,
+     .run = cmd_settings_apply},
+    {.path = "keys",
+     .summary = "Rotate the CA and other keys of a running cluster",
+     .group = CLI_GROUP_OPERATE,
+     .about = about_keys},
+    {.path = "keys list",
+     .summary = "List each master's keys",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_keys_list},
+    {.path = "keys rotate",
+     .summary = "Create and use a new key; the old key is still accepted",
+     .operands = "KIND",
+     .uses = USES_CLUSTER,
+     .run = cmd_keys_rotate},
+    {.path = "keys retire",
+     .summary = "Remove the old keys",
+     .operands = "KIND",
+     .uses = USES_CLUSTER,
+     .run = cmd_keys_retire},
+    {.path = "kubeconfig",
+     .summary = "Create a kubeconfig for another person",
+     .operands = "USER",
+     .group = CLI_GROUP_OPERATE,
+     .uses = USES_CLUSTER,
+     .run = cmd_kubeconfig},
+    {.path = "address",
+     .summary = "Give the API a floating or load-balanced address, or more certificate names",
+     .group = CLI_GROUP_OPERATE,
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_address_show},
+    {.path = "address show",
+     .summary = "Show the address and the certificate names (the default)",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_address_show},
+    {.path = "address set",
+     .summary = "Use a floating IP address or a load balancer",
+     .operands = "[IP[:PORT]]",
+     .uses = USES_CLUSTER,
+     .run = cmd_address_set},
+    {.path = "address unset",
+     .summary = "Use only the masters' own addresses",
+     .uses = USES_CLUSTER,
+     .run = cmd_address_unset},
+    {.path = "address add-name",
+     .summary = "Add DNS names or IP addresses to the masters' certificates",
+     .operands = "NAME...",
+     .uses = USES_CLUSTER,
+     .run = cmd_address_add_name},
+    {.path = "address remove-name",
+     .summary = "Remove names from the masters' certificates",
+     .operands = "NAME...",
+     .uses = USES_CLUSTER,
+     .run = cmd_address_remove_name},
+    {.path = "site",
+     .summary = "Manage standby sites, and fail over to one",
+     .group = CLI_GROUP_RECOVERY,
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_site_list},
+    {.path = "site list",
+     .summary = "List the masters of all sites, with their lag (the default)",
+     .uses = USES_CLUSTER,
+     .outputs = OUTPUT_DOCUMENTS,
+     .run = cmd_site_list},
+    {.path = "site follow",
+     .summary = "Start a standby master, which copies the cluster's log",
+     .alias = "follow",
+     .operands = "TOKEN@ADDRESS",
+     .run = cmd_site_follow},
+    {.path = "site switch",
+     .summary = "Hand the cluster over to a standby site, without losing changes",
+     .alias = "switch",
+     .uses = USES_CLUSTER,
+     .run = cmd_site_switch},
+    {.path = "site promote",
+     .summary = "Make this standby site take over from a lost site",
+     .alias = "promote",
+     .uses = USES_CLUSTER | USES_CONFIRMATION,
+     .run = cmd_site_promote},
+    {.path = "site remove",
+     .summary = "Remove a standby site, or one standby master",
+     .operands = "SITE|ADDRESS",
+     .uses = USES_CLUSTER | USES_CONFIRMATION,
+     .run = cmd_site_remove},
+    {.path = "site yield",
+     .summary = "If two sites were promoted, make this one a standby of the other",
+     .uses = USES_CLUSTER | USES_CONFIRMATION,
+     .run = cmd_site_yield},
     {0},
 };
 
-const struct verb *const legacy_admin[] = {
-    &verb_token,  &verb_settings, &verb_keys, &verb_kubeconfig, &verb_address, &verb_follow,
-    &verb_switch, &verb_promote,  &verb_site, &verb_status,     NULL};
+const struct verb *const legacy_admin[] = {NULL};

@@ -9,24 +9,18 @@
  * only one master. */
 #define FIRST_LINE(err) (int)strcspn((err).text, "\n"), (err).text
 
-static int ask_one(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
+static int ask_one(struct session *s, unsigned timeout_ms, struct status_answer *out,
                    struct error *err)
 {
     const struct session_call call = {
-        .method = "GET", .path = "/logship/status", .silence_ms = timeout_ms};
-    struct session *s;
-    int rc = session_open(o, "logship-status", &s, err);
-    if (rc) return rc;
-    rc = session_request(s, &call, &out->document, err);
+        .path = "/logship/status", .silence_ms = timeout_ms, .once = true};
+    int rc = session_fetch(s, &call, &out->document, err);
     snprintf(out->server, sizeof out->server, "%s", session_server(s));
-    if (!rc && out->document.status == 404)
-        rc = error_set(err, E_UNSUPPORTED, "%s is no master of Logship", out->server);
-    else if (!rc && out->document.status != 200)
-        rc = session_refusal(s, &out->document, NULL, err);
-    else if (!rc && mp_get(mp_read_buf(&out->document.packed), "masters").type != MP_ARRAY)
+    if (out->document.status == 404)
+        return error_set(err, E_UNSUPPORTED, "%s is not a Logship master", out->server);
+    if (!rc && mp_get(mp_read_buf(&out->document.packed), "masters").type != MP_ARRAY)
         rc = error_set(err, E_INVALID, "the response of %s is not the status of a master",
                        out->server);
-    session_close(s);
     return rc;
 }
 
@@ -39,9 +33,8 @@ static bool has_leader(const struct status_answer *a)
 static bool is_distrust(const struct status_answer *a, const struct error *err)
 {
     return a->document.status == 401 ||
-           (a->server[0] && !a->document.status &&
-            (err->code == E_DENIED || strstr(err->text, "certificate") ||
-             strstr(err->text, "unknown ca")));
+           (!a->document.status && (err->code == E_DENIED || strstr(err->text, "certificate") ||
+                                    strstr(err->text, "unknown ca")));
 }
 
 struct other_masters {
@@ -53,22 +46,24 @@ struct other_masters {
     struct error distrust;
 };
 
-static void ask_others(const struct access_options *o, unsigned timeout_ms,
+static void ask_others(struct session *s, struct access_options o, unsigned timeout_ms,
                        struct other_masters *out)
 {
-    struct kubeconfig *files = kubeconfig_new();
-    struct kube_access found;
-    const char *context;
-    size_t at = 0;
-    int rc = access_find(o, files, &found, NULL);
-    while (!rc && !has_leader(&out->best) && (context = access_other_master(files, &found, &at))) {
-        struct access_options other = *o;
+    const char *first = session_server(s);
+    session_auto struct session *all = NULL;
+    struct error ignored; /* Without a kubeconfig, there are no other masters to ask. */
+    /* A master that --server names is compared with those of the kubeconfig if it must have their CA. */
+    if (o.server && !o.ca && !o.insecure && session_url(s)->secure) {
+        o.server = NULL;
+        if (!session_open(&o, "logship-status", &all, &ignored)) s = all;
+    }
+    for (size_t i = 0; i < session_master_count(s) && !has_leader(&out->best);
+         i++, session_next_master(s)) {
         struct status_answer answer = {0};
         struct error err = {0};
-        other.context = context;
-        other.server = other.cluster = NULL;
+        if (strcmp(session_server(s), first) == 0) continue;
         out->asked++;
-        if (!ask_one(&other, timeout_ms, &answer, &err) &&
+        if (!ask_one(s, timeout_ms, &answer, &err) &&
             (!out->best.document.status || has_leader(&answer))) {
             status_answer_free(&out->best);
             out->best = answer;
@@ -77,7 +72,6 @@ static void ask_others(const struct access_options *o, unsigned timeout_ms,
         if (err.code && is_distrust(&answer, &err)) out->distrust = err;
         status_answer_free(&answer);
     }
-    kubeconfig_free(files);
 }
 
 static void explain_failure(const struct status_answer *own, const struct error *err,
@@ -90,7 +84,7 @@ static void explain_failure(const struct status_answer *own, const struct error 
         advice_put_problem(message, ADVICE(ADVICE_GRANT_PERMISSION), "%s", err->text);
     else if (others->asked)
         advice_put_problem(message, ADVICE(ADVICE_START_ALL_MASTERS),
-                           "%.*s. Nor does any other of the %u masters of the kubeconfig",
+                           "%.*s. None of the %u masters in the kubeconfig responds",
                            FIRST_LINE(*err), others->asked + 1);
     else
         buf_printf(message, "%s\n", err->text);
@@ -100,24 +94,26 @@ static void explain_detour(const struct status_answer *own, const struct error *
                            const struct status_answer *other, struct buf *message)
 {
     if (err->code) {
-        advice_put_problem(message, NULL, "%.*s. So %s was asked", FIRST_LINE(*err), other->server);
+        advice_put_problem(message, NULL, "%.*s. The status below is from %s", FIRST_LINE(*err),
+                           other->server);
         return;
     }
-    advice_put_problem(message, ADVICE(ADVICE_RECONNECT_MASTER, .subject = own->server),
-                       "%s is cut off: it knows no leader, but %s does, whose answer follows",
-                       own->server, other->server);
+    advice_put_problem(
+        message, ADVICE(ADVICE_RECONNECT_MASTER, .subject = own->server),
+        "%s is cut off: it knows no leader, but %s does, and its status is shown below",
+        own->server, other->server);
 }
 
-int status_ask(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
-               struct buf *message)
+int status_ask(struct session *s, const struct access_options *o, unsigned timeout_ms,
+               struct status_answer *out, struct buf *message)
 {
     struct other_masters others = {0};
     struct error err = {0};
     *out = (struct status_answer){0};
-    int rc = ask_one(o, timeout_ms, out, &err);
+    int rc = ask_one(s, timeout_ms, out, &err);
     /* After an HTTP error, the other masters are not asked, because they would return the same error. They are asked if
      * this master knows no leader, because it cannot tell whether they are down or it is cut off. */
-    if (rc ? !out->document.status : !has_leader(out)) ask_others(o, timeout_ms, &others);
+    if (rc ? !out->document.status : !has_leader(out)) ask_others(s, *o, timeout_ms, &others);
     bool is_better =
         rc ? others.best.document.status != 0
            : has_leader(&others.best) && status_lacks_majority(mp_read_buf(&out->document.packed));

@@ -11,6 +11,6 @@ struct status_answer {
 /* Fetches the status, waiting up to `timeout_ms` for each master. On failure, `message` receives the reason. On
  * success, it receives a warning if the response came from a master other than the kubeconfig's. The message ends with
  * a line break. */
-int status_ask(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
-               struct buf *message);
+MUST_CHECK int status_ask(struct session *s, const struct access_options *o, unsigned timeout_ms,
+                          struct status_answer *out, struct buf *message);
 void status_answer_free(struct status_answer *a);

@@ -81,7 +81,7 @@ static unsigned put_problems(struct mp status, const struct time_zone *zone, str
         count++;
     }
     if (mp_str(mp_get(status, "leader")).n) return count;
-    put_problem(STR("no master leads. A majority of them has to run"), zone, out);
+    put_problem(STR("there is no leader. A majority of the masters must be running"), zone, out);
     return count + 1;
 }
 
@@ -181,7 +181,7 @@ static void put_known(struct grid *g, struct mp master, const char *field)
     grid_cell(g, GRID_PLAIN, text.n ? text : STR("<unknown>"));
 }
 
-/* In a cluster with several sites, a follower is a master of another site, so Raft's followers are called voters. */
+/* With several sites, Raft's followers are called voters, as in the table of sites. */
 static void put_master(struct grid *g, struct mp status, struct mp master)
 {
     struct str name = mp_str(mp_get(master, "name"));
@@ -300,15 +300,15 @@ static void put_elections(struct str elections, struct buf *out)
 static void put_unfinished_scrub(struct mp status, struct buf *out)
 {
     if (mp_i64(mp_path(status, "scrub.rounds"), 1)) return;
-    buf_puts(out,
-             "The master that was asked has not scrubbed all of its old data since it started.\n");
+    buf_puts(out, "The master that was asked has not scrubbed all of its old data (checked it for "
+                  "damage) since it started.\n");
 }
 
 void status_put_screen(struct mp status, bool is_detour, const struct time_zone *zone, bool colours,
                        struct buf *out)
 {
     struct mp sites = mp_get(status, "sites");
-    /* A follower has no quorum, so its own row would add little to the table of sites. */
+    /* A standby master has no quorum, so its own row would add little to the table of sites. */
     bool follows = mp_bool(mp_get(sites, "follows"), false);
     if (!follows) put_masters(status, colours, out);
     if (!follows && sites.type == MP_MAP) buf_putc(out, '\n');
@@ -316,7 +316,8 @@ void status_put_screen(struct mp status, bool is_detour, const struct time_zone 
     int64_t nodes = mp_i64(mp_path(status, "nodes.count"), 0),
             ready = mp_i64(mp_path(status, "nodes.ready"), 0);
     if (!reports_health(status))
-        buf_puts(out, "\nThe master that was asked runs an earlier release, which does not tell of "
+        buf_puts(out, "\n"
+                      "The master that was asked runs an older version, which does not report "
                       "nodes, disks and certificates.\n");
     else
         buf_printf(out, "%s%lld of %lld nodes are ready.\n", sites.type == MP_MAP ? "" : "\n",

@@ -1,11 +1,11 @@
 #include "setup/machine/api_address.h"
 
-#include "base/clock.h"
 #include "base/mem.h"
+#include "base/printable.h"
+#include "client/polling.h"
 #include "master/address/address_setting.h"
 #include "master/address/floating_ip.h"
 #include "net/tls/tls.h"
-#include "node/identity/join_call.h"
 #include "proto/node/join_token.h"
 #include "setup/machine/machine.h"
 #include "setup/machine/tokens.h"
@@ -13,14 +13,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <uv.h>
 
 enum {
     ADDRESS_CALL_MS = 5000,
     ADDRESS_POLL_MS = 100,
     ADDRESS_PATIENCE_MS = 30000,
-    /* This many connections may fail in a row, which is enough to try the address and every master. */
-    ADDRESS_FAILURES_MAX = 11,
     BALANCER_PATIENCE_MS = 5000, /* The time that health checks get to notice a new master. */
     RESTORED_PATIENCE_MS = 8000,
     RESTORED_CALL_MS = 2000,
@@ -60,22 +57,21 @@ int api_address_check(const struct address_change *change, bool probes, struct e
                      change->address, why.text);
 }
 
-static int view_read(struct session *s, struct address_view *v, struct error *err)
+int api_address_fetch(struct session *s, struct session_answer *out, struct error *err)
 {
-    const struct session_call call = {
-        .method = "GET", .path = ADDRESS_PATH, .total_ms = ADDRESS_CALL_MS};
-    int rc = managed_ask(s, &call, &v->answer, err);
-    for (unsigned failures = 1; rc && (rc == E_BUSY || !v->answer.status) &&
-                                failures < ADDRESS_FAILURES_MAX && session_has_other_masters(s);
-         failures++) {
-        rc = session_reconnect(s, err);
-        if (!rc) rc = managed_ask(s, &call, &v->answer, err);
-    }
+    int rc =
+        managed_ask(s, SESSION_CALL(.path = ADDRESS_PATH, .total_ms = ADDRESS_CALL_MS), out, err);
     if (rc == E_UNSUPPORTED)
         return error_set(err, rc,
                          "%s does not manage the API's address. That needs a cluster from 'logship "
                          "init' or 'logship init --adopt', whose masters all run this version",
                          session_server(s));
+    return rc;
+}
+
+static int view_read(struct session *s, struct address_view *v, struct error *err)
+{
+    int rc = api_address_fetch(s, &v->answer, err);
     v->root = mp_read_buf(&v->answer.packed);
     return rc ? rc : address_setting_read(mp_get(v->root, "setting"), &v->setting, err);
 }
@@ -84,17 +80,24 @@ static int view_read(struct session *s, struct address_view *v, struct error *er
  * whose certificate is not verified: the masters' certificates do not have the new name yet. */
 static int balancer_check(struct session *s, const char *address, struct error *err)
 {
-    struct session_answer session_answer_auto own = {0};
-    buf_auto struct buf answer = BUF_INIT;
+    struct session_answer session_answer_auto own = {0}, answer = {0};
     struct tls_config *any = NULL;
-    int rc = managed_ask(s, &(struct session_call){.method = "GET", .path = JOIN_PATH}, &own, err);
+    struct session *balancer = NULL;
+    const struct session_call probe = {
+        .path = JOIN_PATH, .total_ms = ADDRESS_CALL_MS, .is_text = true, .once = true};
+    int rc = managed_ask(s, SESSION_CALL(.path = JOIN_PATH), &own, err);
     if (!rc) rc = tls_config_from_texts(&any, &(struct tls_client_texts){.insecure = true}, err);
-    if (!rc)
-        rc = join_call(address, any, JOIN_PATH, (struct str){0}, ADDRESS_CALL_MS, &answer, err);
+    if (!rc) rc = session_open_at(address, any, "logship-address", &balancer, err);
+    if (!rc) rc = session_request(balancer, &probe, &answer, err);
+    session_close(balancer);
     tls_config_free(any);
-    if (rc == E_CLOSED) return rc;
-    if (!rc && str_eq(mp_str(mp_get(mp_read_buf(&answer), "authority")),
-                      mp_str(mp_get(mp_read_buf(&own.packed), "authority"))))
+    if (rc) {
+        err->text[strcspn(err->text, "\n")] =
+            '\0'; /* The further lines advise choosing another master. */
+        return rc;
+    }
+    if (str_eq(mp_str(mp_get(mp_read_buf(&answer.packed), "authority")),
+               mp_str(mp_get(mp_read_buf(&own.packed), "authority"))))
         return 0;
     return error_set(err, E_INVALID, "%s does not lead to the masters of this cluster", address);
 }
@@ -108,10 +111,9 @@ static int setting_store(struct session *s, const struct address_view *v,
     mem_auto char *path =
         mem_printf(ADDRESS_PATH "?revision=%" PRId64, mp_i64(mp_get(v->root, "revision"), 0));
     address_setting_put_json(wanted, &json);
-    const struct session_call call = {
-        .method = "PUT", .path = path, .content_type = "application/json", .body = buf_str(&json)};
+    const struct session_call call = {.method = "PUT", .path = path, .body = buf_str(&json)};
     int rc = managed_ask(s, &call, &a, err);
-    return rc && !a.status ? E_BUSY : rc;
+    return rc == E_UNKNOWN ? E_BUSY : rc;
 }
 
 static int change_store(struct session *s, const struct address_change *c, struct address_view *v,
@@ -136,17 +138,16 @@ static int change_store(struct session *s, const struct address_change *c, struc
 
 static int change_await(struct session *s, struct address_view *v, struct error *err)
 {
-    for (uint64_t end_ms = clock_now_ms() + ADDRESS_PATIENCE_MS;; uv_sleep(ADDRESS_POLL_MS)) {
+    struct str pending = {0};
+    for (struct polling p = polling_start(ADDRESS_PATIENCE_MS, ADDRESS_POLL_MS);
+         polling_next(&p);) {
         int rc = view_read(s, v, err);
         if (rc) return error_wrap(err, rc, "the change is stored, but its effect is unknown");
-        struct str pending = mp_str(mp_at(mp_get(v->root, "pending"), 0));
+        pending = mp_str(mp_at(mp_get(v->root, "pending"), 0));
         if (!pending.n && (!v->setting.floating || mp_str(mp_get(v->root, "holder")).n)) return 0;
-        if (clock_now_ms() < end_ms) continue;
-        return error_set(err, E_TIMEOUT,
-                         "the change is stored, but %.*s. 'logship status' says why",
-                         STR_ARGS(pending.n ? STR("not all masters have applied it")
-                                            : STR("no master holds the address")));
     }
+    return error_set(err, E_TIMEOUT, "the change is stored, but %s. 'logship status' says why",
+                     pending.n ? "not all masters have applied it" : "no master holds the address");
 }
 
 static void view_print_address(const struct address_view *v, const char *indent)
@@ -184,12 +185,11 @@ int api_address_change(struct session *s, const struct address_change *change, s
 static void balancer_await(struct session *s, const char *address)
 {
     struct error why = {0};
-    for (uint64_t end_ms = clock_now_ms() + BALANCER_PATIENCE_MS; clock_now_ms() < end_ms;
-         uv_sleep(ADDRESS_POLL_MS))
+    for (struct polling p = polling_start(BALANCER_PATIENCE_MS, ADDRESS_POLL_MS); polling_next(&p);)
         if (!balancer_check(s, address, &why)) return;
     print_line(stderr,
                "warning: %s. kubectl and the commands below need that load balancer; 'logship "
-               "address unset' does without it",
+               "address unset' stops using it",
                why.text);
 }
 
@@ -208,7 +208,7 @@ int api_address_init(struct session *s, const struct address_change *change, str
 static bool address_leads_to(const struct access_options *access, const char *master)
 {
     const struct session_call call = {
-        .method = "GET", .path = "/logship/status", .total_ms = RESTORED_CALL_MS};
+        .path = "/logship/status", .total_ms = RESTORED_CALL_MS, .once = true};
     struct session_answer session_answer_auto a = {0};
     struct session *s = NULL;
     struct error ignored;
@@ -227,16 +227,19 @@ int api_address_restored(struct session *s, const char *kubeconfig, const char *
     mem_auto char *server = mem_printf("https://%s", v.setting.address),
                   *master = mem_printf("m%s", id);
     const struct access_options access = {.kubeconfig = kubeconfig, .server = server};
-    const char *option = v.setting.floating ? "" : "--load-balancer ";
     bool is_settled = rc || !v.setting.address[0];
-    for (uint64_t end_ms = clock_now_ms() + RESTORED_PATIENCE_MS;
-         !is_settled && clock_now_ms() < end_ms; uv_sleep(ADDRESS_POLL_MS))
+    for (struct polling p = polling_start(RESTORED_PATIENCE_MS, ADDRESS_POLL_MS);
+         !is_settled && polling_next(&p);)
         is_settled = address_leads_to(&access, master);
     if (!is_settled) {
+        mem_auto char *command =
+            printable_command(v.setting.floating ? "logship address set %s"
+                                                 : "logship address set --load-balancer %s",
+                              v.setting.address);
         printf(
             "  %s does not lead to this master, so the cluster stops using it. To use it again:\n"
-            "    logship address set %s%s\n",
-            server, option, v.setting.address);
+            "    %s\n",
+            server, command);
         rc = change_store(s, &(struct address_change){.unsets = true}, &v, err);
         if (!rc) rc = change_await(s, &v, err);
     }

@@ -16,6 +16,8 @@ struct address_change {
 
 /* Validates a change without a cluster. If `probes` is set, this machine must be able to hold a floating address. */
 int api_address_check(const struct address_change *change, bool probes, struct error *err);
+/* Fetches the setting, and which master holds a floating address. */
+MUST_CHECK int api_address_fetch(struct session *s, struct session_answer *out, struct error *err);
 /* Makes the change, waits until all running masters have applied it, and prints the setting. A zeroed change only
  * prints it. The session may move to another master, because the change can take its address away. */
 MUST_CHECK int api_address_change(struct session *s, const struct address_change *change,

@@ -1,15 +1,14 @@
 #include "setup/settings/settings_apply.h"
 
-#include "base/clock.h"
+#include "client/polling.h"
 #include "setup/settings/settings_call.h"
 #include "setup/settings/settings_text.h"
 #include "terminal/confirm.h"
 #include "terminal/print.h"
 
 #include <unistd.h>
-#include <uv.h>
 
-enum { ATTEMPTS_MAX = 20, POLL_MS = 100, MASTERS_PATIENCE_S = 60 };
+enum { ATTEMPTS_MAX = 20, POLL_MS = 100, MASTERS_PATIENCE_MS = 60 * 1000 };
 
 struct application {
     struct session *session;
@@ -142,13 +141,13 @@ static void list_masters(const struct application *a, struct buf *behind, struct
 static int await_masters(struct application *a, struct error *err)
 {
     buf_auto struct buf behind = BUF_INIT, failed = BUF_INIT;
-    for (uint64_t end_ms = clock_now_ms() + MASTERS_PATIENCE_S * 1000ull;; uv_sleep(POLL_MS)) {
+    for (struct polling p = polling_start(MASTERS_PATIENCE_MS, POLL_MS); polling_next(&p);) {
         int rc = settings_call_get(a->session, &a->state, err);
         if (rc)
             return error_wrap(err, rc,
                               "the settings are stored, but their effect could not be checked");
         list_masters(a, &behind, &failed);
-        if (!behind.len || clock_now_ms() > end_ms) break;
+        if (!behind.len) break;
     }
     if (a->consent != SETTINGS_NEW_CLUSTER) print_notes(&a->state);
     if (behind.len || failed.len)
@@ -169,7 +168,7 @@ static int carry_out(struct application *a, struct error *err)
     if (rc) return rc;
     if (legacy && strcmp(legacy, a->old_legacy) == 0) a->old_legacy = NULL;
     for (unsigned n = 1; (rc = attempt(a, err)) == E_CONFLICT && n < ATTEMPTS_MAX; n++)
-        uv_sleep(POLL_MS);
+        polling_pause(POLL_MS);
     if (rc) return rc;
     if (a->consent == SETTINGS_DRY_RUN) {
         print_dry_run(a);

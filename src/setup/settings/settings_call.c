@@ -1,47 +1,29 @@
 #include "setup/settings/settings_call.h"
 
-#include "base/clock.h"
 #include "base/mem.h"
 #include "base/printable.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/record/record.h"
 
-#include <uv.h>
-
 #define SETTINGS_PATH "/logship/settings"
 #define LEGACY_PATH   "/api/v1/namespaces/" LEGACY_BEHAVIOR_NAMESPACE
 
-enum { CALL_MS = 20 * 1000, PATIENCE_MS = 30 * 1000, RETRY_MS = 200, MASTERS_TRIED = 9 };
+enum { CALL_MS = 20 * 1000 };
 
 /* Every request of this file is safe to repeat. */
 static int send_call(struct session *s, struct session_call call, struct session_answer *out,
                      struct error *err)
 {
-    uint64_t end_ms = clock_now_ms() + PATIENCE_MS;
-    unsigned failures = 0;
-    int rc;
     call.total_ms = CALL_MS;
-    while (((rc = session_request(s, &call, out, err)) || out->status == 503) &&
-           clock_now_ms() < end_ms) {
-        bool has_others = session_has_other_masters(s);
-        failures = rc ? failures + 1 : 0;
-        if (rc && (!has_others || failures == MASTERS_TRIED)) break;
-        if (has_others) session_reconnect(s, NULL);
-        if (!rc) uv_sleep(RETRY_MS);
-    }
-    if (rc) return rc;
-    if (out->status == 200 && mp_read_buf(&out->packed).type == MP_MAP) return 0;
-    if (session_lacks_path(out))
-        return error_set(err, E_UNSUPPORTED,
-                         "%s runs a version without cluster settings; upgrade it",
-                         session_server(s));
-    rc = session_refusal(s, out, NULL, err);
+    call.is_idempotent = true;
+    call.feature = "cluster settings";
+    int rc = session_fetch(s, &call, out, err);
     return out->status == 409 ? E_CONFLICT : rc;
 }
 
 int settings_call_get(struct session *s, struct session_answer *out, struct error *err)
 {
-    return send_call(s, (struct session_call){.method = "GET", .path = SETTINGS_PATH}, out, err);
+    return send_call(s, (struct session_call){.path = SETTINGS_PATH}, out, err);
 }
 
 int settings_call_put(struct session *s, int64_t revision, const char *flags, struct str json,
@@ -50,15 +32,14 @@ int settings_call_put(struct session *s, int64_t revision, const char *flags, st
     mem_auto char *path =
         revision < 0 ? mem_printf(SETTINGS_PATH "?%s", flags)
                      : mem_printf(SETTINGS_PATH "?%s&revision=%lld", flags, (long long)revision);
-    const struct session_call call = {
-        .method = "PUT", .path = path, .content_type = "application/json", .body = json};
+    const struct session_call call = {.method = "PUT", .path = path, .body = json};
     return send_call(s, call, out, err);
 }
 
 int settings_call_get_legacy(struct session *s, const char **mode, struct error *err)
 {
     session_answer_auto struct session_answer a = {0};
-    int rc = send_call(s, (struct session_call){.method = "GET", .path = LEGACY_PATH}, &a, err);
+    int rc = send_call(s, (struct session_call){.path = LEGACY_PATH}, &a, err);
     if (rc) return rc;
     struct mp label =
         mp_get(mp_path(mp_read_buf(&a.packed), "metadata.labels"), LEGACY_BEHAVIOR_LABEL);
@@ -84,7 +65,7 @@ int settings_call_set_legacy(struct session *s, const char *mode, struct error *
 void settings_call_note_legacy(const struct access_options *access)
 {
     enum { NOTE_MS = 5000 };
-    const struct session_call call = {.method = "GET", .path = LEGACY_PATH, .total_ms = NOTE_MS};
+    const struct session_call call = {.path = LEGACY_PATH, .total_ms = NOTE_MS, .once = true};
     session_answer_auto struct session_answer a = {0};
     struct session *s = NULL;
     struct error err = {0};
@@ -95,11 +76,9 @@ void settings_call_note_legacy(const struct access_options *access)
     if (rc || (a.status != 200 && a.status != 404)) return;
     struct mp labels = mp_path(mp_read_buf(&a.packed), "metadata.labels");
     if (mp_get(labels, LEGACY_BEHAVIOR_LABEL).type != MP_END) return;
-    buf_auto struct buf kubeconfig = BUF_INIT;
-    printable_put_argument(str_of(access->kubeconfig), &kubeconfig);
-    printf("Legacy behavior is on by default. To match today's Kubernetes:  kubectl --kubeconfig "
-           "%s label "
-           "namespace " LEGACY_BEHAVIOR_NAMESPACE " " LEGACY_BEHAVIOR_LABEL
-           "=" LEGACY_BEHAVIOR_DISABLED "\n",
-           kubeconfig.data);
+    mem_auto char *command =
+        printable_command("kubectl --kubeconfig %s label namespace " LEGACY_BEHAVIOR_NAMESPACE
+                          " " LEGACY_BEHAVIOR_LABEL "=" LEGACY_BEHAVIOR_DISABLED,
+                          access->kubeconfig);
+    printf("Legacy behavior is on by default. To match today's Kubernetes:  %s\n", command);
 }

@@ -16,7 +16,9 @@ static const char *find_replaced_site(const struct site_view *v)
 static int ask_for_view(const struct access_options *access, struct session_answer *a,
                         struct site_view *out, struct error *err)
 {
-    int rc = sites_describe_at(access, (struct str){0}, a, err);
+    session_auto struct session *s = NULL;
+    int rc = session_open(access, SITES_AGENT, &s, err);
+    if (!rc) rc = sites_fetch(s, a, err);
     if (rc == E_NOTFOUND)
         return E_INVALID; /* To the caller, that code means that nothing was lost. */
     return rc ? rc : site_view_read(mp_get(mp_read_buf(&a->packed), "view"), out, err);

@@ -1,11 +1,9 @@
 #include "setup/sites/site_access.h"
 
-#include "base/clock.h"
 #include "base/mem.h"
+#include "client/polling.h"
 #include "net/http_client/http_client.h"
 #include "setup/machine/tokens.h"
-
-#include <uv.h>
 
 #define SITES_PATH "/logship/sites"
 
@@ -14,42 +12,36 @@ enum {
     CHANGE_MS = 20 * 1000,
     LEADER_PATIENCE_MS = 8000,
     RETRY_MS = 100,
-    MASTERS_TRIED = 9,
 };
 
-static int open_at(const struct access_options *access, struct str api, struct session **out,
-                   struct error *err)
+static int describe_with(struct session *s, bool once, struct session_answer *out,
+                         struct error *err)
 {
-    struct access_options at = *access;
-    mem_auto char *server = mem_printf("https://%.*s", STR_ARGS(api));
-    if (api.n) at.server = istr_of(server);
-    return session_open(&at, "logship-site", out, err);
+    /* The warning about a follower's lag is not printed, because the lag is part of the description. */
+    buf_auto struct buf warnings = BUF_INIT;
+    const struct session_call call = {.path = SITES_PATH,
+                                      .total_ms = DESCRIBE_MS,
+                                      .warnings = &warnings,
+                                      .once = once,
+                                      .feature = "sites"};
+    int rc = session_fetch(s, &call, out, err);
+    if (rc || mp_get(mp_read_buf(&out->packed), "masters").count) return rc;
+    return error_set(err, E_NOTFOUND,
+                     "this cluster has only one site. 'logship token create --follower' prints the "
+                     "command that starts another");
+}
+
+int sites_fetch(struct session *s, struct session_answer *out, struct error *err)
+{
+    return describe_with(s, false, out, err);
 }
 
 int sites_describe_at(const struct access_options *access, struct str api,
                       struct session_answer *out, struct error *err)
 {
-    /* The warning about a follower's lag is not printed, because the lag is part of the description. */
-    buf_auto struct buf warnings = BUF_INIT;
-    const struct session_call call = {
-        .method = "GET", .path = SITES_PATH, .total_ms = DESCRIBE_MS, .warnings = &warnings};
-    struct session *s;
-    int rc = open_at(access, api, &s, err);
-    if (rc) return rc;
-    for (unsigned tries = 1;; tries++) {
-        session_answer_free(out);
-        rc = session_request(s, &call, out, err);
-        if (!rc || tries == MASTERS_TRIED || !session_has_other_masters(s)) break;
-        session_reconnect(s, NULL);
-    }
-    if (!rc && session_lacks_path(out))
-        rc = error_set(err, E_UNSUPPORTED, "%s runs a version without sites", session_server(s));
-    if (!rc && out->status != 200) rc = session_refusal(s, out, NULL, err);
-    session_close(s);
-    if (rc || mp_get(mp_read_buf(&out->packed), "masters").count) return rc;
-    return error_set(err, E_NOTFOUND,
-                     "this cluster has only one site. 'logship token create --follower' prints the "
-                     "command that starts another");
+    session_auto struct session *s = NULL;
+    int rc = managed_open(access, api, SITES_AGENT, &s, err);
+    return rc ? rc : describe_with(s, true, out, err);
 }
 
 int sites_change_at(const struct access_options *access, struct str api, const char *query,
@@ -58,21 +50,19 @@ int sites_change_at(const struct access_options *access, struct str api, const c
     mem_auto char *path = mem_printf(SITES_PATH "?%s", query);
     buf_auto struct buf warnings = BUF_INIT;
     const struct session_call call = {
-        .method = "POST", .path = path, .total_ms = CHANGE_MS, .warnings = &warnings};
-    struct session *s;
-    int rc = open_at(access, api, &s, err);
+        .method = "POST", .path = path, .total_ms = CHANGE_MS, .warnings = &warnings, .once = true};
+    session_auto struct session *s = NULL;
+    int rc = managed_open(access, api, SITES_AGENT, &s, err);
     if (rc) return rc;
-    session_answer_free(out);
     rc = managed_ask(s, &call, out, err);
-    session_close(s);
     return rc && (!out->status || out->status == 503) ? E_UNKNOWN : rc;
 }
 
-static int change_once(const struct access_options *access, const char *query,
+static int change_once(struct session *s, const struct access_options *access, const char *query,
                        struct session_answer *out, struct error *err)
 {
     session_answer_auto struct session_answer a = {0};
-    int rc = sites_describe_at(access, (struct str){0}, &a, err);
+    int rc = sites_fetch(s, &a, err);
     if (rc) return rc;
     struct mp sites = mp_read_buf(&a.packed), leader = sites_find_master(sites, "role", "leader");
     if (leader.type != MP_END)
@@ -84,17 +74,17 @@ static int change_once(const struct access_options *access, const char *query,
         STR_ARGS(mp_str(mp_get(sites, "leading"))));
 }
 
-int sites_change_on_leader(const struct access_options *access, const char *verb,
-                           const char *subject, bool dry_run, struct session_answer *out,
-                           struct error *err)
+int sites_change_on_leader(struct session *s, const struct access_options *access,
+                           const char *action, const char *subject, bool dry_run,
+                           struct session_answer *out, struct error *err)
 {
     buf_auto struct buf query = BUF_INIT;
-    uint64_t end_ms = clock_now_ms() + LEADER_PATIENCE_MS;
-    buf_printf(&query, "%s%s=", dry_run ? "dryRun=All&" : "", verb);
+    buf_printf(&query, "%s%s=", dry_run ? "dryRun=All&" : "", action);
     http_put_escaped(str_of(subject), "", &query);
-    int rc;
-    while ((rc = change_once(access, query.data, out, err)) == E_BUSY && clock_now_ms() < end_ms)
-        uv_sleep(RETRY_MS);
+    int rc = E_BUSY;
+    for (struct polling p = polling_start(LEADER_PATIENCE_MS, RETRY_MS);
+         rc == E_BUSY && polling_next(&p);)
+        rc = change_once(s, access, query.data, out, err);
     return rc;
 }
 

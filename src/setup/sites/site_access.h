@@ -4,8 +4,11 @@
 
 #include "client/session.h"
 
-/* Asks the master with this API address, or any master in the kubeconfig if `api` is empty, for its description of the
- * sites. Returns E_NOTFOUND if the cluster has only one site. */
+#define SITES_AGENT "logship-site"
+
+/* Fetches any master's description of the sites. Returns E_NOTFOUND if the cluster has only one site. */
+MUST_CHECK int sites_fetch(struct session *s, struct session_answer *out, struct error *err);
+/* Works like sites_fetch, but asks only the master with this API address. */
 MUST_CHECK int sites_describe_at(const struct access_options *access, struct str api,
                                  struct session_answer *out, struct error *err);
 /* Makes a change, such as "switch=west", on the master with this API address. Returns E_BUSY if it is worth retrying,
@@ -13,9 +16,9 @@ MUST_CHECK int sites_describe_at(const struct access_options *access, struct str
 MUST_CHECK int sites_change_at(const struct access_options *access, struct str api,
                                const char *query, struct session_answer *out, struct error *err);
 /* Makes a change on the leader, and retries for some seconds while there is none or it is busy. */
-MUST_CHECK int sites_change_on_leader(const struct access_options *access, const char *verb,
-                                      const char *subject, bool dry_run, struct session_answer *out,
-                                      struct error *err);
+MUST_CHECK int sites_change_on_leader(struct session *s, const struct access_options *access,
+                                      const char *action, const char *subject, bool dry_run,
+                                      struct session_answer *out, struct error *err);
 
 /* Returns the first master in a description whose `field` is true or, unless `value` is NULL, has this value. Its type
  * is MP_END if there is none. */

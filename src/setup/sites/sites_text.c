@@ -6,13 +6,18 @@
 #include "terminal/grid.h"
 #include "terminal/local_time.h"
 
+static bool is_standby(struct mp master)
+{
+    return mp_is(mp_get(master, "role"), "follower");
+}
+
 static void put_lag(struct grid *g, struct mp master)
 {
     enum { EXACT_S = 60, HIGH_S = 10 };
     struct mp lag = mp_get(master, "lagSeconds");
     double seconds = lag.type == MP_DOUBLE ? lag.d : (double)mp_i64(lag, -1);
     buf_auto struct buf text = BUF_INIT;
-    if (!mp_is(mp_get(master, "role"), "follower"))
+    if (!is_standby(master))
         buf_puts(&text, "<none>");
     else if (seconds < 0)
         buf_puts(&text, "<unknown>");
@@ -39,7 +44,7 @@ static void put_site_master(struct grid *g, struct mp master)
               str_of(is_ready  ? "Ready"
                      : answers ? "NotReady"
                                : "Down"));
-    grid_cell(g, GRID_PLAIN, mp_str(mp_get(master, "role")));
+    grid_cell(g, GRID_PLAIN, is_standby(master) ? STR("standby") : mp_str(mp_get(master, "role")));
     if (revision)
         grid_printf(g, GRID_PLAIN, "%lld", (long long)revision);
     else

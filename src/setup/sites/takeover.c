@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/printable.h"
+#include "client/polling.h"
 #include "proto/node/join_token.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/scalar/timefmt.h"
@@ -10,15 +12,13 @@
 #include "terminal/local_time.h"
 #include "terminal/print.h"
 
-#include <uv.h>
-
 enum {
     LOOK_MS = 50,
     /* The new voters first load their state, which takes a while in a large cluster. */
     LEADER_PATIENCE_MS = 3 * 60 * 1000,
     UNCERTAIN_PATIENCE_MS = 20 * 1000,
     VOTERS_PATIENCE_MS = 10 * 1000,
-    FOLLOWERS_PATIENCE_MS = 15 * 1000,
+    STANDBY_PATIENCE_MS = 15 * 1000,
     PROMOTION_PATIENCE_MS = 8000,
     CHECK_PATIENCE_MS = 20 * 1000,
     CHECK_MS = 200,
@@ -60,7 +60,7 @@ static bool knows_new_leader(const struct access_options *access, struct mp befo
 static bool await_leader(const struct access_options *access, struct mp before, struct str site,
                          unsigned patience_ms, struct session_answer *out)
 {
-    for (uint64_t end_ms = clock_now_ms() + patience_ms; clock_now_ms() < end_ms; uv_sleep(LOOK_MS))
+    for (struct polling p = polling_start(patience_ms, LOOK_MS); polling_next(&p);)
         for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);)
             if (was_up_at(it.value, site) && knows_new_leader(access, before, it.value, out))
                 return true;
@@ -71,11 +71,10 @@ static bool await_leader(const struct access_options *access, struct mp before, 
 static void await_new_voters(const struct access_options *access, struct mp before, struct str site)
 {
     session_answer_auto struct session_answer a = {0};
-    uint64_t end_ms = clock_now_ms() + VOTERS_PATIENCE_MS;
+    struct polling p = polling_start(VOTERS_PATIENCE_MS, LOOK_MS);
     for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);)
-        while (was_up_at(it.value, site) && !knows_new_leader(access, before, it.value, &a) &&
-               clock_now_ms() < end_ms)
-            uv_sleep(LOOK_MS);
+        while (was_up_at(it.value, site) && !knows_new_leader(access, before, it.value, &a))
+            if (!polling_next(&p)) return;
 }
 
 /* Returns an error that says why the site has no leader. */
@@ -136,14 +135,15 @@ static int choose_site(struct mp sites, struct str *out, struct error *err)
         struct str site = text_at(it.value, "site");
         if (str_eq(site, leading) || str_eq(site, *out)) continue;
         if (out->n)
-            return error_set(err, E_INVALID,
-                             "several sites follow, such as %.*s and %.*s: choose one with --to",
-                             STR_ARGS(*out), STR_ARGS(site));
+            return error_set(
+                err, E_INVALID,
+                "there are several standby sites, such as %.*s and %.*s: choose one with --to",
+                STR_ARGS(*out), STR_ARGS(site));
         *out = site;
     }
     return out->n ? 0
                   : error_set(err, E_NOTFOUND,
-                              "no site follows this one. 'logship token create --follower' prints "
+                              "there is no standby site. 'logship token create --follower' prints "
                               "the command that starts one");
 }
 
@@ -153,40 +153,38 @@ static void await_old_site(const struct access_options *access, struct mp after,
     session_answer_auto struct session_answer a = {0};
     struct str leader = site_master_api(sites_find_master(after, "role", "leader"));
     struct error ignored;
-    for (uint64_t end_ms = clock_now_ms() + FOLLOWERS_PATIENCE_MS; clock_now_ms() < end_ms;
-         uv_sleep(LOOK_MS)) {
+    for (struct polling p = polling_start(STANDBY_PATIENCE_MS, LOOK_MS); polling_next(&p);) {
         if (sites_describe_at(access, leader, &a, &ignored) ||
             !sites_majority_is_back(mp_read_buf(&a.packed), old))
             continue;
-        print_line(stdout, "Site %.*s follows it. 'logship switch --to %.*s' goes back.",
-                   STR_ARGS(old), STR_ARGS(old));
+        mem_auto char *back = printable_command("logship site switch --to %.*s", STR_ARGS(old));
+        print_line(stdout, "Site %.*s follows it. '%s' goes back.", STR_ARGS(old), back);
         return;
     }
     print_line(stdout, "Site %.*s does not follow it yet: see 'logship status'.", STR_ARGS(old));
 }
 
 /* The leader decides from past reports, so the check is repeated until those are newer than this command. */
-static int check_switch(const struct access_options *access, struct str site, struct error *err)
+static int check_switch(struct session *s, const struct access_options *access, struct str site,
+                        struct error *err)
 {
     session_answer_auto struct session_answer a = {0};
-    for (uint64_t began_ms = clock_now_ms();; uv_sleep(CHECK_MS)) {
-        long long waited_ms = (long long)(clock_now_ms() - began_ms);
-        int rc = sites_change_on_leader(access, "switch", istr_get(site), true, &a, err);
+    for (struct polling p = polling_start(CHECK_PATIENCE_MS, CHECK_MS); polling_next(&p);) {
+        long long waited_ms = (long long)polling_elapsed_ms(&p);
+        int rc = sites_change_on_leader(s, access, "switch", istr_get(site), true, &a, err);
         if (rc || number_of(mp_read_buf(&a.packed), "checkedMsAgo") <= waited_ms) return rc;
-        if (waited_ms > CHECK_PATIENCE_MS)
-            return error_set(
-                err, E_TIMEOUT,
-                "site %.*s has not finished checking its ports, so nothing was changed",
-                STR_ARGS(site));
     }
+    return error_set(err, E_TIMEOUT,
+                     "site %.*s has not finished checking its ports, so nothing was changed",
+                     STR_ARGS(site));
 }
 
-int takeover_switch(const struct access_options *access, const char *named, bool dry_run,
-                    struct error *err)
+int takeover_switch(struct session *s, const struct access_options *access, const char *named,
+                    bool dry_run, struct error *err)
 {
     session_answer_auto struct session_answer first = {0}, answer = {0}, last = {0};
     struct str site = str_of(named);
-    int rc = sites_describe_at(access, (struct str){0}, &first, err);
+    int rc = sites_fetch(s, &first, err);
     struct mp before = mp_read_buf(&first.packed);
     if (!rc && !named) rc = choose_site(before, &site, err);
     if (rc) return rc;
@@ -195,11 +193,11 @@ int takeover_switch(const struct access_options *access, const char *named, bool
         print_line(stdout, "Site %.*s leads already.", STR_ARGS(site));
         return 0;
     }
-    rc = check_switch(access, site, err);
+    rc = check_switch(s, access, site, err);
     if (!rc && dry_run) print_line(stdout, "Site %.*s could take over.", STR_ARGS(site));
     if (rc || dry_run) return rc;
     uint64_t began_ms = clock_now_ms();
-    rc = sites_change_on_leader(access, "switch", istr_get(site), false, &answer, err);
+    rc = sites_change_on_leader(s, access, "switch", istr_get(site), false, &answer, err);
     if (rc && rc != E_UNKNOWN) return rc;
     if (rc && !await_leader(access, before, site, UNCERTAIN_PATIENCE_MS, &last))
         return error_wrap(err, rc, "'logship site list' shows whether the switch has begun");
@@ -223,12 +221,11 @@ int takeover_switch(const struct access_options *access, const char *named, bool
 static int promote_when_possible(const struct access_options *access, struct str api, bool dry_run,
                                  struct session_answer *out, struct error *err)
 {
-    uint64_t end_ms = clock_now_ms() + PROMOTION_PATIENCE_MS;
     const char *query = dry_run ? "promote=true&dryRun=All" : "promote=true";
-    int rc;
-    while ((rc = sites_change_at(access, api, query, out, err)) == E_BUSY &&
-           clock_now_ms() < end_ms)
-        uv_sleep(2 * LOOK_MS);
+    int rc = E_BUSY;
+    for (struct polling p = polling_start(PROMOTION_PATIENCE_MS, 2 * LOOK_MS);
+         rc == E_BUSY && polling_next(&p);)
+        rc = sites_change_at(access, api, query, out, err);
     return rc;
 }
 
@@ -273,15 +270,15 @@ static void print_next_steps(struct str old, long long revision)
            "    kubectl taint node NAME node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n"
            "- When the masters of site %.*s return, they follow this site. Then:\n"
            "    logship log --lost    lists what was lost\n"
-           "    logship switch        goes back\n",
+           "    logship site switch   goes back\n",
            revision, STR_ARGS(old), STR_ARGS(old));
 }
 
-int takeover_promote(const struct access_options *access, enum takeover_consent consent,
-                     struct error *err)
+int takeover_promote(struct session *s, const struct access_options *access,
+                     enum takeover_consent consent, struct error *err)
 {
     session_answer_auto struct session_answer first = {0}, plan = {0}, last = {0};
-    int rc = sites_describe_at(access, (struct str){0}, &first, err);
+    int rc = sites_fetch(s, &first, err);
     if (rc) return rc;
     struct str api = istr_str(
         istr_get(site_master_api(sites_find_master(mp_read_buf(&first.packed), "self", NULL))));
@@ -357,11 +354,11 @@ static int yield_masters(const struct access_options *access, struct str side, s
                : 0;
 }
 
-int takeover_yield(const struct access_options *access, enum takeover_consent consent,
-                   struct error *err)
+int takeover_yield(struct session *s, const struct access_options *access,
+                   enum takeover_consent consent, struct error *err)
 {
     session_answer_auto struct session_answer first = {0}, plan = {0};
-    int rc = sites_describe_at(access, (struct str){0}, &first, err);
+    int rc = sites_fetch(s, &first, err);
     struct mp sites = mp_read_buf(&first.packed);
     struct str own = text_at(sites, "leading");
     if (!rc)
@@ -383,8 +380,8 @@ int takeover_yield(const struct access_options *access, enum takeover_consent co
         return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
     rc = yield_masters(access, buf_str(&side), buf_str(&silent), err);
     if (!rc)
-        puts("'logship log --lost' lists the lost changes. Nodes that obeyed this site stay "
-             "NotReady\n"
+        puts("'logship log --lost' lists the lost changes. Nodes that were connected to this site "
+             "stay NotReady\n"
              "until you run the command that 'logship status' shows for each.");
     return rc;
 }

@@ -1,14 +1,13 @@
 #include "setup/users/new_user.h"
 
-#include "base/clock.h"
 #include "base/mem.h"
+#include "base/printable.h"
+#include "client/polling.h"
 #include "net/http_client/http_client.h"
 #include "net/tls/csr.h"
 #include "proto/codec/base64.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
-
-#include <poll.h>
 
 #define SIGNING_REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 #define RBAC_GROUP       "rbac.authorization.k8s.io"
@@ -20,15 +19,15 @@ static int send_record(struct session *s, const char *method, const char *path,
                        struct record_field body, struct session_answer *out, struct error *err)
 {
     buf_auto struct buf json = BUF_INIT;
-    const char *type =
-        strcmp(method, "PATCH") == 0 ? "application/apply-patch+yaml" : "application/json";
-    if (body.type != RECORD_ABSENT) record_write_json(&json, body);
+    bool is_apply = strcmp(method, "PATCH") == 0;
+    record_write_json(&json, body);
     const struct session_call call = {.method = method,
                                       .path = path,
-                                      .content_type = json.len ? type : NULL,
-                                      .body = buf_str(&json)};
-    int rc = session_request(s, &call, out, err);
-    return rc || out->status / 100 == 2 ? rc : session_refusal(s, out, NULL, err);
+                                      .content_type =
+                                          is_apply ? "application/apply-patch+yaml" : NULL,
+                                      .body = buf_str(&json),
+                                      .is_idempotent = is_apply};
+    return session_fetch(s, &call, out, err);
 }
 
 /* --- certificates --- */
@@ -66,10 +65,9 @@ static int request_approve(struct session *s, const char *path, struct mp create
 static int request_await(struct session *s, const char *path, struct buf *certificate,
                          struct error *err)
 {
-    for (uint64_t until_ms = clock_now_ms() + SIGNING_WAIT_MS; clock_now_ms() < until_ms;
-         poll(NULL, 0, SIGNING_POLL_MS)) {
+    for (struct polling p = polling_start(SIGNING_WAIT_MS, SIGNING_POLL_MS); polling_next(&p);) {
         session_answer_auto struct session_answer a = {0};
-        int rc = send_record(s, "GET", path, FIELD_NONE, &a, err);
+        int rc = session_fetch(s, SESSION_CALL(.path = path), &a, err);
         if (rc) return rc;
         struct mp status = mp_get(mp_read_buf(&a.packed), "status");
         struct mp failed = condition_find(mp_get(status, "conditions"), STR("Failed"));
@@ -112,10 +110,9 @@ static int check_exists(struct session *s, const char *collection, const char *n
     buf_auto struct buf path = BUF_INIT;
     buf_printf(&path, "%s/", collection);
     http_put_escaped(str_of(name), "", &path);
-    int rc =
-        session_request(s, &(struct session_call){.method = "GET", .path = path.data}, &a, err);
-    /* The right to bind a role does not imply the right to read it, so only a 404 counts. */
-    if (rc || a.status != 404) return rc;
+    int rc = session_fetch(s, SESSION_CALL(.path = path.data), &a, err);
+    /* A user who may bind a role need not be allowed to read it. */
+    if (a.status != 404) return a.status == 403 ? 0 : rc;
     return error_set(err, E_NOTFOUND, "there is no '%s' among the %s; 'kubectl get %s' lists them",
                      name, strrchr(collection, '/') + 1, strrchr(collection, '/') + 1);
 }
@@ -137,13 +134,14 @@ static void put_binding_name(const char *user, const char *role, struct buf *out
 }
 
 int new_user_bind(struct session *s, const char *user, const char *role, const char *ns,
-                  struct buf *binding, struct error *err)
+                  struct buf *removal, struct error *err)
 {
     session_answer_auto struct session_answer a = {0};
     buf_auto struct buf name = BUF_INIT, path = BUF_INIT;
     const char *resource = ns ? "rolebinding" : "clusterrolebinding";
     put_binding_name(user, role, &name);
-    buf_printf(binding, "%s %s%s%s", resource, name.data, ns ? " -n " : "", ns ? ns : "");
+    printable_put_command(removal, "kubectl delete %s %s", resource, name.data);
+    if (ns) printable_put_command(removal, " -n %s", ns);
     buf_printf(&path, "/apis/" RBAC_GROUP "/v1/%s%s%s%ss/", ns ? "namespaces/" : "", ns ? ns : "",
                ns ? "/" : "", resource);
     http_put_escaped(buf_str(&name), "", &path);

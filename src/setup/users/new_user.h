@@ -9,9 +9,9 @@ MUST_CHECK int new_user_certificate(struct session *s, const char *user, const c
                                     int64_t seconds, struct buf *certificate, struct buf *key,
                                     struct error *err);
 /* Binds a ClusterRole to the user, in the namespace `ns` or, if that is NULL, in the whole cluster. Repeating the call
- * changes nothing. Appends the binding's kind and name, as kubectl takes them, to `binding`. */
+ * changes nothing. Appends the command that deletes the binding to `removal`. */
 MUST_CHECK int new_user_bind(struct session *s, const char *user, const char *role, const char *ns,
-                             struct buf *binding, struct error *err);
+                             struct buf *removal, struct error *err);
 /* Returns E_NOTFOUND if the ClusterRole or the namespace, which may be NULL, does not exist. */
 MUST_CHECK int new_user_check_role(struct session *s, const char *role, const char *ns,
                                    struct error *err);
