@@ -21,6 +21,7 @@ struct access_options {
     bool insecure;
     bool
         keeps_proxy_url; /* `server` is another master of the kubeconfig's cluster, so its proxy-url applies. */
+    bool no_failover; /* The session does not use the other masters of the kubeconfig. */
     enum access_proxy proxy;
 };
 

@@ -151,7 +151,7 @@ int session_open(const struct access_options *o, const char *agent, struct sessi
     if (!rc) rc = session_add_master(s, &chosen, o->proxy, err);
     if (!rc) rc = session_renew_credentials(s, err);
     if (rc) return rc;
-    if (!o->server) session_add_other_masters(s, o->proxy);
+    if (!o->server && !o->no_failover) session_add_other_masters(s, o->proxy);
     *out = s;
     s = NULL;
     return 0;

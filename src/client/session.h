@@ -133,3 +133,5 @@ struct http_client *session_new_http_client(struct session *s, struct uv_loop_s 
 /* Returns the header lines with the credentials and the impersonation. */
 struct str session_credential_headers(const struct session *s);
 const struct server_url *session_url(const struct session *s);
+/* Returns how many masters the request may be tried on, with session_next_master. */
+size_t session_usable_masters(const struct session *s, const struct session_call *call);

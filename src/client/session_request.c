@@ -24,7 +24,7 @@ struct session_round {
 };
 
 /* Kubernetes clusters of one company may share a CA and a user, so an equal CA identifies only a Logship cluster. */
-static size_t session_usable_masters(const struct session *s, const struct session_call *call)
+size_t session_usable_masters(const struct session *s, const struct session_call *call)
 {
     bool is_logship = s->has_logship_ca || str_starts(str_of(call->path), "/logship/");
     return is_logship && !call->once ? s->master_count : 1;

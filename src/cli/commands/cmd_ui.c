@@ -2,11 +2,9 @@
 #include "cli/commands/commands.h"
 
 #include "api/page/page.h"
-#include "client/ui/browser.h"
 #include "client/ui/ui_server.h"
 
 #include <stdio.h>
-#include <uv.h>
 
 static const char about[] =
     "Open the web UI in a browser. It shows the cluster's problems, what changed and why, now\n"
@@ -47,16 +45,16 @@ int cmd_ui(struct invocation *c, struct error *err)
                          "this program was built without the web UI, because npm was missing. "
                          "Install npm and build it again.");
     struct ui_server *server;
-    uv_loop_t *loop = uv_default_loop();
-    rc = ui_server_start(
-        &server,
-        &(struct ui_server_options){
-            .loop = loop, .access = &c->access, .port = (unsigned)port, .view = view},
-        err);
+    rc = cli_connect(c, err);
+    if (!rc)
+        rc = ui_server_start(&server,
+                             &(struct ui_server_options){
+                                 .session = c->session, .port = (unsigned)port, .view = view},
+                             err);
     if (rc) return rc;
     printf("%s\nshows %s until Ctrl-C. Whoever has the address acts as you.\n",
-           ui_server_link(server), ui_server_cluster(server));
+           ui_server_link(server), session_server(c->session));
     fflush(stdout);
-    if (!quiet) browser_open(loop, ui_server_link(server));
-    return uv_run(loop, UV_RUN_DEFAULT);
+    ui_server_run(server, !quiet);
+    return 0;
 }

@@ -4,24 +4,22 @@
 #include "api/encoding/status.h"
 #include "api/page/page.h"
 #include "base/mem.h"
-#include "client/credentials.h"
-#include "client/session.h"
+#include "client/retry.h"
+#include "client/ui/browser.h"
 #include "client/ui/ui_guard.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
 #include "version.h"
 
 #include <sodium.h>
+#include <uv.h>
 
-enum { UI_SILENCE_MS = 60 * 1000, UI_STREAM_SILENCE_MS = 4 * 60 * 60 * 1000 };
+enum { UI_CONNECT_MS = 5000, UI_SILENCE_MS = 60 * 1000, UI_STREAM_SILENCE_MS = 4 * 60 * 60 * 1000 };
 
 struct ui_server {
     struct uv_loop_s *loop;
     struct http_server *http;
-    struct kubeconfig *files;
-    struct kube_access access;
-    struct server_url url;
-    struct credentials credentials;
+    struct session *session;
     char secret[UI_SECRET_TEXT];
     char *link;
 };
@@ -29,9 +27,11 @@ struct ui_server {
 /* The state of one request that is being forwarded to the master. */
 struct ui_forwarding {
     struct ui_server *server;
-    /* The request was rejected with status 401, and this is the retry with reloaded credentials. */
-    bool renewed;
-    struct http_exchange *again;
+    struct http_client *client;
+    const struct server_url *url; /* The master of this attempt. */
+    size_t masters_left;          /* The number of other masters that may still be tried. */
+    bool renewed;                 /* Whether the credentials have been reloaded for this request. */
+    struct http_exchange *again;  /* The exchange, if it is forwarded again after this attempt. */
 };
 
 static void ui_refuse(struct http_exchange *x, int status, const char *why)
@@ -48,81 +48,98 @@ static enum http_forward_action ui_response(void *ctx, int status, struct buf *h
     const struct ui_forwarding *p = ctx;
     /* The web UI needs the master's URL for shareable links, because this machine's address is useless to other
      * people. */
-    buf_printf(headers, "Logship-Server: https://%s%s\r\n", p->server->url.address,
-               p->server->url.prefix);
+    buf_printf(headers, "Logship-Server: https://%s%s\r\n", p->url->address, p->url->prefix);
     /* The web UI names the cluster as the user knows it. */
     buf_puts(headers, "Logship-Context: ");
-    http_put_escaped(str_of(p->server->access.context), "", headers);
+    http_put_escaped(str_of(session_access(p->server->session)->context), "", headers);
     buf_puts(headers, "\r\n");
     return status == 401 ? FORWARD_REFUSE : FORWARD_PASS;
+}
+
+/* Prepares the session for another attempt. Returns false if the request must not be repeated. */
+static bool ui_prepare_retry(struct ui_forwarding *p, struct http_exchange *x, int status,
+                             struct error *err)
+{
+    struct session *session = p->server->session;
+    int failure = http_client_last_call_was_sent(p->client) ? E_UNKNOWN : E_IO;
+    /* A WebSocket starts with GET, but runs a command. */
+    enum retry_action action = retry_decide(&(struct retry_attempt){
+        .is_write = !str_is(http_method(x), "GET") || http_wants_websocket(x),
+        .error = status ? 0 : failure,
+        .status = status});
+    if (action == RETRY_WITH_NEW_CREDENTIALS && !p->renewed) {
+        p->renewed = true;
+        return !session_renew_credentials(session, err);
+    }
+    if (action != RETRY_ELSEWHERE || !p->masters_left) return false;
+    p->masters_left--;
+    /* Another request may already have left this master. */
+    if (p->url == session_url(session)) session_next_master(session);
+    return true;
 }
 
 static void ui_refused(void *ctx, struct http_exchange *x, int status, struct str text,
                        const struct error *err)
 {
     struct ui_forwarding *p = ctx;
+    struct error why = {0};
     (void)text;
-    if (status == 401 && !p->renewed) {
+    if (status == 401)
+        why.code = session_refusal(p->server->session, &(struct session_answer){.status = 401},
+                                   NULL, &why);
+    else
+        error_set(&why, E_IO, "%s://%s does not answer: %s", p->url->secure ? "https" : "http",
+                  p->url->address, err->text);
+    if (ui_prepare_retry(p, x, status, &why))
         p->again = x;
-        return;
-    }
-    mem_auto char *why =
-        status == 401
-            ? mem_printf("%s does not know who you are: the certificate or token of the kubeconfig "
-                         "has expired, or is of another cluster.",
-                         p->server->access.server)
-            : mem_printf("%s does not answer: %s", p->server->access.server, err->text);
-    ui_refuse(x, status == 401 ? 403 : 502, why);
+    else
+        ui_refuse(x, status == 401 ? 403 : 502, why.text);
 }
 
-static void ui_pass(struct ui_server *s, struct http_exchange *x, bool renewed);
+static void ui_attempt(struct ui_forwarding *p, struct http_exchange *x);
 
-/* After status 401, reloads the credentials and retries the request. Tokens from credential plugins may last only
- * minutes. */
 static void ui_ended(void *ctx)
 {
     struct ui_forwarding *p = ctx;
-    struct ui_server *s = p->server;
-    struct http_exchange *x = p->again;
-    mem_free(p);
-    if (!x) return;
-    struct credentials fresh = {0};
-    struct error err = {0};
-    if (credentials_load(&s->access, s->url.secure, &fresh, &err)) {
-        credentials_free(&fresh);
-        ui_refuse(x, 403, err.text);
-        return;
-    }
-    /* The old credentials are not freed, because other requests may still use them. */
-    s->credentials = fresh;
-    ui_pass(s, x, true);
+    http_client_close(p->client);
+    if (p->again)
+        ui_attempt(p, p->again);
+    else
+        mem_free(p);
 }
 
-static void ui_pass(struct ui_server *s, struct http_exchange *x, bool renewed)
+static void ui_attempt(struct ui_forwarding *p, struct http_exchange *x)
 {
     static const char *const of_browser[] = {"user-agent", "origin", "referer", "cookie", NULL};
-    struct str target = http_target(x);
+    const struct ui_server *s = p->server;
     bool streams = http_wants_websocket(x) || str_is(http_param(x, "follow"), "true");
-    struct ui_forwarding *p = mem_new(struct ui_forwarding);
-    *p = (struct ui_forwarding){.server = s, .renewed = renewed};
-    mem_auto char *path = mem_printf("%s%.*s", s->url.prefix, STR_ARGS(target));
-    buf_auto struct buf headers = BUF_INIT;
-    buf_puts(&headers, "User-Agent: logship-ui/" LOGSHIP_VERSION "\r\n");
-    buf_append(&headers, s->credentials.headers.data, s->credentials.headers.len);
+    p->again = NULL;
+    p->url = session_url(s->session);
+    p->client = session_new_http_client(s->session, s->loop);
+    if (p->masters_left) http_client_limit_connect(p->client, UI_CONNECT_MS);
+    mem_auto char *path = mem_printf("%s%.*s", p->url->prefix, STR_ARGS(http_target(x))),
+                  *headers = mem_printf("User-Agent: logship-ui/%s\r\n%.*s", LOGSHIP_VERSION,
+                                        STR_ARGS(session_credential_headers(s->session)));
     http_forward(
         x, &(struct http_forward_options){.loop = s->loop,
-                                          .address = s->url.address,
-                                          .tls = s->credentials.tls,
-                                          .tls_name = s->access.tls_server_name,
+                                          .client = p->client,
                                           .target = path,
-                                          .host = s->url.address,
-                                          .headers = headers.data,
+                                          .headers = headers,
                                           .without = of_browser,
                                           .idle_ms = streams ? UI_STREAM_SILENCE_MS : UI_SILENCE_MS,
                                           .ctx = p,
                                           .response = ui_response,
                                           .refused = ui_refused,
                                           .ended = ui_ended});
+}
+
+static void ui_pass(struct ui_server *s, struct http_exchange *x)
+{
+    mem_auto char *path = mem_printf("%.*s", STR_ARGS(http_path(x)));
+    struct ui_forwarding *p = mem_new(struct ui_forwarding);
+    p->server = s;
+    p->masters_left = session_usable_masters(s->session, SESSION_CALL(.path = path)) - 1;
+    ui_attempt(p, x);
 }
 
 /* --- Handling browser requests --- */
@@ -146,7 +163,7 @@ static void ui_handle(void *ctx, struct http_exchange *x)
     else if ((why = ui_guard_method(http_method(x), path)))
         ui_refuse(x, 405, why);
     else
-        ui_pass(s, x, false);
+        ui_pass(s, x);
 }
 
 int ui_server_start(struct ui_server **out, const struct ui_server_options *options,
@@ -154,20 +171,20 @@ int ui_server_start(struct ui_server **out, const struct ui_server_options *opti
 {
     unsigned char random[(UI_SECRET_TEXT - 1) / 2];
     struct ui_server *s = mem_new(struct ui_server);
-    s->loop = options->loop;
-    s->files = kubeconfig_new();
+    s->loop = uv_default_loop();
+    s->session = options->session;
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(s->secret, sizeof s->secret, random, sizeof random);
-    int rc = access_find(options->access, s->files, &s->access, err);
-    if (!rc) rc = server_url_parse(s->access.server, &s->url, err);
-    if (!rc) rc = credentials_load(&s->access, s->url.secure, &s->credentials, err);
-    if (rc) return rc;
     mem_auto char *address = mem_printf("127.0.0.1:%u", options->port);
-    rc = http_server_start(&s->http,
-                           &(struct http_server_options){
-                               .loop = s->loop, .address = address, .handle = ui_handle, .ctx = s},
-                           err);
-    if (rc) return rc;
+    int rc =
+        http_server_start(&s->http,
+                          &(struct http_server_options){
+                              .loop = s->loop, .address = address, .handle = ui_handle, .ctx = s},
+                          err);
+    if (rc) {
+        mem_free(s);
+        return rc;
+    }
     s->link = mem_printf("http://%s" PAGE_ROOT "#token=%s%s%s", http_server_address(s->http),
                          s->secret, options->view ? "&" : "", options->view ? options->view : "");
     *out = s;
@@ -179,7 +196,8 @@ const char *ui_server_link(const struct ui_server *s)
     return s->link;
 }
 
-const char *ui_server_cluster(const struct ui_server *s)
+void ui_server_run(struct ui_server *s, bool opens_browser)
 {
-    return s->access.server;
+    if (opens_browser) browser_open(s->loop, s->link);
+    uv_run(s->loop, UV_RUN_DEFAULT);
 }

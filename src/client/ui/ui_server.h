@@ -2,15 +2,13 @@
  * master with the user's credentials. */
 #pragma once
 
-#include "client/access.h"
+#include "client/session.h"
 
-struct uv_loop_s;
 struct ui_server;
 
 struct ui_server_options {
-    struct uv_loop_s *loop;
-    const struct access_options *access;
-    unsigned port; /* The port on 127.0.0.1, or 0 for any free port. */
+    struct session *session; /* It must outlive the server. */
+    unsigned port;           /* The port on 127.0.0.1, or 0 for any free port. */
     /* The view that the web UI shows first, as the part of a link after '#', or NULL for the default. */
     const char *view;
 };
@@ -19,4 +17,5 @@ int ui_server_start(struct ui_server **out, const struct ui_server_options *opti
                     struct error *err);
 /* Returns the URL to open in the browser, which includes the secret. */
 const char *ui_server_link(const struct ui_server *s);
-const char *ui_server_cluster(const struct ui_server *s); /* Returns the URL of the master. */
+/* Serves requests until the process is stopped. */
+void ui_server_run(struct ui_server *s, bool opens_browser);
