@@ -36,6 +36,10 @@ int receiver_trust(struct notice_receiver *r, const char *ca_file, struct error 
     buf_auto struct buf ca = BUF_INIT;
     if (!r->url.secure)
         return ca_file ? error_set(err, E_INVALID, "--webhook-ca needs an https URL") : 0;
+    /* A receiver in the local network may be out of the proxy's reach, so it is contacted directly if the proxy fails. */
+    const char *proxy = http_proxy_from_environment(r->url.address);
+    r->has_proxy = proxy && !http_proxy_parse(&r->proxy, str_of(proxy), NULL);
+    r->proxy.is_optional = true;
     int rc = ca_file ? text_file_read(ca_file, &ca, err) : 0;
     const struct tls_client_texts texts = {.ca = buf_str(&ca)};
     return rc ? rc : tls_config_from_texts(&r->tls, &texts, err);
@@ -43,8 +47,11 @@ int receiver_trust(struct notice_receiver *r, const char *ca_file, struct error 
 
 int receiver_post(const struct notice_receiver *r, struct str json, struct error *err)
 {
-    int status = http_fetch(r->url.address, r->tls, "POST", r->target.data, r->headers.data, json.p,
-                            json.n, POST_MS, NULL, NULL);
+    struct http_fetcher *fetcher = http_fetcher_new(r->url.address, r->tls);
+    if (r->has_proxy) http_fetcher_set_dialer(fetcher, &r->proxy.dialer);
+    int status = http_fetcher_call(fetcher, "POST", r->target.data, r->headers.data, json.p, json.n,
+                                   POST_MS, NULL, NULL);
+    http_fetcher_free(fetcher);
     if (status >= 200 && status < 300) return 0;
     if (status == E_DENIED)
         return error_set(err, E_BUSY,
@@ -60,5 +67,6 @@ void receiver_free(struct notice_receiver *r)
 {
     buf_free(&r->target);
     buf_free(&r->headers);
+    http_proxy_free(&r->proxy);
     tls_config_free(r->tls);
 }

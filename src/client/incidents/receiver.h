@@ -3,17 +3,21 @@
 #pragma once
 
 #include "client/session.h"
+#include "net/http_client/http_proxy.h"
 
 struct notice_receiver {
     struct server_url url;
     struct buf target; /* The path and the query string. */
     struct buf headers;
     struct tls_config *tls;
+    struct http_proxy proxy;
+    bool has_proxy;
 };
 
 /* Parses the URL, and turns a user and password in it into an Authorization header. It does no I/O. */
 MUST_CHECK int receiver_parse(struct str url, struct notice_receiver *out, struct error *err);
-/* Loads the CAs that an https receiver is verified against. If `ca_file` is NULL, they are the system's CAs. */
+/* Loads the CAs that an https receiver is verified against. If `ca_file` is NULL, they are the system's CAs. It
+ * also reads HTTPS_PROXY. */
 int receiver_trust(struct notice_receiver *r, const char *ca_file, struct error *err);
 /* POSTs the JSON text. Returns E_INVALID if the receiver rejects this particular message, so that a retry is useless,
  * and E_BUSY for any other failure. */
