@@ -47,8 +47,10 @@ struct time_zone *local_zone(void)
         zone_of_variable(variable, &zone);
         return zone;
     }
-    if (files_read_all("/etc/localtime", &file, NULL) == 0)
-        time_zone_parse(buf_str(&file), &zone, NULL);
+    /* As in the C library, a missing or invalid file means UTC. */
+    if (files_read_all("/etc/localtime", &file, NULL) ||
+        time_zone_parse(buf_str(&file), &zone, NULL))
+        return NULL;
     return zone;
 }
 

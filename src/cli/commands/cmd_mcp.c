@@ -42,10 +42,11 @@ static int mcp_serve(struct mcp_backend *backend, struct error *err)
 
 int cmd_mcp(struct invocation *c, struct error *err)
 {
-    struct mcp_backend *backend = NULL;
     int rc = cli_parse(c, about, NULL, 0);
-    if (!rc) rc = mcp_backend_open(&c->access, &backend, err);
-    if (!rc) rc = mcp_serve(backend, err);
-    if (backend) mcp_backend_close(backend);
+    if (!rc) rc = cli_connect(c, err);
+    if (rc) return rc;
+    struct mcp_backend *backend = mcp_backend_new(c->session);
+    rc = mcp_serve(backend, err);
+    mcp_backend_free(backend);
     return rc;
 }

@@ -102,7 +102,7 @@ static int find_culprit(struct past_cli *p, struct mp turn, struct culprit *c, s
     int rc = past_cli_ask(p, target.data, &c->changes, err);
     /* The change may be anywhere in the cluster, but this user may have access to only one namespace's history. */
     if (rc == E_DENIED && !p->all) {
-        past_cli_param(&target, "namespace", past_cli_namespace(p, NULL));
+        session_put_param(&target, "namespace", past_cli_namespace(p, NULL));
         rc = past_cli_ask(p, target.data, &c->changes, err);
     }
     c->change = mp_at(mp_get(mp_read_buf(&c->changes.packed), "items"), 0);
@@ -112,7 +112,7 @@ static int find_culprit(struct past_cli *p, struct mp turn, struct culprit *c, s
     static const char *const keys[] = {"resource", "namespace", "name"};
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
         mem_auto char *value = object_text(c->change, keys[i]);
-        past_cli_param(&target, keys[i], *value ? value : NULL);
+        session_put_param(&target, keys[i], *value ? value : NULL);
     }
     rc = past_cli_ask(p, target.data, &c->causes, err);
     c->chain = mp_get(mp_read_buf(&c->causes.packed), "chain");

@@ -84,11 +84,11 @@ static int ask(struct changes_args *w, const char *user, struct buf *out, struct
 {
     buf_auto struct buf target = BUF_INIT;
     int rc = past_cli_put_query(&w->past, "changes", &target, err);
-    past_cli_param(&target, "user", user);
-    past_cli_param(&target, "request", w->request);
-    past_cli_param(&target, "order", w->reverse ? "oldest" : "newest");
-    if (w->no_consequences) past_cli_param(&target, "consequences", "false");
-    if (w->people) past_cli_param(&target, "people", "true");
+    session_put_param(&target, "user", user);
+    session_put_param(&target, "request", w->request);
+    session_put_param(&target, "order", w->reverse ? "oldest" : "newest");
+    if (w->no_consequences) session_put_param(&target, "consequences", "false");
+    if (w->people) session_put_param(&target, "people", "true");
     if (rc) return rc;
     if (is_condensed(w)) return list_condensed(w, target.data, out, err);
     w->shown = w->limit;

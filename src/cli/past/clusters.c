@@ -46,15 +46,28 @@ static bool has_section(const struct site *s)
     return s->source == s && s->report.state == SITE_ANSWERED && s->output.len;
 }
 
-static void print_section_document(const struct past_cli *p, const struct site_list *l)
+/* Converts the output of each site to msgpack. A site whose output is not JSON has failed. */
+static void parse_sections(struct site_list *l)
+{
+    for (struct site *s = l->items; s < l->items + l->count; s++) {
+        if (s->report.state != SITE_ANSWERED || !s->output.len) continue;
+        buf_auto struct buf json = s->output;
+        s->output = BUF_INIT;
+        int rc = json_parse_response(buf_str(&json), &s->output, &s->report.error);
+        if (!rc) continue;
+        error_wrap(&s->report.error, rc, "cannot read the result");
+        s->report.state = SITE_FAILED;
+    }
+    sites_assess(l);
+}
+
+static void print_section_document(const struct past_cli *p, struct site_list *l)
 {
     record_list_auto struct record_list clusters = {0};
     buf_auto struct buf document = BUF_INIT;
-    for (const struct site *s = l->items; s < l->items + l->count; s++) {
-        buf_auto struct buf result = BUF_INIT;
-        if (has_section(s)) json_parse(s->output.data, s->output.len, &result, NULL);
-        site_add_record(l, s, mp_read_buf(&result), &clusters);
-    }
+    parse_sections(l);
+    for (const struct site *s = l->items; s < l->items + l->count; s++)
+        site_add_record(l, s, has_section(s) ? mp_read_buf(&s->output) : (struct mp){0}, &clusters);
     record_write(&document,
                  RECORD(FIELD_TEXT("kind", "ClusterResults"), FIELD_LIST("clusters", &clusters)));
     past_cli_print_document(p, buf_str(&document));

@@ -52,9 +52,9 @@ static int ask_changes(struct drift_args *w, const struct api_type *t, const cha
 {
     buf_auto struct buf target = BUF_INIT;
     buf_puts(&target, "/logship/past/changes?order=newest&limit=200");
-    past_cli_param(&target, "resource", t->key);
-    past_cli_param(&target, "namespace", t->namespaced ? ns : NULL);
-    past_cli_param(&target, "name", name);
+    session_put_param(&target, "resource", t->key);
+    session_put_param(&target, "namespace", t->namespaced ? ns : NULL);
+    session_put_param(&target, "name", name);
     return past_cli_ask(&w->past, target.data, out, err);
 }
 

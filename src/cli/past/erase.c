@@ -1,12 +1,12 @@
 /* `logship past erase` permanently erases old values of an object from the log. */
 #include "base/mem.h"
 #include "cli/past/past.h"
+#include "client/polling.h"
 #include "terminal/local_time.h"
 #include "terminal/print.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 static const char about[] =
     "Permanently erase an object's old values from the files of all masters. History then shows\n"
@@ -52,11 +52,11 @@ static void erase_show(const struct erase_args *w, struct mp answer)
  * connected. Returns false if the status cannot be read. */
 static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, struct buf *down)
 {
-    const struct session_call call = {.method = "GET", .path = "/logship/status"};
     session_answer_auto struct session_answer answer = {0};
     buf_clear(up);
     buf_clear(down);
-    if (session_request(p->session, &call, &answer, NULL) || answer.status != 200) return false;
+    if (session_fetch(p->session, SESSION_CALL(.path = "/logship/status"), &answer, NULL))
+        return false;
     struct mp masters = mp_get(mp_read_buf(&answer.packed), "masters");
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
@@ -79,13 +79,12 @@ static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, s
  * the masters work in parallel. */
 static void erase_wait(struct past_cli *p, int64_t revision)
 {
-    enum { TRIES = 300, PAUSE_NS = 200 * 1000 * 1000 };
+    enum { WAIT_MS = 60 * 1000, PAUSE_MS = 200 };
     buf_auto struct buf up = BUF_INIT, down = BUF_INIT;
     bool known = true;
-    for (int i = 0; i < TRIES; i++) {
+    for (struct polling poll = polling_start(WAIT_MS, PAUSE_MS); polling_next(&poll);) {
         known = masters_left(p, revision, &up, &down);
         if (!known || !up.len) break;
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
     }
     if (!known)
         fputs("The masters are erasing them from their files now.\n", stderr);
@@ -104,9 +103,12 @@ static void erase_wait(struct past_cli *p, int64_t revision)
 /* The lost changes of a promotion are kept as a backup, which erasures do not change. */
 static void warn_of_lost_changes(struct past_cli *p)
 {
-    const struct session_call call = {.method = "GET", .path = "/logship/sites"};
     session_answer_auto struct session_answer answer = {0};
-    if (session_request(p->session, &call, &answer, NULL) || answer.status != 200) return;
+    struct error err = {0};
+    if (session_request(p->session, SESSION_CALL(.path = "/logship/sites"), &answer, &err))
+        print_line(stderr,
+                   "Warning: cannot check whether other sites keep copies of the values: %.*s",
+                   (int)strcspn(err.text, "\n"), err.text);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "masters"));
          mp_iter_next(&it);)
         if (mp_get(it.value, "lost").type == MP_MAP)
@@ -122,8 +124,9 @@ static int erase_run(struct erase_args *w, struct error *err)
     buf_auto struct buf path = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_put_query(&w->past, "erase", &path, err);
-    for (size_t i = 0; i < w->fields.count; i++) past_cli_param(&path, "field", w->fields.items[i]);
-    if (w->dry_run) past_cli_param(&path, "dryRun", "true");
+    for (size_t i = 0; i < w->fields.count; i++)
+        session_put_param(&path, "field", w->fields.items[i]);
+    if (w->dry_run) session_put_param(&path, "dryRun", "true");
     const struct session_call call = {.method = "POST",
                                       .path = path.data,
                                       .is_idempotent = w->dry_run,

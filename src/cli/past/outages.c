@@ -153,8 +153,8 @@ static int outages_work(void *ctx, const struct site *s, struct error *err)
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_open(p, err);
     buf_puts(&target, "/logship/past/outages");
-    past_cli_param(&target, "name", service->name);
-    if (!rc) past_cli_param(&target, "namespace", past_cli_namespace(p, service));
+    session_put_param(&target, "name", service->name);
+    if (!rc) session_put_param(&target, "namespace", past_cli_namespace(p, service));
     if (!rc) rc = past_cli_moment_param(p, &target, "since", p->since, err);
     if (!rc) rc = past_cli_moment_param(p, &target, "until", p->until, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);

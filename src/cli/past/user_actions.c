@@ -42,7 +42,7 @@ static int ask_user_actions(struct user_actions_args *w, const char *query, stru
 {
     buf_auto struct buf target = BUF_INIT;
     int rc = past_cli_put_query(&w->past, query, &target, err);
-    past_cli_param(&target, "user", w->user);
+    session_put_param(&target, "user", w->user);
     return rc ? rc : past_cli_list(&w->past, target.data, w->limit, out, err);
 }
 

@@ -8,12 +8,12 @@
 #include "client/incidents/delivery.h"
 #include "client/incidents/pace.h"
 #include "client/past/pod_logs.h"
+#include "client/polling.h"
 #include "net/http_client/http_client.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -113,8 +113,8 @@ static int diagnose(struct incident_watch *w, struct session_answer *answer, str
         mem_printf("%" PRId64 "s", missed_s < PERIOD_MAX_S ? missed_s : PERIOD_MAX_S);
     uint64_t started_ms = clock_now_ms();
     buf_puts(&target, w->target);
-    past_cli_param(&target, "limit", "1000");
-    if (missed_s > PERIOD_MIN_S) past_cli_param(&target, "since", since);
+    session_put_param(&target, "limit", "1000");
+    if (missed_s > PERIOD_MIN_S) session_put_param(&target, "since", since);
     int rc = past_cli_ask(w->past, target.data, answer, err);
     if (!rc) pod_logs_use_as_evidence(w->past->session, target.data, started_ms, &answer->packed);
     /* A diagnosis that the master gave up on has also cost it time. */
@@ -136,9 +136,10 @@ static bool has_changed(struct incident_watch *w)
     int64_t seen = w->revision;
     mem_auto char *since = seen ? mem_printf("%" PRId64, seen) : mem_strdup("1s");
     buf_puts(&target, "/logship/past/activity");
-    past_cli_param(&target, "namespace", w->ns);
-    past_cli_param(&target, "since", since);
-    past_cli_ask(w->past, target.data, &answer, NULL);
+    session_put_param(&target, "namespace", w->ns);
+    session_put_param(&target, "since", since);
+    w->revision = 0;
+    if (past_cli_ask(w->past, target.data, &answer, NULL)) return true;
     struct mp root = mp_read_buf(&answer.packed);
     w->revision = mp_i64(mp_path(root, "to.revision"), 0);
     if (!seen || w->revision < seen || mp_str(mp_get(root, "continue")).n) return true;
@@ -153,10 +154,11 @@ static bool has_changed(struct incident_watch *w)
 static void leave_unready_master(struct session *s)
 {
     session_answer_auto struct session_answer answer = {0};
-    const struct session_call call = {.method = "GET", .path = "/readyz", .total_ms = READY_MS};
-    if (session_has_other_masters(s) &&
+    const struct session_call call = {
+        .path = "/readyz", .is_text = true, .once = true, .total_ms = READY_MS};
+    if (session_master_count(s) > 1 &&
         (session_request(s, &call, &answer, NULL) || answer.status >= 500))
-        session_reconnect(s, NULL);
+        session_next_master(s);
 }
 
 /* A mistake in the command or in the permissions ends the watch at its start. Later, every failure is retried. */
@@ -179,7 +181,9 @@ static int poll_cluster(struct incident_watch *w, struct error *err)
     w->poll_ms = clock_now_ms() + wait_ms;
     if (!rc) return 0;
     print_line(stderr, "Warning: %.*s; retrying", (int)strcspn(err->text, "\n"), err->text);
-    if (session_reconnect(w->past->session, err)) print_line(stderr, "Warning: %s", err->text);
+    /* A handshake may fail because the CA or the certificate has been replaced in its file. */
+    if (!answer.status && session_renew_credentials(w->past->session, err))
+        print_line(stderr, "Warning: %s", err->text);
     return 0;
 }
 
@@ -197,7 +201,7 @@ static int watch_until_stopped(struct incident_watch *w, struct error *err)
         if (sent) save_state(w);
         stop_is_deferred = 0;
         if (!rc && ferror(stdout)) rc = error_set(err, E_IO, "cannot write to stdout");
-        if (!rc && !sent) poll(NULL, 0, TICK_MS);
+        if (!rc && !sent) polling_pause(TICK_MS);
     }
     return rc;
 }
@@ -257,7 +261,7 @@ static int open_state(struct incident_watch *w, struct str url, struct error *er
     if (!w->has_webhook) return 0;
     url = text_trim(url);
     mem_auto char *identity =
-        mem_printf("%s %s %.*s", session_server(w->past->session), w->target, STR_ARGS(url));
+        mem_printf("%s %s %.*s", w->past->first_server, w->target, STR_ARGS(url));
     mem_auto char *path = incident_state_default_path(str_of(identity));
     if (!path) return error_set(err, E_INVALID, "$HOME is not set, so give --state FILE");
     return incident_state_open(&w->state, path, err);

@@ -6,11 +6,9 @@
 #include "client/catalog.h"
 #include "history/versions/predicate.h"
 #include "proto/record/record.h"
-#include "terminal/local_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 /* As in `git bisect run`, this exit code means that the state cannot be judged. */
 enum { EXIT_SKIP = 125 };
@@ -30,19 +28,16 @@ struct trial {
 static int ask_master(const struct bisect_question *q, const char *good, const char *bad,
                       struct session_answer *out, struct error *err)
 {
-    buf_auto struct buf target = BUF_INIT, since = BUF_INIT, until = BUF_INIT;
-    int rc = put_moment(q->past->zone, q->past->now_ms, good, &since, err);
-    if (rc) return error_wrap(err, rc, "--good");
-    rc = bad ? put_moment(q->past->zone, q->past->now_ms, bad, &until, err) : 0;
-    if (rc) return error_wrap(err, rc, "--bad");
+    buf_auto struct buf target = BUF_INIT;
     buf_puts(&target, "/logship/past/bisect");
-    past_cli_param(&target, "since", since.data);
-    past_cli_param(&target, "until", until.data);
+    int rc = past_cli_moment_param(q->past, &target, "since", good, err);
+    if (!rc) rc = past_cli_moment_param(q->past, &target, "until", bad, err);
+    if (rc) return rc;
     if (q->target.name)
         past_cli_target_params(q->past, &q->target, &target);
     else /* This lets the master authorize a user who may read only one namespace's history. */
-        past_cli_param(&target, "namespace", past_cli_namespace(q->past, &q->target));
-    if (q->target.name) past_cli_param(&target, "condition", q->condition);
+        session_put_param(&target, "namespace", past_cli_namespace(q->past, &q->target));
+    if (q->target.name) session_put_param(&target, "condition", q->condition);
     return past_cli_ask(q->past, target.data, out, err);
 }
 
@@ -53,17 +48,17 @@ static uint64_t revision_of(struct mp moment)
 
 /* ---- Testing one point in time */
 
-/* Retries on status 429, because a master keeps only a few earlier states in memory at a time. */
-static int ask_patiently(struct past_cli *p, const char *path, struct session_answer *out,
-                         struct error *err)
+struct judging {
+    const struct predicate *predicate;
+    struct verdict *verdict;
+};
+
+static int judge_object(void *ctx, struct mp object, struct error *err)
 {
-    enum { TRIES = 100, PAUSE_NS = 200 * 1000 * 1000 };
-    int rc = past_cli_ask(p, path, out, err);
-    for (int n = 0; rc && out->status == 429 && n < TRIES; n++) {
-        nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
-        rc = past_cli_ask(p, path, out, err);
-    }
-    return rc;
+    const struct judging *j = ctx;
+    (void)err;
+    predicate_add(j->predicate, object, j->verdict);
+    return 0;
 }
 
 static int judge_objects(const struct bisecting *b, uint64_t revision, struct verdict *verdict,
@@ -71,22 +66,16 @@ static int judge_objects(const struct bisecting *b, uint64_t revision, struct ve
 {
     const struct bisect_question *q = b->q;
     session_answer_auto struct session_answer answer = {0};
-    for (bool more = true; more;) {
-        buf_auto struct buf path = BUF_INIT;
-        mem_auto char *next = object_text(mp_read_buf(&answer.packed), "metadata.continue");
-        buf_printf(&path, "/logship/at/%" PRIu64, revision);
-        type_path(b->type, past_cli_namespace(q->past, &q->target), NULL, &path);
-        past_cli_param(&path, "labelSelector", q->selector);
-        past_cli_param(&path, "limit", "500");
-        past_cli_param(&path, "continue", *next ? next : NULL);
-        int rc = ask_patiently(q->past, path.data, &answer, err);
-        if (rc) return answer.status == 404 ? 0 : rc; /* The type's CRD was created later. */
-        struct mp list = mp_read_buf(&answer.packed);
-        for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);)
-            predicate_add(b->predicate, it.value, verdict);
-        more = mp_str(mp_path(list, "metadata.continue")).n > 0;
-    }
-    return 0;
+    buf_auto struct buf path = BUF_INIT;
+    const struct session_listing listing = {
+        .item = judge_object, .ctx = &(struct judging){b->predicate, verdict}, .page_size = 500};
+    buf_printf(&path, "/logship/at/%" PRIu64, revision);
+    type_path(b->type, past_cli_namespace(q->past, &q->target), NULL, &path);
+    session_put_param(&path, "labelSelector", q->selector);
+    int rc =
+        session_list(q->past->session, SESSION_CALL(.path = path.data), &listing, &answer, err);
+    if (answer.status == 404) return 0; /* The type's CRD was created later. */
+    return answer.status >= 400 ? past_cli_refusal(q->past, &answer, err) : rc;
 }
 
 static int judge_by_command(const struct bisect_question *q, struct mp moment, struct trial *t,

@@ -27,17 +27,11 @@ static const char *absolute(struct arena *memory, const char *path)
     FIELD_IF((pem).text.n, FIELD_BYTES(name "-data", (pem).text.p, (pem).text.n)),                 \
         OMIT_EMPTY(FIELD_TEXT(name, absolute(memory, (pem).file)))
 
-static void put_user(const struct past_cli *p, const struct kube_access *a, struct arena *memory,
-                     struct buf *json)
+static void put_user(const struct kube_access *a, struct arena *memory, struct buf *json)
 {
-    record_list_auto struct record_list groups = {0};
     struct str command = mp_str(mp_get(a->exec, "command"));
     bool relative = command.n && command.p[0] != '/' && memchr(command.p, '/', command.n);
     mem_auto char *program = mem_printf("%s%.*s", relative ? a->exec_dir : "", STR_ARGS(command));
-    for (struct mp_iter it = mp_items(a->as_groups); mp_iter_next(&it);)
-        record_list_add(&groups, FIELD_VALUE(NULL, it.value));
-    for (size_t i = 0; i < p->access.as_groups.count; i++)
-        record_list_add(&groups, FIELD_TEXT(NULL, p->access.as_groups.items[i]));
     record_write_json(
         json,
         RECORD(PEM_FIELDS("client-certificate", a->cert), PEM_FIELDS("client-key", a->key),
@@ -45,7 +39,7 @@ static void put_user(const struct past_cli *p, const struct kube_access *a, stru
                OMIT_EMPTY(FIELD_TEXT("tokenFile", absolute(memory, a->token.file))),
                OMIT_EMPTY(FIELD_TEXT("username", a->username)),
                OMIT_EMPTY(FIELD_TEXT("password", a->password)), OMIT_EMPTY(FIELD_TEXT("as", a->as)),
-               OMIT_EMPTY(FIELD_LIST("as-groups", &groups)),
+               OMIT_EMPTY(FIELD_VALUE("as-groups", a->as_groups)),
                FIELD_IF(command.n,
                         FIELD_EDIT("exec", a->exec,
                                    FIELD_TEXT("command", relative ? absolute(memory, program)
@@ -60,10 +54,11 @@ static void put_kubeconfig(const struct past_cli *p, const struct kube_access *a
     size_t n = strlen(a->server);
     while (n && a->server[n - 1] == '/') n--;
     mem_auto char *server = mem_printf("%.*s/logship/at/%" PRId64, (int)n, a->server, revision);
-    put_user(p, a, memory, &user);
+    put_user(a, memory, &user);
     record_write_json(
         &cluster, RECORD(FIELD_TEXT("server", server),
                          OMIT_EMPTY(FIELD_TEXT("tls-server-name", a->tls_server_name)),
+                         OMIT_EMPTY(FIELD_TEXT("proxy-url", a->proxy_url)),
                          a->insecure ? FIELD_BOOL("insecure-skip-tls-verify", true)
                                      : FIELD_GROUP(PEM_FIELDS("certificate-authority", a->ca))));
 #define NAMED(list, ...) FIELD_ARRAY(list, RECORD(FIELD_TEXT("name", "past"), __VA_ARGS__))
@@ -83,18 +78,13 @@ static void put_kubeconfig(const struct past_cli *p, const struct kube_access *a
 static int open_kubeconfig(const struct past_cli *p, int64_t revision, int *out, struct error *err)
 {
     buf_auto struct buf json = BUF_INIT;
-    struct kube_access access;
-    struct kubeconfig *files = kubeconfig_new();
-    int rc = access_find(&p->access, files, &access, err);
-    if (!rc) put_kubeconfig(p, &access, revision, &json);
-    kubeconfig_free(files);
-    if (rc) return rc;
+    put_kubeconfig(p, session_access(p->session), revision, &json);
     int fd = memfd_create("kubeconfig", MFD_CLOEXEC);
     if (fd >= 0 && write(fd, json.data, json.len) == (ssize_t)json.len) {
         *out = fd;
         return 0;
     }
-    rc = error_set(err, E_IO, "cannot make a kubeconfig in memory: %s", strerror(errno));
+    int rc = error_set(err, E_IO, "cannot create a kubeconfig in memory: %s", strerror(errno));
     if (fd >= 0) close(fd);
     return rc;
 }

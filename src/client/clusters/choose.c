@@ -18,7 +18,9 @@ static struct site *add_site(const struct past_cli *p, const char *name,
                              const struct kube_access *access, struct site_list *l)
 {
     buf_auto struct buf file = BUF_INIT;
-    if (!access->ca.text.p && access->ca.file) text_file_read(access->ca.file, &file, NULL);
+    /* The query reports a CA file that cannot be read. */
+    if (!access->ca.text.p && access->ca.file && text_file_read(access->ca.file, &file, NULL))
+        buf_clear(&file);
     struct str ca = access->ca.text.p ? access->ca.text : buf_str(&file);
     const char *ns = p->all ? "" : p->ns ? p->ns : access->ns ? access->ns : "default";
     mem_grow(l->items, l->count, l->cap, 8);

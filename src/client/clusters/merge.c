@@ -39,8 +39,9 @@ static void cursor_advance(struct merge_cursor *c, const struct merge_options *o
     struct mp item = c->rest.value, moment = o->moment ? mp_get(item, o->moment) : item;
     int64_t time_us = 0;
     /* An audit record may be written later than the action that it describes. */
-    if (!time_parse(mp_str(mp_get(moment, "firstTimestamp")), &time_us))
-        time_parse(mp_str(mp_get(moment, "time")), &time_us);
+    if (!time_parse(mp_str(mp_get(moment, "firstTimestamp")), &time_us) &&
+        !time_parse(mp_str(mp_get(moment, "time")), &time_us))
+        time_us = 0; /* An item without a time counts as the oldest. */
     c->head = (struct merge_item){.value = item,
                                   .site = c->head.site,
                                   .time_ms = time_us / 1000,

@@ -30,6 +30,13 @@ bool sites_look_equal(const struct site *a, const struct site *b)
     return has_same_ca(a, b) && !strcmp(a->ns, b->ns);
 }
 
+bool site_has_sibling(const struct site_list *l, const struct site *s)
+{
+    for (const struct site *other = l->items; other < l->items + l->count; other++)
+        if (other != s && has_same_ca(s, other)) return true;
+    return false;
+}
+
 /* A CA does not identify a cluster if sites of different clusters are known to have it. */
 static bool is_ca_shared(const struct site_list *l, const struct site *s)
 {

@@ -65,6 +65,8 @@ struct str site_reason(const struct site *s);
 /* Returns whether the two sites have the same CA and namespace. This is the only evidence that a site which cannot be
  * reached belongs to a known cluster. */
 bool sites_look_equal(const struct site *a, const struct site *b);
+/* Returns whether another site has the same CA, and may therefore serve the same cluster. */
+bool site_has_sibling(const struct site_list *l, const struct site *s);
 /* Returns by how much two times from different clusters must differ for their order to be certain. */
 int64_t sites_uncertainty_ms(const struct site_list *l);
 /* Appends a line for each site that is missing, is behind, or does not know the object, and for clocks that are off. */

@@ -49,10 +49,8 @@ static int identify_cluster(struct past_cli *p, struct site_report *r)
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf target = BUF_INIT;
     buf_puts(&target, "/logship/past/activity?since=1s");
-    past_cli_param(&target, "namespace", past_cli_namespace(p, NULL));
-    int rc =
-        session_request(p->session, &(struct session_call){.method = "GET", .path = target.data},
-                        &answer, &r->error);
+    session_put_param(&target, "namespace", past_cli_namespace(p, NULL));
+    int rc = session_request(p->session, SESSION_CALL(.path = target.data), &answer, &r->error);
     if (rc || answer.status != 200) return rc;
     struct mp root = mp_read_buf(&answer.packed);
     snprintf(r->cluster_id, sizeof r->cluster_id, "%.*s",
@@ -65,7 +63,7 @@ static int identify_cluster(struct past_cli *p, struct site_report *r)
 static int connect_site(struct past_cli *p, struct site_report *r, int reports)
 {
     session_answer_auto struct session_answer answer = {0};
-    const struct session_call call = {.method = "GET", .path = "/version"};
+    const struct session_call call = {.path = "/version"};
     int rc = past_cli_open(p, &r->error);
     if (!rc) rc = session_request(p->session, &call, &answer, &r->error);
     if (rc) return rc;
@@ -86,6 +84,9 @@ static _Noreturn void run_worker(const struct worker_pool *pool, const struct si
     p->site = s->name;
     p->access.context = s->context;
     if (s->kubeconfig) p->access.kubeconfig = s->kubeconfig;
+    /* A context is reported under its own name, so no other may respond for it. A file fails over among its masters,
+     * unless one of them may be another site of the list: a comparison would then compare that site with itself. */
+    p->access.no_failover = !pool->streams && (s->context || site_has_sibling(pool->sites, s));
     if (*s->ns) p->ns = s->ns;
     suggestions_set_cluster(p->access.kubeconfig, s->context);
     int rc = pool->streams ? 0 : connect_site(p, &r, reports);
@@ -188,6 +189,9 @@ static void report_exit(struct site *s, int status)
         s->report.state = SITE_ANSWERED;
         return;
     }
+    /* A warning, such as that about a failover, may precede kubectl's error. */
+    for (struct str line; str_starts(said, "Warning: ") && memchr(said.p, '\n', said.n);)
+        str_split(&said, '\n', &line);
     bool lacks_something = str_starts(said, "Error from server (NotFound)") ||
                            str_starts(said, "error: the server doesn't have a resource type");
     /* Of several objects, kubectl prints those that exist. */

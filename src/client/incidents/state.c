@@ -28,15 +28,16 @@ int incident_state_decode(struct incident_state *s, struct str json, struct erro
 {
     buf_auto struct buf packed = BUF_INIT;
     int64_t checked_us = 0;
-    json_parse(str_not_null(json.p), json.n, &packed, NULL);
+    int rc = json_parse_response(json, &packed, NULL);
     struct mp root = mp_read_buf(&packed);
     struct str unsent = mp_str(mp_get(root, "unsent"));
-    if (!mp_is(mp_get(root, "kind"), state_kind) || (unsent.n && !str_ends(unsent, "\n")))
+    if (rc || !mp_is(mp_get(root, "kind"), state_kind) || (unsent.n && !str_ends(unsent, "\n")))
         return error_set(err, E_CORRUPT,
                          "it is not a state file of what-broke --watch; delete it, or choose "
                          "another file with --state");
-    time_parse(mp_str(mp_get(root, "checked")), &checked_us);
-    s->tracker.checked_ms = checked_us / 1000;
+    /* A watch that has never reached the cluster has saved no time. */
+    bool was_checked = time_parse(mp_str(mp_get(root, "checked")), &checked_us);
+    s->tracker.checked_ms = was_checked ? checked_us / 1000 : 0;
     tracker_load(&s->tracker, mp_get(root, "incidents"));
     buf_append(&s->unsent, unsent.p, unsent.n);
     return 0;

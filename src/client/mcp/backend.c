@@ -4,9 +4,6 @@
 #include "client/past/past_cli.h"
 #include "history/query/question.h"
 
-/* The number of masters that are tried for one request. */
-enum { MASTER_TRIES = 3 };
-
 struct cluster_backend {
     struct mcp_backend backend;
     struct past_cli past;
@@ -20,12 +17,6 @@ static int cluster_get(struct mcp_backend *b, const char *path, struct buf *pack
     struct cluster_backend *c = container_of(b, struct cluster_backend, backend);
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_ask(&c->past, path, &answer, err);
-    /* An assistant keeps the server running for days, during which masters restart and tokens expire. */
-    for (int i = 1; rc && i < MASTER_TRIES; i++) {
-        if (answer.status && answer.status != 401 && answer.status != 503) break;
-        if (session_reconnect(c->past.session, NULL)) break;
-        rc = past_cli_ask(&c->past, path, &answer, err);
-    }
     if (!rc) buf_append(packed, answer.packed.data, answer.packed.len);
     return rc;
 }
@@ -37,7 +28,7 @@ static int cluster_find_type(struct mcp_backend *b, const char *prefix, const ch
     bool is_loaded = c->types_prefix && strcmp(c->types_prefix, prefix) == 0;
     *out = is_loaded ? catalog_find_by_name(&c->types, word) : NULL;
     if (*out) return 0;
-    /* The first request finds a master that responds, and reports a wrong time or a missing permission. */
+    /* The first request reports a wrong time or a missing permission. */
     buf_auto struct buf versions = BUF_INIT;
     mem_auto char *path = mem_printf("%s/api", prefix);
     int rc = cluster_get(b, path, &versions, err);
@@ -51,25 +42,19 @@ static int cluster_find_type(struct mcp_backend *b, const char *prefix, const ch
     return *out ? 0 : rc;
 }
 
-int mcp_backend_open(const struct access_options *access, struct mcp_backend **out,
-                     struct error *err)
+struct mcp_backend *mcp_backend_new(struct session *session)
 {
-    struct session *session = NULL;
-    int rc = session_open(access, "logship-mcp", &session, err);
-    if (rc) return rc;
     session_add_header(session, HIDE_SECRETS_HEADER, STR("true"));
     struct cluster_backend *c = mem_new(struct cluster_backend);
     c->past.session = session;
     c->backend = (struct mcp_backend){
         .get = cluster_get, .find_type = cluster_find_type, .ns = session_namespace(session)};
-    *out = &c->backend;
-    return 0;
+    return &c->backend;
 }
 
-void mcp_backend_close(struct mcp_backend *b)
+void mcp_backend_free(struct mcp_backend *b)
 {
     struct cluster_backend *c = container_of(b, struct cluster_backend, backend);
-    session_close(c->past.session);
     catalog_free(&c->types);
     mem_free(c->types_prefix);
     mem_free(c);

@@ -295,7 +295,7 @@ static int put_query_path(const struct mcp_tool *t, const struct call_arguments 
     if (!values[ARG_LIMIT]) values[ARG_LIMIT] = "20";
     buf_printf(path, "/logship/past/%s", t->query);
     for (const enum argument_id *id = t->arguments; *id; id++)
-        past_cli_param(path, arguments_by_id[*id].name, values[*id]);
+        session_put_param(path, arguments_by_id[*id].name, values[*id]);
     return 0;
 }
 

@@ -5,7 +5,6 @@
 #include "client/catalog.h"
 #include "client/past/past_cli.h"
 #include "history/replay/event_line.h"
-#include "net/http_client/http_client.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
 #include "terminal/local_time.h"
@@ -23,8 +22,10 @@ int past_cli_open(struct past_cli *p, struct error *err)
     if (p->session) return 0;
     past_cli_read_clock(p);
     int rc = session_open(&p->access, PAST_AGENT, &p->session, err);
-    if (!rc) session_show_progress(p->session, "Waiting for the master");
-    return rc;
+    if (rc) return rc;
+    p->first_server = session_server(p->session);
+    session_show_progress(p->session, "Waiting for the master");
+    return 0;
 }
 
 void past_cli_close(struct past_cli *p)
@@ -68,16 +69,14 @@ const char *past_cli_namespace(const struct past_cli *p, const struct past_targe
 void past_cli_target_params(const struct past_cli *p, const struct past_target *t,
                             struct buf *target)
 {
-    past_cli_param(target, "resource", t->key);
-    past_cli_param(target, "name", t->name);
-    past_cli_param(target, "namespace", past_cli_namespace(p, t));
+    session_put_param(target, "resource", t->key);
+    session_put_param(target, "name", t->name);
+    session_put_param(target, "namespace", past_cli_namespace(p, t));
 }
 
 void past_cli_param(struct buf *target, const char *name, const char *value)
 {
-    if (!value) return;
-    buf_printf(target, "%c%s=", strchr(target->data, '?') ? '&' : '?', name);
-    http_put_escaped(str_of(value), "", target);
+    session_put_param(target, name, value);
 }
 
 int past_cli_moment_param(const struct past_cli *p, struct buf *target, const char *name,
@@ -87,7 +86,7 @@ int past_cli_moment_param(const struct past_cli *p, struct buf *target, const ch
     if (!moment) return 0;
     int rc = put_moment(p->zone, p->now_ms, moment, &text, err);
     if (rc) return error_wrap(err, rc, "--%s", name);
-    past_cli_param(target, name, text.data);
+    session_put_param(target, name, text.data);
     return 0;
 }
 
@@ -105,7 +104,7 @@ int past_cli_put_query(struct past_cli *p, const char *query, struct buf *path, 
 
 /* Returns advice on how to grant the history permission that the rejection names, or NULL if an ordinary permission is
  * missing. */
-static const char *missing_right(const struct session_answer *a)
+static const char *history_permission_hint(const struct session_answer *a)
 {
     struct mp status = mp_read_buf(&a->packed);
     mem_auto char *message = object_text(status, "message");
@@ -121,16 +120,19 @@ static const char *missing_right(const struct session_answer *a)
 int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *out,
                  struct error *err)
 {
-    const struct session_call call = {.method = "GET", .path = target, .quiet = p->quiet};
-    int rc = session_request(p->session, &call, out, err);
-    if (rc || out->status == 200) return rc;
-    if (session_lacks_path(out))
+    int rc = session_request(p->session, SESSION_CALL(.path = target, .quiet = p->quiet), out, err);
+    return rc || out->status == 200 ? rc : past_cli_refusal(p, out, err);
+}
+
+int past_cli_refusal(const struct past_cli *p, const struct session_answer *a, struct error *err)
+{
+    if (session_lacks_path(a))
         return error_set(
             err, E_UNSUPPORTED,
             "%s answers no questions about the past: it is a replay, an older master, or "
             "no Logship. 'logship log --dir' reads the log of a directory or a backup",
             session_server(p->session));
-    rc = session_refusal(p->session, out, missing_right(out), err);
+    int rc = session_refusal(p->session, a, history_permission_hint(a), err);
     buf_auto struct buf text = BUF_INIT;
     if (err) put_local_sentence(p->zone, str_of(err->text), &text);
     return text.len ? error_set(err, rc, "%s", text.data) : rc;

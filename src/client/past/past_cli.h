@@ -32,7 +32,8 @@ struct past_cli {
         *site; /* The name of the cluster that this process queries for --clusters, or NULL. */
 
     struct session *session;
-    struct time_zone *zone; /* The user's time zone, or NULL for UTC. */
+    const char *first_server; /* The URL of the selected master, even after a failover. */
+    struct time_zone *zone;   /* The user's time zone, or NULL for UTC. */
     int64_t now_ms;
     bool json, yaml, wide;
     /* Whether past_cli_ask hides the server's warnings about deprecated types. */
@@ -67,6 +68,9 @@ MUST_CHECK int past_cli_moment_param(const struct past_cli *p, struct buf *targe
  * that names the cause and the remedy. */
 MUST_CHECK int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *out,
                             struct error *err);
+/* Turns an error response into such an error, and returns its code. */
+MUST_CHECK int past_cli_refusal(const struct past_cli *p, const struct session_answer *a,
+                                struct error *err);
 /* Prints the document and returns true if the user asked for JSON or YAML. Returns false if the caller must show it as
  * text. */
 bool past_cli_print_document(const struct past_cli *p, struct str packed);

@@ -32,11 +32,14 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
         unsigned long long left = limit ? limit - count : PART;
         snprintf(number, sizeof number, "%llu", left < PART ? left : PART);
         buf_puts(&part, target);
-        past_cli_param(&part, "limit", number);
-        if (next.len) past_cli_param(&part, "continue", next.data);
+        session_put_param(&part, "limit", number);
+        if (next.len) session_put_param(&part, "continue", next.data);
         int rc = past_cli_ask(p, part.data, &answer, err);
         if (rc) return rc;
         struct mp root = mp_read_buf(&answer.packed);
+        if (mp_get(root, "items").type != MP_ARRAY)
+            return error_set(err, E_INVALID, "the response of %s is not a list",
+                             session_server(p->session));
         struct str more = mp_str(mp_get(root, "continue"));
         for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it); count++)
             record_list_add(&items, FIELD_VALUE(NULL, it.value));

@@ -62,11 +62,12 @@ static void read_pod_log(const struct log_reader *r, struct mp symptom, struct m
                mp_bool(mp_get(pod, "previous"), false) ? "&previous=true" : "");
     http_put_escaped(mp_str(mp_get(pod, "container")), "", &path);
     const struct session_call call = {
-        .method = "GET",
+        .is_text = true,
+        .once = true,
         .path = path.data,
         .total_ms = r->end_ms - now_ms < ONE_LOG_MS ? (unsigned)(r->end_ms - now_ms) : ONE_LOG_MS,
         .body_max = LOG_BYTES};
-    if (!session_request(r->session, &call, &answer, NULL) && answer.status == 200)
+    if (!session_fetch(r->session, &call, &answer, NULL))
         pod_logs_last_lines(buf_str(&answer.text), lines);
 }
 
@@ -148,11 +149,9 @@ void pod_logs_use_as_evidence(struct session *s, const char *target, uint64_t st
         add_to_header(&r, it.value, &header);
     if (!header.len) return;
     buf_puts(&header, "\r\n");
-    const struct session_call call = {.method = "GET",
-                                      .path = target,
-                                      .headers = header.data,
-                                      .total_ms = ANSWER_MS - ALL_LOGS_MS};
-    if (session_request(s, &call, &again, NULL) || again.status != 200) return;
+    const struct session_call call = {
+        .once = true, .path = target, .headers = header.data, .total_ms = ANSWER_MS - ALL_LOGS_MS};
+    if (session_fetch(s, &call, &again, NULL)) return;
     buf_clear(answer);
     buf_append(answer, again.packed.data, again.packed.len);
 }

@@ -21,11 +21,10 @@ static unsigned words_of(struct mp master)
 
 void past_cli_warn_unrecorded(struct past_cli *p, unsigned words)
 {
-    const struct session_call call = {.method = "GET", .path = "/logship/status"};
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf names = BUF_INIT, lacking = BUF_INIT;
     unsigned lacked = 0;
-    bool known = !session_request(p->session, &call, &answer, NULL) && answer.status == 200;
+    bool known = !session_fetch(p->session, SESSION_CALL(.path = "/logship/status"), &answer, NULL);
     struct mp masters = known ? mp_get(mp_read_buf(&answer.packed), "masters") : (struct mp){0};
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
         unsigned lacks = words & ~words_of(it.value);

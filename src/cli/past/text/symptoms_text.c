@@ -30,8 +30,11 @@ static void put_field(struct mp map, const char *key, struct buf *out)
 void put_time_before(struct mp symptom, struct mp change, struct buf *out)
 {
     int64_t began_us = 0, changed_us = 0;
-    time_parse(mp_str(mp_path(symptom, "from.time")), &began_us);
-    time_parse(mp_str(mp_get(change, "time")), &changed_us);
+    if (!time_parse(mp_str(mp_path(symptom, "from.time")), &began_us) ||
+        !time_parse(mp_str(mp_get(change, "time")), &changed_us)) {
+        buf_puts(out, "at an unknown time");
+        return;
+    }
     int64_t seconds = (began_us - changed_us) / 1000000;
     buf_printf(out, "%" PRId64 " s %s", seconds < 0 ? -seconds : seconds,
                seconds < 0 ? "after" : "before");
