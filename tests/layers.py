@@ -62,6 +62,8 @@ FOLDERS = {
         "conversion",
         "openapi",
         "apply",
+        "manifest",
+        "recreate",
         "admission/policy/mutation",
         "admission/policy/types",
         "gateway",

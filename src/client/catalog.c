@@ -127,14 +127,6 @@ char *object_text(struct mp object, const char *path)
     return mem_strndup(s.p ? s.p : "", s.n);
 }
 
-struct mp object_controller(struct mp object)
-{
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.ownerReferences"));
-         mp_iter_next(&it);)
-        if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
-    return (struct mp){0};
-}
-
 void type_path(const struct api_type *t, const char *ns, const char *name, struct buf *out)
 {
     buf_printf(out, "/%s/%s", *t->group ? "apis" : "api", t->api_version);

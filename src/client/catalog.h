@@ -6,19 +6,9 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/error.h"
-#include "proto/codec/mp.h"
+#include "kube/manifest/manifest.h"
 
 struct session;
-
-struct api_type {
-    /* The resource name qualified by its group, such as "pods" or "deployments.apps". */
-    const char *key;
-    const char *group;       /* The API group, such as "apps", or "" for the core group. */
-    const char *api_version; /* The apiVersion, such as "v1" or "apps/v1". */
-    const char *resource, *kind, *singular;
-    const char *short_names; /* The short names, each surrounded by spaces, such as " po ". */
-    bool namespaced, listed, created;
-};
 
 struct catalog {
     struct arena *texts;
@@ -48,9 +38,6 @@ MUST_CHECK int catalog_load(struct catalog *c, struct session *s, const char *pr
 /* Returns a copy of the string at `path`, such as "metadata.name", or of "" if there is none. The caller frees it with
  * mem_free. */
 char *object_text(struct mp object, const char *path);
-
-/* Returns the object's owner reference to its controller, or MP_END if it has none. */
-struct mp object_controller(struct mp object);
 
 /* Appends the API path of an object, or of the collection if `name` is NULL. `ns` may be NULL or "". */
 void type_path(const struct api_type *t, const char *ns, const char *name, struct buf *out);

@@ -1,7 +1,7 @@
 /* Input: any text, which is parsed as a name, a revision and a URL. If it is JSON, it is also read as an object with the
  * labels of deployment tools, and as a list of changes. No URL keeps a user or a query. */
 #include "cli/past/text/releases_text.h"
-#include "history/query/release_marks.h"
+#include "kube/manifest/release_marks.h"
 #include "proto/codec/json.h"
 
 #include <assert.h>

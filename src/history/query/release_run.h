@@ -4,7 +4,7 @@
 
 #include "history/query/describer.h"
 #include "history/query/permission_cache.h"
-#include "history/query/release_marks.h"
+#include "kube/manifest/release_marks.h"
 
 enum release_action {
     RELEASE_INSTALL,

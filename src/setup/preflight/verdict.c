@@ -6,12 +6,12 @@
 #include "base/mem.h"
 #include "kube/crd/served.h"
 #include "kube/defaults/defaults.h"
+#include "kube/recreate/recreate.h"
 #include "kube/validation/validate.h"
 #include "proto/object/condition.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
-#include "transfer/restore/body.h"
 
 struct stored_object {
     const struct kind_version *listed;
@@ -113,7 +113,7 @@ static void try_create(const struct stored_object *o, const struct pipeline *p,
     buf_auto struct buf body = BUF_INIT, stored = BUF_INIT, uid = BUF_INIT;
     pipeline_created_auto struct pipeline_created created = {0};
     const struct api_type type = {.key = p->kind->key, .group = p->kind->group};
-    restore_new_body(&type, o->doc, same_owner, &uid, &body);
+    recreate_new_body(&type, o->doc, same_owner, &uid, &body);
     if (!decode_body(o, p, mp_read_buf(&body), &stored, errors)) return;
     /* The spec of a CertificateSigningRequest has the fields of its requester's UserInfo. */
     const struct pipeline_creation creation = {

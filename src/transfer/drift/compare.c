@@ -1,8 +1,8 @@
 #include "transfer/drift/compare.h"
 
+#include "kube/manifest/noise.h"
 #include "proto/codec/base64.h"
 #include "proto/record/record.h"
-#include "terminal/noise.h"
 #include "terminal/who.h"
 
 struct comparing {

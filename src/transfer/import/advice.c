@@ -1,8 +1,8 @@
 #include "transfer/import/advice.h"
 
 #include "base/mem.h"
-#include "history/query/release_marks.h"
 #include "kube/admission/pod_security/pod_security.h"
+#include "kube/manifest/release_marks.h"
 #include "kube/network/network_record.h"
 #include "kube/references/references.h"
 #include "proto/node/local_path.h"

@@ -1,11 +1,11 @@
 #include "transfer/import/body.h"
 
 #include "base/mem.h"
+#include "kube/recreate/recreate.h"
 #include "proto/codec/json.h"
 #include "proto/node/local_path.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
-#include "transfer/restore/body.h"
 
 /* Sets the field at `path` in the document in `body`, or removes it if `value` is MP_END. */
 static void body_set(struct buf *body, const char *path, struct mp value)
@@ -153,14 +153,14 @@ static const char *target_uid(void *plan, struct str source_uid)
 
 void import_create_body(struct import_plan *p, const struct import_item *i, struct buf *out)
 {
-    restore_new_body(&i->type->api, i->source, target_uid, p, out);
+    recreate_new_body(&i->type->api, i->source, target_uid, p, out);
     keep_local_annotations(out, (struct mp){0});
     if (i->type->traits & IMPORT_DROPS_FINALIZERS) body_remove(out, "metadata.finalizers");
     for (size_t k = 0; k < COUNT_OF(adapters); k++)
         if (import_is(i, adapters[k].type)) adapters[k].adapt(p, i, out);
 }
 
-/* Keeps the live values that restore_changed_body does not know to be the target's. */
+/* Keeps the live values that recreate_changed_body does not know to be the target's. */
 static void keep_assigned(const struct import_item *i, struct mp live, struct buf *body)
 {
     if (import_is(i, TYPE_ACCOUNTS)) {
@@ -188,7 +188,7 @@ void import_update_body(struct import_plan *p, const struct import_item *i, stru
 {
     buf_auto struct buf created = BUF_INIT;
     import_create_body(p, i, &created);
-    restore_changed_body(&i->type->api, mp_read_buf(&created), live, out);
+    recreate_changed_body(&i->type->api, mp_read_buf(&created), live, out);
     keep_local_annotations(out, live);
     keep_assigned(i, live, out);
 }

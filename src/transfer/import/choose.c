@@ -1,7 +1,7 @@
 #include "transfer/import/choose.h"
 
 #include "base/mem.h"
-#include "history/query/release_marks.h"
+#include "kube/manifest/release_marks.h"
 #include "kube/references/references.h"
 #include "kube/selector/selector.h"
 #include "transfer/import/helm_record.h"

@@ -1,6 +1,7 @@
 #include "transfer/import/inspect.h"
 
 #include "base/mem.h"
+#include "history/versions/undo/restore_plan.h"
 #include "kube/cel/rules/rules.h"
 #include "kube/crd/definition_read.h"
 #include "kube/validation/structural_validate.h"
@@ -10,7 +11,6 @@
 #include "transfer/import/body.h"
 #include "transfer/import/helm_record.h"
 #include "transfer/import/omit.h"
-#include "transfer/restore/plan.h"
 
 static void decide(struct import_item *i, enum import_action action, const char *reason)
 {

@@ -1,7 +1,7 @@
 #include "transfer/import/omit.h"
 
 #include "base/mem.h"
-#include "history/query/release_marks.h"
+#include "kube/manifest/release_marks.h"
 #include "proto/node/local_path.h"
 #include "transfer/import/helm_record.h"
 

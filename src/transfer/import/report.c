@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "history/query/release_marks.h"
+#include "kube/manifest/release_marks.h"
 #include "transfer/import/helm_record.h"
 #include "transfer/import/omit.h"
 

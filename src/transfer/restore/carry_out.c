@@ -2,10 +2,10 @@
 
 #include "base/mem.h"
 #include "history/versions/owners.h"
+#include "kube/recreate/recreate.h"
 #include "proto/codec/json.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
-#include "transfer/restore/body.h"
 
 #include <time.h>
 
@@ -36,14 +36,14 @@ static void remember_uid(struct restore_run *r, struct mp past, struct mp now)
 void restore_body(struct restore_run *r, const struct restore_item *i, struct buf *out)
 {
     if (i->live.type == MP_END)
-        restore_new_body(i->type, i->past, owner_now, r, out);
+        recreate_new_body(i->type, i->past, owner_now, r, out);
     else
-        restore_changed_body(i->type, i->past, i->live, out);
+        recreate_changed_body(i->type, i->past, i->live, out);
 }
 
 void restore_item_manifest(struct restore_run *r, const struct restore_item *i, struct buf *out)
 {
-    restore_manifest(i->type, i->past, i->live, owner_now, r, out);
+    recreate_manifest(i->type, i->past, i->live, owner_now, r, out);
 }
 
 int restore_send(struct restore_run *r, const char *method, const char *path, struct mp body,

@@ -2,8 +2,9 @@
 #pragma once
 
 #include "base/map.h"
+#include "client/catalog.h"
 #include "client/past/past_cli.h"
-#include "transfer/restore/plan.h"
+#include "history/versions/undo/restore_plan.h"
 
 struct restore_from {
     struct past_cli *past;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/past/past_cli.h"
-#include "transfer/undo/steps.h"
+#include "history/versions/undo/steps.h"
 
 /* Skips the steps that the user is not permitted to perform. Call it before the preview. If an object was deleted and
  * recreated, and a dry run shows that it cannot be updated to its old state, its step becomes UNDO_REPLACE. */

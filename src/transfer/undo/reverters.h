@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/past/past_cli.h"
-#include "transfer/undo/steps.h"
+#include "history/versions/undo/steps.h"
 
 /* Sets the `warning` of each step whose object something else keeps in its current state. It reads Argo CD's
  * Applications and the HorizontalPodAutoscalers, and does without those that the user may not read. */

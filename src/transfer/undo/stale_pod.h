@@ -2,7 +2,7 @@
  * This module does no I/O. */
 #pragma once
 
-#include "transfer/undo/steps.h"
+#include "history/versions/undo/steps.h"
 
 bool listed_pod_is_ready(struct mp pod);
 /* Returns false if the pod has finished or is being deleted. */

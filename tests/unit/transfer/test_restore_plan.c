@@ -7,12 +7,12 @@
 
 #include <cmocka.h>
 
+#include "history/versions/undo/restore_plan.h"
+#include "kube/recreate/recreate.h"
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
 #include "proto/schema/schema.h"
-#include "transfer/restore/body.h"
 #include "transfer/restore/moment.h"
-#include "transfer/restore/plan.h"
 
 static const struct api_type types[] = {
     {"deployments.apps", "apps", "apps/v1", "deployments", "Deployment", "deployment", " ", 1, 1,
@@ -136,7 +136,7 @@ static const char *owner(void *ctx, struct str old_uid)
 static void check_new(const char *key, const char *past, const char *expected)
 {
     buf_auto struct buf packed = BUF_INIT, body = BUF_INIT, json = BUF_INIT;
-    restore_new_body(type_called(key), parse(past, &packed), owner, NULL, &body);
+    recreate_new_body(type_called(key), parse(past, &packed), owner, NULL, &body);
     assert_true(mp_valid(body.data, body.len));
     json_write(mp_read(body.data, body.len), &json);
     assert_string_equal(json.data, expected);
@@ -176,16 +176,16 @@ static void changed_objects_keep_what_cannot_change(void **state)
 {
     (void)state;
     buf_auto struct buf past = BUF_INIT, live = BUF_INIT, body = BUF_INIT, json = BUF_INIT;
-    restore_changed_body(type_called("services"),
-                         parse("{metadata: {name: a, uid: u1, resourceVersion: "
-                               "'7'}, spec: {clusterIP: 10.0.0.1, ports: "
-                               "[1]}}",
-                               &past),
-                         parse("{metadata: {name: a, uid: u2, resourceVersion: "
-                               "'9'}, spec: {clusterIP: 10.0.0.2, ports: "
-                               "[2]}, status: {x: 1}}",
-                               &live),
-                         &body);
+    recreate_changed_body(type_called("services"),
+                          parse("{metadata: {name: a, uid: u1, resourceVersion: "
+                                "'7'}, spec: {clusterIP: 10.0.0.1, ports: "
+                                "[1]}}",
+                                &past),
+                          parse("{metadata: {name: a, uid: u2, resourceVersion: "
+                                "'9'}, spec: {clusterIP: 10.0.0.2, ports: "
+                                "[2]}, status: {x: 1}}",
+                                &live),
+                          &body);
     json_write(mp_read(body.data, body.len), &json);
     assert_string_equal(json.data,
                         "{\"metadata\":{\"name\":\"a\",\"uid\":\"u2\",\"resourceVersion\":\"9\"},"
@@ -237,8 +237,8 @@ static void manifests_are_whole_after_others(void **state)
     struct mp old = parse(past, &then), is = parse(live, &now);
     const struct api_type *type = type_called("configmaps");
     mp_put_array(&list, 2);
-    restore_manifest(type, old, is, owner, NULL, &list);
-    restore_manifest(type, old, (struct mp){0}, owner, NULL, &list);
+    recreate_manifest(type, old, is, owner, NULL, &list);
+    recreate_manifest(type, old, (struct mp){0}, owner, NULL, &list);
     assert_true(mp_valid(list.data, list.len));
     json_write(mp_read(list.data, list.len), &json);
     assert_string_equal(json.data, "[{\"metadata\":{\"name\":\"a\"},\"data\":{\"k\":\"1\"}},"

@@ -2,7 +2,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
-#include "terminal/noise.h"
+#include "kube/manifest/noise.h"
 
 #include <inttypes.h>
 

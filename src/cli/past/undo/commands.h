@@ -2,8 +2,8 @@
 #pragma once
 
 #include "client/past/past_cli.h"
+#include "history/versions/undo/steps.h"
 #include "proto/record/record.h"
-#include "transfer/undo/steps.h"
 
 /* Adds the option and its value, unless the value is NULL. */
 void undo_add_option(struct record_list *words, const char *name, const char *value);

@@ -2,7 +2,7 @@
  * Secrets. This module does no I/O. */
 #pragma once
 
-#include "transfer/undo/steps.h"
+#include "history/versions/undo/steps.h"
 
 struct time_zone;
 

@@ -4,7 +4,7 @@
 
 #include "history/query/cause.h"
 #include "history/query/release.h"
-#include "history/query/release_marks.h"
+#include "kube/manifest/release_marks.h"
 
 #include <inttypes.h>
 

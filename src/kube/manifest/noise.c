@@ -1,4 +1,4 @@
-#include "terminal/noise.h"
+#include "kube/manifest/noise.h"
 
 #include "base/mem.h"
 

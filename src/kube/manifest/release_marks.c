@@ -1,4 +1,4 @@
-#include "history/query/release_marks.h"
+#include "kube/manifest/release_marks.h"
 
 #include <ctype.h>
 

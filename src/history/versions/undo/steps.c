@@ -1,12 +1,12 @@
-#include "transfer/undo/steps.h"
+#include "history/versions/undo/steps.h"
 
 #include "base/mem.h"
 #include "history/versions/members.h"
 #include "history/versions/revert.h"
+#include "history/versions/undo/restore_plan.h"
+#include "kube/manifest/noise.h"
+#include "kube/recreate/recreate.h"
 #include "proto/record/record.h"
-#include "terminal/noise.h"
-#include "transfer/restore/body.h"
-#include "transfer/restore/plan.h"
 
 #include <stdlib.h>
 
@@ -112,7 +112,7 @@ static void fit_to_successor(struct undo_steps *s, struct undo_step *step)
         return;
     }
     if (may_be_replaced(step)) step->replacement = step->wanted;
-    restore_changed_body(step->type, step->wanted, step->now, &body);
+    recreate_changed_body(step->type, step->wanted, step->now, &body);
     set_wanted(s, step, &body);
     undo_step_fields(step, count_field, &fields);
     if (!fields && values_same(mp_get(step->wanted, "spec"), mp_get(step->now, "spec")))

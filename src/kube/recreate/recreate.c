@@ -1,4 +1,4 @@
-#include "transfer/restore/body.h"
+#include "kube/recreate/recreate.h"
 
 #include "base/mem.h"
 #include "proto/object/edit.h"
@@ -124,8 +124,8 @@ static void untie(const struct api_type *t, struct buf *out)
     keep_ties(out, (struct mp){0}, "spec.template.metadata.labels");
 }
 
-void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *owner, void *ctx,
-                      struct buf *out)
+void recreate_new_body(const struct api_type *t, struct mp past, owner_uid_fn *owner, void *ctx,
+                       struct buf *out)
 {
     mp_put(out, past);
     for (size_t i = 0; i < COUNT_OF(given); i++)
@@ -140,7 +140,8 @@ void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *ow
         set_field(out, "data", (struct str){0});
 }
 
-void restore_changed_body(const struct api_type *t, struct mp past, struct mp live, struct buf *out)
+void recreate_changed_body(const struct api_type *t, struct mp past, struct mp live,
+                           struct buf *out)
 {
     mp_put(out, past);
     for (size_t i = 0; i < COUNT_OF(kept); i++) {
@@ -156,12 +157,12 @@ void restore_changed_body(const struct api_type *t, struct mp past, struct mp li
     set_field(out, "metadata.deletionGracePeriodSeconds", (struct str){0});
 }
 
-void restore_manifest(const struct api_type *t, struct mp past, struct mp live, owner_uid_fn *owner,
-                      void *ctx, struct buf *out)
+void recreate_manifest(const struct api_type *t, struct mp past, struct mp live,
+                       owner_uid_fn *owner, void *ctx, struct buf *out)
 {
     buf_auto struct buf changed = BUF_INIT, manifest = BUF_INIT;
     bool exists = live.type != MP_END;
-    if (exists) restore_changed_body(t, past, live, &changed);
-    restore_new_body(t, exists ? mp_read_buf(&changed) : past, owner, ctx, &manifest);
+    if (exists) recreate_changed_body(t, past, live, &changed);
+    recreate_new_body(t, exists ? mp_read_buf(&changed) : past, owner, ctx, &manifest);
     buf_append(out, manifest.data, manifest.len);
 }

@@ -1,13 +1,13 @@
-#include "transfer/restore/plan.h"
+#include "history/versions/undo/restore_plan.h"
 
 #include "actors/system/reserved_secrets.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "kube/manifest/noise.h"
+#include "kube/recreate/recreate.h"
 #include "proto/log/erasure.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema.h"
-#include "terminal/noise.h"
-#include "transfer/restore/body.h"
 
 /* The order in which types are restored. Custom resources come after all of these, so that their operator is already
  * running. */
@@ -156,7 +156,7 @@ bool restore_differs(const struct restore_item *i)
 {
     buf_auto struct buf body = BUF_INIT;
     unsigned fields = 0;
-    restore_changed_body(i->type, i->past, i->live, &body);
+    recreate_changed_body(i->type, i->past, i->live, &body);
     restore_fields(i, mp_read_buf(&body), count_field, &fields);
     return fields > 0;
 }

@@ -2,7 +2,7 @@
  * the cluster assigns to each object. This module does no I/O. */
 #pragma once
 
-#include "client/catalog.h"
+#include "kube/manifest/manifest.h"
 
 /* A callback that maps an owner's old UID to its current one, whether the owner still exists or has been restored. It
  * returns NULL if the owner no longer exists. */
@@ -10,12 +10,12 @@ typedef const char *owner_uid_fn(void *ctx, struct str old_uid);
 
 /* Writes the body for a POST into `out`, which must be empty. References to deleted owners are omitted, because the
  * garbage collector would otherwise delete the object. */
-void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *owner, void *ctx,
-                      struct buf *out);
+void recreate_new_body(const struct api_type *t, struct mp past, owner_uid_fn *owner, void *ctx,
+                       struct buf *out);
 /* Writes the body for a PUT over the live object into `out`, which must be empty. The fields that the cluster assigned
  * to the live object are preserved. */
-void restore_changed_body(const struct api_type *t, struct mp past, struct mp live,
-                          struct buf *out);
+void recreate_changed_body(const struct api_type *t, struct mp past, struct mp live,
+                           struct buf *out);
 /* Appends a manifest for `kubectl apply`. `live` has the type MP_END if the object does not currently exist. */
-void restore_manifest(const struct api_type *t, struct mp past, struct mp live, owner_uid_fn *owner,
-                      void *ctx, struct buf *out);
+void recreate_manifest(const struct api_type *t, struct mp past, struct mp live,
+                       owner_uid_fn *owner, void *ctx, struct buf *out);

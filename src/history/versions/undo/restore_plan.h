@@ -2,7 +2,9 @@
  * order. This module does no I/O. */
 #pragma once
 
-#include "client/catalog.h"
+#include "base/arena.h"
+#include "base/error.h"
+#include "kube/manifest/manifest.h"
 
 enum restore_action {
     RESTORE_CREATE,
