@@ -47,8 +47,10 @@ static int make_master(const struct cluster_dir *d, unsigned long long id, struc
 {
     struct ip_range services[2] = {service_range_default};
     unsigned count;
-    if (*d->settings.service_range)
-        service_ranges_parse(str_of(d->settings.service_range), services, &count);
+    const char *given = d->settings.service_range;
+    if (*given && !service_ranges_parse(str_of(given), services, &count))
+        return error_set(err, E_INVALID, "--service-cluster-ip-range %s is not a valid range",
+                         given);
     char service[IP_TEXT]; /* The cluster IP of the `kubernetes` Service. */
     ip_text(ip_range_at(services[0], SERVICE_PLACE_MASTERS), service);
     /* Pods reach the masters through this address of the first node. */

@@ -1,24 +1,22 @@
 #include "setup/local/cluster_stop.h"
 
 #include "base/mem.h"
+#include "client/polling.h"
 #include "node/node.h"
 #include "setup/local/processes.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { STOP_PATIENCE_MS = 10000, REQUESTS_PATIENCE_MS = 500 };
 
-static bool ends_in_time(pid_t pid, int patience_ms)
+static bool ends_in_time(pid_t pid, unsigned patience_ms)
 {
-    for (int waited = 0; process_alive(pid); waited += 20) {
-        if (waited >= patience_ms) return false;
-        nanosleep(&(struct timespec){0, 20000000}, NULL);
-    }
-    return true;
+    for (struct polling p = polling_start(patience_ms, 20); polling_next(&p);)
+        if (!process_alive(pid)) return true;
+    return false;
 }
 
 static void stop_wait(const struct process *p)

@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "client/polling.h"
 #include "proto/object/condition.h"
 #include "proto/scalar/timefmt.h"
 #include "setup/local/awaited_nodes.h"
@@ -13,13 +14,13 @@
 
 #include <stdio.h>
 #include <sys/statvfs.h>
-#include <time.h>
 
 enum {
     DISK_FULL_BYTES = 1 << 20,
     MASTERS_PATIENCE_S = 30, /* This time starts again whenever a master is seen to be loading. */
     MASTERS_LIMIT_MINUTES = 30,
     LOADING_NOTE_MS = 10 * 1000,
+    MASTERS_PAUSE_MS = 50,
 };
 
 /* Returns a hint for error messages if the disk is full, because a master cannot write that to its own log. */
@@ -58,7 +59,7 @@ static void look_for_ended_masters(struct cluster_client *c, const struct proces
         /* If the master was not started, that has already been reported. */
         if (!pid || !cluster_has_master(d, k)) continue;
         while (process_alive(pid) && !cluster_master_has_started(c, k) && clock_now_ms() < until_ms)
-            nanosleep(&(struct timespec){0, 50000000}, NULL);
+            polling_pause(MASTERS_PAUSE_MS);
         if (!process_alive(pid)) tell_ended(d, name);
     }
 }
@@ -144,7 +145,7 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
         }
         int rc = masters_check_patience(&w, &client, p, &status, err);
         if (rc) return rc;
-        nanosleep(&(struct timespec){0, 50000000}, NULL);
+        polling_pause(MASTERS_PAUSE_MS);
     }
 }
 
@@ -161,7 +162,7 @@ struct nodes_wait {
 };
 
 struct node_seen {
-    int64_t heartbeat_us;
+    int64_t heartbeat_s;
 };
 
 /* Records the last heartbeat of each ready Node. The Ready condition alone is not enough, because it stays true for a
@@ -174,7 +175,7 @@ static void see_nodes(struct nodes_wait *w, struct mp list, struct arena *memory
         struct str name = mp_str(mp_path(it.value, "metadata.name"));
         struct node_seen *seen = arena_new_of(memory, struct node_seen);
         if (!mp_is(mp_get(ready, "status"), "True")) continue;
-        time_parse(mp_str(mp_get(ready, "lastHeartbeatTime")), &seen->heartbeat_us);
+        seen->heartbeat_s = time_parse_s(mp_str(mp_get(ready, "lastHeartbeatTime")));
         map_put(&w->ready, name.p, name.n, seen);
     }
 }
@@ -187,7 +188,7 @@ static void look_for(struct nodes_wait *w, const char *node, const char *process
     for (size_t i = w->started->first; i < p->count; i++)
         is_new |= strcmp(p->items[i].name, process) == 0;
     const struct node_seen *seen = map_get(&w->ready, node, strlen(node));
-    if (seen && (!is_new || seen->heartbeat_us >= w->started->at_s * 1000000)) return;
+    if (seen && (!is_new || seen->heartbeat_s >= w->started->at_s)) return;
     if (w->count++ < NAMED) buf_printf(&w->missing, "%s%s", w->missing.len ? ", " : "", node);
     w->some_may_come = w->some_may_come || process_alive(processes_find(p, process));
 }
@@ -227,7 +228,7 @@ void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started 
         look(&w, &client);
         uint64_t now = clock_now_ms(), pause = now - from > PAUSE_MS ? now - from : PAUSE_MS;
         if (!w.count || !w.some_may_come || now + pause > began + MOST_MS) break;
-        nanosleep(&(struct timespec){(time_t)(pause / 1000), (long)(pause % 1000) * 1000000}, NULL);
+        polling_pause(pause);
     }
     if (d->settings.sim_nodes > AWAITED_SIMULATED_MAX)
         printf("  the other simulated nodes, up to sim-%llu, join by and by\n",

@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "client/polling.h"
 #include "net/conn/outgoing_ports.h"
 
 #include <arpa/inet.h>
@@ -10,11 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 /* A port is tried repeatedly, because a killed master may not have exited yet. */
-enum { TRIES = 20, PAUSE_MS = 50 };
+enum { PORT_WAIT_MS = 1000, PAUSE_MS = 50 };
 
 /* Tests the port by binding it with the same socket options as a master. */
 static bool port_is_free(unsigned port)
@@ -83,10 +83,8 @@ static void cut_to_cluster(char *dir)
 static int port_check(const char *address, const char *purpose, struct error *err)
 {
     unsigned port = (unsigned)strtoul(strrchr(address, ':') + 1, NULL, 10);
-    for (int tries = 0; tries < TRIES; tries++) {
+    for (struct polling p = polling_start(PORT_WAIT_MS, PAUSE_MS); polling_next(&p);)
         if (port_is_free(port)) return 0;
-        nanosleep(&(struct timespec){0, PAUSE_MS * 1000000L}, NULL);
-    }
     mem_auto char *owner = address_owner(address);
     if (owner) cut_to_cluster(owner);
     mem_auto char *whose =

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "client/polling.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -46,10 +47,8 @@ static void process_command(pid_t pid, struct buf *line)
 {
     char path[64];
     snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
-    for (int waited_ms = 0; waited_ms < 1000 && process_alive(pid); waited_ms++) {
+    for (struct polling p = polling_start(1000, 1); polling_next(&p) && process_alive(pid);)
         if (files_read_all(path, line, NULL) || line->len) return;
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
-    }
 }
 
 bool process_is_in_other_network(pid_t pid)

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "client/polling.h"
 #include "net/tls/csr.h"
 #include "node/identity/join_call.h"
 #include "node/link/masters_seen.h"
@@ -15,7 +16,6 @@
 #include "setup/machine/service.h"
 
 #include <stdio.h>
-#include <uv.h>
 
 enum {
     JOINING_CALL_MS = 5000,
@@ -36,7 +36,10 @@ static int trust_named(const struct join_token *token, struct str pem, struct st
     key_list_auto struct key_list offered = {0};
     buf_auto struct buf named = BUF_INIT;
     char id[KEY_ID_TEXT];
-    key_list_read(&offered, pem, NULL);
+    if (pem.n && key_list_read(&offered, pem, err))
+        return error_wrap(err, E_DENIED,
+                          "the token was not sent, because the CA certificate of %s is invalid",
+                          token->address);
     for (unsigned i = offered.certificate_count; i-- > 0;) {
         key_list_certificate_id(&offered, i, id);
         if (strcasecmp(id, token->authority) != 0) key_list_drop_certificate(&offered, i);
@@ -128,7 +131,8 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
     if (t) buf_printf(&token, "%s.%s.%s.%s", join_token_role(t), t->id, t->secret, t->authority);
     node_token_open(&listed, options_file_get(node, "--token"),
                     options_file_get(node, "--token-file"), NULL);
-    masters_seen_load(&seen, seen_file, NULL);
+    /* A damaged file must not keep the machine from joining again, so it counts as a missing one. */
+    if (masters_seen_load(&seen, seen_file, NULL)) seen = (struct masters_seen){0};
     record_write_json(
         json,
         RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", j->as_node),
@@ -152,15 +156,12 @@ static int ask_until_answered(const struct machine *m, const struct joining *j, 
                               struct error *err)
 {
     buf_auto struct buf json = BUF_INIT;
-    uint64_t end_ns = uv_hrtime() + JOINING_PATIENCE_S * UINT64_C(1000000000);
     int rc = put_request(m, j, &json, err);
-    for (unsigned tries = 0; !rc; tries++) {
+    if (rc) return rc;
+    for (struct polling p = polling_start(JOINING_PATIENCE_S * 1000ull, 500); polling_next(&p);) {
         rc = join_call(j->master, j->tls, JOIN_PATH, buf_str(&json), JOINING_ASK_MS, answer, err);
-        bool passes = rc == E_BUSY || (rc == E_CLOSED && j->token);
-        if (!passes || uv_hrtime() > end_ns) break;
-        if (!tries) fprintf(stderr, "  trying again for a minute: %s\n", err->text);
-        uv_sleep(500);
-        rc = 0;
+        if (rc != E_BUSY && (rc != E_CLOSED || !j->token)) break;
+        if (p.checks == 1) fprintf(stderr, "  trying again for a minute: %s\n", err->text);
     }
     return rc;
 }
@@ -242,7 +243,7 @@ static int start_new_agent(struct machine *m, struct error *err)
     if (rc) return rc;
     node_is_ready(m, &why);
     old_report_s = last_report_s;
-    if (old_report_s == clock_wall_s()) uv_sleep(1000 - (unsigned)(clock_wall_ms() % 1000));
+    if (old_report_s == clock_wall_s()) polling_pause(1000 - (unsigned)(clock_wall_ms() % 1000));
     if (old_report_s && !files_exists(node_dir(m)) && runs_managed_master(m))
         master_node_release(m);
     return service_start(m, &m->node, false, err);

@@ -116,9 +116,7 @@ static int try_to_bind(struct ip ip, unsigned port)
 
 int machine_check_port(const struct machine *m, unsigned port, struct error *err)
 {
-    struct ip ip = {0};
-    ip_parse(str_of(m->address), &ip);
-    int number = try_to_bind(ip, port);
+    int number = try_to_bind(m->ip, port);
     if (!number) return 0;
     return error_set(err, E_LOCKED,
                      "a master cannot listen at port %u of %s: %s. 'ss -ltnp' shows who does", port,
@@ -148,7 +146,8 @@ static void find_default_interface(char name[IF_NAMESIZE])
 {
     buf_auto struct buf routes = BUF_INIT;
     char to[16], mask[16];
-    files_read_all("/proc/net/route", &routes, NULL);
+    name[0] = '\0';
+    if (files_read_all("/proc/net/route", &routes, NULL)) return;
     for (struct str rest = buf_str(&routes), line; text_line(&rest, &line);)
         if (line.n && sscanf(line.p, "%15s %15s %*s %*s %*s %*s %*s %15s", name, to, mask) == 3 &&
             strcmp(to, "00000000") == 0 && strcmp(mask, "00000000") == 0)
@@ -214,5 +213,6 @@ int machine_find_address(struct machine *m, const char *other, struct error *err
     if (!ip.size)
         return error_set(err, E_NOTFOUND, "this machine's address cannot be found: give --address");
     m->address = istr_of(ip_text(ip, text));
+    m->ip = ip;
     return find_advertised(m, ip, err);
 }

@@ -31,6 +31,7 @@ struct machine {
     struct option_list ignored_checks;
     struct option_list names, master_words, node_words;
 
+    struct ip ip; /* machine_find_address sets this to the parsed `address`. */
     bool address_is_given;
     bool keeps_proxy; /* The shell's proxy variables are not copied to the node. */
     struct service master, node;

@@ -9,7 +9,6 @@
 #include "master/keys/key_change.h"
 #include "master/keys/key_transfer.h"
 #include "master/keys/renewal.h"
-#include "net/http_client/http_client.h"
 #include "node/identity/join_call.h"
 #include "proto/node/join_token.h"
 #include "setup/machine/nat_check.h"
@@ -66,8 +65,7 @@ static uint64_t current_id(const struct machine *m)
 {
     const char *dir = master_setup_option(m, "--dir");
     mem_auto struct site_file *site = mem_new(struct site_file);
-    uint64_t id = 0;
-    str_to_u64(str_of(master_setup_option(m, "--id")), &id);
+    uint64_t id = options_file_number(&m->master.options, "--id");
     if (!dir || site_file_load(dir, site, NULL)) return id;
     return site->follows ? 0 : site->id ? site->id : id;
 }
@@ -313,7 +311,9 @@ static int issue_first(const struct machine *m, const struct authority *a, struc
     char services[2][IP_TEXT];
     unsigned count = 1;
     struct option_list names = {0};
-    if (given) service_ranges_parse(str_of(given), ranges, &count);
+    if (given && !service_ranges_parse(str_of(given), ranges, &count))
+        return error_set(err, E_INVALID, "--service-cluster-ip-range %s is not a valid range",
+                         given);
     option_list_add(&names, m->address);
     if (m->advertised) option_list_add(&names, m->advertised);
     option_list_add(&names, m->name);

@@ -32,7 +32,7 @@ static int visit_addresses(const struct visitor *v, struct error *err)
 static void visit_name_servers(const struct visitor *v, const char *file)
 {
     buf_auto struct buf text = BUF_INIT;
-    files_read_all(file, &text, NULL);
+    if (files_read_all(file, &text, NULL)) return; /* Both resolver files are optional. */
     for (struct str rest = buf_str(&text), line, word, address; text_line(&rest, &line);) {
         struct network_item item = {.kind = HOST_NAME_SERVER, .device = ""};
         if (resolv_conf_word(&line, &word) && str_is(word, "nameserver") &&

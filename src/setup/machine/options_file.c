@@ -101,6 +101,12 @@ const char *options_file_get(const struct options_file *f, const char *name)
     return NULL;
 }
 
+uint64_t options_file_number(const struct options_file *f, const char *name)
+{
+    uint64_t number;
+    return str_to_u64(str_of(options_file_get(f, name)), &number) ? number : 0;
+}
+
 void options_file_remove(struct options_file *f, const char *name)
 {
     size_t kept = 0;

@@ -20,6 +20,8 @@ void options_file_free(struct options_file *f);
 /* Returns the value of the last occurrence of the option `name`, which includes its dashes. Returns "" for a flag, and
  * NULL if the option is absent. The result is valid until the options change. */
 const char *options_file_get(const struct options_file *f, const char *name);
+/* Returns the value of a numeric option, or 0 if it is absent or invalid. The service rejects an invalid value. */
+uint64_t options_file_number(const struct options_file *f, const char *name);
 /* Removes all occurrences of the option, with their values. */
 void options_file_remove(struct options_file *f, const char *name);
 /* Sets the option, replacing earlier occurrences. A NULL `value` sets a flag. */

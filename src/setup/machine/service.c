@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
+#include "client/polling.h"
 #include "node/host/exec.h"
 #include "setup/local/processes.h"
 
@@ -12,9 +13,8 @@
 #include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <uv.h>
 
-enum { SERVICE_LOOK_MS = 100, SERVICE_STOP_LOOKS = 600, SERVICE_LOG_BYTES = 1500 };
+enum { SERVICE_LOOK_MS = 100, SERVICE_STOP_MS = 60 * 1000, SERVICE_LOG_BYTES = 1500 };
 
 static const char *unit_name(const struct service *s)
 {
@@ -125,11 +125,10 @@ int service_stop(const struct machine *m, const struct service *s, struct error 
 {
     pid_t pid = background_pid(m, s);
     if (pid) kill(pid, SIGTERM);
-    for (unsigned looks = 0; pid && background_pid(m, s); looks++) {
-        if (looks == SERVICE_STOP_LOOKS)
+    struct polling p = polling_start(SERVICE_STOP_MS, SERVICE_LOOK_MS);
+    while (pid && background_pid(m, s))
+        if (!polling_next(&p))
             return error_set(err, E_TIMEOUT, "the %s (pid %d) does not stop", s->verb, (int)pid);
-        uv_sleep(SERVICE_LOOK_MS);
-    }
     if (!s->exists || !service_is_unit(m, s)) return 0;
     return exec_run(EXEC("systemctl", "stop", unit_name(s)), NULL, NULL, err);
 }
@@ -156,9 +155,8 @@ int service_save(const struct machine *m, struct service *s, struct error *err)
 static bool options_have_changed(const struct machine *m, const struct service *s)
 {
     buf_auto struct buf before = BUF_INIT, now = BUF_INIT;
-    files_read_all(machine_file(m, s->verb), &before, NULL);
-    options_file_put(&s->options, &now, NULL);
-    return !str_eq(buf_str(&before), buf_str(&now));
+    return files_read_all(machine_file(m, s->verb), &before, NULL) ||
+           options_file_put(&s->options, &now, NULL) || !str_eq(buf_str(&before), buf_str(&now));
 }
 
 bool service_is_current(const struct machine *m, const struct service *s)
@@ -185,8 +183,8 @@ static void show_log(const struct machine *m, const struct service *s)
     if (service_is_unit(m, s))
         exec_run(EXEC("journalctl", "--no-pager", "-o", "cat", "-n", "12", "-u", unit_name(s)),
                  NULL, &log, NULL);
-    else
-        files_read_all(data_file(m, s, "log"), &log, NULL);
+    else if (files_read_all(data_file(m, s, "log"), &log, NULL))
+        return;
     if (!log.len) return;
     const char *cut =
         log.len > SERVICE_LOG_BYTES ? strchr(log.data + log.len - SERVICE_LOG_BYTES, '\n') : NULL;
@@ -196,15 +194,14 @@ static void show_log(const struct machine *m, const struct service *s)
 int service_await(const struct machine *m, const struct service *s, unsigned seconds,
                   bool (*is_ready)(const struct machine *m, struct error *why), struct error *err)
 {
-    uint64_t end_ns = uv_hrtime() + seconds * UINT64_C(1000000000);
     struct error why = {0};
     bool runs = true;
     fflush(stdout);
-    for (unsigned looks = 1; runs && uv_hrtime() < end_ns; looks++) {
+    for (struct polling p = polling_start(seconds * 1000ull, SERVICE_LOOK_MS);
+         runs && polling_next(&p);) {
         if (is_ready(m, &why)) return 0;
-        uv_sleep(SERVICE_LOOK_MS);
-        if (looks % 10 == 0) runs = service_runs(m, s);
-        if (looks % 150 == 0)
+        if (p.checks % 10 == 0) runs = service_runs(m, s);
+        if (p.checks % 150 == 0)
             fprintf(stderr, "  still waiting for the %s: %s\n", s->verb, why.text);
     }
     show_log(m, s);

@@ -42,11 +42,12 @@ static void show_volumes(const struct reset_cluster *c, const struct option_list
 {
     enum { SHOWN = 20 };
     for (size_t i = 0; i < volumes->count && i < SHOWN; i++) {
-        buf_auto struct buf volume = BUF_INIT;
+        session_answer_auto struct session_answer volume = {0};
         mem_auto char *path =
             mem_printf("/api/v1/persistentvolumes%s", strrchr(volumes->items[i], '/'));
-        reset_cluster_get(c, path, &volume);
-        struct mp claim = mp_path(mp_read_buf(&volume), "spec.claimRef");
+        struct mp claim = {.type = MP_END};
+        if (reset_cluster_get(c, path, &volume))
+            claim = mp_path(mp_read_buf(&volume.packed), "spec.claimRef");
         struct str ns = mp_str(mp_get(claim, "namespace")), name = mp_str(mp_get(claim, "name"));
         print_line(stdout, "  - the data of the local persistent volume %s%s%.*s%s%.*s",
                    volumes->items[i], name.n ? " of the claim " : "", STR_ARGS(ns),
@@ -65,7 +66,7 @@ static void show_paths(const char *heading, const struct option_list *paths)
 static void show_plan(const struct reset_cluster *c, const struct reset_files *f)
 {
     const struct machine *m = c->m;
-    buf_auto struct buf nodes = BUF_INIT;
+    session_answer_auto struct session_answer nodes = {0};
     print_line(stdout, "Resetting %s will destroy:", m->name);
     if (c->why.len)
         print_line(stdout, "  - %s%s",
@@ -78,10 +79,13 @@ static void show_plan(const struct reset_cluster *c, const struct reset_files *f
                    m->config_dir);
     if (c->verdict == RESET_LAST && reset_cluster_get(c, "/api/v1/nodes", &nodes)) {
         unsigned others = 0;
-        for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&nodes), "items")); mp_iter_next(&it);)
+        for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&nodes.packed), "items"));
+             mp_iter_next(&it);)
             others += !mp_is(mp_path(it.value, "metadata.name"), m->name);
         if (others)
             printf("  - the control plane of %u other node%s\n", others, others == 1 ? "" : "s");
+    } else if (c->verdict == RESET_LAST) {
+        puts("  - the control plane of any other nodes; the list of Nodes could not be read");
     }
     for (size_t i = 0; i < f->master_dirs.count; i++)
         print_line(stdout, "  - the master's data in %s", f->master_dirs.items[i]);

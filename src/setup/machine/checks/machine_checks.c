@@ -165,8 +165,7 @@ static void check_mtu(struct examination *e)
 {
     const struct cluster_ranges *ranges = &e->m->ranges;
     unsigned configured = mtu_value(mp_i64(cluster_field(e, "nodeMtu"), 0));
-    int64_t given = 0;
-    str_to_i64(str_of(options_file_get(&e->node, "--mtu")), &given);
+    int64_t given = (int64_t)options_file_number(&e->node, "--mtu");
     struct mtu_state s = {.device = e->interface.name,
                           .interface = e->interface.mtu,
                           .given = mtu_value(given),
@@ -212,7 +211,7 @@ static void run_checks(struct examination *e)
     options_file_merge(&e->node, &m->node_words);
     bool has_containers =
         !m->no_node && !str_is(str_of(options_file_get(&e->node, "--driver")), "sim");
-    ip_parse(str_of(m->address), &e->address.chosen);
+    e->address.chosen = m->ip;
     interface_find(e->address.chosen, &e->interface);
     check_address(e);
     range_check(m, e->occasion, r);
@@ -263,10 +262,9 @@ int machine_checks_for_init(struct machine *m, bool restores, struct error *err)
 void machine_checks_for_restored_options(struct machine *m)
 {
     struct examination e = {.m = m, .report.ignored[CHECK_RANGES] = true};
-    int64_t mtu = 0;
+    int64_t mtu = (int64_t)options_file_number(&m->master.options, "--node-mtu");
     options_file_merge(&e.node, &m->node.options.words);
     options_file_merge(&e.node, &m->node_words);
-    str_to_i64(str_of(master_setup_option(m, "--node-mtu")), &mtu);
     if (mtu_value(mtu) && node_checks_has_own_network(&e.node) &&
         !options_file_get(&e.node, "--mtu"))
         pass_option(&m->node_words, "--mtu", mtu_value(mtu));
@@ -299,7 +297,6 @@ static void explain_silence(struct examination *e)
 {
     struct port_probe probe = {.address = e->master};
     struct machine towards = {0};
-    struct ip own = {0};
     network_probe_ports(&probe, 1);
     if (probe.failure && proxy_variables_get(PROXY_HTTPS))
         check_report_add(&e->report, CHECK_PROXY, FINDING_WARNING,
@@ -307,8 +304,7 @@ static void explain_silence(struct examination *e)
                          "without the proxy",
                          e->master);
     if (probe.failure || machine_find_address(&towards, e->master, NULL) ||
-        !ip_parse(str_of(towards.address), &own) || ip_is_loopback(own) ||
-        !interface_find(own, &e->interface))
+        ip_is_loopback(towards.ip) || !interface_find(towards.ip, &e->interface))
         return;
     unsigned path = network_probe_path_mtu(e->master, e->interface.mtu);
     if (path && path < e->interface.mtu)

@@ -93,9 +93,9 @@ static void check_cni_plugins(const char *given_dir, struct check_report *r)
 static void check_memory_controller(struct check_report *r)
 {
     buf_auto struct buf controllers = BUF_INIT;
-    files_read_all("/sys/fs/cgroup/cgroup.controllers", &controllers, NULL);
     if (files_exists("/sys/fs/cgroup/memory") ||
-        (controllers.len && strstr(controllers.data, "memory")))
+        (!files_read_all("/sys/fs/cgroup/cgroup.controllers", &controllers, NULL) &&
+         strstr(controllers.data, "memory")))
         return;
     check_report_add(r, CHECK_PROGRAMS, FINDING_WARNING,
                      "the memory cgroup controller is missing, so containers run without limits. "
@@ -127,16 +127,13 @@ void node_checks_ports(const struct machine *m, const struct options_file *node,
     enum { KUBELET_PORT = 10250, DNS_PORT = 53 };
     /* Only a server that listens on all addresses holds a port at this unusual one. */
     const struct ip unusual = {.size = 4, .bytes = {127, 76, 0, 53}};
-    struct ip own = {0};
-    uint64_t given = 0;
-    ip_parse(str_of(m->address), &own);
-    str_to_u64(str_of(options_file_get(node, "--port")), &given);
-    if (given && given <= UINT16_MAX && network_probe_is_bound(own, (unsigned)given, SOCK_STREAM))
+    uint64_t given = options_file_number(node, "--port");
+    if (given && given <= UINT16_MAX && network_probe_is_bound(m->ip, (unsigned)given, SOCK_STREAM))
         check_report_add(r, CHECK_PORTS, FINDING_ERROR,
                          "the node's --port %u is in use. Stop the program that 'ss -ltnp' shows, "
                          "or choose another port",
                          (unsigned)given);
-    if (!given && network_probe_is_bound(own, KUBELET_PORT, SOCK_STREAM))
+    if (!given && network_probe_is_bound(m->ip, KUBELET_PORT, SOCK_STREAM))
         check_report_add(r, CHECK_PORTS, FINDING_WARNING,
                          "port %d is in use, probably by a kubelet, so the node would take a "
                          "random port. Stop the program that 'ss -ltnp' shows, or give "

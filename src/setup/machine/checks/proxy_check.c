@@ -43,9 +43,8 @@ static bool sets_proxy(struct str environment_file)
 static void check_proxy_is_not_lost(const struct machine *m, struct check_report *r)
 {
     buf_auto struct buf system = BUF_INIT;
-    text_file_read("/etc/environment", &system, NULL);
-    if (!sets_proxy(buf_str(&system)) || sets_proxy(buf_str(&m->node.options.before)) ||
-        sets_proxy(buf_str(&m->node.options.after)))
+    if (text_file_read("/etc/environment", &system, NULL) || !sets_proxy(buf_str(&system)) ||
+        sets_proxy(buf_str(&m->node.options.before)) || sets_proxy(buf_str(&m->node.options.after)))
         return;
     check_report_add(r, CHECK_PROXY, FINDING_WARNING,
                      "/etc/environment names a proxy, but this shell has no HTTPS_PROXY, so the "

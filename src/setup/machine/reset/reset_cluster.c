@@ -6,67 +6,61 @@
 #include "base/text_file.h"
 #include "history/sites/site_file.h"
 #include "master/join/join_rules.h"
-#include "net/http_client/http_client.h"
 #include "net/tls/key_list.h"
-#include "proto/codec/json.h"
-#include "proto/record/record.h"
 #include "setup/machine/checks/network_probe.h"
+#include "setup/machine/master_node.h"
 #include "setup/machine/master_setup.h"
 #include "terminal/print.h"
 
-#define MERGE_PATCH "application/merge-patch+json"
+#define RESET_AGENT "logship-reset"
 
 /* A master retries a membership change for 15 seconds. */
 enum { QUERY_MS = 10 * 1000, CHANGE_MS = 30 * 1000 };
 
 /* --- requests --- */
 
-/* These two functions return the HTTP status, or a negative code. Unless the status is 200, `err` says why. */
-static int call_master(const struct reset_cluster *c, const char *api,
-                       const struct session_call *call, struct buf *packed, struct error *err)
+/* These three functions return the HTTP status, or a negative code. Unless the status is 200, `err` says why. */
+static int call_session(struct session *s, struct session_call call, struct session_answer *a,
+                        struct error *err)
 {
-    buf_auto struct buf text = BUF_INIT;
+    if (!call.silence_ms) call.silence_ms = QUERY_MS;
+    int rc = session_fetch(s, &call, a, err);
+    /* The second line recommends connection options that this command does not have. */
+    if (rc && err) err->text[strcspn(err->text, "\n")] = '\0';
+    return a->status ? a->status : rc;
+}
+
+static int call_master(const struct reset_cluster *c, const char *api,
+                       const struct session_call *call, struct session_answer *a, struct error *err)
+{
+    session_auto struct session *s = NULL;
+    struct session_call sent = *call;
     if (!api) return error_set(err, E_CLOSED, "no master responds");
-    int status =
-        http_fetch(api, c->tls, call->method, call->path,
-                   call->body.n ? "Content-Type: " MERGE_PATCH "\r\n" : NULL, call->body.p,
-                   call->body.n, call->silence_ms ? call->silence_ms : QUERY_MS, &text, err);
-    buf_clear(packed);
-    if (status < 0) return status;
-    if (!text.len || json_parse(text.data, text.len, packed, NULL)) buf_clear(packed);
-    struct str message = mp_str(mp_get(mp_read_buf(packed), "message"));
-    if (status != 200) error_set(err, E_DENIED, "%.*s (HTTP %d)", STR_ARGS(message), status);
-    return status;
+    /* A cluster that is being dismantled often has no leader, so reads do not wait for one. */
+    sent.once = !call->method;
+    int rc = session_open_at(api, c->tls, RESET_AGENT, &s, err);
+    return rc ? rc : call_session(s, sent, a, err);
 }
 
 static int call_cluster(const struct reset_cluster *c, const struct session_call *call,
-                        struct buf *packed, struct error *err)
+                        struct session_answer *a, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
-    if (!c->session) return call_master(c, c->api, call, packed, err);
-    int rc = session_request(c->session, call, &a, err);
-    if (rc) return rc;
-    if (a.status != 200) session_refusal(c->session, &a, NULL, err);
-    buf_clear(packed);
-    if (a.packed.len) buf_append(packed, a.packed.data, a.packed.len);
-    return a.status;
+    return c->session ? call_session(c->session, *call, a, err)
+                      : call_master(c, c->api, call, a, err);
 }
 
-bool reset_cluster_get(const struct reset_cluster *c, const char *path, struct buf *packed)
+bool reset_cluster_get(const struct reset_cluster *c, const char *path, struct session_answer *out)
 {
-    struct error ignored;
-    return call_cluster(c, &(struct session_call){.method = "GET", .path = path}, packed,
-                        &ignored) == 200;
+    return call_cluster(c, SESSION_CALL(.path = path), out, NULL) == 200;
 }
 
 int reset_cluster_use_kubeconfig(struct reset_cluster *c, const char *file, struct error *err)
 {
-    buf_auto struct buf node = BUF_INIT;
+    session_answer_auto struct session_answer node = {0};
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
-    const struct session_call call = {.method = "GET", .path = path, .silence_ms = QUERY_MS};
-    int status = session_open(&(struct access_options){.kubeconfig = file}, "logship-reset",
-                              &c->session, err);
-    if (!status) status = call_cluster(c, &call, &node, err);
+    int status =
+        session_open(&(struct access_options){.kubeconfig = file}, RESET_AGENT, &c->session, err);
+    if (!status) status = call_cluster(c, SESSION_CALL(.path = path), &node, err);
     if (status == 200 || status == 404) return 0;
     return error_wrap(err, E_DENIED, "nothing was changed. Correct or omit --kubeconfig");
 }
@@ -95,7 +89,8 @@ static void candidate_add(struct api_candidates *list, struct str text)
 static void candidates_of_node(const struct machine *m, struct api_candidates *list)
 {
     buf_auto struct buf text = BUF_INIT;
-    text_file_read(machine_file_of(m, &m->node, "--masters-file", "masters"), &text, NULL);
+    if (text_file_read(machine_file_of(m, &m->node, "--masters-file", "masters"), &text, NULL))
+        return;
     for (struct str rest = buf_str(&text), line, api; text_line(&rest, &line);)
         if (!str_starts(line, "#") && str_split(&line, ' ', &api)) candidate_add(list, api);
 }
@@ -109,7 +104,7 @@ static bool candidates_of_master(const struct machine *m, struct api_candidates 
     buf_auto struct buf cache = BUF_INIT;
     mem_auto char *file = mem_printf("%s/addresses", str_not_null(master_setup_option(m, "--dir")));
     unsigned peers = 0, cached_others = 0;
-    files_read_all(file, &cache, NULL);
+    bool has_cache = !files_read_all(file, &cache, NULL) && cache.len;
     for (struct str rest = buf_str(&cache), line, id, api; text_line(&rest, &line);) {
         if (!str_split(&line, ' ', &id) || !str_split(&line, ' ', &api)) continue;
         cached_others += !str_is(id, master_setup_name(m) + 1);
@@ -124,7 +119,7 @@ static bool candidates_of_master(const struct machine *m, struct api_candidates 
         if (strcmp(words->items[i], "--api-of") == 0 || strcmp(words->items[i], "--api") == 0)
             candidate_add(list, str_of(words->items[i + 1]));
     }
-    if (cache.len) return cached_others > 0;
+    if (has_cache) return cached_others > 0;
     return peers > 1 || listed.apis.count || master_setup_option(m, "--join");
 }
 
@@ -133,23 +128,22 @@ static bool candidates_of_master(const struct machine *m, struct api_candidates 
 static bool choose_master(struct reset_cluster *c, const struct api_candidates *list,
                           const char *own, struct buf *members)
 {
-    const struct session_call status = {.method = "GET", .path = "/logship/status"},
-                              masters = {.method = "GET", .path = "/logship/masters"};
-    struct error ignored;
+    const struct session_call status = {.path = "/logship/status"},
+                              masters = {.path = "/logship/masters"};
     int best = -1;
     for (size_t i = 0; i < list->count && best < 3; i++) {
-        buf_auto struct buf self = BUF_INIT, answer = BUF_INIT;
+        session_answer_auto struct session_answer self = {0}, answer = {0};
         const char *api = list->items[i].address;
-        if (list->items[i].failure || call_master(c, api, &status, &self, &ignored) != 200 ||
-            call_master(c, api, &masters, &answer, &ignored) != 200 || !answer.len)
+        if (list->items[i].failure || call_master(c, api, &status, &self, NULL) != 200 ||
+            call_master(c, api, &masters, &answer, NULL) != 200)
             continue;
-        int score = 2 * !mp_is(mp_get(mp_read_buf(&self), "self"), own) +
-                    (mp_str(mp_get(mp_read_buf(&answer), "leader")).n > 0);
+        int score = 2 * !mp_is(mp_get(mp_read_buf(&self.packed), "self"), own) +
+                    (mp_str(mp_get(mp_read_buf(&answer.packed), "leader")).n > 0);
         if (score <= best) continue;
         best = score;
         c->api = api;
         buf_clear(members);
-        buf_append(members, answer.data, answer.len);
+        buf_append(members, answer.packed.data, answer.packed.len);
     }
     return best >= 2;
 }
@@ -159,18 +153,19 @@ static bool choose_master(struct reset_cluster *c, const struct api_candidates *
 static void ask_about_sites(const struct reset_cluster *c, const struct site_view *own,
                             struct port_probe *candidate, struct site_answers *heard)
 {
-    const struct session_call call = {.method = "GET", .path = "/logship/sites"};
+    const struct session_call call = {.path = "/logship/sites"};
     mem_auto struct site_view *theirs = mem_new(struct site_view);
-    buf_auto struct buf answer = BUF_INIT;
-    struct error ignored;
+    session_answer_auto struct session_answer answer = {0};
     const char *api = candidate->address;
-    if (candidate->failure || call_master(c, api, &call, &answer, &ignored) != 200) return;
-    struct mp sites = mp_read_buf(&answer);
-    site_view_read(mp_get(sites, "view"), theirs, NULL);
+    if (candidate->failure || call_master(c, api, &call, &answer, NULL) != 200) return;
+    struct mp sites = mp_read_buf(&answer.packed);
+    /* A cluster with one site has an empty view. A view that cannot be read proves nothing. */
+    struct mp view = mp_get(sites, "view");
+    if (mp_i64(mp_get(view, "origin"), 0) && site_view_read(view, theirs, NULL)) return;
     enum branch_relation relation = site_view_compare(own, theirs);
     /* A master with an empty directory has no sites either, but serves no objects. */
-    const struct session_call read = {.method = "GET", .path = "/api/v1/namespaces/kube-system"};
-    if (relation == BRANCH_UNRELATED && call_master(c, api, &read, &answer, &ignored) == 200)
+    const struct session_call read = {.path = "/api/v1/namespaces/kube-system"};
+    if (relation == BRANCH_UNRELATED && call_master(c, api, &read, &answer, NULL) == 200)
         heard->restored = api;
     if (relation == BRANCH_ANCESTOR || relation == BRANCH_SIBLING)
         candidate->failure = "it is on another branch";
@@ -191,7 +186,8 @@ static struct site_answers ask_all_sites(const struct reset_cluster *c, struct a
     mem_auto struct site_file *file = mem_new(struct site_file);
     const struct site_view *v = &file->view;
     const char *dir = master_setup_option(c->m, "--dir");
-    if (dir) site_file_load(dir, file, NULL);
+    /* A master without a readable site file is assessed like one of a cluster with a single site. */
+    if (dir && site_file_load(dir, file, NULL)) memset(file, 0, sizeof *file);
     mem_auto char *lost = site_loss_path(str_not_null(dir), &file->loss);
     struct site_answers heard = {
         .follows = file->follows, .has_copy = file->has_copy, .keeps_lost = files_exists(lost)};
@@ -218,7 +214,6 @@ static void assess_master(struct reset_cluster *c, struct api_candidates *list)
     const struct option_list *words = &m->master.options.words;
     struct option_list hosts = {0};
     buf_auto struct buf members = BUF_INIT;
-    struct error ignored;
     const char *name = master_setup_name(m);
     mem_auto char *identity =
         mem_printf("%s/identity", str_not_null(master_setup_option(m, "--dir")));
@@ -230,7 +225,7 @@ static void assess_master(struct reset_cluster *c, struct api_candidates *list)
         if (strcmp(words->items[i], "--peer") == 0)
             option_list_add(&hosts, istr_get(address_host(words->items[i + 1])));
     view.hosts = hosts.items;
-    if (master_setup_tls(m, &c->tls, &ignored)) c->tls = NULL;
+    if (master_setup_tls(m, &c->tls, NULL)) c->tls = NULL;
     view.sites = ask_all_sites(c, list);
     if (view.sites.follows)
         c->api = view.sites.leading ? view.sites.leading : view.sites.restored;
@@ -250,18 +245,16 @@ static void assess_node(struct reset_cluster *c, struct api_candidates *list)
 {
     const char *certificate = node_certificate_file(c->m);
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
-    buf_auto struct buf node = BUF_INIT;
-    struct error ignored;
+    session_answer_auto struct session_answer node = {0};
     if (tls_config_load(&c->tls, certificate, certificate,
                         machine_file_of(c->m, &c->m->node, "--ca", "node-ca.crt"),
-                        TLS_PEER_REQUIRED, &ignored))
+                        TLS_PEER_REQUIRED, NULL))
         return;
     network_probe_ports(list->items, list->count);
     for (size_t i = 0; i < list->count && !c->api; i++) {
         if (list->items[i].failure) continue;
         int status =
-            call_master(c, list->items[i].address,
-                        &(struct session_call){.method = "GET", .path = path}, &node, &ignored);
+            call_master(c, list->items[i].address, SESSION_CALL(.path = path), &node, NULL);
         if (status == 200 || status == 404) c->api = list->items[i].address;
     }
 }
@@ -293,7 +286,7 @@ void reset_cluster_close(struct reset_cluster *c)
 int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err)
 {
     const char *id = master_setup_name(c->m) + 1;
-    buf_auto struct buf answer = BUF_INIT;
+    session_answer_auto struct session_answer answer = {0};
     mem_auto char *path = mem_printf("/logship/masters?remove=m%s", id);
     const struct session_call call = {.method = "POST", .path = path, .silence_ms = CHANGE_MS};
     if (call_master(c, c->api, &call, &answer, err) != 200)
@@ -316,48 +309,39 @@ static bool node_is_this_machine(const struct machine *m, const char *node_dir, 
     return !files_read_all(file, &id, NULL) && id.len && str_eq(reported, text_trim(buf_str(&id)));
 }
 
-static bool node_merge(const struct reset_cluster *c, const char *subresource,
-                       struct record_field change, struct error *err)
-{
-    buf_auto struct buf json = BUF_INIT, answer = BUF_INIT;
-    mem_auto char *path = mem_printf("/api/v1/nodes/%s%s", c->m->name, subresource);
-    record_write_json(&json, change);
-    const struct session_call call = {.method = "PATCH", .path = path, .body = buf_str(&json)};
-    return call_master(c, c->api, &call, &answer, err) == 200;
-}
-
 /* A node may not delete itself, because it could then return without its taints. It can only allow another key to take
  * over its Node (master/join/join_rules.h), which must not be ready for that. */
 static bool node_release_name(const struct reset_cluster *c)
 {
     key_list_auto struct key_list own = {0};
     char key[KEY_ID_TEXT];
-    struct error ignored;
     int64_t now_s = clock_wall_s();
-    if (key_list_load(&own, node_certificate_file(c->m), &ignored) || !own.key_count) return false;
+    if (key_list_load(&own, node_certificate_file(c->m), NULL) || !own.key_count) return false;
     key_list_id(own.keys[0], key);
     struct record_field not_ready = RECORD(
         FIELD_TIME("lastHeartbeatTime", now_s), FIELD_TIME("lastTransitionTime", now_s),
         FIELD_TEXT("message", "the machine was reset"), FIELD_TEXT("reason", "KubeletNotReady"),
         FIELD_TEXT("status", "False"), FIELD_TEXT("type", "Ready"));
-    return node_merge(c, "/status",
-                      RECORD(FIELD_MAP("status", FIELD_ARRAY("conditions", not_ready))),
-                      &ignored) &&
-           node_merge(c, "",
-                      RECORD(FIELD_MAP("metadata", FIELD_MAP("annotations",
-                                                             FIELD_TEXT(JOIN_RELEASED_KEY, key)))),
-                      &ignored);
+    session_auto struct session *s = NULL;
+    struct str name = str_of(c->m->name);
+    struct record_field released = FIELD_MAP("annotations", FIELD_TEXT(JOIN_RELEASED_KEY, key));
+    return c->api && !session_open_at(c->api, c->tls, RESET_AGENT, &s, NULL) &&
+           !master_node_patch(s, name, "/status",
+                              RECORD(FIELD_MAP("status", FIELD_ARRAY("conditions", not_ready))),
+                              NULL) &&
+           !master_node_patch(s, name, "", RECORD(FIELD_MAP("metadata", released)), NULL);
 }
 
 void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_dir)
 {
     const char *name = c->m->name;
-    buf_auto struct buf answer = BUF_INIT;
+    session_answer_auto struct session_answer answer = {0};
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", name);
-    struct session_call call = {.method = "GET", .path = path};
+    struct session_call call = {.path = path};
     struct error why = {0};
     int status = call_cluster(c, &call, &answer, &why);
-    bool is_own = status == 200 && node_is_this_machine(c->m, node_dir, mp_read_buf(&answer));
+    bool is_own =
+        status == 200 && node_is_this_machine(c->m, node_dir, mp_read_buf(&answer.packed));
     if (status == 200 && !is_own) {
         print_line(stdout,
                    "  Node %s was left in the cluster, because another agent has reported for it",

@@ -19,8 +19,9 @@ int reset_cluster_use_kubeconfig(struct reset_cluster *c, const char *file, stru
 /* Finds a master that responds, and sets the verdict. It may be called again to bring both up to date. */
 void reset_cluster_assess(struct reset_cluster *c);
 void reset_cluster_close(struct reset_cluster *c);
-/* Reads an object or a list into `packed` as msgpack. Returns false if that fails. */
-bool reset_cluster_get(const struct reset_cluster *c, const char *path, struct buf *packed);
+/* Reads an object or a list. Returns false if that fails. */
+MUST_CHECK bool reset_cluster_get(const struct reset_cluster *c, const char *path,
+                                  struct session_answer *out);
 /* Removes this machine's master from the membership. The verdict must be RESET_LEAVES. */
 int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err);
 /* Deletes the Node if the credentials allow it, and otherwise releases its name for a later join. It prints the
