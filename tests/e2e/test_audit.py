@@ -281,7 +281,7 @@ class Audit(ClusterTest):
                   *(f"--{name}=none" for name in ("ca", "cert", "key", "join-tokens", "seal-key"))]
         for options, text in [
                 (["--audit-policy-file", wrong, "--audit-log-path", "-"], "rules[0].users: must be a list of texts"),
-                (["--audit-policy-file", self.policy], "needs a place for the audit log"),
+                (["--audit-policy-file", self.policy], "needs a destination for the audit log"),
                 (["--audit-log-path", "-"], "needs --audit-policy-file"),
                 (["--audit-policy-file", self.policy, "--audit-log-path", "-", "--audit-log-format", "legacy"],
                  "must be json")]:

@@ -188,7 +188,8 @@ class Installation(OneHost):
             self.sh("ln -s /srv/roots /srv/own/data; chown -h logship /srv/own/data")
             with self.started_with("--dir /srv/own/data") as has_started:
                 self.assertFalse(has_started)
-            self.assertIn("a symbolic link that the master could have made", self.sh("cat /var/lib/logship/master.log"))
+            self.assertIn("a symbolic link that the master could have created",
+                      self.sh("cat /var/lib/logship/master.log"))
             self.assertEqual(self.sh("find /srv/roots ! -user root"), "")
 
     def test_a_program_and_no_user_installed_by_hand(self):

@@ -49,14 +49,14 @@ class Tokens(MachinesTest):
     def test_init_refuses_a_machine_with_data(self):
         for machine in (self.first, self.node):
             before = {f: f.read_bytes() for f in machine.config.iterdir()}
-            self.assert_refused(machine.set_up("init", check=False), "has data of a cluster")
+            self.assert_refused(machine.set_up("init", check=False), "already has a cluster's data")
             self.assertEqual({f: f.read_bytes() for f in machine.config.iterdir()}, before)
 
     def test_mistakes_of_init_leave_nothing(self):
         machine = self.machines.add("mistaken")
         self.assert_refused(machine.set_up("init", "--cluster-cidr", "10.96.0.0/16", check=False), "must not overlap")
         self.assert_refused(machine.set_up("init", "--master-arg=--fast", check=False), "--fast")
-        self.assert_refused(machine.run("init", *machine.dirs, "--address", "first", check=False), "no IP address")
+        self.assert_refused(machine.run("init", *machine.dirs, "--address", "first", check=False), "not an IP address")
         with socket.create_server((machine.address, 7100)):
             self.assert_refused(machine.set_up("init", check=False), "port 7100")
         self.assertFalse(machine.config.parent.exists())
@@ -424,7 +424,7 @@ class Mistakes(MachinesTest):
         shutil.rmtree(c.data / "m3")
         (c.data / "copy").rename(c.data / "m3")
         token = eventually(lambda: a.token("--master"))
-        self.assert_refused(c.set_up("join", token, "--no-node", check=False), "repeat this command")
+        self.assert_refused(c.set_up("join", token, "--no-node", check=False), "run this command again")
         eventually(lambda: len(masters_of(a)) == 2)
         self.assertIn("takes the place of m3", c.set_up("join", token, "--no-node").stdout)
 
@@ -452,7 +452,7 @@ class Mistakes(MachinesTest):
         self.assertEqual(a.pid("master"), pid)
         (a.config / "seal.key").write_bytes(key)
         eventually(lambda: "seal.key is missing" not in str(a.get("/logship/status")["concerns"]))
-        self.assertIn("keep earlier masters stopped", a.set_up(*restore).stdout)
+        self.assertIn("keep the old masters stopped", a.set_up(*restore).stdout)
         with socket.create_connection((a.address, 6443)) as plain:
             a.anonymous().wrap_socket(plain, server_hostname="balancer.example").close()
         self.assertEqual(list(masters_of(a)), ["m4"])

@@ -127,7 +127,7 @@ class Up(Story):
         self.assertNotIn("joined", c.logship("up", "--dir", c.dir, "--detach").stdout)
         self.assertGreaterEqual(last_heartbeat("n1"), began)
         said = c.logship("up", "--dir", c.dir, "--sim-nodes", 120, "--detach").stdout
-        self.assertIn("the other simulated nodes, up to sim-119, join by and by", said)
+        self.assertIn("the other simulated nodes, up to sim-119, are joining in the background", said)
         self.assertNotIn("not joined", said)
         c.kill("n1")
         (c.dir / "join-token").rename(c.dir / "away")

@@ -101,7 +101,7 @@ class Guards(unittest.TestCase):
         self.assert_refused(b.run("reset", "--yes", *b.dirs, check=False), "last copy")
         a.kill()
         b.admin(*advice.command("logship promote")[1:], "--yes")
-        self.assertIn("no follower responds", b.run("reset", "--dry-run", *b.dirs).stdout)
+        self.assertIn("no standby master responds", b.run("reset", "--dry-run", *b.dirs).stdout)
 
     def test_only_one_side_of_a_split_site_yields(self) -> None:
         a, b, c = self.a, self.b, self.lan.add("b2")

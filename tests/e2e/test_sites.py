@@ -67,7 +67,7 @@ class TwoSites(SitesTest):
         self.assert_refused(a.admin("switch", check=False), "only one site")
         self.assert_refused(follow(b, a.token("--master"), "west", check=False), "for 'logship join'")
         token, = follower_tokens(a)
-        self.assert_refused(b.set_up("join", token, check=False), "for 'logship follow'")
+        self.assert_refused(b.set_up("join", token, check=False), "with 'logship site follow'")
         self.assert_refused(follow(b, token, "site-1", check=False), "is the one that leads")
         follow(b, token, "west", "--leading-site", "east")
         self.assert_refused(follow(self.machines.add("c1"), token, "west", check=False), "works once")

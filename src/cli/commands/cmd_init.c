@@ -75,9 +75,9 @@ int cmd_init(struct invocation *c, struct error *err)
                      w.legacy_behavior || w.masters || w.pod_ranges || w.service_ranges ||
                      m->api_port || m->no_node || m->name || m->node_words.count || m->mtu ||
                      m->checks_only || m->ignored_checks.count))
-        return cli_usage(c,
-                         "--adopt leaves the master as it is, and sets no node up: of the other "
-                         "options it takes --address, --tls-san, --master-arg and the directories");
+        return cli_usage(
+            c, "--adopt leaves the master as it is and does not set up a node, so it accepts only "
+               "--address, --tls-san, --master-arg, --config-dir and --data-dir");
     if (w.settings_path) rc = init_read_settings(&w, err);
     if (!rc) rc = machine_checks_take_options(&w.machine, true, err);
     return rc ? cli_usage(c, "%s", err->text) : init_run(&w, err);

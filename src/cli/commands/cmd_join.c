@@ -30,7 +30,9 @@ int cmd_join(struct invocation *c, struct error *err)
     int rc = CLI_PARSE(c, about_join, rows);
     if (rc) return rc;
     rc = join_read_token(c->operands[0], "join", &token, err);
-    if (!rc && token.follower) rc = error_set(err, E_INVALID, "this token is for 'logship follow'");
+    if (!rc && token.follower)
+        rc = error_set(err, E_INVALID,
+                       "this token is for a standby master; use it with 'logship site follow'");
     if (!rc) rc = machine_checks_take_options(&m, false, err);
     if (rc) return cli_usage(c, "%s", err->text);
     return join_run(&m, &token, err);

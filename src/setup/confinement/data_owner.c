@@ -59,10 +59,11 @@ static int owner_follow_link(struct owner_change *c, const char *path, const str
     if (link->stx_uid || !target || statx(AT_FDCWD, target, 0, STATX_BASIC_STATS, &st) ||
         (st.stx_uid != c->earlier_user && st.stx_uid != c->user) ||
         file_list(target, note_other_name, &has_other) || has_other) {
-        trace_warn("prepare",
-                   "the master cannot use the link %s. Make it root's, and give it a directory of "
-                   "the master's user that holds nothing else",
-                   path);
+        trace_warn(
+            "prepare",
+            "the master cannot use the link %s. The link must be owned by root, and point to a "
+            "directory that the master's user owns and that holds only the master's data",
+            path);
         return 0;
     }
     option_list_add(&c->entries->linked, istr_of(target));

@@ -36,7 +36,8 @@ static int enter_machine(struct preparation *p, struct error *err)
 {
     p->program = real_path("/proc/self/exe");
     p->working_dir = real_path(".");
-    if (!p->program || !p->working_dir) return files_errno(err, "find", "its program or directory");
+    if (!p->program || !p->working_dir)
+        return files_errno(err, "find", "the logship executable or the working directory");
     int machine = open("/proc/1/ns/mnt", O_RDONLY | O_CLOEXEC);
     int rc = machine < 0 || setns(machine, CLONE_NEWNS) || chdir(p->working_dir)
                  ? files_errno(err, "enter", "the mount namespace of systemd")
@@ -70,9 +71,10 @@ static int find_data_dir(struct preparation *p, struct error *err)
         dir, &(struct broker_lookup){.master = p->user, .follows_last = true}, &place);
     if (!number) close(place.dir);
     if (number == BROKER_REFUSED)
-        return error_set(
-            err, E_DENIED,
-            "--dir %s has a symbolic link that the master could have made; name its target", dir);
+        return error_set(err, E_DENIED,
+                         "--dir %s has a symbolic link that the master could have created; give "
+                         "the link's target instead",
+                         dir);
     int rc = files_make_dir(dir, err);
     p->data_dir = rc ? NULL : real_path(dir);
     return rc || p->data_dir ? rc : files_errno(err, "open", dir);

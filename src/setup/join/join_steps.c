@@ -12,11 +12,14 @@
 int join_read_token(const char *word, const char *verb, struct join_token *out, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
-    mem_auto char *command = mem_printf("logship %s ", verb);
+    mem_auto char *command = mem_printf(" %s ", verb);
     int rc = strcmp(word, "-") == 0 ? text_file_read("/dev/stdin", &text, err) : 0;
     struct str given = text_trim(strcmp(word, "-") == 0 ? buf_str(&text) : str_of(word));
-    if (str_starts(given, command))
-        given = (struct str){given.p + strlen(command), given.n - strlen(command)};
+    /* The command has several spellings, such as `logship follow` and `logship site follow`. */
+    const char *found =
+        str_starts(given, "logship ") ? memmem(given.p, given.n, command, strlen(command)) : NULL;
+    size_t skipped = found ? (size_t)(found - given.p) + strlen(command) : 0;
+    if (skipped) given = (struct str){given.p + skipped, given.n - skipped};
     if (!rc && given.n) rc = join_token_parse(given, out, err);
     if (rc || (given.n && out->address[0])) return rc;
     return error_set(err, E_INVALID,

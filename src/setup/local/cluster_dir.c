@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "base/text_file.h"
 #include "setup/local/cluster_create.h"
 #include "setup/local/pod_range.h"
@@ -172,8 +173,8 @@ int cluster_dir_open(struct cluster_dir *out, const char *path,
         out->created = true;
         rc = cluster_create(out, err);
     } else if (rc == E_NOTFOUND) {
-        return error_set(err, rc, "%s has no cluster; 'logship up --dir %s' creates one", path,
-                         path);
+        mem_auto char *up = printable_command("logship up --dir %s", path);
+        return error_set(err, rc, "%s has no cluster; '%s' creates one", path, up);
     }
     return rc;
 }

@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "base/str.h"
 #include "client/polling.h"
 #include "proto/object/condition.h"
@@ -40,10 +41,12 @@ static void tell_ended(const struct cluster_dir *d, const char *name)
     if (!files_read_all(path, &log, NULL)) rest = buf_str(&log);
     while (str_split(&rest, '\n', &line))
         if (line.n) last = line;
+    mem_auto char *verify = printable_command("logship verify --dir %s", d->path);
+    mem_auto char *replace = printable_command("logship master replace --dir %s %s", d->path, name);
     printf("  %-4s has ended: %.*s\n"
-           "       'logship verify --dir %s' checks its data. If they are damaged, replace it:\n"
-           "       logship master replace --dir %s %s\n",
-           name, STR_ARGS(last), d->path, d->path, name);
+           "       '%s' checks its data. If the data is damaged, replace the master:\n"
+           "       %s\n",
+           name, STR_ARGS(last), verify, replace);
 }
 
 /* Reports masters that exit during startup. The cluster works without a minority of them, but they need the user's
@@ -110,8 +113,9 @@ static int masters_check_patience(struct masters_wait *w, struct cluster_client 
                       : status->leader[0] ? "elected a leader, but did not become ready"
                                           : "elected no leader";
     return error_set(
-        err, E_TIMEOUT, "the masters %s within %llu s; see %s/logs/m1.log and the logs beside it%s",
-        why, (unsigned long long)(now - w->began_ms) / 1000, c->dir->path, disk_note(c->dir));
+        err, E_TIMEOUT,
+        "the masters %s within %llu s; see %s/logs/m1.log and the other masters' logs%s", why,
+        (unsigned long long)(now - w->began_ms) / 1000, c->dir->path, disk_note(c->dir));
 }
 
 int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p, struct error *err)
@@ -126,7 +130,7 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
                    status.term, status.revision);
             if (status.builds[0])
                 printf("  the masters run different builds: %s\n"
-                       "       Stop and start them one after the other to complete the upgrade\n",
+                       "       Restart them one at a time to complete the upgrade\n",
                        status.builds);
             look_for_ended_masters(&client, p);
             return 0;
@@ -140,7 +144,7 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
             look_for_ended_masters(&client, p);
             return error_set(err, E_IO,
                              "too few masters are running to elect a leader; see %s/logs/m1.log "
-                             "and the logs beside it%s",
+                             "and the other masters' logs%s",
                              d->path, disk_note(d));
         }
         int rc = masters_check_patience(&w, &client, p, &status, err);
@@ -231,11 +235,11 @@ void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started 
         polling_pause(pause);
     }
     if (d->settings.sim_nodes > AWAITED_SIMULATED_MAX)
-        printf("  the other simulated nodes, up to sim-%llu, join by and by\n",
+        printf("  the other simulated nodes, up to sim-%llu, are joining in the background\n",
                d->settings.sim_nodes - 1);
     if (w.count)
-        printf("  not joined%s: %s%s; see the logs in %s/logs\n",
-               w.some_may_come ? " within 30 s, but may still come" : "", w.missing.data,
+        printf("  nodes that have not joined%s: %s%s; see the logs in %s/logs\n",
+               w.some_may_come ? " within 30 s, but still trying" : "", w.missing.data,
                w.count > 5 ? ", ..." : "", d->path);
     buf_free(&w.missing);
 }

@@ -90,12 +90,11 @@ static int port_check(const char *address, const char *purpose, struct error *er
     mem_auto char *whose =
         owner ? mem_printf("the Logship cluster in %s", owner)
               : mem_printf("another program ('ss -ltnp sport = %u' shows it)", port);
-    return error_set(
-        err, E_CONFLICT,
-        "port %u (%s) is in use by %s; nothing was started. Stop that, or give another "
-        "--api-port: each master needs that port, counted up from the first, and those "
-        "100 and 200 higher",
-        port, purpose, whose);
+    return error_set(err, E_CONFLICT,
+                     "port %u (%s) is in use by %s; nothing was started. Stop it, or give another "
+                     "--api-port. The masters use consecutive ports starting at --api-port, "
+                     "--api-port + 100 and --api-port + 200",
+                     port, purpose, whose);
 }
 
 int ports_check(const struct cluster_dir *d, const struct processes *running, struct error *err)

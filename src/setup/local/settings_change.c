@@ -1,5 +1,8 @@
 #include "setup/local/settings_change.h"
 
+#include "base/mem.h"
+#include "base/printable.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -24,11 +27,11 @@ static int check_masters(unsigned long long has, unsigned long long wanted, cons
                          struct error *err)
 {
     if (has == wanted) return 0;
-    return error_set(
-        err, E_CONFLICT,
-        "the cluster in %s has --masters %llu; leave the option out. 'logship master add "
-        "--dir %s' adds one, 'logship master remove' removes one",
-        dir, has, dir);
+    mem_auto char *add = printable_command("logship master add --dir %s", dir);
+    return error_set(err, E_CONFLICT,
+                     "the cluster in %s has --masters %llu; leave the option out. '%s' adds a "
+                     "master, and 'logship master remove' removes one",
+                     dir, has, add);
 }
 
 /* Rejects a change of an option that is fixed at creation, such as the port: the masters identify each other by
@@ -46,10 +49,11 @@ static int check_fixed(const char *option, unsigned long long has, unsigned long
 static int refuse_while_running(const char *option, const char *has, const char *wanted,
                                 const char *dir, struct error *err)
 {
+    mem_auto char *down = printable_command("logship down --dir %s", dir);
     return error_set(err, E_CONFLICT,
                      "nodes of the cluster in %s run with --%s %s; to change it to %s, first stop "
-                     "the cluster: logship down --dir %s",
-                     dir, option, has, wanted, dir);
+                     "the cluster: %s",
+                     dir, option, has, wanted, down);
 }
 
 static int check_number(const char *option, unsigned long long has, unsigned long long wanted,

@@ -68,8 +68,8 @@ static int trust_as(const struct join_token *token, struct str own, struct tls_c
     tls_config_free(any);
     if (rc == E_CLOSED)
         return error_set(err, rc,
-                         "%.250s. Does that master run, is this the port of its API, and does its "
-                         "firewall let it through?",
+                         "%.250s. Check that the master is running, that this is its API port, and "
+                         "that its firewall allows the connection",
                          why.text);
     if (!rc)
         rc = trust_named(token, mp_str(mp_get(mp_read_buf(&answer), "authority")), own, &tls, &why);
@@ -82,8 +82,8 @@ static int trust_as(const struct join_token *token, struct str own, struct tls_c
     return error_set(err, rc, "%.250s%s", why.text,
                      rc != E_CORRUPT
                          ? ""
-                         : ". The token was not sent. Is this machine's clock right, and "
-                           "is the address the master's own or one of its --tls-san?");
+                         : ". The token was not sent. Check this machine's clock, and that the "
+                           "address is the master's own or one of its --tls-san names");
 }
 
 int joining_trust(const struct join_token *token, struct tls_config **out, struct error *err)
@@ -269,7 +269,7 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
     if (!rc && !service_is_current(m, &m->node)) rc = start_new_agent(m, err);
     if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);
     if (!rc && runs_managed_master(m) && master_node_mark(m, err))
-        fprintf(stderr, "warning: node %s did not get the label of a master: %s\n", m->name,
+        fprintf(stderr, "warning: cannot add the control-plane label to node %s: %s\n", m->name,
                 err->text);
     if (!rc) printf("  node %s is ready\n", m->name);
     return rc;

@@ -17,7 +17,7 @@ struct joining {
     /* The join token, or NULL if `tls` has an administrator's certificate. */
     const struct join_token *token;
     bool as_master, as_node;
-    /* For a follower, the name of its site, and a name for the leading site or NULL. */
+    /* For a standby master, the name of its site, and a name for the leading site or NULL. */
     const char *site, *leading_site;
 };
 /* Sends the join request and stores the response in `answer`. Creates the machine's key first if it has none. Retries

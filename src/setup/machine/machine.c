@@ -45,7 +45,7 @@ static int service_open(const struct machine *m, struct service *s, const char *
     const char *file = machine_file(m, verb);
     *s = (struct service){.verb = verb, .options.variable = variable};
     int rc = text_file_read(file, &text, err);
-    if (rc == E_DENIED) return error_wrap(err, rc, "this needs root");
+    if (rc == E_DENIED) return error_wrap(err, rc, "this command needs root");
     if (rc) return rc == E_NOTFOUND ? 0 : rc;
     s->exists = true;
     rc = options_file_parse(&s->options, buf_str(&text), err);
@@ -57,7 +57,8 @@ static int find_name(struct machine *m, struct error *err)
     char host[HOST_NAME_MAX + 1] = "";
     const char *known = options_file_get(&m->node.options, "--name");
     if (known && m->name && strcmp(known, m->name) != 0)
-        return error_set(err, E_CONFLICT, "this machine's node is called %s, and keeps that name",
+        return error_set(err, E_CONFLICT,
+                         "this machine's node is called %s and cannot be renamed; omit --name",
                          known);
     gethostname(host, sizeof host - 1);
     for (char *c = host; *c; c++) *c = (char)tolower((unsigned char)*c);
@@ -80,7 +81,8 @@ int machine_open(struct machine *m, struct error *err)
     const char *api = options_file_get(&m->master.options, "--api");
     const char *port = api ? strrchr(api, ':') : NULL;
     if (!m->api_port) m->api_port = port ? (unsigned)strtoul(port + 1, NULL, 10) : MACHINE_API_PORT;
-    if (m->api_port > UINT16_MAX) return error_set(err, E_INVALID, "--api-port is at most 65535");
+    if (m->api_port > UINT16_MAX)
+        return error_set(err, E_INVALID, "--api-port must be at most 65535");
     return find_name(m, err);
 }
 
@@ -88,7 +90,7 @@ int machine_lock(const struct machine *m, struct error *err)
 {
     int rc = files_make_dirs(m->config_dir, err);
     if (!rc) rc = files_make_dirs(m->data_dir, err);
-    if (rc) return rc == E_DENIED ? error_wrap(err, rc, "this needs root") : rc;
+    if (rc) return rc == E_DENIED ? error_wrap(err, rc, "this command needs root") : rc;
     return machine_lock_existing(m, err);
 }
 
@@ -98,7 +100,7 @@ int machine_lock_existing(const struct machine *m, struct error *err)
     if (fd < 0) return files_errno(err, "open", m->config_dir);
     if (flock(fd, LOCK_EX | LOCK_NB) == 0) return 0;
     close(fd);
-    return error_set(err, E_LOCKED, "another command of logship works on %s; wait for its end",
+    return error_set(err, E_LOCKED, "another logship command is using %s; wait until it finishes",
                      m->config_dir);
 }
 
@@ -119,8 +121,9 @@ int machine_check_port(const struct machine *m, unsigned port, struct error *err
     int number = try_to_bind(m->ip, port);
     if (!number) return 0;
     return error_set(err, E_LOCKED,
-                     "a master cannot listen at port %u of %s: %s. 'ss -ltnp' shows who does", port,
-                     m->address, strerror(number));
+                     "the master cannot listen on port %u of %s: %s. 'ss -ltnp' shows which "
+                     "program uses the port",
+                     port, m->address, strerror(number));
 }
 
 /* Returns the source address that the kernel picks for reaching `other`. Connecting a datagram socket sends no
@@ -205,13 +208,13 @@ int machine_find_address(struct machine *m, const char *other, struct error *err
     struct ip ip = {0};
     if (m->address && !is_own_address(str_of(m->address), &ip))
         return error_set(err, E_INVALID,
-                         "--address %s is no IP address of this machine. For a master behind NAT, "
-                         "give it as --advertise-address",
+                         "--address %s is not an IP address of this machine. For a master behind "
+                         "NAT, give it as --advertise-address",
                          m->address);
     if (!m->address && !(known && is_own_address(address_host(known), &ip)))
         ip = other ? address_towards(other) : address_by_default();
     if (!ip.size)
-        return error_set(err, E_NOTFOUND, "this machine's address cannot be found: give --address");
+        return error_set(err, E_NOTFOUND, "cannot detect this machine's address; give --address");
     m->address = istr_of(ip_text(ip, text));
     m->ip = ip;
     return find_advertised(m, ip, err);

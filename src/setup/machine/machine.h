@@ -78,8 +78,8 @@ struct machine {
          .help = "PORT  API port of the master (default: 6443)"},                                  \
         {.name = "tls-san",                                                                        \
          OPTION_IN((m).names),                                                                     \
-         .help = "NAME  additional name or address for the master's certificate, which with init " \
-                 "all masters get; may be repeated"},                                              \
+         .help = "NAME  additional name or address for the master's certificate (with init: for "  \
+                 "all masters); may be repeated"},                                                 \
         {.name = "allow-range-overlap",                                                            \
          OPTION_IN((m).allows_range_overlap),                                                      \
          .help = "continue even if the pod or Service range contains one of this machine's "       \

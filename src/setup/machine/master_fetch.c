@@ -39,7 +39,7 @@ static int fetch_install(struct machine *m, const struct fetch_result *fetched, 
     struct option_list options = {0};
     if (cluster && strcmp(cluster, fetched->info.cluster) != 0)
         return error_set(err, E_CONFLICT,
-                         "the backup is of cluster %s, but this machine belongs to cluster %s",
+                         "the backup is from cluster %s, but this machine belongs to cluster %s",
                          fetched->info.cluster, cluster);
     int rc = files_make_dirs(m->config_dir, err);
     if (!rc) rc = restored_keys_install(mp_read_buf(&fetched->bundles), &where, &options, err);

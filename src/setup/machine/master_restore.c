@@ -15,10 +15,10 @@
 
 static int refuse_seal_key(const char *file, struct error *err)
 {
-    return error_set(
-        err, E_CONFLICT,
-        "%s lacks the key that encrypts the Secrets of this backup: put back the one of that time",
-        file);
+    return error_set(err, E_CONFLICT,
+                     "%s lacks the key that encrypts the Secrets of this backup; restore the key "
+                     "file that was in use when the backup was taken",
+                     file);
 }
 
 static int check_backup(const struct machine *m, const struct backup_info *info, struct error *err)
@@ -27,9 +27,10 @@ static int check_backup(const struct machine *m, const struct backup_info *info,
                *file = master_setup_option(m, "--seal-key");
     struct seal_file seal;
     if (cluster && strcmp(cluster, info->cluster) != 0)
-        return error_set(err, E_CONFLICT,
-                         "this is of cluster %s, but the machine belongs to cluster %s",
-                         info->cluster, cluster);
+        return error_set(
+            err, E_CONFLICT,
+            "the data to restore is from cluster %s, but the machine belongs to cluster %s",
+            info->cluster, cluster);
     int rc = seal_key_read(file, true, &seal, err);
     if (rc || !fingerprint_is_set(&info->seal_key)) return rc;
     for (unsigned i = 0; i < seal.keys.count; i++) {
@@ -67,7 +68,7 @@ static int check_old_masters(const struct machine *m, const struct restore_previ
     if (old_masters_check(&old, &why))
         return error_set(err, E_CONFLICT,
                          "%.160s and would go on as a second cluster, so nothing was restored. To "
-                         "try the backup: 'logship backup rehearse'. To go back to it, stop the "
+                         "test the backup: 'logship backup rehearse'. To restore it, stop the "
                          "masters of all sites first. To replace only this master: 'logship join'",
                          why.text);
     if (restored) old_masters_put_warnings(&old, &warnings);

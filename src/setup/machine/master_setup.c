@@ -3,6 +3,7 @@
 #include "actors/admission/addresses/service_range.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "base/text_file.h"
 #include "client/session.h"
 #include "history/sites/site_file.h"
@@ -114,7 +115,7 @@ int master_setup_list_masters(const struct machine *m, bool with_own, struct mas
                *name;
     if (!file)
         return error_set(err, E_INVALID,
-                         "this master was set up by hand: 'logship init --adopt' first");
+                         "this master was configured manually; run 'logship init --adopt' first");
     struct kubeconfig *files = kubeconfig_new();
     int rc = text_file_read(file, &text, err);
     if (!rc) rc = kubeconfig_add(files, buf_str(&text), file, err);
@@ -370,7 +371,7 @@ static bool master_is_ready(const struct machine *m, struct error *why)
     if (!rc && votes)
         rc = join_call(api, tls, "/logship/masters", (struct str){0}, MASTER_CALL_MS, &answer, why);
     if (!rc && votes && !mp_bool(mp_get(mp_read_buf(&answer), "votes"), false))
-        rc = error_set(why, E_BUSY, "it does not have the data of the other masters yet");
+        rc = error_set(why, E_BUSY, "it has not caught up with the other masters yet");
     /* This request succeeds only if the master is serving, has a leader, and its state is up to date. */
     if (!rc)
         rc = join_call(api, tls, "/api/v1/namespaces/" JOIN_NAMESPACE, (struct str){0},
@@ -386,13 +387,13 @@ static void show_kubeconfig(const struct machine *m)
     const char *file = master_setup_option(m, "--admin-kubeconfig"), *home = getenv("HOME");
     mem_auto char *dir = mem_printf("%s/.kube", home ? home : ""),
                   *link = mem_printf("%s/config", dir);
-    mem_auto char *target = NULL;
+    mem_auto char *target = NULL, *command = printable_command("export KUBECONFIG=%s", file);
     if (home && *home && strcmp(m->config_dir, MACHINE_CONFIG_DIR) == 0 &&
         !files_make_dir(dir, NULL) &&
         (!symlink(file, link) || ((target = realpath(link, NULL)) && strcmp(target, file) == 0)))
-        printf("  kubectl finds the cluster: %s leads to %s\n", link, file);
+        printf("  kubectl is configured: %s is a link to %s\n", link, file);
     else
-        printf("  for kubectl:  export KUBECONFIG=%s\n", file);
+        printf("  for kubectl:  %s\n", command);
 }
 
 int master_setup_start(struct machine *m, bool again, struct error *err)
@@ -400,8 +401,10 @@ int master_setup_start(struct machine *m, bool again, struct error *err)
     int rc = service_start(m, &m->master, again, err);
     if (!rc) rc = service_await(m, &m->master, MASTER_START_S, master_is_ready, err);
     if (rc) return rc;
-    printf("  %s %s serves the API at https://%s\n", master_setup_follows(m) ? "the" : "master",
-           master_setup_name(m), master_setup_public(m, m->api_port));
+    bool is_standby = master_setup_follows(m);
+    printf("  %s %s serves the API at https://%s\n", is_standby ? "the" : "master",
+           is_standby ? "standby master" : master_setup_name(m),
+           master_setup_public(m, m->api_port));
     show_kubeconfig(m);
     return 0;
 }

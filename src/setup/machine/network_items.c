@@ -19,7 +19,8 @@ struct visitor {
 static int visit_addresses(const struct visitor *v, struct error *err)
 {
     struct ifaddrs *all;
-    if (getifaddrs(&all)) return error_set(err, E_IO, "its addresses: %s", strerror(errno));
+    if (getifaddrs(&all))
+        return error_set(err, E_IO, "cannot list the IP addresses: %s", strerror(errno));
     for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
         const struct network_item item = {HOST_ADDRESS, ip_of_socket(a->ifa_addr),
                                           ip_mask_bits(ip_of_socket(a->ifa_netmask)), a->ifa_name};
@@ -87,7 +88,7 @@ static int visit_routes(struct visitor *v, struct error *err)
         char bytes[32 * 1024];
     } message;
     struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
-    if (!socket) return error_set(err, E_IO, "its routes: %s", strerror(errno));
+    if (!socket) return error_set(err, E_IO, "cannot list the routes: %s", strerror(errno));
     struct nlmsghdr *request = mnl_nlmsg_put_header(message.bytes);
     request->nlmsg_type = RTM_GETROUTE;
     request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
@@ -98,7 +99,9 @@ static int visit_routes(struct visitor *v, struct error *err)
         ssize_t n = mnl_socket_recvfrom(socket, message.bytes, sizeof message.bytes);
         result = n < 0 ? MNL_CB_ERROR : mnl_cb_run(message.bytes, (size_t)n, 0, 0, visit_route, v);
     }
-    int rc = result == MNL_CB_ERROR ? error_set(err, E_IO, "its routes: %s", strerror(errno)) : 0;
+    int rc = result == MNL_CB_ERROR
+                 ? error_set(err, E_IO, "cannot list the routes: %s", strerror(errno))
+                 : 0;
     mnl_socket_close(socket);
     return rc;
 }

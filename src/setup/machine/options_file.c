@@ -43,7 +43,8 @@ int options_file_parse(struct options_file *f, struct str text, struct error *er
     for (; p < end && *p != last; p++) {
         bool continues = *p == '\\' && p + 1 < end && (p[1] == '\n' || p[1] == '\r');
         if (!continues && strchr("\\\"'", *p))
-            return error_set(err, E_INVALID, "%s has quotation marks or backslashes inside",
+            return error_set(err, E_INVALID,
+                             "the value of %s must not contain quotation marks or backslashes",
                              f->variable);
         bool parts = continues || isspace((unsigned char)*p);
         if (parts && word) add_split(&f->words, (struct str){word, (size_t)(p - word)});
@@ -52,7 +53,8 @@ int options_file_parse(struct options_file *f, struct str text, struct error *er
     }
     if (word) add_split(&f->words, (struct str){word, (size_t)(p - word)});
     if (p == end && last != '\n')
-        return error_set(err, E_INVALID, "the quotation mark of %s is not closed", f->variable);
+        return error_set(err, E_INVALID, "the value of %s has no closing quotation mark",
+                         f->variable);
     const char *rest = memchr(p, '\n', (size_t)(end - p));
     buf_append(&f->before, text.p, (size_t)(line - text.p));
     if (rest) buf_append(&f->after, rest + 1, (size_t)(end - rest - 1));
@@ -67,8 +69,8 @@ int options_file_put(const struct options_file *f, struct buf *text, struct erro
         const char *word = f->words.items[i];
         if (!*word || strpbrk(word, " \t\r\n\v\f\\\"'$`"))
             return error_set(err, E_INVALID,
-                             "'%s' cannot be passed on by systemd: it is empty, or has a blank, a "
-                             "quotation mark, \\ or $",
+                             "'%s' cannot be used as an argument in a systemd unit: it is empty, "
+                             "or contains whitespace, a quotation mark, \\ or $",
                              word);
         buf_printf(text, "%s%s", !i ? "" : names_option(word) ? " \\\n  " : " ", word);
     }

@@ -128,7 +128,8 @@ int service_stop(const struct machine *m, const struct service *s, struct error 
     struct polling p = polling_start(SERVICE_STOP_MS, SERVICE_LOOK_MS);
     while (pid && background_pid(m, s))
         if (!polling_next(&p))
-            return error_set(err, E_TIMEOUT, "the %s (pid %d) does not stop", s->verb, (int)pid);
+            return error_set(err, E_TIMEOUT, "the %s (pid %d) did not stop within a minute",
+                             s->verb, (int)pid);
     if (!s->exists || !service_is_unit(m, s)) return 0;
     return exec_run(EXEC("systemctl", "stop", unit_name(s)), NULL, NULL, err);
 }
@@ -207,10 +208,10 @@ int service_await(const struct machine *m, const struct service *s, unsigned sec
     show_log(m, s);
     if (!runs)
         return error_set(err, E_IO,
-                         "the %s has ended. Mend what its log says, and repeat this command",
+                         "the %s has exited. Fix the error in its log, and run this command again",
                          s->verb);
     return error_set(err, E_TIMEOUT,
-                     "the %s is not ready after %u s, and goes on trying: %.200s. Is a firewall in "
-                     "the way (TCP %u, %d, %d)? This command can be repeated",
+                     "the %s is not ready after %u s, but is still trying: %.200s. Check that no "
+                     "firewall blocks TCP ports %u, %d and %d, and run this command again",
                      s->verb, seconds, why.text, m->api_port, MACHINE_PEER_PORT, MACHINE_NODE_PORT);
 }

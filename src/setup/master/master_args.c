@@ -154,8 +154,8 @@ static bool id_is_valid(void)
     if (id >= 1 && (id <= w.peers.count || replaces) && w.node_addresses.count == w.peers.count)
         return true;
     fprintf(stderr,
-            "logship master: --id must be one of the %zu masters, and --peer and "
-            "--node-port-of must name each\n",
+            "logship master: --id must be one of the %zu masters, counted from 1, and each master "
+            "needs one --peer and one --node-port-of\n",
             w.peers.count);
     return false;
 }
@@ -207,7 +207,8 @@ bool master_args_complete(void)
 {
     if (!key_options_are_valid()) return false;
     if (w.audit_log_format && strcmp(w.audit_log_format, "json") != 0) {
-        fputs("logship master: --audit-log-format must be json: there is no other\n", stderr);
+        fputs("logship master: --audit-log-format must be json, the only supported format\n",
+              stderr);
         return false;
     }
     o.shared = shared_options();

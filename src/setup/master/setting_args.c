@@ -32,10 +32,9 @@ static bool controllers_are_known(const char *verb, const char *text)
     buf_auto struct buf known = BUF_INIT;
     struct str unknown = controllers_find_unknown(text, &known);
     if (unknown.p)
-        fprintf(
-            stderr,
-            "logship %s: --controllers: there is no controller '%.*s' to select, but these: %s\n",
-            verb, STR_ARGS(unknown), known.data);
+        fprintf(stderr,
+                "logship %s: --controllers: there is no controller '%.*s'; choose from: %s\n", verb,
+                STR_ARGS(unknown), known.data);
     return !unknown.p;
 }
 
@@ -180,13 +179,13 @@ static int check_audit_options(const char *const texts[SETTING_COUNT], struct er
 {
     bool goes_somewhere = texts[SETTING_AUDIT_LOG_PATH] || texts[SETTING_AUDIT_WEBHOOK_CONFIG];
     if (goes_somewhere && !texts[SETTING_AUDIT_POLICY])
-        return error_set(err, E_INVALID,
-                         "the audit log needs --audit-policy-file, which says what is recorded: "
-                         "without it nothing would be");
+        return error_set(
+            err, E_INVALID,
+            "the audit log needs --audit-policy-file, which selects the requests to record");
     if (texts[SETTING_AUDIT_POLICY] && !goes_somewhere)
         return error_set(err, E_INVALID,
-                         "--audit-policy-file needs a place for the audit log: --audit-log-path or "
-                         "--audit-webhook-config-file");
+                         "--audit-policy-file needs a destination for the audit log: "
+                         "--audit-log-path or --audit-webhook-config-file");
     return 0;
 }
 

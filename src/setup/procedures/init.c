@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "net/tls/authority.h"
 #include "proto/node/join_token.h"
 #include "proto/scalar/address.h"
@@ -47,12 +48,11 @@ static int init_check_empty(const struct machine *m, struct error *err)
     if (!found) found = find_file(m->data_dir, "*/identity");
     if (!found) found = find_file(m->data_dir, "*/masters");
     if (!found || files_exists(machine_file(m, UNFINISHED))) return 0;
-    return error_set(
-        err, E_EXISTS,
-        "this machine has data of a cluster (%s), so nothing was changed. 'logship token "
-        "create' lets more machines in; see also --adopt and --restore. To start from scratch, run "
-        "'logship reset' first",
-        found);
+    return error_set(err, E_EXISTS,
+                     "this machine already has a cluster's data (%s), so nothing was changed. To "
+                     "add machines to that cluster, run 'logship token create'; see also --adopt "
+                     "and --restore. To start from scratch, run 'logship reset' first",
+                     found);
 }
 
 static void init_put_given(const struct init_args *w, struct options_file *o)
@@ -94,11 +94,8 @@ static int init_apply_settings(const struct init_args *w, struct error *err)
         return settings_manifest_apply(&access, &w->settings, SETTINGS_NEW_CLUSTER, err);
     int rc = settings_manifest_apply(&access, &w->settings,
                                      w->yes ? SETTINGS_CONFIRMED : SETTINGS_ASK, err);
-    return rc ? error_wrap(
-                    err, rc,
-                    "the cluster is restored, but still needs 'logship settings apply -f %s'",
-                    w->settings_path)
-              : 0;
+    mem_auto char *apply = printable_command("logship settings apply -f %s", w->settings_path);
+    return rc ? error_wrap(err, rc, "the cluster is restored, but still needs '%s'", apply) : 0;
 }
 
 static struct address_change init_address_change(const struct init_args *w)
@@ -119,13 +116,14 @@ static int init_print_tokens(const struct init_args *w, struct error *err)
         rc = api_address_restored(s, access.kubeconfig, master_setup_option(&w->machine, "--id"),
                                   err);
     if (!rc && (change.address || change.added.count)) rc = api_address_init(s, &change, err);
-    if (!rc) printf("\nOn each machine that is to be a node, within 24 hours:\n");
+    if (!rc) printf("\nTo add a node, run this on its machine within 24 hours:\n");
     if (!rc) rc = tokens_create(s, "node", NODE_TOKEN_S, "  ", err);
     if (!rc && w->masters > 1)
-        printf("On each further master one of these, within 15 minutes; each works once:\n");
+        printf("To add a master, run one of these on its machine within 15 minutes; each works "
+               "once:\n");
     for (unsigned i = 1; !rc && i < w->masters; i++)
         rc = tokens_create(s, "master", MASTER_TOKEN_S, "  ", err);
-    if (!rc) printf("For more:  logship token create [--master]\n");
+    if (!rc) printf("For more tokens:  logship token create [--master]\n");
     session_close(s);
     return rc;
 }
@@ -211,10 +209,10 @@ static int init_check_api_address(const struct machine *m, struct error *err)
         !ip_parse(address_host(api), &own) || !ip_parse(str_of(m->address), &given) ||
         ip_equal(own, given))
         return 0;
-    return error_set(
-        err, E_INVALID,
-        "the master listens at %s, not at --address %s. 'logship move' changes that, after --adopt",
-        api, m->address);
+    return error_set(err, E_INVALID,
+                     "the master listens at %s, not at --address %s. To change its address, adopt "
+                     "it first and then run 'logship move'",
+                     api, m->address);
 }
 
 static int init_adopt(struct init_args *w, struct error *err)
@@ -222,27 +220,30 @@ static int init_adopt(struct init_args *w, struct error *err)
     struct machine *m = &w->machine;
     if (!m->master.exists)
         return error_set(err, E_NOTFOUND,
-                         "%s is missing, so this is no master. A node that was set up by hand gets "
-                         "its certificate by 'logship join'",
+                         "%s is missing, so this machine has no master to adopt. On a manually "
+                         "configured node, run 'logship join' instead",
                          machine_file(m, "master"));
     init_set_options(w);
     int rc = machine_find_address(m, NULL, err);
     if (!rc)
-        rc = init_check_keys(m, "Copy the cluster's there: every master needs all keys from now on",
-                             err);
+        rc = init_check_keys(
+            m, "Copy the cluster's file to that path, because an adopted master needs all keys",
+            err);
     if (!rc) rc = init_check_api_address(m, err);
     if (!rc) rc = master_setup_check(m, err);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = master_setup_certify(m, false, err);
     if (!rc && !service_runs(m, &m->master) && machine_check_port(m, m->api_port, NULL)) {
-        printf("Something else has started the master. Restart it with the options in %s.\n",
-               machine_file(m, "master"));
+        printf(
+            "The master was not started by Logship's service. Restart it with the options in %s.\n",
+            machine_file(m, "master"));
         return service_save(m, &m->master, err);
     }
     if (!rc) rc = master_setup_start(m, false, err);
     if (!rc)
-        printf("Go on with the next master. When all are done, 'logship token create' prints the\n"
-               "command that gives a node a certificate of its own.\n");
+        printf(
+            "Continue with the next master. When all are done, 'logship token create' prints the\n"
+            "command that gives a node a certificate of its own.\n");
     return rc;
 }
 
@@ -258,7 +259,8 @@ static int init_restore(struct init_args *w, struct error *err)
     rc = master_fetch_backup(m, &w->fetch, &w->backup, err);
     init_set_options(w);
     if (!rc)
-        rc = init_check_keys(m, "Put your copy of a master's " MACHINE_CONFIG_DIR " there", err);
+        rc = init_check_keys(
+            m, "Restore your saved copy of a master's " MACHINE_CONFIG_DIR " there", err);
     if (!rc) machine_checks_for_restored_options(m);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = master_restore_data(m, w->backup, &restored, err);
@@ -268,7 +270,7 @@ static int init_restore(struct init_args *w, struct error *err)
     time_format_ms(restored.info.time_ms, when);
     printf("  restored all changes up to revision %" PRIu64 " of %s\n", restored.info.revision,
            when);
-    printf("  keep earlier masters stopped until they join again: a majority of them would be a "
+    printf("  keep the old masters stopped until they join again; a majority of them would form a "
            "second cluster\n");
     restore_print_notes(&restored);
     m->no_node = m->no_node || (m->master.exists && !m->node.exists);

@@ -114,10 +114,11 @@ static int move_tell_others(const struct machine *m, const struct option_list *o
     for (size_t i = 0; rc == E_CLOSED && i < others->count; i++)
         rc = move_announce(m, others->items[i], err);
     if (rc != E_BUSY || others->count > 1) return rc;
-    return error_set(err, rc,
-                     "of two masters both must agree, so this one must run at its old address "
-                     "meanwhile: give the machine both addresses for this command. If that cannot "
-                     "be: 'logship init --restore' on the other master, and 'logship join' here");
+    return error_set(
+        err, rc,
+        "with two masters, both are needed for a quorum, so this one must still run at its old "
+        "address. Give the machine both addresses while this command runs. If that is impossible, "
+        "run 'logship init --restore' on the other master, and 'logship join' here");
 }
 
 static int move_master(struct machine *m, struct error *err)
@@ -134,9 +135,10 @@ static int move_master(struct machine *m, struct error *err)
     if (!rc) rc = master_setup_start(m, false, err);
     if (!rc && others->count) join_await_being_seen(m, others->items[0]);
     if (rc || others->count) return rc;
-    printf("  this is the only master, so other nodes cannot ask for its address: 'logship join' "
-           "on each again\n");
-    puts("  if another site follows this one, run 'logship follow' again on each of its masters");
+    printf("  this is the only master, so other nodes cannot discover its new address; run "
+           "'logship join' again on each of them\n");
+    puts("  if the cluster has a standby site, run 'logship site follow' again on each of its "
+         "masters");
     return move_announce(m, master_setup_api(m), err);
 }
 
@@ -145,12 +147,14 @@ int join_move(struct machine *m, struct error *err)
     int rc = machine_open(m, err);
     m->keeps_proxy = true;
     if (!rc && !m->master.exists && !m->node.exists)
-        return error_set(err, E_NOTFOUND, "this machine belongs to no cluster: %s has no options",
-                         m->config_dir);
+        return error_set(
+            err, E_NOTFOUND,
+            "this machine belongs to no cluster: %s has no options file of a master or node",
+            m->config_dir);
     if (!rc && master_setup_follows(m))
         return error_set(err, E_CONFLICT,
-                         "a follower cannot move: run 'logship follow' again with a new token, and "
-                         "'logship site remove' with its old address");
+                         "a standby master cannot change its address: run 'logship site follow' "
+                         "again with a new token, and 'logship site remove' with its old address");
     if (!rc && m->advertised && !m->master.exists)
         return error_set(err, E_INVALID, "--advertise-address is for masters, and this is a node");
     if (!rc) rc = machine_lock(m, err);

@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "base/text_file.h"
 #include "node/node.h"
 #include "proto/node/join_token.h"
@@ -138,8 +139,8 @@ static int reset_confirm(const struct reset_args *w, const struct reset_files *f
     if (!rc) rc = reset_assess(w, f, c, err);
     if (rc || c->verdict == shown) return rc;
     return error_set(err, E_CONFLICT,
-                     "the cluster's masters have changed meanwhile, so nothing was changed. Run "
-                     "this command again");
+                     "the state of the masters changed while waiting for confirmation, so nothing "
+                     "was deleted. Run this command again");
 }
 
 /* --- the reset --- */
@@ -207,7 +208,7 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     const struct machine *m = c->m;
     /* The master's directory, which knows these, is gone at the end. */
     const char *name = master_setup_name(m), *node = master_setup_option(m, "--node-port-of");
-    mem_auto char *follower =
+    mem_auto char *standby =
         master_setup_follows(m) && node ? address_join(address_host(node), m->api_port) : NULL;
     int rc = c->verdict == RESET_LEAVES ? reset_cluster_remove_master(c, err) : 0;
     if (!rc) rc = reset_stop_services(m, f, err);
@@ -223,12 +224,12 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     if (!rc) rc = reset_files_delete(f, err);
     if (rc) return error_wrap(err, rc, "the reset is incomplete, and can be repeated");
     show_paths("These were kept:", &f->kept);
-    if (c->verdict == RESET_REFUSED && !follower)
-        print_line(stdout, "If the cluster lives on, run there: logship master remove %s", name);
-    if (follower)
-        print_line(stdout,
-                   "Unless you have done so, run at the leading site: logship site remove %s",
-                   follower);
+    mem_auto char *removal = standby ? printable_command("logship site remove %s", standby)
+                                     : printable_command("logship master remove %s", name);
+    if (standby)
+        print_line(stdout, "Unless you have done so, run at the leading site: %s", removal);
+    else if (c->verdict == RESET_REFUSED)
+        print_line(stdout, "If the cluster is still in use, run on another master: %s", removal);
     print_line(stdout, "%s has been reset.", m->name);
     return 0;
 }

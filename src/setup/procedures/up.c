@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "node/node.h"
 #include "setup/local/cluster_create.h"
 #include "setup/local/cluster_open.h"
@@ -65,9 +66,11 @@ static int up_masters(const struct cluster_dir *d, const struct up_args *w, stru
             continue;
         }
         unsigned long long id = cluster_master(d, k);
+        mem_auto char *replace =
+            printable_command("logship master replace --dir %s m%llu", d->path, id);
         printf("  m%-3llu not started: its data (%s/m%llu) is gone. Replace this master:\n"
-               "       logship master replace --dir %s m%llu\n",
-               id, d->path, id, d->path, id);
+               "       %s\n",
+               id, d->path, id, replace);
         ++*lost;
     }
     return rc;
@@ -86,13 +89,15 @@ static bool up_nodes_can_run(const struct cluster_dir *d, const struct processes
     struct error err = {0};
     mem_auto char *probe = cluster_file(d, "probe");
     if (node_check_machine(probe, &err) == 0) return true;
+    mem_auto char *simulate = printable_command("logship up --dir %s --runtime sim", d->path);
     fflush(stdout);
-    fprintf(stderr,
-            "logship up: not started, because they cannot run containers here: %s\n"
-            "  reason: %s\n"
-            "  Repair that and run this command again, or get simulated nodes:\n"
-            "  logship up --dir %s --runtime sim\n",
-            names.data, err.text, d->path);
+    fprintf(
+        stderr,
+        "logship up: these nodes were not started, because they cannot run containers here: %s\n"
+        "  reason: %s\n"
+        "  Fix that and run this command again, or use simulated nodes:\n"
+        "  %s\n",
+        names.data, err.text, simulate);
     return false;
 }
 
@@ -152,8 +157,8 @@ static void up_note_ports(const struct cluster_dir *d)
 {
     unsigned first, last;
     if (d->created && ports_are_ephemeral(d, &first, &last))
-        printf("  the system gives ports %u to %u to outgoing connections, too: a master that "
-               "starts again may find its port taken. Better choose another --api-port\n",
+        printf("  the system also uses ports %u to %u for outgoing connections, so a restarting "
+               "master may find its port taken. Choose an --api-port outside that range\n",
                first, last);
 }
 
@@ -183,7 +188,9 @@ static int up_start(struct up_args *w, struct cluster_dir *d, struct error *err)
             "%u of %llu masters have lost their data and were not started; the others are running",
             lost, (unsigned long long)cluster_master_count(d));
     if (!rc) local_settings_note_legacy(&w->settings, d, &w->passed);
-    if (!rc) printf("try:  kubectl --kubeconfig %s/kubeconfig get nodes\n", d->path);
+    mem_auto char *example =
+        printable_command("kubectl --kubeconfig %s/kubeconfig get nodes", d->path);
+    if (!rc) printf("try:  %s\n", example);
     processes_free(&p);
     return rc;
 }

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "node/host/interface.h"
 #include "node/identity/join_call.h"
 #include "node/node.h"
@@ -45,7 +46,8 @@ int machine_checks_take_options(struct machine *m, bool creates_cluster, struct 
     int rc = check_report_ignore(&(struct check_report){0}, &m->ignored_checks, err);
     if (rc || !m->mtu) return rc;
     if (m->mtu < NODE_MTU_MIN || m->mtu > NODE_MTU_MAX)
-        return error_set(err, E_INVALID, "--mtu %u is not from %d to %d; give one such as 1400",
+        return error_set(err, E_INVALID,
+                         "--mtu %u is out of range; give a value from %d to %d, such as 1400",
                          m->mtu, NODE_MTU_MIN, NODE_MTU_MAX);
     if (m->no_node && !creates_cluster)
         return error_set(err, E_INVALID, "--mtu is for this machine's pods; omit it or --no-node");
@@ -138,8 +140,8 @@ static void check_api_ports(struct examination *e)
                        probes[i].failure);
     if (closed.len)
         check_report_add(&e->report, CHECK_PORTS, FINDING_WARNING,
-                         "these masters cannot be reached directly: %s. Unless %s is an address "
-                         "that outlives a master, start them or open their ports",
+                         "these masters cannot be reached directly: %s. Unless %s is a load "
+                         "balancer or a floating address, start them or open their ports",
                          closed.data, e->master);
 }
 
@@ -307,11 +309,12 @@ static void explain_silence(struct examination *e)
         ip_is_loopback(towards.ip) || !interface_find(towards.ip, &e->interface))
         return;
     unsigned path = network_probe_path_mtu(e->master, e->interface.mtu);
+    mem_auto char *command = printable_command("ip link set %s mtu %u", e->interface.name, path);
     if (path && path < e->interface.mtu)
         check_report_add(&e->report, CHECK_MTU, FINDING_ERROR,
                          "packets of %u bytes reach the master, but packets of %u do not. Lower "
-                         "the interface's MTU, such as with 'ip link set %s mtu %u'",
-                         path, e->interface.mtu, e->interface.name, path);
+                         "the interface's MTU, such as with '%s'",
+                         path, e->interface.mtu, command);
 }
 
 void machine_checks_explain(const struct join_token *token, int failure)

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "base/text_file.h"
 #include "history/sites/site_file.h"
 #include "master/join/join_rules.h"
@@ -344,7 +345,7 @@ void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_d
         status == 200 && node_is_this_machine(c->m, node_dir, mp_read_buf(&answer.packed));
     if (status == 200 && !is_own) {
         print_line(stdout,
-                   "  Node %s was left in the cluster, because another agent has reported for it",
+                   "  Node %s was left in the cluster, because it now belongs to another agent",
                    name);
         return;
     }
@@ -358,8 +359,9 @@ void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_d
         return;
     }
     print_line(stdout, "  Node %s stays in the cluster: %s", name, why.text);
-    print_line(stdout, "  %s, run as an administrator: kubectl delete node %s",
-               is_own && node_release_name(c) ? "unless this machine is to join again"
+    mem_auto char *deletion = printable_command("kubectl delete node %s", name);
+    print_line(stdout, "  %s, run as an administrator: %s",
+               is_own && node_release_name(c) ? "unless this machine will join again"
                                               : "before this machine can join again",
-               name);
+               deletion);
 }

@@ -38,34 +38,32 @@ static enum reset_verdict verdict_last(const struct membership_view *v, struct b
         return RESET_NO_MEMBER;
     }
     if (v->sites.copy) {
-        buf_printf(
-            why,
-            "THE LEADING SITE: %s is its only master. The follower %s has a copy, but nothing "
-            "can be changed until you run 'logship promote' there, and the newest changes may "
-            "be lost. To lose nothing, run 'logship switch' first",
-            v->name, v->sites.copy);
+        buf_printf(why,
+                   "THE LEADING SITE: %s is its only master. The standby master %s has a copy, but "
+                   "nothing can be changed until you run 'logship site promote' there, and the "
+                   "newest changes may be lost. To lose nothing, run 'logship site switch' first",
+                   v->name, v->sites.copy);
         return RESET_LAST_VOTER;
     }
     buf_printf(why,
                "THE CLUSTER: %s is its only %s the last copy of all objects, of "
                "their history and of the cluster's keys",
                v->name,
-               v->sites.followers ? "voting master and no follower responds, so this may be"
+               v->sites.followers ? "voting master and no standby master responds, so this may be"
                                   : "master, so this is");
     return RESET_LAST;
 }
 
-/* Other followers are no excuse, because they may be further behind, and this one may be needed for their majority. */
+/* Other standby masters are no excuse, because they may be further behind, and this one may be needed for their majority. */
 static enum reset_verdict verdict_of_follower(const struct site_answers *s, struct buf *why)
 {
     if (!s->leading && !s->restored && (s->has_copy || s->keeps_lost)) {
-        buf_puts(why,
-                 "no master that has a leader responds, so this follower may hold the last copy "
-                 "of the cluster. Start the leading site, or restore the network to it. If it "
-                 "is lost, run 'logship promote'");
+        buf_puts(why, "no master that has a leader responds, so this standby master may hold the "
+                      "last copy of the cluster. Start the leading site, or restore the network to "
+                      "it. If it is lost, run 'logship site promote'");
         return RESET_REFUSED;
     }
-    buf_puts(why, "this follower's copy of the cluster's data");
+    buf_puts(why, "this standby master's copy of the cluster's data");
     if (!s->leading && s->restored)
         buf_printf(why, ", which may be newer than the backup from which %s was restored",
                    s->restored);
@@ -112,8 +110,8 @@ static enum reset_verdict verdict_of_tally(const struct membership_view *v,
                    v->name, address);
     else if (t->up <= t->voters / 2 && t->down.len)
         buf_printf(why,
-                   "without %s, only %u of the %u remaining masters would be running, which is no "
-                   "quorum. First start %s, or remove a lost master with 'logship master remove'",
+                   "without %s, only %u of the %u remaining masters would be running, which is not "
+                   "a quorum. First start %s, or remove a lost master with 'logship master remove'",
                    v->name, t->up, t->voters, t->down.data);
     else if (!v->is_from_other || !has_leader || !t->voters)
         buf_printf(why,
