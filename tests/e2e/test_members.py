@@ -1,4 +1,5 @@
 """Masters are added, removed and moved while clients write."""
+import json
 import unittest
 
 from cluster import QUICK_ELECTIONS, Cluster, eventually
@@ -70,7 +71,8 @@ class Members(unittest.TestCase):
     def test_master_that_was_down_at_the_first_change_comes_back(self):
         self.start(3)
         self.cluster.kill("m1")
-        self.writers.wait_for_writes()
+        self.assertIn("m3", self.change("list").stdout)
+        self.assertEqual(len(json.loads(self.change("list", "-o", "json").stdout)["members"]), 3)
         self.change("add")
         self.writers.stop()
         self.cluster.masters = 4
