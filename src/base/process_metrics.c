@@ -27,7 +27,7 @@ static bool process_read_stat(uint64_t fields[PROCESS_FIELDS])
     if (!name_end || !name_end[1]) return false;
     struct str rest = str_of(name_end + 2), word;
     for (int at = PROCESS_STATE; at < PROCESS_FIELDS && str_split(&rest, ' ', &word); at++)
-        (void)str_to_u64(word, &fields[at]);
+        if (!str_to_u64(word, &fields[at])) fields[at] = 0; /* Some unused fields are signed. */
     return true;
 }
 

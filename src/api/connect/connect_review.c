@@ -67,8 +67,9 @@ void connect_review(struct request *r, void (*serve)(struct request *r))
     state->serve = serve;
     r->state = state;
     r->state_free = free;
-    struct proxy_name name = {.name = r->route.name};
-    if (str_is(r->route.connect, "proxy")) proxy_name_parse(r->route.name, &name);
+    struct proxy_name name;
+    if (!str_is(r->route.connect, "proxy") || !proxy_name_parse(r->route.name, &name))
+        name.name = r->route.name;
     caller_record(r, STR("connect"));
     put_options(r, &options);
     const struct admit a = {RULE_CONNECT, name.name, .document = mp_read_buf(&options)};

@@ -11,6 +11,7 @@
 #include "net/http_forward/http_forward.h"
 #include "proto/node/kubelet.h"
 
+#include <assert.h>
 #include <pthread.h>
 #include <strings.h>
 
@@ -183,7 +184,8 @@ static struct tls_config *pod_tls;
 
 static void pod_tls_make(void)
 {
-    tls_config_from_texts(&pod_tls, &(struct tls_client_texts){.insecure = true}, NULL);
+    int rc = tls_config_from_texts(&pod_tls, &(struct tls_client_texts){.insecure = true}, NULL);
+    assert(rc == 0); /* There is no text to parse. */
 }
 
 /* A kubelet does not proxy requests to its pods, so the master connects to the pod's own address. */

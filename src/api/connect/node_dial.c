@@ -206,8 +206,9 @@ static void leader_on_frame(struct link *l, const void *bytes, size_t n)
 {
     struct node_dial *d = link_data(l);
     struct node_message m = {0};
-    node_message_read(bytes, n, &m, NULL);
-    if (m.type == NODE_MESSAGE_TUNNEL_OPEN) {
+    if (node_message_read(bytes, n, &m, NULL)) {
+        tunnel_retry(d, "its response is malformed");
+    } else if (m.type == NODE_MESSAGE_TUNNEL_OPEN) {
         tunnel_handshake(d);
     } else if (m.type != NODE_MESSAGE_REFUSE) {
         tunnel_retry(d, "it is being replaced");

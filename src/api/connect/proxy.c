@@ -18,9 +18,8 @@ enum { SERVICE_TRIES = 4 }; /* The chosen endpoint's pod may have just been dele
 
 static struct proxy_name proxy_name_of(const struct request *r)
 {
-    struct proxy_name name = {0};
-    proxy_name_parse(r->route.name, &name);
-    return name;
+    struct proxy_name name;
+    return proxy_name_parse(r->route.name, &name) ? name : (struct proxy_name){0};
 }
 
 static const char PATH_PLAIN[] = "/:@&=+$,;!*'()";

@@ -40,7 +40,7 @@ int service_port_name(const struct object *service, struct str number, struct st
                       struct error *err)
 {
     int64_t wanted = 0;
-    str_to_i64(number, &wanted);
+    if (!str_to_i64(number, &wanted)) wanted = -1; /* No port has this number. */
     for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
         if (mp_i64(mp_get(it.value, "port"), 0) == wanted) {
             *name = mp_str(mp_get(it.value, "name"));

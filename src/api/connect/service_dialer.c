@@ -151,7 +151,7 @@ static void dialer_dial(void *ctx, struct http_dial *dial)
     str_split(&rest, '.', &name);
     str_split(&rest, '.', &ns);
     str_split(&rest, ':', &svc);
-    str_to_u64(rest, &port);
+    if (!str_to_u64(rest, &port)) error_set(&s->err, E_INVALID, "the Service port is not a number");
     s->dialer = d;
     s->dial = dial;
     s->name = mem_strndup(name.p, name.n);

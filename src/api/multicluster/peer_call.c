@@ -150,10 +150,10 @@ static int put_authorization(const struct peer_calls *all, struct object *sealed
     if (!secret) return error_wrap(err, E_INVALID, "the Secret %s", sealed->id->name);
     buf_puts(out, "Authorization: Bearer ");
     size_t start = out->len;
-    base64_decode(mp_str(doc_path(secret->body, "data.token")), out);
+    bool is_base64 = base64_decode(mp_str(doc_path(secret->body, "data.token")), out);
     object_unref(secret);
     struct str token = {out->data + start, out->len - start};
-    if (!token.n || printable_span(token, PRINTABLE_LINE) < token.n)
+    if (!is_base64 || !token.n || printable_span(token, PRINTABLE_LINE) < token.n)
         return error_set(err, E_INVALID,
                          "the Secret %s has no valid token; run 'logship clusterset join' again",
                          sealed->id->name);

@@ -124,8 +124,10 @@ static struct fetch *fetch_new(struct request *r, const struct kind *kind, struc
     f->ns = ns.p ? mem_strndup(ns.p, ns.n) : NULL;
     f->then = then;
     f->query = (struct gate_query){.on_core = fetch_on_core, .done = fetch_done};
-    if (r->x && r->api->options.gate->follows)
-        str_to_u64(http_param(r->x, "resourceVersion"), &f->query.awaited_revision);
+    uint64_t revision;
+    if (r->x && r->api->options.gate->follows &&
+        str_to_u64(http_param(r->x, "resourceVersion"), &revision))
+        f->query.awaited_revision = revision;
     return f;
 }
 

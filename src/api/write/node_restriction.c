@@ -160,8 +160,8 @@ static void check_certificate_request(struct str node, struct mp spec, struct bu
     mem_auto char *user = mem_printf("system:node:%.*s", STR_ARGS(node));
     buf_auto struct buf pem = BUF_INIT;
     struct csr *csr = NULL;
-    base64_decode(mp_str(mp_get(spec, "request")), &pem);
-    if (csr_read(buf_str(&pem), &csr, NULL) ||
+    if (!base64_decode(mp_str(mp_get(spec, "request")), &pem) ||
+        csr_read(buf_str(&pem), &csr, NULL) ||
         strcmp(csr_info(csr)->subject.common_name, user) != 0)
         buf_printf(why, "can only create a node CSR with CN=%s", user);
     csr_free(csr);

@@ -74,9 +74,11 @@ static void write_warn_key_pair(struct request *r, struct mp secret)
     struct mp data = mp_get(secret, "data");
     struct error err = {0};
     if (!mp_is(mp_get(secret, "type"), "kubernetes.io/tls")) return;
-    base64_decode(mp_str(mp_get(data, "tls.crt")), &certificate);
-    base64_decode(mp_str(mp_get(data, "tls.key")), &key);
-    if (!pki_check_pair(buf_str(&certificate), buf_str(&key), &err)) return;
+    if (!base64_decode(mp_str(mp_get(data, "tls.crt")), &certificate) ||
+        !base64_decode(mp_str(mp_get(data, "tls.key")), &key))
+        error_set(&err, E_INVALID, "tls.crt or tls.key is not valid base64");
+    else if (!pki_check_pair(buf_str(&certificate), buf_str(&key), &err))
+        return;
     mem_auto char *text = mem_printf("tls: %s", err.text);
     reply_warn(r, str_of(text));
 }

@@ -76,7 +76,7 @@ static void spec_field_read(const struct spec_field *f, struct mp v, void *at)
         *(uint16_t *)at = (uint16_t)mp_i64(v, 0);
         break;
     case SPEC_IP:
-        if (v.type == MP_STR) ip_parse(v.s, ips);
+        if (v.type == MP_STR && !ip_parse(v.s, ips)) *ips = (struct ip){0};
         break;
     case SPEC_TWO_IPS:
         for (struct mp_iter it = mp_items(v); ips < (struct ip *)at + 2 && mp_iter_next(&it);)

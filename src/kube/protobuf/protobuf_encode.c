@@ -88,8 +88,8 @@ static void encode_value(unsigned number, const struct field *f, struct mp v, st
         wire_put_text(out, number, mp_str(v));
         return;
     case SCALAR_BYTES:
-        base64_decode(mp_str(v), &bytes);
-        wire_put_text(out, number, buf_str(&bytes));
+        /* Like the other scalars, a value of the wrong type becomes the zero value. */
+        wire_put_text(out, number, base64_decode(mp_str(v), &bytes) ? buf_str(&bytes) : STR(""));
         return;
     case SCALAR_INT32:
     case SCALAR_INT64:

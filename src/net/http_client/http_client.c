@@ -176,10 +176,10 @@ static void client_on_eof(struct conn *c)
 {
     struct http_client *hc = conn_owner(c);
     size_t used;
-    if (hc->current && hc->current->response_begun)
-        http_response_parse(&hc->response, NULL, 0, &used);
+    bool is_cut_off = hc->current && hc->current->response_begun &&
+                      !http_response_parse(&hc->response, NULL, 0, &used);
     if (hc->conn != c) return;
-    if (hc->current && hc->response.complete)
+    if (!is_cut_off && hc->current && hc->response.complete)
         client_finish_call(hc, false);
     else
         client_fail(hc, E_CLOSED, "closed by the server");

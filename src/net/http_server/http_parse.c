@@ -230,5 +230,5 @@ void http_replace_header(struct http_exchange *x, const char *name, struct str v
     }
     x->params_parsed = false;
     /* x->path and x->query may point into the old x->head, so compute them again. */
-    (void)http_parse_target(x);
+    if (http_parse_target(x)) x->path = x->query = STR("");
 }

@@ -173,11 +173,12 @@ int csr_ca_load(struct csr_ca **out, const char *cert_file, const char *key_file
     if (!rc) rc = pem_read(key_file, NULL, &ca->key, err);
     if (!rc && X509_check_private_key(ca->cert, ca->key) != 1) {
         /* The file may hold several certificates, so search for the one that matches the key. */
-        key_list_load(&trusted, cert_file, NULL);
-        int at = key_list_find_certificate(&trusted, ca->key);
+        rc = key_list_load(&trusted, cert_file, err);
+        int at = rc ? -1 : key_list_find_certificate(&trusted, ca->key);
         X509_free(ca->cert);
         ca->cert = at < 0 ? NULL : X509_dup(trusted.certificates[at]);
-        if (at < 0) rc = error_set(err, E_INVALID, "%s is not the key of %s", key_file, cert_file);
+        if (!rc && at < 0)
+            rc = error_set(err, E_INVALID, "%s is not the key of %s", key_file, cert_file);
     }
     if (rc)
         csr_ca_free(ca);

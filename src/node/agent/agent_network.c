@@ -14,6 +14,7 @@
 #include "node/host/resolv_conf.h"
 #include "node/network/view/own_file.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 /* The default pod range for a node whose masters are an older version that does not assign ranges. */
@@ -22,6 +23,13 @@
 static bool takes_part(const struct agent *a)
 {
     return !a->options.cri && !a->options.cni_conf;
+}
+
+/* Returns an address of size 0 while the node does not have this address. */
+static struct ip ip_if_known(const char *text)
+{
+    struct ip ip;
+    return text && ip_parse(str_of(text), &ip) ? ip : (struct ip){0};
 }
 
 static void own_write(const struct agent *a)
@@ -35,7 +43,7 @@ static void own_write(const struct agent *a)
     own.service_count = n->service_count;
     memcpy(own.pods, n->all_pods, sizeof own.pods);
     own.pod_count = n->all_pod_count;
-    ip_parse(str_of(n->address), &own.address);
+    own.address = ip_if_known(n->address);
     if (own_file_write(n->dir, &own, &err) < 0) trace_warn("node", "%s", err.text);
 }
 
@@ -56,8 +64,8 @@ static void network_serve(struct agent *a)
         (struct network_self){.node = istr_of(a->options.name), .dir = n->dir, .device = n->device};
     self->mtu = a->options.mtu;
     memcpy(self->ranges, n->pods.ranges, n->pods.range_count * sizeof *self->ranges);
-    ip_parse(str_of(n->address), &self->ips[0]);
-    if (a->info.other_address) ip_parse(str_of(a->info.other_address), &self->ips[1]);
+    self->ips[0] = ip_if_known(n->address);
+    self->ips[1] = ip_if_known(a->info.other_address);
     self->api_ip = n->api_ip;
     self->api_port = n->api_port;
     if (network_start(&n->thread, &options, &err) < 0)
@@ -200,7 +208,8 @@ int agent_network_open(struct agent *a, struct error *err)
     pthread_rwlockattr_destroy(&attributes);
     n->dir = mem_printf("%s/network", a->dir);
     n->host_ports = node_host_ports_new();
-    if (wanted) ip_ranges_parse(str_of(wanted), n->wanted, &n->wanted_count);
+    if (!wanted || !ip_ranges_parse(str_of(wanted), n->wanted, &n->wanted_count))
+        n->wanted_count = 0;
     int rc = path_make_dir(n->dir, 0755, err);
     if (rc == 0) rc = resolv_conf_for_pods(a->options.resolv_conf, true, &resolver, err);
     if (takes_part(a)) own_recall(a);
@@ -241,7 +250,9 @@ static struct pod_network network_told(const struct agent *a, struct str ranges)
     if (told.range_count) return told;
     memcpy(told.ranges, a->network.wanted, sizeof told.ranges);
     told.range_count = a->network.wanted_count;
-    if (!told.range_count) ip_ranges_parse(STR(FORMER_RANGE), told.ranges, &told.range_count);
+    if (told.range_count) return told;
+    bool is_valid = ip_ranges_parse(STR(FORMER_RANGE), told.ranges, &told.range_count);
+    assert(is_valid);
     return told;
 }
 

@@ -110,10 +110,18 @@ void agent_pod_forget(struct agent_pod *p)
 
 /* --- loading; unreadable fields are skipped, because files from older versions lack some --- */
 
+/* Files of older versions lack some members, which keep their defaults. */
+static void get_members(const struct record_layout *layout, struct mp m, void *to)
+{
+    struct error err = {0};
+    if (m.type == MP_MAP && m.count && record_read(layout, m, to, &err))
+        trace_debug("node", "using a default in the saved state of a pod: %s", err.text);
+}
+
 static void get_end(struct mp m, struct container_end *end)
 {
     *end = (struct container_end){.known = mp_get(m, "code").type == MP_INT};
-    record_read(&end_layout, m, end, NULL);
+    get_members(&end_layout, m, end);
 }
 
 static void get_container(struct mp m, struct pod_worker *w)
@@ -122,7 +130,7 @@ static void get_container(struct mp m, struct pod_worker *w)
         struct worker_container *c = &w->containers[i];
         if (!mp_is(mp_get(m, "name"), c->name)) continue;
         c->wanted[0] = '\0'; /* The wanted image is unknown unless the file has it. */
-        record_read(&container_layout, m, c, NULL);
+        get_members(&container_layout, m, c);
         if (c->state != CONTAINER_RUNNING && c->state != CONTAINER_ENDED)
             c->state = CONTAINER_WAITING;
         get_end(mp_get(m, "end"), &c->end);
@@ -155,7 +163,7 @@ static void load_pod(struct agent *a, struct mp m)
         return;
     struct agent_pod *p = agent_pod_add(a, &uid, ns, name, doc_new(body.raw.p, body.raw.n));
     p->told_ms = 0;
-    record_read(&pod_layout, m, p, NULL);
+    get_members(&pod_layout, m, p);
     /* The flag is cleared here so that pod_worker_stop restarts the grace period below. */
     bool stopping = p->worker.stopping;
     p->worker.stopping = false;

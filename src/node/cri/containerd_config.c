@@ -10,6 +10,7 @@
 #include "node/host/runtime_find.h"
 #include "proto/codec/json.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <sys/mount.h>
 #include <unistd.h>
@@ -128,8 +129,8 @@ static int config_write(const struct containerd *c, const struct containerd_opti
     buf_puts(&text, ", plugins ");
     json_write_str(str_of(cni_bin), &text);
     buf_putc(&text, '\n');
-    (void)path_read(c->config, &old, NULL);
-    *changed = old.len < text.len || memcmp(old.data, text.data, text.len) != 0;
+    bool exists = path_read(c->config, &old, NULL) == 0;
+    *changed = !exists || old.len < text.len || memcmp(old.data, text.data, text.len) != 0;
     if (!*changed) return 0;
     mem_auto char *runtime = NULL, *describe = NULL;
     int rc = runtime_find(o->runtime, c->run, &runtime, &describe, err);
@@ -195,7 +196,8 @@ static int default_network(const struct containerd *c, const struct pod_network 
     struct pod_network example = {.range_count = 1};
     if (!iptables)
         return error_set(err, E_UNSUPPORTED, "iptables is missing (Debian: apt install iptables)");
-    ip_range_parse(STR("10.244.0.0/24"), &example.ranges[0]);
+    bool is_valid = ip_range_parse(STR("10.244.0.0/24"), &example.ranges[0]);
+    assert(is_valid);
     network_conf(network->range_count ? network : &example, addresses, json);
     return 0;
 }

@@ -110,7 +110,7 @@ static void log_last_line(const struct containerd *c, struct buf *out)
 {
     struct buf buf_auto log = BUF_INIT;
     struct str rest, line;
-    (void)path_read(c->log, &log, NULL);
+    if (path_read(c->log, &log, NULL)) return;
     rest = buf_str(&log);
     while (rest.p && str_split(&rest, '\n', &line)) {
         if (!line.n) continue;

@@ -121,7 +121,7 @@ bool mount_is_shared(const char *path)
     struct str line, field = {0};
     size_t longest = 0;
     bool shared = false;
-    (void)files_read_all("/proc/self/mountinfo", &text, NULL);
+    if (files_read_all("/proc/self/mountinfo", &text, NULL)) return false;
     for (struct str rest = buf_str(&text); str_split(&rest, '\n', &line);) {
         int left = 5;
         while (left && str_split(&line, ' ', &field)) left--;

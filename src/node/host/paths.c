@@ -1,6 +1,7 @@
 #include "node/host/paths.h"
 
 #include "base/mem.h"
+#include "base/trace.h"
 #include "node/host/tree_walk.h"
 
 #include <errno.h>
@@ -25,6 +26,12 @@ int path_read(const char *path, struct buf *out, struct error *err)
     close(fd);
     buf_append(out, "", 0);
     return n < 0 ? error_set(err, E_IO, "%s: %s", path, strerror(failure)) : 0;
+}
+
+void path_read_optional(const char *path, struct buf *out)
+{
+    struct error err = {0};
+    if (path_read(path, out, &err) == E_IO) trace_warn("node", "cannot read %s", err.text);
 }
 
 int path_write(const char *path, struct str bytes, mode_t mode, struct error *err)
@@ -131,7 +138,7 @@ void mounts_remove_below(const char *dir)
 {
     /* `below` collects the mount points as a sequence of NUL-terminated paths. */
     struct buf buf_auto all = BUF_INIT, below = BUF_INIT;
-    (void)path_read("/proc/self/mountinfo", &all, NULL);
+    path_read_optional("/proc/self/mountinfo", &all);
     struct str rest = {all.data, all.len}, line, field;
     size_t n = strlen(dir);
     while (rest.p && str_split(&rest, '\n', &line)) {

@@ -11,6 +11,8 @@
 /* Appends the contents of the file to *out. Returns E_NOTFOUND if the file does not exist, and E_IO for other
  * errors. */
 MUST_CHECK int path_read(const char *path, struct buf *out, struct error *err);
+/* Like path_read, but a missing file counts as empty, and other errors are logged. */
+void path_read_optional(const char *path, struct buf *out);
 int path_write(const char *path, struct str bytes, mode_t mode, struct error *err);
 /* Writes a temporary file and renames it, so that readers see either the old or the new contents, never a part. */
 int path_replace(const char *path, struct str bytes, mode_t mode, struct error *err);

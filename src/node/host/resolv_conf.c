@@ -9,8 +9,8 @@ int resolv_conf_for_pods(const char *given, bool has_cluster_dns, struct buf *ou
         int rc = *given ? path_read(given, out, err) : 0;
         return rc < 0 ? error_wrap(err, rc, "--resolv-conf") : 0;
     }
-    if (!has_cluster_dns) (void)path_read(RESOLV_CONF_UPSTREAM, out, NULL);
-    if (!out->len) (void)path_read(RESOLV_CONF, out, NULL);
+    if (!has_cluster_dns) path_read_optional(RESOLV_CONF_UPSTREAM, out);
+    if (!out->len) path_read_optional(RESOLV_CONF, out);
     return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
+#include "base/trace.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
 
@@ -77,9 +78,11 @@ int join_save_masters(struct mp answer, const char *joined_at, const char *maste
         if (address.n && !str_eq(address, cluster) && sites++ < KNOWN_SITES_MAX)
             buf_printf(&text, "%.*s site\n", STR_ARGS(address));
     }
-    if (!joined_at)
-        known_masters_load(&before, masters_file, NULL);
-    else if (!is_own_address(masters, joined_at))
+    struct error problem = {0};
+    /* The addresses before a malformed line are kept. */
+    if (!joined_at && known_masters_load(&before, masters_file, &problem) == E_INVALID)
+        trace_warn("node", "rewriting the invalid list of masters: %s", problem.text);
+    if (joined_at && !is_own_address(masters, joined_at))
         buf_printf(&text, "%s joined\n", joined_at);
     for (unsigned i = 0; i < before.shared_count; i++)
         if (before.is_joined[i]) buf_printf(&text, "%s joined\n", before.shared[i]);

@@ -18,9 +18,9 @@ static void search_replace(struct search_addresses *list, struct mp addresses)
 
 static struct branch_path search_branch(struct mp answer)
 {
-    struct branch_path branch = {0};
-    branch_path_parse(mp_str(mp_path(answer, "sites.branch")), &branch);
-    return branch;
+    struct branch_path branch;
+    bool is_valid = branch_path_parse(mp_str(mp_path(answer, "sites.branch")), &branch);
+    return is_valid ? branch : (struct branch_path){0};
 }
 
 static bool is_from_follower(struct mp answer)

@@ -7,8 +7,8 @@ bool link_sites_trust(struct master_link *l, struct masters_seen *seen,
                       const struct node_message *welcome, char *why, size_t n)
 {
     struct masters *m = l->masters;
-    struct branch_path offered = {0};
-    branch_path_parse(welcome->branch, &offered);
+    struct branch_path offered;
+    if (!branch_path_parse(welcome->branch, &offered)) offered = (struct branch_path){0};
     struct site_search *search = m->identity ? node_identity_lock_search(m->identity) : NULL;
     if (search && !seen->branch.origin) seen->branch = search->obeyed;
     /* A leader keeps running during a restore on its own machine, but the restored master then replaces it. */

@@ -147,9 +147,10 @@ static void dial_on_open(struct conn *c)
 {
     struct master_dial *d = conn_owner(c);
     char text[IP_TEXT];
-    if (conn_own_ip(c, text)) ip_parse(str_of(text), &d->path.own_ip);
+    struct ip ip;
+    if (conn_own_ip(c, text) && ip_parse(str_of(text), &ip)) d->path.own_ip = ip;
     d->path.peer_port = (uint16_t)conn_peer_ip(c, text);
-    if (d->path.peer_port) ip_parse(str_of(text), &d->path.peer_ip);
+    if (d->path.peer_port && ip_parse(str_of(text), &ip)) d->path.peer_ip = ip;
     if (d->path.route.relay[0])
         relay_request(d, c);
     else

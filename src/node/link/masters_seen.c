@@ -30,8 +30,8 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
     if (!welcome->cluster.n) return true;
     bool same = str_is(welcome->cluster, seen->cluster);
     bool allowed = welcome->forget && welcome->forget >= seen->revision;
-    struct branch_path branch = {0};
-    branch_path_parse(welcome->branch, &branch);
+    struct branch_path branch;
+    if (!branch_path_parse(welcome->branch, &branch)) branch = (struct branch_path){0};
     enum branch_relation relation = branch_path_compare(&seen->branch, &branch);
     bool is_other_site = relation == BRANCH_ANCESTOR || relation == BRANCH_SIBLING;
     bool is_copy = relation == BRANCH_UNRELATED && seen_outlived_restore(seen, welcome->revision);

@@ -183,7 +183,7 @@ static int hosts_write(const struct runtime_pod *p, const struct pod_sandbox_mad
     struct buf buf_auto machine = BUF_INIT, text = BUF_INIT;
     pod_environment_open(p, &v);
     pod_environment_addresses(&v, made->ip[0] ? made->ip : p->runtime->address, made->more_ips);
-    (void)path_read("/etc/hosts", &machine, NULL);
+    path_read_optional("/etc/hosts", &machine);
     pod_hosts_file(&v.context, buf_str(&machine), p->runtime->offer.cluster_domain, &text);
     mem_auto char *file = mem_printf("%s/hosts", v.dir);
     int rc = path_write(file, buf_str(&text), 0644, err);

@@ -86,7 +86,8 @@ int volume_token(const struct volumes *v, struct str volume, unsigned index, str
             rc = path_make_dir(dir, 0700, err);
             if (rc == 0) rc = path_replace(path, buf_str(&file), 0600, err);
             if (rc < 0) return rc;
-            token_parse(&file, &t);
+            if (!token_parse(&file, &t))
+                return error_set(err, E_INVALID, "failed to fetch token: the token is empty");
             /* During a key rotation, one master may still sign with the old key while another uses the new one. */
             if (node_api_token_is_outdated(v->api, t.text)) t.renew_s = now + RETRY_S;
         } else if (!known || now >= t.expires_s) {

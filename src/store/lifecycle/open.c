@@ -70,7 +70,7 @@ static int store_lock(struct store *s, struct error *err)
     char pid[24] = "";
     if (!lock_take(s->lock_fd)) {
         size_t n = 0;
-        files_read(path, pid, sizeof pid - 1, &n, NULL);
+        if (files_read(path, pid, sizeof pid - 1, &n, NULL)) pid[0] = '\0';
         pid[strcspn(pid, "\n")] = '\0';
         return error_set(err, E_LOCKED, "%s is in use by another process (pid %s)", s->dir,
                          pid[0] ? pid : "unknown");

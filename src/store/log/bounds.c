@@ -1,6 +1,8 @@
 /* Tracks the first and last index of the log, and looks up the term and hash chain value of single entries. */
 #include "store/log/log_internal.h"
 
+#include "base/trace.h"
+
 #include <inttypes.h>
 
 void store_set_bounds(struct store *s, const struct record_base *last)
@@ -31,7 +33,11 @@ int store_load_bounds(struct store *s, struct error *err)
 struct log_bounds store_bounds(const struct store *s)
 {
     struct store *writable = (struct store *)s;
-    if (s->read_only && segments_scan(writable, NULL) == 0) store_load_bounds(writable, NULL);
+    if (s->read_only) {
+        struct error err = {0};
+        if (segments_scan(writable, &err) || store_load_bounds(writable, &err))
+            trace_debug("store", "using the last known bounds of the log: %s", err.text);
+    }
     pthread_mutex_lock(&writable->lock);
     struct log_bounds bounds = writable->bounds;
     pthread_mutex_unlock(&writable->lock);

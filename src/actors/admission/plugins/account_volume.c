@@ -5,6 +5,7 @@
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #define VOLUME_PREFIX "kube-api-access-"
@@ -113,7 +114,8 @@ static bool mount_bound(struct admission_request *r, const struct object *accoun
     bool exists;
     name_bound(mp_path(r->body, "spec.volumes"), account, volume, &exists);
     if (!mount_in_containers(r, volume) || exists) return true;
-    json_parse(bound_source, sizeof bound_source - 1, &source, NULL);
+    int rc = json_parse(bound_source, sizeof bound_source - 1, &source, NULL);
+    assert(rc == 0);
     add_volume(r, volume, mp_read_buf(&source));
     return true;
 }

@@ -69,9 +69,10 @@ static struct ranked ranked_of(struct object *pod)
     struct ranked r = {.pod = pod, .assigned = pod->node != NULL};
     struct mp ready = status_condition(pod->status, "Ready");
     r.ready = mp_is(mp_get(ready, "status"), "True");
-    if (r.ready)
-        time_parse(mp_str(status_value(pod->status, mp_get(ready, "lastTransitionTime"))),
-                   &r.ready_us);
+    if (r.ready &&
+        !time_parse(mp_str(status_value(pod->status, mp_get(ready, "lastTransitionTime"))),
+                    &r.ready_us))
+        r.ready_us = 0;
     r.phase = phase_rank(pod_phase(pod));
     r.restarts = restarts_of(pod);
     return r;

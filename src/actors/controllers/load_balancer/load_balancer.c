@@ -173,8 +173,9 @@ static void pool_read(struct load_balancer *b)
     b->has_pool = map;
     b->search_from[0] = (struct pool_place){.ip_size = 4};
     b->search_from[1] = (struct pool_place){.ip_size = 16};
-    if (map)
-        address_pool_parse(mp_str(doc_path(map->body, "data.addresses")), &b->pool, &b->pool_error);
+    if (map &&
+        address_pool_parse(mp_str(doc_path(map->body, "data.addresses")), &b->pool, &b->pool_error))
+        b->pool = (struct address_pool){0}; /* The Services' events report the error. */
 }
 
 /* Finds the pool's first address of this family that has no owner. Returns false if there is none. */

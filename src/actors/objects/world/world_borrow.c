@@ -25,6 +25,7 @@ struct world *world_borrow(const struct world_image *image)
     w->drop = (struct last_drop){image->drop.revision, doc_ref(image->drop.body)};
     if (image->erasures.len) buf_append(&w->erasures, image->erasures.data, image->erasures.len);
     /* Decoding cannot fail, because the table has never left this process's memory. */
-    (void)requests_decode(w->requests, mp_read_buf(&image->requests), NULL);
+    int rc = requests_decode(w->requests, mp_read_buf(&image->requests), NULL);
+    assert(rc == 0);
     return w;
 }

@@ -4,6 +4,8 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
+#include <assert.h>
+
 /* --- peers --- */
 
 /* Appends a selector requirement for each of these keys that the pod has as a label. */
@@ -36,8 +38,11 @@ static struct selector *read_labels(struct mp rule, struct mp labels)
                             FIELD_LIST("matchExpressions", &all)));
         given = mp_read_buf(&b);
     }
-    if (selector_from_doc(given, &selector, NULL))
-        selector_from_doc((struct mp){0}, &selector, NULL);
+    if (selector_from_doc(given, &selector, NULL)) {
+        /* An invalid selector selects nothing, like a missing one. */
+        int rc = selector_from_doc((struct mp){0}, &selector, NULL);
+        assert(rc == 0);
+    }
     return selector;
 }
 

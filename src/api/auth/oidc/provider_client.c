@@ -32,7 +32,7 @@ struct http_client *provider_client_new(struct uv_loop_s *loop, const char *url,
 {
     struct server_url parts;
     const char *host = url + strlen("https://"), *rest = server_url_target(url);
-    (void)server_url_parse(url, &parts, NULL);
+    if (server_url_parse(url, &parts, NULL)) parts.address[0] = '\0'; /* Every call then fails. */
     buf_printf(target, "%s%.*s", *rest == '/' ? "" : "/", (int)strcspn(rest, "#"), rest);
     struct http_client *client = http_client_new(loop, parts.address, tls);
     provider_use_proxy(client, parts.address, proxy);

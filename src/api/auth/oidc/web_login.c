@@ -138,7 +138,9 @@ static void exchange_on_done(struct http_call *c, const struct error *outcome)
 {
     struct code_exchange *e = http_call_data(c);
     buf_auto struct buf packed = BUF_INIT;
-    (void)json_parse(str_not_null(e->response.data), e->response.len, &packed, NULL);
+    /* A response that is not JSON has no ID token, and is reported with its status. */
+    if (json_parse(str_not_null(e->response.data), e->response.len, &packed, NULL))
+        buf_clear(&packed);
     const struct mp root = mp_read_buf(&packed);
     if (e->owner && e->request->x && exchange_lacks_origin(e, root)) {
         buf_printf(&e->headers, "Origin: https://%.*s\r\n", STR_ARGS(request_host(e->request)));

@@ -15,8 +15,8 @@ void check_signing_request(struct checker *c, const struct check_scope *at)
     static const char end[] = "-----END CERTIFICATE REQUEST-----";
     buf_auto struct buf pem = BUF_INIT;
     struct mp request = check_get(at, "request");
-    if (mp_str(request).n) base64_decode(mp_str(request), &pem);
-    const char *block = pem.len ? memmem(pem.data, pem.len, "-----BEGIN ", 11) : NULL;
+    bool is_base64 = base64_decode(mp_str(request), &pem);
+    const char *block = is_base64 ? memmem(pem.data, pem.len, "-----BEGIN ", 11) : NULL;
     size_t left = block ? pem.len - (size_t)(block - pem.data) : 0;
     if (left > sizeof begin && !memcmp(block, begin, sizeof begin - 1) &&
         memmem(block, left, end, sizeof end - 1))

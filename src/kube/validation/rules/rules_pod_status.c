@@ -13,7 +13,8 @@ static void status_addresses(struct checker *c, const struct check_scope *at, co
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
         struct str text = mp_str(mp_get(it.value, "ip"));
         const char *wrong = name_check_ip(text);
-        if (!wrong && i < 2) ip_parse(text, i ? &second : &first);
+        struct ip ip;
+        if (!wrong && i < 2 && ip_parse(text, &ip)) *(i ? &second : &first) = ip;
         if (!wrong) continue;
         mem_auto char *sub = mem_printf("%s[%u]", field, i);
         check_invalid_str(c, sub, text, wrong);

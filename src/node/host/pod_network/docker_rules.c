@@ -83,8 +83,8 @@ char *iptables_find(enum iptables_backend backend, uint8_t ip_size)
     struct buf buf_auto tables = BUF_INIT;
     if (backend == IPTABLES_NFT) return exec_find(six ? "ip6tables-nft" : "iptables-nft");
     /* Listing a legacy table would create it. */
-    (void)path_read(six ? "/proc/net/ip6_tables_names" : "/proc/net/ip_tables_names", &tables,
-                    NULL);
+    if (path_read(six ? "/proc/net/ip6_tables_names" : "/proc/net/ip_tables_names", &tables, NULL))
+        return NULL;
     if (!count_lines(buf_str(&tables), "filter")) return NULL;
     char *program = exec_find(six ? "ip6tables-legacy" : "iptables-legacy");
     return program ? program : exec_find(six ? "ip6tables" : "iptables");

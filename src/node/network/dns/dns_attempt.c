@@ -144,7 +144,8 @@ static void attempt_on_connect(uv_connect_t *connect, int status)
 
 /* --- both --- */
 
-static void attempt_put_message(struct dns_attempt *a, struct str message, uint16_t id)
+/* Returns false if the message is not a query. */
+static bool attempt_put_message(struct dns_attempt *a, struct str message, uint16_t id)
 {
     if (a->over_tcp) {
         buf_putc(&a->out, (char)(message.n >> 8));
@@ -154,7 +155,7 @@ static void attempt_put_message(struct dns_attempt *a, struct str message, uint1
     buf_append(&a->out, message.p, message.n);
     a->out.data[from] = (char)(id >> 8);
     a->out.data[from + 1] = (char)id;
-    dns_question_read((struct str){a->out.data + from, message.n}, &a->question);
+    return dns_question_read((struct str){a->out.data + from, message.n}, &a->question) >= 0;
 }
 
 struct dns_attempt *dns_attempt_start(struct uv_loop_s *loop, struct ip server, unsigned port,
@@ -166,7 +167,7 @@ struct dns_attempt *dns_attempt_start(struct uv_loop_s *loop, struct ip server, 
     a->over_tcp = over_tcp;
     a->done = done;
     a->arg = arg;
-    attempt_put_message(a, message, id);
+    bool is_query = attempt_put_message(a, message, id);
     if (over_tcp)
         uv_tcp_init(loop, &a->socket.tcp);
     else
@@ -174,8 +175,10 @@ struct dns_attempt *dns_attempt_start(struct uv_loop_s *loop, struct ip server, 
     uv_timer_init(loop, &a->timer);
     a->handles = 2;
     a->socket.handle.data = a->timer.data = a->connect.data = a->write.data = a->send.data = a;
-    int rc = over_tcp ? uv_tcp_connect(&a->connect, &a->socket.tcp, (void *)&to, attempt_on_connect)
-                      : attempt_start_udp(a, (void *)&to);
+    int rc = !is_query ? UV_EINVAL
+             : over_tcp
+                 ? uv_tcp_connect(&a->connect, &a->socket.tcp, (void *)&to, attempt_on_connect)
+                 : attempt_start_udp(a, (void *)&to);
     uv_timer_start(&a->timer, attempt_on_timer, rc ? 0 : ANSWER_MS, 0);
     return a;
 }

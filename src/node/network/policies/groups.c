@@ -3,6 +3,8 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
+#include <assert.h>
+
 /* A pod's group memberships, stored in view_pod.user. */
 struct places {
     unsigned count, cap;
@@ -39,7 +41,11 @@ static struct selector *read_selector(struct mp doc)
     struct selector *s = NULL;
     struct error err;
     if (doc.type != MP_MAP) return NULL;
-    if (selector_from_doc(doc, &s, &err)) selector_from_doc((struct mp){0}, &s, &err);
+    if (selector_from_doc(doc, &s, &err)) {
+        /* An invalid selector selects nothing, like a missing one. */
+        int rc = selector_from_doc((struct mp){0}, &s, &err);
+        assert(rc == 0);
+    }
     return s;
 }
 

@@ -17,7 +17,7 @@ void own_file_read(const char *dir, struct own_file *out)
     str_split(&rest, '\n', &services);
     str_split(&rest, '\n', &pods);
     if (!ip_ranges_parse(ranges, out->ranges, &out->range_count)) out->range_count = 0;
-    ip_parse(address, &out->address);
+    if (!ip_parse(address, &out->address)) out->address.size = 0;
     if (!ip_ranges_parse(services, out->services, &out->service_count)) out->service_count = 0;
     if (!ip_ranges_parse(pods, out->pods, &out->pod_count)) out->pod_count = 0;
 }
