@@ -9,7 +9,7 @@
 #include "bench/replay/bench_replay.h"
 #include "bench/run/api_jobs.h"
 #include "cli/commands/commands.h"
-#include "cli/commands/log_source.h"
+#include "history/replay/log_source.h"
 #include "proto/scalar/quantity.h"
 #include "terminal/local_time.h"
 #include "terminal/print.h"

@@ -3,10 +3,10 @@
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
-#include "cli/commands/fork_source.h"
 #include "cli/fork/report.h"
 #include "history/sandbox/capsule/mask.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/fork/fork_source.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/commands/log_source.h"
 #include "cli/fork/placements.h"
+#include "history/replay/log_source.h"
 #include "history/replay/replay.h"
 #include "setup/local/cluster_dir.h"
 #include "store/store.h"

@@ -4,10 +4,10 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/commands/fork_source.h"
 #include "cli/fork/report.h"
 #include "client/manifests.h"
 #include "node/host/paths.h"
+#include "setup/fork/fork_source.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,10 +2,10 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/commands/log_from_server.h"
-#include "cli/commands/log_source.h"
+#include "client/past/log_from_server.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
+#include "history/replay/log_source.h"
 #include "history/replay/replay.h"
 #include "history/replay/undamaged.h"
 #include "raft/wire/wire.h"

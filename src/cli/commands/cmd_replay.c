@@ -4,9 +4,9 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/str.h"
-#include "cli/commands/log_source.h"
-#include "cli/commands/replay_server.h"
+#include "history/replay/log_source.h"
 #include "history/replay/replay.h"
+#include "history/replay/replay_server.h"
 #include "proto/record/record.h"
 #include "terminal/local_time.h"
 

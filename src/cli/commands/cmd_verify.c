@@ -2,8 +2,8 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
-#include "cli/commands/log_source.h"
-#include "cli/commands/verify.h"
+#include "history/replay/log_source.h"
+#include "history/verify/data/verify.h"
 #include "net/tls/signature.h"
 #include "terminal/local_time.h"
 

@@ -3,7 +3,7 @@
 #include "history/backup/backup_fixture.h"
 
 #include "base/files.h"
-#include "cli/commands/verify.h"
+#include "history/verify/data/verify.h"
 #include "net/tls/signature.h"
 #include "proto/schema/schema.h"
 

@@ -10,11 +10,11 @@
  * and the final chain value. The salts prevent anyone from guessing redacted text. */
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/commands/verify.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
 #include "history/replay/moment_fields.h"
 #include "history/replay/replay.h"
+#include "history/verify/data/verify.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-#include "cli/commands/log_source.h"
+#include "history/replay/log_source.h"
 
 #include "base/mem.h"
 #include "history/replay/replay.h"

@@ -1,10 +1,10 @@
 /* The part of `logship verify` that checks a single directory. */
 #include "base/mem.h"
-#include "cli/commands/verify.h"
 #include "history/backup/rehearsal.h"
 #include "history/erasure/check.h"
 #include "history/replay/replay.h"
 #include "history/retention/drop.h"
+#include "history/verify/data/verify.h"
 #include "proto/scalar/timefmt.h"
 #include "store/keyframe/keyframe.h"
 

@@ -1,4 +1,4 @@
-#include "cli/commands/backup_from_server.h"
+#include "setup/backup/backup_take.h"
 
 #include "base/buf.h"
 #include "base/str.h"

@@ -1,4 +1,4 @@
-#include "cli/commands/replay_server.h"
+#include "history/replay/replay_server.h"
 
 #include "api/api.h"
 #include "base/inbox.h"

@@ -1,12 +1,12 @@
-#include "cli/commands/fork_source.h"
+#include "setup/fork/fork_source.h"
 
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/real_host.h"
 #include "base/text_file.h"
-#include "cli/commands/log_source.h"
 #include "cli/fork/from_server.h"
 #include "history/backup/backup_folder.h"
+#include "history/replay/log_source.h"
 #include "history/sandbox/capsule/extract.h"
 #include "history/sandbox/capsule/unpack.h"
 

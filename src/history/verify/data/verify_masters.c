@@ -1,6 +1,6 @@
 /* The part of `logship verify` that compares the masters of one cluster with each other. */
 #include "base/mem.h"
-#include "cli/commands/verify.h"
+#include "history/verify/data/verify.h"
 
 #include <inttypes.h>
 

@@ -1,8 +1,8 @@
 /* The part of `logship verify` that compares logs with signed heads that were stored elsewhere. */
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/commands/verify.h"
 #include "client/session.h"
+#include "history/verify/data/verify.h"
 #include "net/tls/signature.h"
 #include "proto/scalar/timefmt.h"
 

@@ -1,4 +1,4 @@
-#include "cli/commands/log_from_server.h"
+#include "client/past/log_from_server.h"
 
 #include "client/session.h"
 #include "net/http_client/http_client.h"
