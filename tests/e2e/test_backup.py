@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, config_map, eventually, replica_set
+from cluster import LOGSHIP, Cluster, config_map, eventually, replica_set
 from writers import Writers
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -127,6 +127,29 @@ class LostCluster(Story):
         else:
             self.assertRegex(done.stdout, r"m4  replaces master 1:  --id 4 --cluster [0-9a-f-]{36}\n")
             c.logship("verify", "--dir", new)
+
+
+class LostMaster(Story):
+    def test_log_and_backup_continue_on_another_master(self):
+        c = self.cluster()
+        config = ["--kubeconfig", str(c.kubeconfig)]
+        readers = []
+        for output in ([], ["-o", "json"]):
+            reader = subprocess.Popen(["timeout", "120", LOGSHIP, "log", "-f", "--name", "seen", *config, *output],
+                                      stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+            self.addCleanup(reader.communicate)
+            self.addCleanup(reader.terminate)
+            readers.append(reader)
+        c.call("POST", MAPS, config_map("seen"))
+        for reader in readers:
+            self.assertIn("Created", reader.stdout.readline())
+        c.kill(["m1"])
+        c.call_with_retry("DELETE", f"{MAPS}/seen", master=2)
+        for reader in readers:
+            self.assertIn("Removed", reader.stdout.readline())
+        self.backup(c, self.folder() / "a", *config, "--as", "ann", "--as-group", "system:masters")
+        self.backup(c, self.folder() / "b", "--dir", c.dir, "--server", f"https://127.0.0.1:{c.port + 1}")
+        self.assertIn("did you mean 'logship backup list'", c.logship("backup", "lst", check=False).stderr)
 
 
 class Fork(Cluster):
@@ -252,7 +275,7 @@ class BadInput(Story):
         self.refuses(c, "good exists, and nothing is overwritten", "backup", "--dir", c.dir, "--to", good)
         self.refuses(c, "m1 is running; stop the masters first", "restore", "--from", good, "--dir", c.dir)
         self.refuses(c, "'logship backup' copies a running", "restore", "--from", c.dir, "--dir", folder / "new")
-        self.refuses(c, "has expired, or is of another cluster", "backup",
+        self.refuses(c, "has expired or belongs to another cluster", "backup",
                      "--server", f"https://127.0.0.1:{c.port}", "--ca", c.dir / "pki/ca.crt",
                      "--cert", other.dir / "pki/admin.crt", "--key", other.dir / "pki/admin.key", "--to",
                      folder / "new")

@@ -1,16 +1,15 @@
-/* The subcommands of `logship backup` that read scheduled backups: list, verify and fetch. With --from they need only
- * the location and the passphrase, and no cluster. */
+/* The subcommands of `logship backup` that read scheduled backups: list, verify, fetch and rehearse. With --from
+ * they need only the location and the passphrase, and no cluster. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "history/archive/archive_verify.h"
 #include "history/archive/listing.h"
-#include "master/backups/bundled_seal_keys.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/time_zone.h"
 #include "setup/backup/backups_call.h"
 #include "setup/backup/fetch_args.h"
+#include "setup/backup/rehearse.h"
 #include "setup/backup/restored_keys.h"
 #include "terminal/grid.h"
 #include "terminal/local_time.h"
@@ -93,92 +92,30 @@ static int list_location(const char *from, const struct archive_args *args, stru
     return rc;
 }
 
-static int list_cluster(const struct access_options *access, struct session_answer *out,
-                        struct error *err)
-{
-    struct session *s = NULL;
-    int rc = session_open(access, "logship-backup", &s, err);
-    if (!rc) rc = backups_call(s, "GET", "", (struct str){0}, out, err);
-    session_close(s);
-    return rc;
-}
-
-int cmd_backup_list(int argc, char **argv)
+int cmd_backup_list(struct invocation *c, struct error *err)
 {
     static const char about[] =
         "List the scheduled backups. A master lists them, unless --from names their location.\n\n"
         "  logship backup list\n"
         "  logship backup list --from s3://backups/prod --passphrase-file passphrase";
-    struct access_options access = {0};
     struct archive_args archive = {0};
-    const char *from = NULL, *output = NULL;
+    const char *from = NULL;
     const struct option_row rows[] = {
         {.name = "from", OPTION_IN(from), .help = FROM_HELP},
-        {.name = "output", OPTION_IN(output), .help = "FORMAT  json, instead of a table"},
-        {.name = "o", OPTION_IN(output), .help = "FORMAT  same as --output"},
         ARCHIVE_OPTIONS(archive),
-        ACCESS_OPTIONS(access),
     };
-    int rc = OPTIONS_PARSE("backup list", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    session_answer_auto struct session_answer answer = {0};
-    struct error err = {0};
-    if (output && strcmp(output, "json") != 0)
-        rc = error_set(&err, E_INVALID, "--output must be json");
+    int rc = CLI_PARSE(c, about, rows);
+    if (rc) return rc;
     if (!from && archive_args_are_given(&archive))
-        rc = error_set(&err, E_INVALID, "--passphrase-file and the --s3 options need --from");
-    if (rc) return cli_fail("backup list", &err) + 1;
-    rc = from ? list_location(from, &archive, &answer.packed, &err)
-              : list_cluster(&access, &answer, &err);
-    if (rc) return cli_fail("backup list", &err);
-    list_print(mp_read_buf(&answer.packed), output != NULL);
-    return 0;
-}
-
-/* Prints the result for one backup. Returns E_CORRUPT if it cannot be restored with this passphrase. */
-static int verify_backup(struct archive *a, struct archived_backup *b)
-{
-    const struct verify_options options = {.check_keys = bundled_seal_keys_check};
-    struct error err = {0};
-    int rc = b->has_manifest
-                 ? archive_verify(a, b, &options, &err)
-                 : error_set(&err, b->verification.is_unreadable ? E_UNREADABLE : E_CORRUPT, "%s",
-                             b->verification.problem);
-    printf("%s  %s%s\n", b->name.text, rc && rc != E_CORRUPT ? "could not be verified: " : "",
-           rc ? err.text : "good");
-    fflush(stdout);
+        return cli_usage(c, "--passphrase-file and the --s3 options need --from");
+    session_answer_auto struct session_answer answer = {0};
+    rc = from ? list_location(from, &archive, &answer.packed, err) : cli_connect(c, err);
+    if (!rc && !from) rc = backups_call(c->session, "GET", "", (struct str){0}, &answer, err);
+    if (!rc) list_print(mp_read_buf(&answer.packed), c->output == OUTPUT_JSON);
     return rc;
 }
 
-static int verify_backups(struct archive *a, const char *name, struct error *err)
-{
-    inventory_auto struct inventory c = {0};
-    size_t checked = 0, bad = 0, unknown = 0, outages = 0;
-    int rc = inventory_load(&c, a, NULL, err);
-    if (rc) return rc;
-    for (struct archived_backup *b = c.backups; b < c.backups + c.count; b++) {
-        if (name ? strcmp(name, b->name.text) != 0 : b->state == BACKUP_INCOMPLETE) continue;
-        rc = verify_backup(a, b);
-        checked++;
-        bad += rc == E_CORRUPT;
-        unknown += rc && rc != E_CORRUPT;
-        /* While the location is down, each further backup would be retried for minutes. */
-        outages = rc && rc != E_CORRUPT && rc != E_UNREADABLE && rc != E_FULL ? outages + 1 : 0;
-        if (outages == 2)
-            return error_set(err, rc,
-                             "two backups in a row could not be verified, so no more are tried");
-    }
-    if (bad)
-        return error_set(err, E_CORRUPT, "%zu of %zu backups cannot be fully restored", bad,
-                         checked);
-    if (unknown)
-        return error_set(err, E_IO, "%zu of %zu backups could not be verified", unknown, checked);
-    if (checked) return 0;
-    return error_set(err, E_NOTFOUND, "%s has no complete backup%s%s", location_url(a->location),
-                     name ? " named " : "", str_not_null(name));
-}
-
-int cmd_backup_verify(int argc, char **argv)
+int cmd_backup_verify(struct invocation *c, struct error *err)
 {
     static const char about[] =
         "Verify scheduled backups as the masters do: restore each one in $TMPDIR, open the\n"
@@ -191,16 +128,13 @@ int cmd_backup_verify(int argc, char **argv)
         {.name = "backup", OPTION_IN(name), .help = "NAME  backup to verify (default: all)"},
         ARCHIVE_OPTIONS(archive),
     };
-    int rc = OPTIONS_PARSE("backup verify", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = CLI_PARSE(c, about, rows);
     archive_access_auto struct archive_access access = {0};
-    struct error err = {0};
-    rc = archive_access_open(&access, from, &archive, &err);
-    if (!rc) rc = verify_backups(&access.archive, name, &err);
-    return rc ? cli_fail("backup verify", &err) : 0;
+    if (!rc) rc = archive_access_open(&access, from, &archive, err);
+    return rc ? rc : rehearse_verify_backups(&access.archive, name, err);
 }
 
-int cmd_backup_fetch(int argc, char **argv)
+int cmd_backup_fetch(struct invocation *c, struct error *err)
 {
     static const char about[] =
         "Download a scheduled backup and its log into an ordinary backup directory, which "
@@ -220,12 +154,40 @@ int cmd_backup_fetch(int argc, char **argv)
          .help = "DIR  also write the cluster's keys to this directory"},
         FETCH_OPTIONS(fetch),
     };
-    int rc = OPTIONS_PARSE("backup fetch", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = CLI_PARSE(c, about, rows);
+    if (rc) return rc;
     struct fetch_result result;
-    struct error err = {0};
-    rc = fetch_args_run(&fetch, from, to, &result, &err);
-    if (!rc && keys) rc = restored_keys_export(mp_read_buf(&result.bundles), keys, &err);
+    rc = fetch_args_run(&fetch, from, to, &result, err);
+    if (!rc && keys) rc = restored_keys_export(mp_read_buf(&result.bundles), keys, err);
     buf_free(&result.bundles);
-    return rc ? cli_fail("backup fetch", &err) : 0;
+    return rc;
+}
+
+int cmd_backup_rehearse(struct invocation *c, struct error *err)
+{
+    static const char about[] =
+        "Rehearse a restore: restore a backup into a scratch directory, open the result as a\n"
+        "master would, and report what came back and how long that took. The command only reads\n"
+        "the backups, contacts nothing else, writes no keys and needs no root, so it is safe\n"
+        "while the cluster runs.\n\n"
+        "  logship backup rehearse --from s3://backups/prod --passphrase-file passphrase --at 20m\n"
+        "  logship backup rehearse --from /mnt/monday --seal-key seal.key --dir /tmp/rehearsal";
+    struct rehearse_args w = {0};
+    const struct option_row rows[] = {
+        {.name = "from",
+         OPTION_IN(w.from),
+         .help = "PATH  a backup, the location of scheduled backups, or the data directory of a "
+                 "stopped master",
+         .required = true},
+        {.name = "dir",
+         OPTION_IN(w.dir),
+         .help = "DIR  new directory in which to keep the result (default: work in $TMPDIR, and "
+                 "keep nothing)"},
+        {.name = "seal-key",
+         OPTION_IN(w.seal_key),
+         .help = "FILE  key to try on the Secrets, besides those in scheduled backups"},
+        FETCH_OPTIONS(w.fetch),
+    };
+    int rc = CLI_PARSE(c, about, rows);
+    return rc ? rc : rehearse_run(&w, err);
 }

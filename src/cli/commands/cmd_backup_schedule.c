@@ -4,7 +4,6 @@
 
 #include "base/mem.h"
 #include "history/archive/schedule.h"
-#include "net/http_client/http_client.h"
 #include "proto/scalar/duration.h"
 #include "proto/scalar/moment.h"
 #include "setup/backup/archive_args.h"
@@ -25,7 +24,6 @@ static const char schedule_about[] =
     "Repeat the command, with all of its options, to change the schedule.";
 
 struct schedule_args {
-    struct access_options access;
     struct archive_args archive;
     const char *to, *cron, *keep, *max_age, *log_interval;
     bool no_history;
@@ -97,7 +95,7 @@ static int schedule_send(struct session *s, const char *method, const char *quer
     return rc;
 }
 
-int cmd_backup_schedule(int argc, char **argv)
+int cmd_backup_schedule(struct invocation *c, struct error *err)
 {
     struct schedule_args w = {.cron = "0 */12 * * *", .keep = "7d", .log_interval = "5s"};
     const struct option_row rows[] = {
@@ -123,86 +121,59 @@ int cmd_backup_schedule(int argc, char **argv)
          OPTION_IN(w.no_history),
          .help = "include the state in each full backup, but little history"},
         ARCHIVE_OPTIONS(w.archive),
-        ACCESS_OPTIONS(w.access),
     };
-    int rc = OPTIONS_PARSE("backup schedule", schedule_about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = CLI_PARSE(c, schedule_about, rows);
     buf_auto struct buf body = BUF_INIT;
-    struct session *s = NULL;
-    struct error err = {0};
-    rc = session_open(&w.access, "logship-backup", &s, &err);
-    if (!rc) rc = schedule_encode(&w, s, &body, &err);
-    if (!rc) rc = schedule_send(s, "PUT", "", buf_str(&body), &err);
+    if (!rc) rc = cli_connect(c, err);
+    if (!rc) rc = schedule_encode(&w, c->session, &body, err);
+    if (!rc) rc = schedule_send(c->session, "PUT", "", buf_str(&body), err);
     if (!rc) puts("Keep the passphrase outside this cluster: nothing can be restored without it.");
-    session_close(s);
-    return rc ? cli_fail("backup schedule", &err) : 0;
+    return rc;
 }
 
-int cmd_backup_resume(int argc, char **argv)
+int cmd_backup_resume(struct invocation *c, struct error *err)
 {
     static const char about[] =
         "Resume the scheduled backups of a restored cluster. It then adds to the original\n"
         "cluster's backups and deletes expired ones, so do not run this in a rehearsal.";
-    struct access_options access = {0};
     const char *file = NULL;
     const struct option_row rows[] = {
         {.name = "passphrase-file",
          OPTION_IN(file),
          .help = "FILE  your passphrase, which must be that of the newest backup",
          .required = true},
-        ACCESS_OPTIONS(access),
     };
-    int rc = OPTIONS_PARSE("backup resume", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
+    int rc = CLI_PARSE(c, about, rows);
     buf_auto struct buf passphrase = BUF_INIT;
     struct envelope_key key;
-    struct session *s = NULL;
-    struct error err = {0};
-    rc = passphrase_read(file, &passphrase, &err);
-    if (!rc) rc = session_open(&access, "logship-backup", &s, &err);
-    if (!rc) rc = schedule_derive_key(s, buf_str(&passphrase), &key, &err);
-    if (!rc)
-        rc = schedule_send(s, "POST", "?action=resume",
-                           (struct str){(const char *)&key, sizeof key}, &err);
-    session_close(s);
-    return rc ? cli_fail("backup resume", &err) : 0;
+    if (!rc) rc = passphrase_read(file, &passphrase, err);
+    if (!rc) rc = cli_connect(c, err);
+    if (!rc) rc = schedule_derive_key(c->session, buf_str(&passphrase), &key, err);
+    if (rc) return rc;
+    return schedule_send(c->session, "POST", "?action=resume",
+                         (struct str){(const char *)&key, sizeof key}, err);
 }
 
-struct schedule_action {
-    const char *name, *about, *method, *query;
-    bool takes_name;
-    const char *done; /* The message on success, or NULL if the action leads to a backup. */
-};
-static const struct schedule_action schedule_actions[] = {
-    {.name = "now",
-     .about = "Take a scheduled backup now, and wait until it is verified.",
-     .method = "POST",
-     .query = "?action=now"},
-    {.name = "delete",
-     .about = "Delete a scheduled backup and its log before it expires.\n\n"
-              "  logship backup delete NAME",
-     .method = "DELETE",
-     .query = "?name=",
-     .takes_name = true,
-     .done = "the backup is deleted; a bucket with versioning still keeps its old versions"},
-    {.name = "unschedule",
-     .about = "Stop taking scheduled backups. The existing ones stay, and no longer expire.",
-     .method = "DELETE",
-     .query = "",
-     .done = "no backups are scheduled any more; the existing ones are kept"},
-};
+int cmd_backup_now(struct invocation *c, struct error *err)
+{
+    int rc = cli_parse(c, "Take a scheduled backup now, and wait until it is verified.", NULL, 0);
+    if (!rc) rc = cli_connect(c, err);
+    return rc ? rc : schedule_send(c->session, "POST", "?action=now", (struct str){0}, err);
+}
 
-static int schedule_act(const struct schedule_action *action, struct session *s, const char *name,
-                        struct error *err)
+int cmd_backup_delete(struct invocation *c, struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf query = BUF_INIT;
-    buf_puts(&query, action->query);
-    http_put_escaped(str_of(name), "", &query);
-    if (!action->done) return schedule_send(s, action->method, query.data, (struct str){0}, err);
-    int rc = backups_call(s, action->method, query.data, (struct str){0}, &answer, err);
+    int rc = cli_parse(c, "Delete a scheduled backup and its log before it expires.", NULL, 0);
     if (rc) return rc;
-    puts(action->done);
+    if (!*c->operands[0]) return cli_usage(c, "name one backup from 'logship backup list'");
+    buf_puts(&query, "");
+    session_put_param(&query, "name", c->operands[0]);
+    rc = cli_connect(c, err);
+    if (!rc) rc = backups_call(c->session, "DELETE", query.data, (struct str){0}, &answer, err);
+    if (rc) return rc;
+    puts("the backup is deleted; a bucket with versioning still keeps its old versions");
     const struct str holder = mp_str(mp_get(mp_read_buf(&answer.packed), "historyHeldBy"));
     if (holder.n)
         printf("some of its history stays, because the incomplete or unreadable backup %.*s might "
@@ -211,25 +182,12 @@ static int schedule_act(const struct schedule_action *action, struct session *s,
     return 0;
 }
 
-int cmd_backup_action(int argc, char **argv)
+int cmd_backup_unschedule(struct invocation *c, struct error *err)
 {
-    const struct schedule_action *action = schedule_actions;
-    while (strcmp(action->name, argv[0]) != 0) action++;
-    mem_auto char *verb = mem_printf("backup %s", action->name);
-    struct access_options access = {0};
-    const struct option_row rows[] = {ACCESS_OPTIONS(access)};
-    int words = 0;
-    int rc =
-        OPTIONS_PARSE(verb, action->about, rows, argc, argv, action->takes_name ? &words : NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    if (action->takes_name && (words != 1 || !*argv[1])) {
-        fprintf(stderr, "logship %s: name one backup from 'logship backup list'\n", verb);
-        return 2;
-    }
-    struct session *s = NULL;
-    struct error err = {0};
-    rc = session_open(&access, "logship-backup", &s, &err);
-    if (!rc) rc = schedule_act(action, s, words ? argv[1] : "", &err);
-    session_close(s);
-    return rc ? cli_fail(verb, &err) : 0;
+    int rc = cli_parse(
+        c, "Stop taking scheduled backups. The existing ones stay, and no longer expire.", NULL, 0);
+    if (!rc) rc = cli_connect(c, err);
+    if (!rc) rc = backups_call(c->session, "DELETE", "", (struct str){0}, NULL, err);
+    if (!rc) puts("no backups are scheduled any more; the existing ones are kept");
+    return rc;
 }

@@ -3,6 +3,8 @@
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
+#include "base/mem.h"
+#include "base/printable.h"
 #include "cli/fork/report.h"
 #include "history/sandbox/capsule/mask.h"
 #include "proto/scalar/timefmt.h"
@@ -25,25 +27,12 @@ static const char about[] =
     "  --keep all                 all values, including any passwords among them\n\n"
     "For the exact rules, see docs/reference/capsule-masking.md.";
 
-static int capsule_check_args(const struct fork_request *w, const char *path,
-                              const struct option_list *words, struct error *err)
-{
-    if (!w->ns) return error_set(err, E_INVALID, "a capsule is of one namespace: name it with -n");
-    if (files_exists(path))
-        return error_set(err, E_EXISTS, "%s exists, and nothing is overwritten", path);
-    for (size_t i = 0; i < words->count; i++)
-        if (strlen(words->items[i]) < STAND_IN_WORD_MIN ||
-            strlen(words->items[i]) > STAND_IN_WORD_MAX)
-            return error_set(err, E_INVALID, "a text of --mask has %d to %d bytes",
-                             STAND_IN_WORD_MIN, STAND_IN_WORD_MAX);
-    return 0;
-}
-
 static void capsule_tell(const struct capsule *c, const unsigned counts[STAND_IN_CLASSES],
                          const char *path, size_t bytes, bool keeps)
 {
     char from[TIME_TEXT], until[TIME_TEXT];
     buf_auto struct buf hidden = BUF_INIT;
+    mem_auto char *command = printable_command("logship fork --from %s --dir /tmp/fork", path);
     time_format_s(c->head.from_ms / 1000, from);
     time_format_s(c->head.until_ms / 1000, until);
     capsule_put_hidden(&c->head, &hidden);
@@ -52,14 +41,14 @@ static void capsule_tell(const struct capsule *c, const unsigned counts[STAND_IN
         "Masked: %u values, %u people, %u groups, %u programs, %u addresses, %u texts of --mask. "
         "Secrets are left out.\n%s%s%s"
         "Names, labels, keys and images stay: docs/reference/capsule-masking.md has the rules.\n"
-        "open:  logship fork --from %s --dir /tmp/fork\n",
+        "open:  %s\n",
         path, (bytes + 1023) / 1024, c->head.ns, from, until, c->revision - c->state->revision,
         counts[STAND_IN_VALUE], counts[STAND_IN_PERSON], counts[STAND_IN_GROUP],
         counts[STAND_IN_PROGRAM], counts[STAND_IN_ADDRESS], counts[STAND_IN_WORD],
         hidden.len ? hidden.data : "",
         c->head.cut ? "It begins later than was asked for: the older past is not kept.\n" : "",
         keeps ? "The values of --keep are in the file, with any passwords among them.\n" : "",
-        path);
+        command);
 }
 
 static int capsule_make(const struct fork_request *w, const char *path,
@@ -69,8 +58,9 @@ static int capsule_make(const struct fork_request *w, const char *path,
     struct capsule *plain;
     struct mask_report report;
     buf_auto struct buf file = BUF_INIT;
-    int rc = capsule_check_args(w, path, words, err);
-    if (!rc) rc = fork_source_extract(w, &plain, err);
+    if (files_exists(path))
+        return error_set(err, E_EXISTS, "%s exists, and nothing is overwritten", path);
+    int rc = fork_source_extract(w, &plain, err);
     if (rc) return rc;
     struct capsule *masked =
         capsule_mask(plain, (struct mask_options){words->items, keep->items}, &report);
@@ -87,13 +77,13 @@ static int capsule_make(const struct fork_request *w, const char *path,
     return rc;
 }
 
-static int cmd_capsule(int argc, char **argv)
+int cmd_capsule(struct invocation *c, struct error *err)
 {
     static struct option_list words, keep;
-    struct fork_request w = {0};
+    struct fork_request w = {.access = &c->access};
     const char *path = NULL;
     const struct option_row rows[] = {
-        NAMESPACE_OPTIONS(w, "NAME  namespace to export"),
+        {.name = "namespace", .letter = 'n', OPTION_IN(w.ns), .help = "NAME  namespace to export"},
         {.name = "since",
          OPTION_IN(w.since),
          .help = "TIME  start of the period, such as 3h (ago), 03:12, or a revision",
@@ -113,15 +103,14 @@ static int cmd_capsule(int argc, char **argv)
          OPTION_IN(w.from),
          .help = "DIR  read from a local cluster, a master's data directory, or a backup (default: "
                  "query the cluster in the kubeconfig)"},
-        ACCESS_OPTIONS(w.access),
     };
-    int rc = OPTIONS_PARSE("capsule", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    struct error err = {0};
-    return capsule_make(&w, path, &words, &keep, &err) ? cli_fail("capsule", &err) : 0;
+    int rc = CLI_PARSE(c, about, rows);
+    if (rc) return rc;
+    if (!w.ns) return cli_usage(c, "a capsule holds one namespace: name it with -n");
+    for (size_t i = 0; i < words.count; i++)
+        if (strlen(words.items[i]) < STAND_IN_WORD_MIN ||
+            strlen(words.items[i]) > STAND_IN_WORD_MAX)
+            return cli_usage(c, "each --mask value must have %d to %d bytes", STAND_IN_WORD_MIN,
+                             STAND_IN_WORD_MAX);
+    return capsule_make(&w, path, &words, &keep, err);
 }
-
-const struct verb verb_capsule = {
-    .name = "capsule",
-    .summary = "Export a namespace and its recent history to a file, with values and people masked",
-    .run = cmd_capsule};

@@ -46,7 +46,7 @@ static int compare_with_beginning(const char *dir, struct placements *p, struct 
     return compare_read(dir, begin, 0, p, err);
 }
 
-int cmd_fork_compare(int argc, char **argv)
+int cmd_fork_compare(struct invocation *c, struct error *err)
 {
     const char *dir = NULL, *with = NULL;
     const struct option_row rows[] = {
@@ -56,13 +56,12 @@ int cmd_fork_compare(int argc, char **argv)
          .help = "DIR  another sandbox or local cluster to compare with (default: the sandbox's "
                  "initial state)"},
     };
-    int rc = OPTIONS_PARSE("fork compare", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    struct error err = {0};
+    int rc = CLI_PARSE(c, about, rows);
+    if (rc) return rc;
     struct placements p = {0};
     buf_auto struct buf text = BUF_INIT;
-    rc = with ? compare_read(with, NULL, 0, &p, &err) : compare_with_beginning(dir, &p, &err);
-    if (!rc) rc = compare_read(dir, NULL, 1, &p, &err);
+    rc = with ? compare_read(with, NULL, 0, &p, err) : compare_with_beginning(dir, &p, err);
+    if (!rc) rc = compare_read(dir, NULL, 1, &p, err);
     if (!rc) {
         placements_merge(&p);
         const char *const names[] = {with ? with : "BEGIN", with ? dir : "NOW"};
@@ -75,5 +74,5 @@ int cmd_fork_compare(int argc, char **argv)
         printf("%s%zu pods are on other nodes\n", text.len ? text.data : "", placements_moved(&p));
     }
     placements_free(&p);
-    return rc ? cli_fail("fork compare", &err) : 0;
+    return rc;
 }

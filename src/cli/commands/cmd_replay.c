@@ -23,7 +23,7 @@ static const char about[] =
     "with the masters, and their current permissions apply.";
 
 struct replay_args {
-    const char *dir, *master, *until;
+    const char *dir, *master, *at;
     struct replay_serving serve;
     bool digest;
 };
@@ -56,16 +56,15 @@ static int replay_run(const struct replay_args *w, struct error *err)
     struct store *s;
     /* The replay is never closed, because the process is about to exit and freeing a large state takes time. */
     static struct replay *r;
-    int rc = w->serve.address ? replay_serving_check(&w->serve, err) : 0;
-    if (!rc) rc = log_source_open_replay(w->dir, w->master, w->until, &s, err);
+    int rc = log_source_open_replay(w->dir, w->master, w->at, &s, err);
     if (rc) return rc;
-    rc = log_source_replay(&r, s, w->until, err);
+    rc = log_source_replay(&r, s, w->at, err);
     if (!rc) rc = replay_show(r, s, w, err);
     store_close(s);
     return rc;
 }
 
-static int cmd_replay(int argc, char **argv)
+int cmd_replay(struct invocation *c, struct error *err)
 {
     struct replay_args w = {0};
     const struct option_row rows[] = {
@@ -76,9 +75,10 @@ static int cmd_replay(int argc, char **argv)
         {.name = "master",
          OPTION_IN(w.master),
          .help = "NAME  read the log of this master, such as m1 (default: the longest log)"},
-        {.name = "until",
-         OPTION_IN(w.until),
-         .help = "REV  replay up to this revision or time, such as 2026-01-31T03:12:00Z (default: "
+        {.name = "at",
+         .aliases = "until",
+         OPTION_IN(w.at),
+         .help = "TIME  replay up to this revision or time, such as 2026-01-31T03:12:00Z (default: "
                  "the end of the log)"},
         {.name = "digest",
          OPTION_IN(w.digest),
@@ -100,14 +100,9 @@ static int cmd_replay(int argc, char **argv)
          OPTION_IN(w.serve.account_key),
          .help = "FILE  with --serve: RSA key for service account tokens, as for 'logship master'"},
     };
-    int rc = OPTIONS_PARSE("replay", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
-    struct error err = {0};
-    note_utc("replay", "until", w.until);
-    return replay_run(&w, &err) ? cli_fail("replay", &err) : 0;
+    int rc = CLI_PARSE(c, about, rows);
+    if (!rc && w.serve.address) rc = replay_serving_check(&w.serve, err);
+    if (rc) return rc == E_INVALID ? cli_usage(c, "%s", err->text) : rc;
+    note_utc("replay", "at", w.at);
+    return replay_run(&w, err);
 }
-
-const struct verb verb_replay = {.name = "replay",
-                                 .summary =
-                                     "Show the state of a cluster at an earlier revision or time",
-                                 .run = cmd_replay};

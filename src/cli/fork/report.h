@@ -2,18 +2,8 @@
  * module does no I/O. */
 #pragma once
 
-#include "history/sandbox/capsule/capsule.h"
-#include "history/sandbox/trial/trial.h"
+#include "setup/fork/rule_trial.h"
 
-struct trial_report {
-    const struct trial_result *result;
-    int64_t from_ms, until_ms;
-    bool cut;     /* The period starts later than requested, because older history was dropped. */
-    bool places;  /* The trial repeated the scheduling decisions. */
-    bool changes; /* The trial changed at least one rule or setting. */
-    /* The header of the capsule that was replayed, or NULL if the whole cluster was replayed. */
-    const struct capsule_head *capsule;
-};
 /* Appends the report as text. Its table lists at most `limit` differences. */
 void trial_report_text(const struct trial_report *r, size_t limit, struct buf *out);
 void trial_report_json(const struct trial_report *r, struct buf *out);

@@ -2,12 +2,15 @@
 
 #include "api/api.h"
 #include "base/inbox.h"
+#include "base/mem.h"
+#include "base/printable.h"
 #include "history/replay/replay.h"
 #include "history/replay/replay_gate.h"
 #include "net/tls/jwt.h"
 #include "net/tls/tls.h"
 #include "proto/scalar/address.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <uv.h>
@@ -20,8 +23,8 @@ static bool is_loopback(const char *address)
     struct ip_range v4, v6;
     struct ip ip;
     if (host.n > 2 && host.p[0] == '[') host = (struct str){host.p + 1, host.n - 2};
-    ip_range_parse(STR("127.0.0.0/8"), &v4);
-    ip_range_parse(STR("::1/128"), &v6);
+    bool parsed = ip_range_parse(STR("127.0.0.0/8"), &v4) && ip_range_parse(STR("::1/128"), &v6);
+    assert(parsed);
     return str_is(host, "localhost") ||
            (ip_parse(host, &ip) && (ip_range_contains(v4, ip) || ip_range_contains(v6, ip)));
 }
@@ -82,10 +85,10 @@ static int load_keys(const struct replay_serving *how, struct api_options *optio
 
 static void say_where(uint64_t revision, const char *address, const struct replay_serving *how)
 {
-    const char *scheme = how->cert ? "https" : "http";
-    printf("revision %" PRIu64 " at %s://%s (read-only; Ctrl-C ends it)\n"
-           "try:  kubectl --server %s://%s get pods -A -o wide\n",
-           revision, scheme, address, scheme, address);
+    mem_auto char *url = mem_printf("%s://%s", how->cert ? "https" : "http", address),
+                  *command = printable_command("kubectl --server %s get pods -A -o wide", url);
+    printf("revision %" PRIu64 " at %s (read-only; Ctrl-C ends it)\ntry:  %s\n", revision, url,
+           command);
     fflush(stdout);
 }
 

@@ -1,81 +1,94 @@
 #include "setup/backup/backup_take.h"
 
-#include "base/buf.h"
-#include "base/str.h"
+#include "history/backup/backup_reader.h"
+#include "history/backup/backup_source.h"
 #include "history/backup/backup_writer.h"
-#include "net/http_client/http_client.h"
-#include "proto/codec/json.h"
+#include "history/backup/rehearsal.h"
+#include "history/replay/log_source.h"
+#include "history/replay/replay.h"
+#include "setup/local/cluster_key.h"
 
-#include <uv.h>
+#include <inttypes.h>
 
-enum { SILENCE_MS = 60 * 1000, REFUSAL_MAX = 4096 };
-
-struct backup_stream {
-    struct backup_writer *to;
-    int http;
-    struct buf refusal; /* The response body, if the HTTP status is not 200. */
-    /* The backup writer's first error, or otherwise the result of the finished HTTP call. */
-    int status;
-    struct error err;
-};
-
-static void stream_status(struct http_call *c, int status, struct str content_type)
+/* Opens the files to back up. The backup of a running cluster includes the entries that are known to be committed, and
+ * that of a stopped cluster includes all entries. */
+static int backup_open_source(const struct backup_take *w, struct backup_source *out,
+                              struct error *err)
 {
-    (void)content_type;
-    ((struct backup_stream *)http_call_data(c))->http = status;
-}
-
-static void stream_body(struct http_call *c, const void *bytes, size_t n)
-{
-    struct backup_stream *s = http_call_data(c);
-    if (s->http != 200) {
-        if (s->refusal.len + n <= REFUSAL_MAX) buf_append(&s->refusal, bytes, n);
-    } else if (!s->status && (s->status = backup_writer_write(s->to, bytes, n, &s->err))) {
-        http_call_cancel(c);
-    }
-}
-
-static void stream_done(struct http_call *c, const struct error *err)
-{
-    struct backup_stream *s = http_call_data(c);
-    if (!s->status) s->err = *err;
-    if (!s->status) s->status = err->code;
-    uv_stop(uv_default_loop());
-}
-
-static int stream_refused(const struct backup_stream *s, const char *server, struct error *err)
-{
-    buf_auto struct buf packed = BUF_INIT;
-    struct str why = {0};
-    if (!json_parse(s->refusal.data, s->refusal.len, &packed, NULL))
-        why = mp_str(mp_get(mp_read_buf(&packed), "message"));
-    if (!why.n) why = str_of("no reason was given");
-    if (s->http == 401)
-        why = str_of("the client certificate has expired, or is of another cluster");
-    return error_set(err, s->http == 403 || s->http == 401 ? E_DENIED : E_INVALID,
-                     "%s refuses with HTTP status %d: %.*s%s", server, s->http, STR_ARGS(why),
-                     s->http == 404 ? " (builds before this one cannot make a backup)" : "");
-}
-
-int backup_from_server(const struct backup_server *from, const char *since,
-                       struct backup_writer *to, struct error *err)
-{
-    static const struct http_call_events events = {stream_status, stream_body, stream_done};
-    const char *server = from->url;
-    buf_auto struct buf target = BUF_INIT;
-    buf_printf(&target, "%s/logship/backup", from->prefix);
-    if (since) buf_puts(&target, "?since=");
-    if (since) http_put_escaped(str_of(since), "", &target);
-    struct backup_stream s = {.to = to};
-    struct http_client *hc = http_client_new(uv_default_loop(), from->address, from->tls);
-    if (from->tls_name) http_client_set_tls_name(hc, from->tls_name);
-    http_call(hc, "GET", target.data, from->headers, NULL, 0, SILENCE_MS, &events, &s);
-    uv_run(uv_default_loop(), UV_RUN_DEFAULT);
-    int rc = s.status;
-    if (rc)
-        error_set(err, rc, "%s: %s", server, s.err.text);
-    else if (s.http != 200)
-        rc = stream_refused(&s, server, err);
-    buf_free(&s.refusal);
+    int rc = backup_source_open(out, w->dir, err);
+    if (rc != E_LOCKED) return rc;
+    *out = (struct backup_source){0};
+    rc = log_source_open(w->dir, NULL, &out->store, err);
+    if (!rc) rc = backup_source_describe(out, err);
+    out->info.index = rc ? 0 : store_committed_get(out->store);
     return rc;
+}
+
+static int backup_from_files(const struct backup_take *w, struct backup_writer *to,
+                             struct error *err)
+{
+    struct backup_source from;
+    struct backup_reader *reader = NULL;
+    buf_auto struct buf frame = BUF_INIT;
+    uint64_t since = w->no_history ? UINT64_MAX : 0;
+    int rc = backup_open_source(w, &from, err);
+    if (rc) return rc;
+    if (w->since) rc = replay_moment(from.store, w->since, MOMENT_BEGIN, &since, err);
+    if (!from.is_backup) from.info.seal_key = cluster_key_fingerprint(w->dir, from.info.cluster);
+    if (!rc) rc = backup_reader_open(&reader, from.store, &from.info, since, err);
+    while (!rc && !(rc = backup_reader_next(reader, &frame, err))) {
+        rc = backup_writer_write(to, frame.data, frame.len, err);
+        buf_clear(&frame);
+    }
+    backup_reader_close(reader);
+    backup_source_close(&from);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+static int backup_consume(void *writer, struct str bytes, struct error *err)
+{
+    return backup_writer_write(writer, bytes.p, bytes.n, err);
+}
+
+static int backup_from_server(const struct backup_take *w, struct backup_writer *to,
+                              struct error *err)
+{
+    buf_auto struct buf path = BUF_INIT;
+    buf_puts(&path, "/logship/backup");
+    if (w->no_history) buf_printf(&path, "?since=%" PRId64, INT64_MAX);
+    session_put_param(&path, "since", w->since);
+    const struct session_call call = {.path = path.data,
+                                      .consume = backup_consume,
+                                      .ctx = to,
+                                      .silence_ms = 60 * 1000,
+                                      .permission_hint = w->permission_hint,
+                                      .feature = "backups"};
+    return session_fetch(w->session, &call, NULL, err);
+}
+
+int backup_take(const struct backup_take *w, struct backup_info *out, struct error *err)
+{
+    struct backup_writer *to;
+    int rc = backup_writer_open(&to, w->to, err);
+    if (rc) return rc;
+    rc = w->session ? backup_from_server(w, to, err) : backup_from_files(w, to, err);
+    if (!rc) return backup_writer_finish(to, out, err);
+    backup_writer_abandon(to);
+    return rc;
+}
+
+/* The backup is kept in any case, and a lack of scratch space does not make it a failure. */
+int backup_take_verify(const char *path, struct error *err)
+{
+    struct backup_source from = {0};
+    int rc = backup_source_open(&from, path, err);
+    if (!rc) rc = rehearsal_verify(&from, err);
+    backup_source_close(&from);
+    if (rc == E_CORRUPT) return error_wrap(err, rc, "%s", path);
+    if (rc)
+        fprintf(stderr,
+                "warning: the backup is complete, but could not be verified by a restore in "
+                "$TMPDIR: %s\n",
+                err->text);
+    return 0;
 }

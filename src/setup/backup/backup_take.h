@@ -1,20 +1,18 @@
-/* Downloads a backup from a master with GET /logship/backup, for `logship backup --server`. */
+/* Takes a single backup, from a master or from its files. */
 #pragma once
 
-#include "base/error.h"
+#include "client/session.h"
+#include "history/backup/backup_info.h"
 
-struct backup_writer;
-struct tls_config;
-
-struct backup_server {
-    const char *url; /* The server's URL, as error messages show it. */
-    /* The server's HOST:PORT, and the prefix of all request paths. */
-    const char *address, *prefix;
-    struct tls_config *tls;
-    /* The server name for TLS and additional HTTP headers. Either may be NULL. */
-    const char *tls_name, *headers;
+struct backup_take {
+    struct session *session; /* If this is NULL, the files in `dir` are read. */
+    const char *dir, *to;
+    const char
+        *since; /* The revision or time from which to include history, or NULL for all of it. */
+    bool no_history;
+    const char *permission_hint;
 };
-/* Streams the backup into `to`. `since` is the revision or time from which to include history, or NULL for all of
- * it. */
-int backup_from_server(const struct backup_server *from, const char *since,
-                       struct backup_writer *to, struct error *err);
+/* Writes the new directory w->to, and leaves nothing behind on failure. */
+MUST_CHECK int backup_take(const struct backup_take *w, struct backup_info *out, struct error *err);
+/* Verifies a backup by restoring it in $TMPDIR. */
+MUST_CHECK int backup_take_verify(const char *path, struct error *err);

@@ -1,8 +1,7 @@
 #include "setup/backup/backups_call.h"
 
 #include "base/mem.h"
-
-#include <unistd.h>
+#include "client/polling.h"
 
 int backups_call(struct session *s, const char *method, const char *query, struct str body,
                  struct session_answer *out, struct error *err)
@@ -14,19 +13,14 @@ int backups_call(struct session *s, const char *method, const char *query, struc
                                       .path = path,
                                       .content_type = body.n ? "application/octet-stream" : NULL,
                                       .body = body,
-                                      .silence_ms = SILENCE_MS};
-    int rc = session_request(s, &call, out, err);
-    if (rc || out->status == 200) return rc;
-    if (!session_lacks_path(out)) return session_refusal(s, out, NULL, err);
-    return error_set(err, E_UNSUPPORTED, "%s runs a version without scheduled backups; upgrade it",
-                     session_server(s));
+                                      .silence_ms = SILENCE_MS,
+                                      .feature = "scheduled backups"};
+    return session_fetch(s, &call, out, err);
 }
 
 int backups_get_status(struct session *s, struct session_answer *out, struct error *err)
 {
-    int rc = session_request(s, &(struct session_call){.method = "GET", .path = "/logship/status"},
-                             out, err);
-    return rc || out->status == 200 ? rc : session_refusal(s, out, NULL, err);
+    return session_fetch(s, SESSION_CALL(.path = "/logship/status"), out, err);
 }
 
 /* Returns the first of the cluster's problems that concerns backups, or an empty text. */
@@ -43,9 +37,8 @@ static struct str backups_find_problem(struct mp status)
 int backups_await(struct session *s, uint64_t revision, struct error *err)
 {
     /* A master looks at the schedule once per heartbeat, so its state may lag behind the revision for a while. */
-    enum { POLL_US = 100 * 1000 };
     bool was_scheduled = false;
-    for (;; usleep(POLL_US)) {
+    for (struct polling p = polling_start(POLLING_FOREVER, 100); polling_next(&p);) {
         session_answer_auto struct session_answer answer = {0};
         int rc = backups_get_status(s, &answer, err);
         if (rc) return error_wrap(err, rc, "the backup goes on, but its result is unknown");
@@ -55,8 +48,8 @@ int backups_await(struct session *s, uint64_t revision, struct error *err)
         if ((uint64_t)mp_i64(mp_get(backups, "failedRevision"), 0) >= revision && problem.n)
             return error_set(err, E_IO, "%.*s", STR_ARGS(problem));
         bool is_scheduled = mp_is(mp_get(backups, "state"), "Scheduled");
-        if (was_scheduled && !is_scheduled)
-            return error_set(err, E_CONFLICT, "the schedule was removed or paused meanwhile");
+        if (was_scheduled && !is_scheduled) break;
         was_scheduled = is_scheduled;
     }
+    return error_set(err, E_CONFLICT, "the schedule was removed or paused meanwhile");
 }

@@ -86,7 +86,7 @@ bool old_masters_is_own(const struct old_masters *o, const char *address)
     return o->own_host && str_is(address_host(address), o->own_host);
 }
 
-/* Followers listen on the Raft port too, so the response of the same host's API tells whether the master votes. */
+/* Standby masters listen on the Raft port too, so the response of the same host's API tells whether the master votes. */
 static bool old_may_vote(const struct old_masters *o, const struct old_master *m)
 {
     for (size_t i = 0; !m->is_api && i < o->count; i++)
@@ -126,20 +126,20 @@ int old_masters_check(const struct old_masters *o, struct error *err)
 
 void old_masters_put_warnings(const struct old_masters *o, struct buf *out)
 {
-    buf_auto struct buf followers = BUF_INIT, unknown = BUF_INIT;
+    buf_auto struct buf standbys = BUF_INIT, unknown = BUF_INIT;
     for (size_t i = 0; i < o->count; i++) {
         const struct old_master *m = &o->items[i];
         if (old_masters_is_own(o, m->address)) continue;
-        if (m->state == OLD_MASTER_FOLLOWS) old_put_address(m, &followers);
+        if (m->state == OLD_MASTER_FOLLOWS) old_put_address(m, &standbys);
         if (m->state == OLD_MASTER_UNREACHABLE || (m->state == OLD_MASTER_LISTENS && m->is_api))
             old_put_address(m, &unknown);
     }
-    if (followers.len)
+    if (standbys.len)
         buf_printf(out,
                    "warning: a follower runs at %s, and may have later changes. To keep those, run "
                    "'logship promote' there instead, with the restored masters stopped. Otherwise "
                    "reset it, and let it follow the restored cluster\n",
-                   followers.data);
+                   standbys.data);
     if (unknown.len)
         buf_printf(out,
                    "warning: %s could not be asked. Make sure that no master leads there, or it "

@@ -45,5 +45,5 @@ bool old_masters_is_own(const struct old_masters *o, const char *address);
 
 /* Returns E_CONFLICT if the answers show that the old cluster can accept writes. */
 int old_masters_check(const struct old_masters *o, struct error *err);
-/* Appends warnings about running followers, and about the addresses that could not be asked. */
+/* Appends warnings about running standby masters, and about the addresses that could not be asked. */
 void old_masters_put_warnings(const struct old_masters *o, struct buf *out);

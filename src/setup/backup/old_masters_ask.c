@@ -1,10 +1,10 @@
 #include "setup/backup/old_masters_ask.h"
 
 #include "base/mem.h"
-#include "net/http_client/http_client.h"
+#include "client/session.h"
 #include "net/tls/authority.h"
+#include "net/tls/tls.h"
 #include "node/host/dial.h"
-#include "proto/codec/json.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -57,13 +57,17 @@ static void *old_dial(void *call)
     return NULL;
 }
 
-static bool old_get(const struct old_call *c, const char *path, struct buf *out)
+/* The response must be JSON unless `out` is NULL. */
+static bool old_get(const struct old_call *c, const char *path, struct session_answer *out)
 {
-    struct http_fetcher *fetcher = http_fetcher_new(c->master.address, c->tls);
-    http_fetcher_limit_body(fetcher, OLD_ANSWER_MAX);
-    int status = http_fetcher_call(fetcher, "GET", path, NULL, NULL, 0, OLD_ASK_MS, out, NULL);
-    http_fetcher_free(fetcher);
-    return status == 200;
+    session_auto struct session *s = NULL;
+    const struct session_call call = {.path = path,
+                                      .is_text = !out,
+                                      .once = true,
+                                      .silence_ms = OLD_ASK_MS,
+                                      .body_max = OLD_ANSWER_MAX};
+    return !session_open_at(c->master.address, c->tls, "logship-restore", &s, NULL) &&
+           !session_fetch(s, &call, out, NULL);
 }
 
 /* A quorum with this machine's master may end with the restore, so it is judged by counting the others. */
@@ -80,7 +84,7 @@ static bool old_votes_here(const struct old_masters *o, struct mp masters)
     return false;
 }
 
-/* A follower takes a few seconds to notice that the leader has stopped, so a refused connection overrules it. */
+/* A standby master takes a few seconds to notice that the leader has stopped, so a refused connection overrules it. */
 static bool old_hears_leader(const struct old_masters *o, struct mp masters)
 {
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
@@ -97,12 +101,11 @@ static void *old_ask_status(void *call)
 {
     struct old_call *c = call;
     struct old_master *m = &c->master;
-    buf_auto struct buf json = BUF_INIT, packed = BUF_INIT;
+    session_answer_auto struct session_answer answer = {0};
     if (!m->is_api || (m->state != OLD_MASTER_LISTENS && !m->has_name) ||
-        !old_get(c, "/logship/status", &json) ||
-        json_parse(str_not_null(json.data), json.len, &packed, NULL))
+        !old_get(c, "/logship/status", &answer))
         return NULL;
-    struct mp status = mp_read_buf(&packed), sites = mp_get(status, "sites");
+    struct mp status = mp_read_buf(&answer.packed), sites = mp_get(status, "sites");
     if (c->all->cluster && !mp_is(mp_get(status, "cluster"), c->all->cluster)) {
         m->state = OLD_MASTER_GONE;
     } else if (mp_bool(mp_get(sites, "follows"), false)) {

@@ -1,21 +1,63 @@
 #include "setup/fork/fork_source.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
-#include "base/real_host.h"
 #include "base/text_file.h"
-#include "cli/fork/from_server.h"
 #include "history/backup/backup_folder.h"
 #include "history/replay/log_source.h"
 #include "history/sandbox/capsule/extract.h"
 #include "history/sandbox/capsule/unpack.h"
+#include "setup/backup/backup_take.h"
 
 #include <sys/stat.h>
 
-static int64_t now_ms(void)
+static int download_cluster(const struct fork_request *w, const char *path, struct error *err)
 {
-    struct host host = real_host();
-    return host.wall_ms(&host);
+    struct backup_take take = {
+        .to = path,
+        .since = w->since ? w->since : w->until,
+        .no_history = !w->since && !w->until,
+        .permission_hint =
+            "Only administrators can copy a whole cluster; -n NAMESPACE takes one namespace."};
+    struct backup_info info;
+    int rc = session_open(w->access, "logship-fork", &take.session, err);
+    if (!rc) rc = backup_take(&take, &info, err);
+    session_close(take.session);
+    return rc;
+}
+
+static int collect_capsule(void *file, struct str bytes, struct error *err)
+{
+    (void)err;
+    buf_append(file, bytes.p, bytes.n);
+    return 0;
+}
+
+/* The capsule has the objects that the user may list, and is not masked. */
+static int download_capsule(const struct fork_request *w, struct capsule **out, struct error *err)
+{
+    static const char hint[] =
+        "For all namespaces, bind this role: kubectl create clusterrole capsule "
+        "--verb=get --non-resource-url=/logship/past/capsule";
+    session_auto struct session *s = NULL;
+    session_answer_auto struct session_answer answer = {0};
+    buf_auto struct buf path = BUF_INIT, file = BUF_INIT;
+    buf_printf(&path, "/logship/past/capsule?secretNames=%s", w->secret_names ? "true" : "false");
+    session_put_param(&path, "namespace", w->ns);
+    session_put_param(&path, "since", w->since);
+    session_put_param(&path, "until", w->until);
+    const struct session_call call = {.path = path.data, .consume = collect_capsule, .ctx = &file};
+    int rc = session_open(w->access, "logship-fork", &s, err);
+    if (!rc) rc = session_request(s, &call, &answer, err);
+    if (rc) return rc;
+    if (answer.status == 200) return capsule_read(buf_str(&file), out, err);
+    const char *text = str_not_null(answer.text.data);
+    if (answer.status == 404 && *text && !strstr(text, "namespace"))
+        return error_set(err, E_UNSUPPORTED,
+                         "this master runs an older version that cannot copy a namespace; upgrade "
+                         "it, or use --from with a backup");
+    return session_refusal(s, &answer, strstr(text, "/logship/past/capsule") ? hint : NULL, err);
 }
 
 static bool is_file(const char *path)
@@ -44,10 +86,10 @@ int fork_source_extract(const struct fork_request *w, struct capsule **out, stru
     const struct extract_options options = {.ns = w->ns, .secret_names = w->secret_names};
     struct store *s;
     struct period period;
-    if (!w->from) return capsule_from_server(&w->access, &options, w->since, w->until, out, err);
+    if (!w->from) return download_capsule(w, out, err);
     int rc = log_source_open(w->from, NULL, &s, err);
     if (rc) return rc;
-    rc = period_find(&period, s, w->since, w->until, now_ms(), NULL, err);
+    rc = period_find(&period, s, w->since, w->until, clock_wall_ms(), NULL, err);
     if (!rc) rc = extract_period(&options, &period, out, err);
     store_close(s);
     return rc;
@@ -77,8 +119,7 @@ int fork_source_open(struct fork_source *out, const struct fork_request *w, cons
     int rc = part ? source_get_capsule(&s, w, err) : 0;
     if (!rc && part)
         rc = capsule_unpack(s.capsule, &(struct fork_options){copy, "127.0.0.1:1"}, err);
-    if (!part && !w->from)
-        rc = fork_from_server(&w->access, w->since ? w->since : w->until, copy, err);
+    if (!part && !w->from) rc = download_cluster(w, copy, err);
     if (!rc && (part || !w->from)) s.copy = mem_strdup(copy);
     if (!rc) rc = log_source_open(s.copy ? s.copy : w->from, NULL, &s.store, err);
     if (rc) return fork_source_close(&s, rc, err);
@@ -97,7 +138,7 @@ int fork_source_close(struct fork_source *s, int rc, struct error *err)
 
 int fork_source_period(const struct fork_source *s, struct period *out, struct error *err)
 {
-    int rc = period_find(out, s->store, s->since, s->until, now_ms(), NULL, err);
+    int rc = period_find(out, s->store, s->since, s->until, clock_wall_ms(), NULL, err);
     if (rc || !s->capsule) return rc;
     const struct capsule_head *head = &s->capsule->head;
     if (out->cut) out->from_ms = head->from_ms;

@@ -9,7 +9,7 @@
 struct fork_request {
     /* The path of a directory or a capsule file, or NULL to query the cluster that `access` names. */
     const char *from;
-    struct access_options access;
+    const struct access_options *access;
     const char *ns; /* The namespace to copy, or NULL for everything in the source. */
     /* The start and end of the period, in the syntax that period_find accepts. */
     const char *since, *until;
@@ -36,12 +36,7 @@ int fork_source_period(const struct fork_source *s, struct period *out, struct e
 /* Extracts the requested namespace from a directory or from a master, and returns it as a capsule in *out. */
 int fork_source_extract(const struct fork_request *wanted, struct capsule **out, struct error *err);
 
-/* Option definitions that the fork and capsule commands share. `w` is a struct fork_request. */
+/* The help of the option that sets `from`. */
 #define FORK_FROM_MEANING                                                                          \
     "PATH  read from a local cluster, a master's data directory, a backup, or a capsule "          \
     "(default: query the cluster in the kubeconfig)"
-#define NAMESPACE_OPTIONS(w, meaning)                                                              \
-    {.name = "namespace", OPTION_IN((w).ns), .help = meaning},                                     \
-    {                                                                                              \
-        .name = "n", OPTION_IN((w).ns), .help = "NAME  same as --namespace"                        \
-    }

@@ -6,7 +6,7 @@
 
 enum { ENTRIES = 20000 }; /* more segments than store_open reads */
 
-/* A variable that the verb does not initialise is then no NULL by accident. */
+/* A variable that the command does not initialise is then no NULL by accident. */
 __attribute__((noinline)) static void fill_stack(void)
 {
     volatile unsigned char bytes[64 << 10];
@@ -26,9 +26,9 @@ static void following_a_log_with_a_damaged_first_segment_ends_with_an_error(void
     mem_auto char *path = mem_printf("%s/log/%020d.mdb", t->dir, 1);
     for (uint64_t page = 2; page < scratch_size(path) / 4096; page++)
         scratch_flip(path, page * 4096 + 10, 0x40); /* the flags in the page head */
-    char *words[] = {"log", "--dir", t->dir, "--follow", NULL};
+    char *words[] = {"logship", "log", "--dir", t->dir, "--follow", NULL};
     fill_stack();
-    assert_int_equal(verb_log.run(4, words), 1);
+    assert_int_equal(commands_run(5, words), 1);
 }
 
 int main(void)

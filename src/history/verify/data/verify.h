@@ -2,7 +2,6 @@
  * directory. */
 #pragma once
 
-#include "client/access.h"
 #include "history/verify/compare.h"
 
 #include <stdio.h>
@@ -46,12 +45,20 @@ MUST_CHECK int anchors_load(struct anchors *out, const char *file, const char *p
 /* Compares the signed heads with the logs of these masters. Returns false if a log was altered or cannot be
  * compared. */
 bool verify_anchors(const struct anchors *a, struct verified *masters, size_t n, FILE *to);
-/* Fetches the current head of a running master into *out, and compares that master's log with the signed heads in `a`,
- * which may be empty. */
-MUST_CHECK int verify_server(const struct access_options *access, const struct anchors *a, FILE *to,
-                             struct chain_head *out, struct error *err);
+/* Prints how the signed heads compare with the log of a running master, which ends at `end`. Returns E_CORRUPT if that
+ * log was altered. */
+int verify_report_server(const char *server, const struct chain_head *end,
+                         const struct anchors_result *r, FILE *to, struct error *err);
 
 /* Prints the events between `since` and `until` to standard output, but none after `head`. A NULL bound means no limit.
  * Appends to `out` the JSON object that the caller must sign and print as the last line. */
 int verify_export(struct store *s, const char *since, const char *until,
                   const struct chain_head *head, struct buf *out, struct error *err);
+
+struct verify_args {
+    const char *dir, *master, *sign, *anchor, *public_key, *since, *until;
+    bool export;
+};
+/* Verifies the files in w->dir. `out` receives the JSON object to sign. Damage is printed, and leaves `err` empty. */
+int verify_files(const struct verify_args *w, const struct anchors *anchors, FILE *to,
+                 struct buf *out, struct error *err);

@@ -1,7 +1,6 @@
 /* The part of `logship verify` that compares logs with signed heads that were stored elsewhere. */
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "client/session.h"
 #include "history/verify/data/verify.h"
 #include "net/tls/signature.h"
 #include "proto/scalar/timefmt.h"
@@ -125,45 +124,12 @@ bool verify_anchors(const struct anchors *a, struct verified *masters, size_t n,
     return good && reached;
 }
 
-static int ask_head(struct session *s, uint64_t entry, struct chain_head *out, struct error *err)
+int verify_report_server(const char *server, const struct chain_head *end,
+                         const struct anchors_result *r, FILE *to, struct error *err)
 {
-    session_answer_auto struct session_answer answer = {0};
-    char path[64] = "/logship/head";
-    if (entry) snprintf(path, sizeof path, "/logship/head?entry=%" PRIu64, entry);
-    const struct session_call call = {.method = "GET", .path = path};
-    int rc = session_request(s, &call, &answer, err);
-    if (rc) return rc;
-    if (answer.status == 200) return head_read(buf_str(&answer.text), out, err);
-    rc = session_refusal(s, &answer,
-                         SEPARATE_PERMISSION_HINT("Reading the head of the log", "log-head",
-                                                  "--verb=get --non-resource-url=/logship/head"),
-                         err);
-    return answer.status == 410 ? E_GONE : rc;
-}
-
-static int source_server(void *ctx, uint64_t entry, struct chain_head *out, struct error *err)
-{
-    return ask_head(ctx, entry, out, err);
-}
-
-int verify_server(const struct access_options *access, const struct anchors *a, FILE *to,
-                  struct chain_head *out, struct error *err)
-{
-    struct session *s;
-    struct anchors_result r;
     buf_auto struct buf line = BUF_INIT;
-    int rc = session_open(access, "logship-verify", &s, err);
-    if (rc) return rc;
-    rc = ask_head(s, 0, out, err);
-    if (rc == E_NOTFOUND) error_wrap(err, rc, "this build has no signed heads");
-    if (!rc && a->count)
-        rc = anchors_compare(a->heads, a->count, out->cluster, source_server, s, &r, err);
-    if (!rc) {
-        put_head(out, &line);
-        fprintf(to, "%s\n  cluster %s, up to %s\n", session_server(s), out->cluster, line.data);
-    }
-    if (!rc && a->count && !tell_result("the log", &r, out, false, false, to))
-        rc = error_set(err, E_CORRUPT, "the log is not the signed one");
-    session_close(s);
-    return rc;
+    put_head(end, &line);
+    fprintf(to, "%s\n  cluster %s, up to %s\n", server, end->cluster, line.data);
+    if (!r->count || tell_result("the log", r, end, false, false, to)) return 0;
+    return error_set(err, E_CORRUPT, "the log is not the signed one");
 }

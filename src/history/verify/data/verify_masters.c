@@ -1,8 +1,10 @@
-/* The part of `logship verify` that compares the masters of one cluster with each other. */
+/* The part of `logship verify` that checks all masters of one cluster, and compares them with each other. */
 #include "base/mem.h"
+#include "history/replay/log_source.h"
 #include "history/verify/data/verify.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 struct comparison {
     struct verified *masters;
@@ -178,4 +180,48 @@ unsigned verify_masters(struct verified *masters, size_t n, FILE *to)
               to);
     mem_free(c.masters);
     return c.found;
+}
+
+/* Verifies DIR if it is a master's data directory, and otherwise each master's directory in it. Returns how many
+ * directories were verified. */
+static size_t verify_all(const struct verify_args *w, FILE *to, struct verified found[MASTER_IDS])
+{
+    size_t n = 0;
+    mem_auto char *own = mem_printf("%s/identity", w->dir);
+    if (access(own, F_OK) == 0) {
+        verify_directory(w->dir, to, &found[0]);
+        return 1;
+    }
+    for (unsigned k = 1; k <= MASTER_IDS; k++) {
+        mem_auto char *name = mem_printf("m%u", k);
+        mem_auto char *path = mem_printf("%s/%s", w->dir, name);
+        if ((w->master && strcmp(w->master, name) != 0) || access(path, F_OK) != 0) continue;
+        verify_directory(path, to, &found[n++]);
+    }
+    return n;
+}
+
+int verify_files(const struct verify_args *w, const struct anchors *anchors, FILE *to,
+                 struct buf *out, struct error *err)
+{
+    struct verified found[MASTER_IDS];
+    size_t n = verify_all(w, to, found);
+    if (!n)
+        return error_set(err, E_NOTFOUND, "%s has no %s%s", w->dir,
+                         w->master ? "master " : "data of a master", w->master ? w->master : "");
+    int rc = verify_masters(found, n, to) ? E_CORRUPT : 0;
+    if (anchors->count && !verify_anchors(anchors, found, n, to)) rc = E_CORRUPT;
+    for (size_t i = 0; i < n; i++)
+        if (found[i].damaged) rc = E_CORRUPT;
+    const struct verified *best = found;
+    for (size_t i = 1; i < n; i++)
+        if (is_further(&found[i], best)) best = &found[i];
+    if (!rc && w->sign && !best->head.entry)
+        rc = error_set(err, E_NOTFOUND, "the log is empty");
+    else if (!rc && w->export)
+        rc = verify_export(best->store, w->since, w->until, &best->head, out, err);
+    else if (!rc)
+        head_write(&best->head, out);
+    for (size_t i = 0; i < n; i++) verify_close(&found[i]);
+    return rc;
 }

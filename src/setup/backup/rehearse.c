@@ -1,32 +1,19 @@
-/* `logship backup rehearse` tries a restore and reports the result. It only reads the source, and starts no master. */
-#include "cli/commands/commands.h"
+#include "setup/backup/rehearse.h"
 
 #include "actors/objects/world/world.h"
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
+#include "history/archive/archive_verify.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/rehearsal.h"
 #include "master/backups/bundled_seal_keys.h"
 #include "master/members/key_check.h"
 #include "proto/scalar/timefmt.h"
-#include "setup/backup/fetch_args.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-
-static const char about[] =
-    "Rehearse a restore: restore a backup into a scratch directory, open the result as a\n"
-    "master would, and report what came back and how long that took. The command only reads\n"
-    "the backups, contacts nothing else, writes no keys and needs no root, so it is safe\n"
-    "while the cluster runs.\n\n"
-    "  logship backup rehearse --from s3://backups/prod --passphrase-file passphrase --at 20m\n"
-    "  logship backup rehearse --from /mnt/monday --seal-key seal.key --dir /tmp/rehearsal";
-
-struct rehearse_args {
-    const char *from, *dir, *seal_key;
-    struct fetch_args fetch;
-};
 
 static int rehearse_open_scratch(const char *dir, struct scratch_dir *out, struct error *err)
 {
@@ -103,14 +90,15 @@ static int rehearse_keep(const struct rehearsal *r, const char *dir, struct erro
     mem_auto char *path = mem_printf("%s/m%" PRIu64, dir, r->restored.ids[0]);
     int rc = folder_publish(r->dir, path, err);
     if (rc) return rc;
-    printf("look at the result with these commands, and then delete %s:\n"
-           "  logship log --dir '%s' --last 20\n"
-           "  logship fork --from '%s' --dir '%s/sandbox'\n",
-           dir, path, path, dir);
+    mem_auto char *sandbox = mem_printf("%s/sandbox", dir),
+                  *log = printable_command("logship log --dir %s --last 20", path),
+                  *start = printable_command("logship fork --from %s --dir %s", path, sandbox);
+    printf("look at the result with these commands, and then delete %s:\n  %s\n  %s\n", dir, log,
+           start);
     return 0;
 }
 
-static int rehearse_run(const struct rehearse_args *w, struct error *err)
+int rehearse_run(const struct rehearse_args *w, struct error *err)
 {
     scratch_dir_auto struct scratch_dir scratch = {0};
     rehearsal_auto struct rehearsal rehearsal = {0};
@@ -128,26 +116,45 @@ static int rehearse_run(const struct rehearse_args *w, struct error *err)
     return rc ? rc : rehearse_keep(&rehearsal, w->dir, err);
 }
 
-int cmd_backup_rehearse(int argc, char **argv)
+/* Prints the result for one backup. Returns E_CORRUPT if it cannot be restored with this passphrase. */
+static int verify_backup(struct archive *a, struct archived_backup *b)
 {
-    struct rehearse_args w = {0};
-    const struct option_row rows[] = {
-        {.name = "from",
-         OPTION_IN(w.from),
-         .help = "PATH  a backup, the location of scheduled backups, or the data directory of a "
-                 "stopped master",
-         .required = true},
-        {.name = "dir",
-         OPTION_IN(w.dir),
-         .help = "DIR  new directory in which to keep the result (default: work in $TMPDIR, and "
-                 "keep nothing)"},
-        {.name = "seal-key",
-         OPTION_IN(w.seal_key),
-         .help = "FILE  key to try on the Secrets, besides those in scheduled backups"},
-        FETCH_OPTIONS(w.fetch),
-    };
-    int rc = OPTIONS_PARSE("backup rehearse", about, rows, argc, argv, NULL);
-    if (rc) return rc > 0 ? 0 : 2;
+    const struct verify_options options = {.check_keys = bundled_seal_keys_check};
     struct error err = {0};
-    return rehearse_run(&w, &err) ? cli_fail("backup rehearse", &err) : 0;
+    int rc = b->has_manifest
+                 ? archive_verify(a, b, &options, &err)
+                 : error_set(&err, b->verification.is_unreadable ? E_UNREADABLE : E_CORRUPT, "%s",
+                             b->verification.problem);
+    printf("%s  %s%s\n", b->name.text, rc && rc != E_CORRUPT ? "could not be verified: " : "",
+           rc ? err.text : "good");
+    fflush(stdout);
+    return rc;
+}
+
+int rehearse_verify_backups(struct archive *a, const char *name, struct error *err)
+{
+    inventory_auto struct inventory c = {0};
+    size_t checked = 0, bad = 0, unknown = 0, outages = 0;
+    int rc = inventory_load(&c, a, NULL, err);
+    if (rc) return rc;
+    for (struct archived_backup *b = c.backups; b < c.backups + c.count; b++) {
+        if (name ? strcmp(name, b->name.text) != 0 : b->state == BACKUP_INCOMPLETE) continue;
+        rc = verify_backup(a, b);
+        checked++;
+        bad += rc == E_CORRUPT;
+        unknown += rc && rc != E_CORRUPT;
+        /* While the location is down, each further backup would be retried for minutes. */
+        outages = rc && rc != E_CORRUPT && rc != E_UNREADABLE && rc != E_FULL ? outages + 1 : 0;
+        if (outages == 2)
+            return error_set(err, rc,
+                             "two backups in a row could not be verified, so no more are tried");
+    }
+    if (bad)
+        return error_set(err, E_CORRUPT, "%zu of %zu backups cannot be fully restored", bad,
+                         checked);
+    if (unknown)
+        return error_set(err, E_IO, "%zu of %zu backups could not be verified", unknown, checked);
+    if (checked) return 0;
+    return error_set(err, E_NOTFOUND, "%s has no complete backup%s%s", location_url(a->location),
+                     name ? " named " : "", str_not_null(name));
 }
