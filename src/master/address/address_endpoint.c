@@ -136,11 +136,11 @@ static void address_on_core(struct gate_query *q, struct system *s)
     (void)s;
     j->secret = object_ref(cluster_address_secret(j->core));
     j->secret_name = cluster_address_secret_name(j->core);
-    cluster_address_read(j->secret, &stored, &invalid);
+    bool is_invalid = cluster_address_read(j->secret, &stored, &invalid) != 0;
     if (j->changes)
         address_check_change(j, &stored, &j->err);
     else
-        address_describe(j, &stored, invalid.code != 0);
+        address_describe(j, &stored, is_invalid);
 }
 
 /* --- On the edge thread --- */

@@ -128,8 +128,7 @@ int address_setting_remove_name(struct address_setting *s, struct str text, stru
 struct ip address_setting_floating_ip(const struct address_setting *s)
 {
     struct ip ip = {0};
-    if (s->floating) ip_parse(address_host(s->address), &ip);
-    return ip;
+    return s->floating && ip_parse(address_host(s->address), &ip) ? ip : (struct ip){0};
 }
 
 void address_setting_list_names(const struct address_setting *s, char host[SETTING_NAME_TEXT],

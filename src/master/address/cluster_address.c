@@ -121,7 +121,7 @@ static void setting_follow(struct cluster_address *c, const struct object *secre
     struct core *core = c->keyring->core;
     struct address_setting setting = c->applied;
     struct error invalid = {0}, err = {0};
-    cluster_address_read(secret, &setting, &invalid);
+    bool is_invalid = cluster_address_read(secret, &setting, &invalid) != 0;
     if (setting_apply(c, &setting, &err)) {
         c->retry_ms = core_now_ms(core) + APPLY_RETRY_MS;
         health_problem_set(&core->health_problems, HEALTH_ADDRESS_SETTING, HEALTH_NOTICE,
@@ -132,7 +132,7 @@ static void setting_follow(struct cluster_address *c, const struct object *secre
     c->retry_ms = 0;
     c->has_applied = true;
     core->members.own.address_revision = secret ? secret->revision : 0;
-    if (invalid.code)
+    if (is_invalid)
         health_problem_set(&core->health_problems, HEALTH_ADDRESS_SETTING, HEALTH_NOTICE,
                            ADVICE(ADVICE_CHANGE_ADDRESS),
                            "the Secret " JOIN_NAMESPACE "/%s is invalid: %s",
@@ -214,12 +214,13 @@ void cluster_address_tick(struct cluster_address *c)
 void cluster_address_open(struct cluster_address *c, struct keyring *keyring, uv_loop_t *loop)
 {
     buf_auto struct buf json = BUF_INIT;
-    struct error ignored;
+    struct error err = {0};
     if (!keyring->options->manages_keys) return;
     c->keyring = keyring;
     mem_auto char *file = applied_file(c);
-    if (!files_read_all(file, &json, NULL))
-        address_setting_parse(buf_str(&json), &c->applied, &ignored);
+    if (!files_read_all(file, &json, NULL) &&
+        address_setting_parse(buf_str(&json), &c->applied, &err))
+        trace_warn("address", "ignoring the invalid file %s: %s", file, err.text);
     keyring->core->members.own.follows_address = true;
     /* Followers have no quorum that could agree on a holder, so a floating address rests until their site leads. */
     if (!keyring->core->follows || !c->applied.floating) publish_applied(c);

@@ -148,11 +148,11 @@ static void read_secret(struct cluster_settings *c, bool retries)
     struct stored_settings stored = {0};
     c->needs_merge = true;
     c->unreadable.code = 0;
-    if (secret && private_secret_open(&settings_secret, c->keys, secret, &packed) < 0)
+    if (secret && private_secret_open(&settings_secret, c->keys, secret, &packed) < 0) {
         error_set(&c->unreadable, E_CORRUPT, "none of the seal keys decrypts them");
-    else if (secret)
-        stored_settings_read(buf_str(&packed), &stored, &c->unreadable);
-    if (c->unreadable.code) return;
+        return;
+    }
+    if (secret && stored_settings_read(buf_str(&packed), &stored, &c->unreadable)) return;
     if (stored.version != c->file.stored.version)
         trace_info("settings", "uses version %" PRIu64 " of the cluster's settings",
                    stored.version);

@@ -12,6 +12,8 @@
 #include "master/sites/sites.h"
 #include "proto/scalar/timefmt.h"
 
+#include <assert.h>
+
 enum {
     LOOK_MS = 1000,
     RETRY_MS = 5000,
@@ -66,8 +68,9 @@ static void policy_load(struct retention_job *job)
     job->differs_since_ms = core_now_ms(core);
     job->expiry_from = job->expiry_due_ms = job->overtake_due_ms = 0;
     /* Fall back to the default. The table of settings has already rejected an invalid value. */
-    if (keep_policy_parse(core->options.keep_past, &job->policy, NULL))
-        keep_policy_parse(NULL, &job->policy, NULL);
+    int rc = keep_policy_parse(core->options.keep_past, &job->policy, NULL);
+    if (rc) rc = keep_policy_parse(NULL, &job->policy, NULL);
+    assert(!rc);
     memcpy(core->members.own.keep_past, job->policy.text, sizeof job->policy.text);
 }
 

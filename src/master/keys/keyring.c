@@ -135,7 +135,9 @@ int keyring_open(struct keyring *k, const struct master_options *o, struct error
     pthread_mutex_init(&k->lock, NULL);
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) k->serving[i] = k->serving_texts[i];
     mem_auto char *addresses = mem_printf("%s/" ADDRESSES_FILE, o->dir);
-    if (o->manages_keys) files_read_all(addresses, &k->saved_places, NULL);
+    /* The file is only a cache, which a new master does not have. */
+    if (o->manages_keys && files_read_all(addresses, &k->saved_places, NULL))
+        buf_clear(&k->saved_places);
     int rc = keyring_read(k, in_use, err);
     if (rc || !o->manages_keys) return rc;
     rc = renewal_renew_master(o, &k->authority, &renewed, err);

@@ -20,7 +20,9 @@ int holder_load(struct key_list *holder, const char *cert_file, const char *key_
                 struct error *err)
 {
     int rc = key_list_load(holder, cert_file, err);
-    if (!rc && !holder->key_count) key_list_load(holder, key_file, NULL);
+    struct error why = {0};
+    if (!rc && !holder->key_count && key_list_load(holder, key_file, &why))
+        trace_warn("core", "the certificate needs a new private key: %s", why.text);
     return rc;
 }
 

@@ -113,7 +113,8 @@ static int read_request(struct mp spec, struct csr **csr, struct csr_grant *gran
     const struct signer *s = find_signer(mp_str(mp_get(spec, "signerName")));
     buf_auto struct buf request = BUF_INIT;
     *grant = (struct csr_grant){.server = s->server, .valid_s = read_duration(spec)};
-    base64_decode(mp_str(mp_get(spec, "request")), &request);
+    if (!base64_decode(mp_str(mp_get(spec, "request")), &request))
+        return error_set(err, E_INVALID, "spec.request is not valid base64");
     int rc = read_usages(s, mp_get(spec, "usages"), grant, err);
     if (!rc) rc = csr_read(buf_str(&request), csr, err);
     const char *objection = rc ? NULL : s->objection(csr_info(*csr));

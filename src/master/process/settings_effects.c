@@ -60,7 +60,8 @@ static void set_api_options(struct master *m, const struct settings *s)
     const char *client_id = settings_get(s, SETTING_WEB_UI_CLIENT_ID);
     o->open_access = !settings_is_default(s, SETTING_AUTHORIZATION);
     o->version_1_20 = !settings_is_default(s, SETTING_KUBERNETES_VERSION);
-    audit_words_parse(settings_get(s, SETTING_AUDIT), &o->audit);
+    bool is_valid = audit_words_parse(settings_get(s, SETTING_AUDIT), &o->audit);
+    if (!is_valid) trace_error("settings", "the setting 'audit' has an unknown value");
     o->audit_trail = master_audit_trail(m->audit);
     o->web_ui_client_id = *client_id ? istr_of(client_id) : NULL;
     o->web_ui_scope = settings_web_ui_scope(s);

@@ -97,11 +97,12 @@ static bool is_outdated(const struct token_issuer *base, struct object *secret)
     struct object *open = seal_decrypt(m->seal_key, secret, NULL);
     if (!open) return false;
     struct mp data = doc_path(open->body, "data");
-    base64_decode(mp_str(mp_get(data, "token")), &token);
-    base64_decode(mp_str(mp_get(data, "ca.crt")), &ca);
+    bool has_token = base64_decode(mp_str(mp_get(data, "token")), &token);
+    bool has_ca = base64_decode(mp_str(mp_get(data, "ca.crt")), &ca);
     object_unref(open);
+    if (!has_token) return false;
     int place = jwt_key_index(m->key, buf_str(&token));
-    return place > 0 || (place == 0 && !str_eq(buf_str(&ca), buf_str(&m->ca)));
+    return place > 0 || (place == 0 && (!has_ca || !str_eq(buf_str(&ca), buf_str(&m->ca))));
 }
 
 int master_token_issuer_open(struct master_token_issuer *m, const struct jwt_key *key,
