@@ -2,9 +2,8 @@
 #include "master/settings/settings.h"
 
 #include "base/mem.h"
+#include "base/spelling.h"
 #include "proto/codec/json.h"
-
-#include <ctype.h>
 
 enum { KEY_MAX = 64 };
 
@@ -37,28 +36,10 @@ static const char *const machine_options[] = {"dir",
                                               "debug",
                                               "ignore-cluster-settings"};
 
-/* Returns the number of characters to insert, delete or replace to turn the key into the name, ignoring case. */
-static size_t edit_distance(struct str key, const char *name)
-{
-    size_t row[KEY_MAX + 1];
-    for (size_t i = 0; i <= KEY_MAX; i++) row[i] = i;
-    for (; *name; name++) {
-        size_t diagonal = row[0]++;
-        for (size_t i = 1; i <= key.n; i++) {
-            size_t replaced = diagonal + (tolower((unsigned char)key.p[i - 1]) != *name);
-            size_t shifted = 1 + (row[i] < row[i - 1] ? row[i] : row[i - 1]);
-            diagonal = row[i];
-            row[i] = replaced < shifted ? replaced : shifted;
-        }
-    }
-    return row[key.n];
-}
-
 static int refuse_key(struct str key, struct error *err)
 {
-    const char *closest = NULL;
+    struct spelling near = {.typed = key};
     if (key.n > KEY_MAX) return error_set(err, E_INVALID, "a key is too long to be a setting");
-    size_t least = key.n / 3 + 2;
     for (size_t i = 0; i < COUNT_OF(machine_options); i++)
         if (str_is(key, machine_options[i]))
             return error_set(
@@ -70,14 +51,12 @@ static int refuse_key(struct str key, struct error *err)
             return error_set(err, E_INVALID,
                              "there is no setting '%s': put the content of the file under '%s'",
                              row->option, row->name);
-        size_t distance = edit_distance(key, row->name);
-        if (distance >= least) continue;
-        least = distance;
-        closest = row->name;
+        spelling_consider(&near, row->name);
     }
-    if (!closest) return error_set(err, E_INVALID, "there is no setting '%.*s'", STR_ARGS(key));
+    if (!near.closest)
+        return error_set(err, E_INVALID, "there is no setting '%.*s'", STR_ARGS(key));
     return error_set(err, E_INVALID, "there is no setting '%.*s'; did you mean '%s'?",
-                     STR_ARGS(key), closest);
+                     STR_ARGS(key), near.closest);
 }
 
 static int check_other_key(struct str key, struct mp value, struct error *err)
