@@ -1,5 +1,6 @@
 #include "master/members/peer_status.h"
 
+#include "base/trace.h"
 #include "proto/record/layout.h"
 
 #define NAME "facts"
@@ -77,7 +78,9 @@ bool peer_status_read(struct str message, struct peer_status *out)
         !mp_valid(message.p, message.n))
         return false;
     *out = (struct peer_status){0};
-    /* The result is ignored, because any field may be missing. */
-    (void)record_read(&peer_status_layout, peer_status, out, NULL);
+    /* Another version may lack any field, which then stays zero. All other fields are still read. */
+    struct error why;
+    if (record_read(&peer_status_layout, peer_status, out, &why))
+        trace_debug("core", "a peer's status is incomplete: %s", why.text);
     return true;
 }
