@@ -30,7 +30,8 @@ struct master_options {
     const char *advertised_address;
     unsigned edges;            /* The number of edge threads. 0 means 1. */
     unsigned history_query_ms; /* The search time of a history query, or 0 for the default. */
-    unsigned max_lag_ms; /* The lag above which a follower is not ready, or 0 for the default. */
+    unsigned
+        max_lag_ms; /* The lag above which a standby master is not ready, or 0 for the default. */
     const char *ca_file, *cert_file, *key_file;
     /* The CA key that signs approved certificates. If NULL, this master signs none. */
     const char *ca_key_file;
@@ -55,6 +56,6 @@ enum { MASTER_REMOVED = 1, MASTER_CHANGES_ROLE };
 /* Runs the master until SIGTERM, which lets running requests finish, or SIGINT, which does not. Returns only if the
  * master cannot start. The result is an error code, or MASTER_REMOVED if the cluster has removed this master, so that
  * it can never start again. It also returns, with MASTER_CHANGES_ROLE, when a site has taken over and the master must
- * start again as a voter or follower, or when a new master must start again with the cluster's settings. Its threads
- * still run then, so the caller must replace the process. */
+ * start again as a voter or standby master, or when a new master must start again with the cluster's settings. Its
+ * threads still run then, so the caller must replace the process. */
 int master_run(const struct master_options *options, struct error *err);

@@ -42,7 +42,7 @@ class Address(unittest.TestCase):
         a.set_up("init", "--no-node", "--tls-san", "First.Example")
         for words, cause in [([GATEWAY], "already uses it"), (["fd00:a::fe"], "already uses it"),
                              ([a.address], "address of m1"), (["192.0.2.255"], "broadcast"),
-                             (["198.51.100.9"], "none of the machine's interfaces"), (["10.244.0.9"], "range for pods"),
+                             (["198.51.100.9"], "not in the subnet of any"), (["10.244.0.9"], "range for pods"),
                              (["api.example"], "--load-balancer"), (["--load-balancer", GATEWAY], "does not answer")]:
             self.assert_refused(a.admin("address", "set", *words, check=False), cause)
         self.assertEqual(current_server(a.kubeconfig.read_text()), f"https://{a.address}:6443")

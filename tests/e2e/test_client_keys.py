@@ -40,13 +40,13 @@ class ClientKeys(unittest.TestCase):
         eventually(lambda: master.get("/api/v1/namespaces/default"))
 
         # An RSA key costs more than the rest of a start, so the next one is generated only when it is needed.
-        self.assertNotIn("generates the next key", master.log("master"))
+        self.assertNotIn("next private key", master.log("master"))
         master.admin("keys", "rotate", "ca")
-        self.assertEqual(master.log("master").count("generates the next key"), 1)
+        self.assertEqual(master.log("master").count("next private key"), 1)
         self.assertTrue(has_rsa_key(master.kubeconfig))
 
         # A running master looks at its certificates once a minute, and then generates the key in the background.
         key_file = master.config / "admin.conf.pem"
         key_file.unlink()
         eventually(key_file.exists, 120, every=0.5)
-        self.assertEqual(master.log("master").count("generates the next key"), 2)
+        self.assertEqual(master.log("master").count("next private key"), 2)

@@ -489,7 +489,7 @@ class Mistakes(MachinesTest):
 
         eventually(lambda: a.get("/api/v1/nodes/l"))
         a.admin("keys", "rotate", "ca")  # so the node's certificate is due
-        eventually(lambda: "has joined since the backup" in a.admin("status", check=False).stdout)
+        eventually(lambda: "joined after the restored backup" in a.admin("status", check=False).stdout)
         node.set_up("join", for_nodes)
         a.get(f"{SECRETS}/node-key-l")
         eventually(lambda: "CertificateNotRenewed" not in str(a.get("/api/v1/nodes/l")["status"]))

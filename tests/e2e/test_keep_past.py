@@ -293,7 +293,7 @@ class KeepPast(unittest.TestCase):
         large = self.create_large(14)
         self.leave_free(disk, 10)
         self.restart("size=1Mi", "m1")
-        eventually(lambda: any("cannot drop its old past" in text for text in c.status()["concerns"]))
+        eventually(lambda: any("cannot drop its old history" in text for text in c.status()["concerns"]))
         advised(c, "ROOM_FOR_DROP")
         for path in large:
             self.write("DELETE", path)
@@ -327,16 +327,16 @@ class KeepPast(unittest.TestCase):
             self.write("PATCH", MAPS + "/large", {"data": {"v": os.urandom(MIB // 4).hex()}})
         self.leave_free(disk, 10)
         self.restart("1s,people=1y", "m1")
-        eventually(lambda: "and of the changes that it keeps longer" in str(c.status()["concerns"]))
+        eventually(lambda: "and of the history with longer retention" in str(c.status()["concerns"]))
 
         # No write is needed for another policy to apply, and its size bounds them.
         self.restart("1s,size=3Mi,people=1y", "m1")
         eventually(lambda: self.creating_gives(201))
-        eventually(lambda: "too small a size for the age of people" in str(c.status()["concerns"]))
+        eventually(lambda: "too small for the retention period of people" in str(c.status()["concerns"]))
         eventually(lambda: len(self.values("large")) in (1, 2))
 
         # With a larger size the next drops keep all new changes, and those that are lost are no longer reported.
-        advised(c, "RAISE_SIZE", "the age of people")
+        advised(c, "RAISE_SIZE", "the retention period of people")
         for other in disk.glob("tmp*"):
             other.unlink()
         self.restart("1s,size=30Mi,people=1y", "m1")

@@ -4,6 +4,7 @@ import hashlib
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import signal
 import subprocess
@@ -206,7 +207,7 @@ class Logins(WithProvider):
             return self.cluster.kubectl("--kubeconfig", path, "auth", "can-i", *words, check=False).returncode == 0
         eventually(lambda: may("list", "pods"))
         self.assertFalse(may("list", "pods", "-n", "kube-system"))
-        self.cluster.kubectl(*made.stderr.split("To take it back: kubectl ")[1].splitlines()[0].split())
+        self.cluster.kubectl(*shlex.split(made.stderr.split("To take it back: kubectl ")[1].splitlines()[0]))
         eventually(lambda: not may("list", "pods"))
         for args, why in ((("--out", path), "nothing is overwritten"), (("--role", "veiw"), "no 'veiw' among"),
                           (("--group", "system:masters"), "--role cluster-admin"), (("--ttl", "1s"), "from 10m")):
@@ -317,7 +318,7 @@ class Options(WithProvider):
         url = "--oidc-issuer-url", "https://id.example"
         for args, why in ((url, "needs --oidc-client-id"), (("--oidc-client-id", "c"), "needs --oidc-issuer-url"),
                           ((*url, "--authentication-config", "f"), "excludes --oidc-issuer-url"),
-                          ((*url, "--oidc-signing-algs", "RS256,HS256"), "'HS256' is none of"),
+                          ((*url, "--oidc-signing-algs", "RS256,HS256"), "'HS256' is not one of"),
                           (("--web-ui-client-secret-file", self.provider.ca_file), "only the secret itself"),
                           (("--service-account-issuer", "cluster"), "begins with https://")):
             self.assertIn(why, self.cluster.logship("up", "--dir", self.folder / "never", *args, check=False).stderr)

@@ -324,7 +324,7 @@ class Masters(Story):
         words = self.command(c, "m1")
         c.up()
         self.assertEqual(c.get("/api/v1/namespaces/default/secrets/s")["data"], {"word": "aHVudGVy"})
-        self.assertIn("only the first are the key", c.process_log("m1"))
+        self.assertIn("the extra bytes are ignored", c.process_log("m1"))
         c.kill("m1")
         words[words.index("--dir") + 1] = str(c.dir / "new")
         status, said = run(*words)

@@ -100,7 +100,7 @@ class Guards(unittest.TestCase):
         advice = advised(a, "PROMOTE_OTHER")
         self.assert_refused(b.run("reset", "--yes", *b.dirs, check=False), "last copy")
         a.kill()
-        b.admin(*advice.command("logship promote")[1:], "--yes")
+        b.admin(*advice.command("logship site promote")[1:], "--yes")
         self.assertIn("no standby master responds", b.run("reset", "--dry-run", *b.dirs).stdout)
 
     def test_only_one_side_of_a_split_site_yields(self) -> None:

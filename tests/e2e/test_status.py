@@ -192,7 +192,7 @@ class SingleMaster(Story):
         keyframes = cluster.dir / "m1/keyframes"
         keyframes.chmod(0o500)
         self.restart(cluster, "m1", "--keep-past", "1s", prefix=UNPRIVILEGED)
-        advised(cluster, "REPAIR_FILES", "cannot drop its old past: .*keyframes.*Permission denied")
+        advised(cluster, "REPAIR_FILES", "cannot drop its old history: .*keyframes.*Permission denied")
         keyframes.chmod(0o700)
         until_well(cluster)
         eventually(lambda: cluster.call("GET", f"/logship/at/{first}{MAPS}/kept")[0] == 410)

@@ -198,7 +198,7 @@ class CompressedHistory(unittest.TestCase):
             self.assertIn("with another format", refusal)
 
         restart(cluster.LOGSHIP, "--history-compression", "disabled")
-        eventually(lambda: "history is expanded" in c.process_log("m1"))
+        eventually(lambda: "history is decompressed" in c.process_log("m1"))
         self.assertFalse(history()["compressed"])
         self.assertLessEqual(format_of(c.dir / "m1"), old_format)
         check_with_old_version()

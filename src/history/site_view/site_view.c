@@ -59,7 +59,7 @@ enum branch_relation site_view_compare(const struct site_view *own, const struct
     return branch_path_compare(&a, &b);
 }
 
-/* A follower that is behind can be promoted, so a later branch may fork before an earlier one. */
+/* A standby master that is behind can be promoted, so a later branch may fork before an earlier one. */
 static void lower_to_forks_after(const struct site_view *v, uint64_t generation,
                                  struct site_fork *lowest)
 {
@@ -146,7 +146,7 @@ int site_view_put_master(struct site_view *v, const struct site_master *m, struc
     const struct site_master *old = site_view_find_master(v, m->api);
     if (!old && v->master_count == SITE_MASTERS_MAX)
         return error_set(err, E_FULL,
-                         "all sites together have at most %d masters: 'logship site remove' "
+                         "all sites together can have at most %d masters: 'logship site remove' "
                          "removes those that are gone",
                          SITE_MASTERS_MAX);
     v->masters[old ? (size_t)(old - v->masters) : v->master_count++] = *m;
@@ -165,7 +165,7 @@ void site_view_remove_master(struct site_view *v, unsigned position)
 int site_name_check(struct str name, struct error *err)
 {
     const char *why = name_check_dns_label(name);
-    return why ? error_set(err, E_INVALID, "this cannot be the name of a site: %s", why) : 0;
+    return why ? error_set(err, E_INVALID, "invalid site name: %s", why) : 0;
 }
 
 static bool branches_are_valid(const struct site_view *v)
@@ -220,7 +220,7 @@ int site_view_of_world(struct world *w, struct site_view *out, struct error *err
         mp_str(mp_get(doc_path(secret->body, "metadata.annotations"), VIEW_ANNOTATION));
     int rc = json_parse(str_not_null(json.p), json.n, &packed, err);
     if (!rc && !mp_is(mp_get(mp_read_buf(&packed), "cluster"), w->cluster))
-        return error_set(err, E_NOTFOUND, "the list of sites is that of another cluster");
+        return error_set(err, E_NOTFOUND, "the list of sites belongs to another cluster");
     if (!rc) rc = site_view_read(mp_read_buf(&packed), out, err);
     if (!rc) out->revision = secret->revision;
     return rc;

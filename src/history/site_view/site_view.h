@@ -1,9 +1,9 @@
 /* What a master knows about the sites of its cluster: which masters they have, and which site has led when. This code
  * does no I/O.
  *
- * One site leads, which means that its masters form the Raft quorum. The masters of all other sites are followers,
- * which only copy the log. A switch or a promotion starts a new branch (proto/node/branch_path.h), whose log is that
- * of the previous branch up to the fork. The first voters of a branch are its founders (site_founding.h).
+ * One site leads, which means that its masters form the Raft quorum. The masters of all other sites are standby
+ * masters, which only copy the log. A switch or a promotion starts a new branch (proto/node/branch_path.h), whose log
+ * is that of the previous branch up to the fork. The first voters of a branch are its founders (site_founding.h).
  *
  * The view is stored as JSON in an annotation of the sites Secret (actors/system/reserved_secrets.h) and in each
  * master's site file (site_file.h), and masters of different sites exchange it. docs/internals/sites.md explains the
@@ -16,7 +16,7 @@
 #include "raft/wire/member_list.h"
 
 enum { SITE_NAME_MAX = 64, SITE_USER_MAX = 128, SITE_MASTERS_MAX = 16 };
-/* Branch IDs and follower keys are random numbers below this limit, which JSON represents exactly. */
+/* Branch IDs and standby master keys are random numbers below this limit, which JSON represents exactly. */
 #define SITE_ID_LIMIT (UINT64_C(1) << 53)
 
 /* The last entry that a branch shares with the previous one. All fields are 0 for the first branch. They are also 0 in
@@ -39,7 +39,8 @@ struct site_master {
     char site[SITE_NAME_MAX];
     /* The address of the API identifies the master. The other two are for nodes and for Raft. */
     char api[MEMBER_ADDRESS_MAX], node[MEMBER_ADDRESS_MAX], peer[MEMBER_ADDRESS_MAX];
-    /* The follower's key (site_file.h), or 0 for a voter and for a follower that has not reported one yet. */
+    /* The standby master's key (site_file.h), or 0 for a voter and for a standby master that has not reported one
+     * yet. */
     uint64_t key;
 };
 

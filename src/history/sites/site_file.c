@@ -61,10 +61,11 @@ int site_file_load(const char *dir, struct site_file *out, struct error *err)
     int rc = files_read_all(path, &text, err);
     if (rc) return rc;
     rc = site_file_parse(buf_str(&text), out, err);
-    return rc ? error_wrap(err, rc,
-                           "%s is damaged, so this master cannot know whether it may vote. Move "
-                           "its directory away, and run 'logship join' or 'logship follow' again",
-                           path)
+    return rc ? error_wrap(
+                    err, rc,
+                    "%s is damaged, so this master cannot know whether it may vote. Move its "
+                    "directory away, and run 'logship join' or 'logship site follow' again",
+                    path)
               : 0;
 }
 

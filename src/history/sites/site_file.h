@@ -28,7 +28,7 @@ struct site_file {
     uint64_t key;
     /* The master ID that a switch or promotion gave this master, which replaces --id. It is 0 if there was none. */
     uint64_t id;
-    /* The follower has been up to date at least once. Before that, it has old permissions and serves nothing. */
+    /* The standby master has been up to date at least once. Before that, it has old permissions and serves nothing. */
     bool has_copy;
     enum site_rewind_step rewind_step;
     /* For SITE_REWIND_SAVE, the fork. For SITE_REWIND_CUT, the last entry to keep. */

@@ -80,7 +80,7 @@ int site_found(struct store *s, const char *dir, struct site_file *f, struct err
     if (!rc) rc = store_members_set(s, buf_str(&bytes), err);
     if (!rc) rc = store_stale_disk_begin(s, list.index, err);
     if (!rc) rc = store_identity_renumber(s, id, err);
-    if (rc) return error_wrap(err, rc, "this follower cannot become a voter");
+    if (rc) return error_wrap(err, rc, "this standby master cannot become a voter");
     f->follows = false;
     f->key = 0;
     f->id = id;

@@ -1,4 +1,4 @@
-/* Turns a follower into a voter of the branch that names it as a founder.
+/* Turns a standby master into a voter of the branch that names it as a founder.
  *
  * A branch begins with its founding entries, directly after the fork: an entry that skips revisions if the branch comes
  * from a promotion, and the list of its founders. Every founder derives them from the view alone, so all have the same
@@ -10,8 +10,8 @@
 #include "history/sites/site_file.h"
 #include "store/store.h"
 
-/* Returns whether the follower is a founder of the current branch and its log, which ends at `last_index`, has reached
- * the fork. */
+/* Returns whether the standby master is a founder of the current branch and its log, which ends at `last_index`, has
+ * reached the fork. */
 bool site_founding_is_due(const struct site_file *f, uint64_t last_index);
 /* Completes the log, writes the files that Raft needs, and finally saves `f` as that of a voter. Nothing else may use
  * the store. It can be repeated after a crash. */

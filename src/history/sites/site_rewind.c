@@ -128,7 +128,7 @@ static int rewind_cut(struct store *s, const char *dir, struct site_file *f, str
     if (cuts_changes && files_exists(index)) path_remove_tree(index);
     if (!keep || tail.rewrites_history) rc = store_erased_set(s, 0, err);
     if (!rc) rc = store_rewind(s, keep, err);
-    if (rc) return error_wrap(err, rc, "the log cannot be taken back to entry %" PRIu64, keep);
+    if (rc) return error_wrap(err, rc, "cannot roll the log back to entry %" PRIu64, keep);
     f->rewind_step = SITE_REWIND_NONE;
     f->rewind_to = (struct site_fork){0};
     return site_file_save(dir, f, err);

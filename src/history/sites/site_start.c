@@ -28,7 +28,7 @@ int site_install_keyframe(struct store *s, uint64_t revision, struct error *err)
 }
 
 /* A crash during site_found can leave the founder's ID in the identity file before the site file has it, so the
- * identity of a follower may have any ID. */
+ * identity of a standby master may have any ID. */
 static int start_identify(struct store *s, const struct site_file *f,
                           struct store_identity *identity, struct error *err)
 {
@@ -38,7 +38,7 @@ static int start_identify(struct store *s, const struct site_file *f,
     return store_identity_set(s, identity, err);
 }
 
-/* Versions without sites must refuse a follower's directory, which they would take for that of a voter. */
+/* Versions without sites must refuse a standby master's directory, which they would take for that of a voter. */
 static int start_follower(struct store *s, const char *dir, struct host *host, bool keeps_lost,
                           struct site_start *start, struct error *err)
 {

@@ -219,11 +219,13 @@ void address_endpoint_serve(struct request *r)
     bool changes = str_is(http_method(r->x), "PUT");
     uint64_t revision = 0;
     if (!r->masters || r->impersonates) {
-        reply_error(r, 403, NULL, "the API's address is for members of the group system:masters");
+        reply_error(r, 403, NULL,
+                    "only members of the group system:masters may manage the API's address");
     } else if (!changes && !str_is(http_method(r->x), "GET")) {
         reply_no_such_method(r);
     } else if (changes && !str_to_u64(http_param(r->x, "revision"), &revision)) {
-        reply_error(r, 400, NULL, "give ?revision= with the revision that GET returns");
+        reply_error(r, 400, NULL,
+                    "the parameter 'revision' is required; use the revision that GET returns");
     } else if (params_are_known(r->x, changes ? " revision " : " ")) {
         struct address_job *j = mem_new(struct address_job);
         j->query = (struct gate_query){.on_core = address_on_core, .done = address_decided};

@@ -105,7 +105,7 @@ static int setting_apply(struct cluster_address *c, const struct address_setting
     int rc = certificate_update(c, setting, &reissued, err);
     if (!rc && differs) rc = files_update(file, buf_str(&json), 0644, err);
     if (rc) return rc;
-    if (differs) trace_info("address", "applies the setting %s", json.data);
+    if (differs) trace_info("address", "applied the API address setting %s", json.data);
     c->applied = *setting;
     publish_applied(c);
     if (differs || reissued || c->retry_ms) rc = keyring_reload(c->keyring, err);
@@ -222,7 +222,8 @@ void cluster_address_open(struct cluster_address *c, struct keyring *keyring, uv
         address_setting_parse(buf_str(&json), &c->applied, &err))
         trace_warn("address", "ignoring the invalid file %s: %s", file, err.text);
     keyring->core->members.own.follows_address = true;
-    /* Followers have no quorum that could agree on a holder, so a floating address rests until their site leads. */
+    /* Standby masters have no quorum that could agree on a holder, so a floating address rests until their site
+     * leads. */
     if (!keyring->core->follows || !c->applied.floating) publish_applied(c);
     floating_holder_open(&c->holder, keyring->core, loop, keyring->options->api.address);
 }

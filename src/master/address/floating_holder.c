@@ -43,7 +43,7 @@ static void holder_drop(struct floating_holder *h, const char *reason)
     floating_listeners_disconnect(h->listeners, h->floating.ip);
     floating_ip_remove(&h->floating);
     holder_publish(h, 0);
-    trace_info("address", "no longer holds the floating address %s: %s", h->address, reason);
+    trace_info("address", "released the floating address %s: %s", h->address, reason);
 }
 
 /* Adds the address or renews its lifetime, and announces it when that is due. */
@@ -55,7 +55,7 @@ static void holder_keep(struct floating_holder *h, uint64_t now_ms)
     h->renewed_ms = now_ms;
     if (!h->added_ms) {
         holder_publish(h, now_ms);
-        trace_info("address", "holds the floating address %s on %s", h->address,
+        trace_info("address", "this master holds the floating address %s on %s", h->address,
                    h->floating.interface);
     }
     if (now_ms - h->added_ms > ANNOUNCE_OFTEN_MS && now_ms - h->announced_ms < ANNOUNCE_RARELY_MS)

@@ -103,7 +103,7 @@ int floating_ip_check(struct floating_ip *f, bool is_added, struct error *err)
     struct ifaddrs *all;
     int rc = is_added ? 0 : neighbours_interface(f->ip, f->interface, err);
     if (rc == E_NOTFOUND)
-        return error_set(err, rc, "it is in the network of none of the machine's interfaces");
+        return error_set(err, rc, "it is not in the subnet of any of this machine's interfaces");
     if (rc) return rc;
     if (getifaddrs(&all)) return kernel_refusal(f, errno, err);
     for (const struct ifaddrs *i = all; i && !rc; i = i->ifa_next)

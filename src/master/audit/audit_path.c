@@ -27,7 +27,7 @@ static int check_log_place(const char *path, const char *data_dir, struct error 
     size_t n = strlen(data);
     if (strncmp(real, data, n) != 0 || real[n] != '/' || settings_log_fits_data_dir(real + n + 1))
         return 0;
-    return error_set(err, E_DENIED, "%s is among the master's own data", path);
+    return error_set(err, E_DENIED, "%s is reserved for the master's own data", path);
 }
 
 bool audit_path_holds_events(int fd)

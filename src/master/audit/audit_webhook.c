@@ -133,11 +133,12 @@ static int deliver(struct audit_worker *worker, struct str lines, size_t *at, st
         if (!rc) rc = post(w, batch, err);
         if (rc) return rc;
         if (may_pass(w->status))
-            return error_set(err, E_BUSY, "the audit webhook at %s answers with %d", address,
-                             w->status);
+            return error_set(err, E_BUSY, "the audit webhook at %s responded with HTTP status %d",
+                             address, w->status);
         if (w->status >= 300) {
             mem_auto char *reason =
-                mem_printf("the audit webhook at %s refuses them with %d", address, w->status);
+                mem_printf("the audit webhook at %s rejected the events with HTTP status %d",
+                           address, w->status);
             audit_worker_refused(worker, audit_count_lines(batch), reason);
         } else {
             audit_worker_accepted(worker);

@@ -26,7 +26,7 @@ static void worker_take(struct audit_backend *b, struct str line)
     atomic_fetch_add_explicit(&b->errors, 1, memory_order_relaxed);
     atomic_fetch_add_explicit(&w->lost, 1, memory_order_relaxed);
     if (!atomic_exchange(&w->overflows, true))
-        trace_error("audit", "events for the back end '%s' are lost: it is too slow, or fails",
+        trace_error("audit", "dropping audit events: the backend '%s' is too slow or is failing",
                     b->plugin);
 }
 
@@ -80,8 +80,8 @@ static void worker_deliver(struct audit_worker *w, struct str lines)
     while (w->deliver(w, lines, &at, &err) && open) {
         size_t left = audit_count_lines((struct str){lines.p + at, lines.n - at});
         if (!failed) {
-            trace_warn("audit", "events wait for the back end '%s': %s", w->backend.plugin,
-                       err.text);
+            trace_warn("audit", "audit events are queued for the backend '%s': %s",
+                       w->backend.plugin, err.text);
             atomic_fetch_add_explicit(&w->backend.errors, left, memory_order_relaxed);
         }
         failed = true;
@@ -90,11 +90,11 @@ static void worker_deliver(struct audit_worker *w, struct str lines)
         wait_ms = 2 * wait_ms < w->retry_max_ms ? 2 * wait_ms : w->retry_max_ms;
     }
     if (at < lines.n)
-        trace_error("audit", "%zu events for the back end '%s' are lost: %s",
+        trace_error("audit", "%zu events for the backend '%s' are lost: %s",
                     audit_count_lines((struct str){lines.p + at, lines.n - at}), w->backend.plugin,
                     err.text);
     else if (failed)
-        trace_info("audit", "the back end '%s' works again; %llu events were lost since the start",
+        trace_info("audit", "the backend '%s' works again; %llu events were lost since the start",
                    w->backend.plugin, atomic_load(&w->lost));
     if (failed) set_text(w, w->problem, "");
 }
@@ -149,6 +149,8 @@ void audit_worker_stop(struct audit_worker *w)
     if (worker_join(w))
         buf_free(&w->queue.lines);
     else
-        trace_error("audit", "the last events for the back end '%s' are lost: it does not finish",
-                    w->backend.plugin);
+        trace_error(
+            "audit",
+            "the last events for the backend '%s' are lost: it did not finish before shutdown",
+            w->backend.plugin);
 }

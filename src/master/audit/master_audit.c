@@ -123,13 +123,13 @@ static void put_problems(struct audit_worker *w, uint64_t now_ms, struct buf *li
     if (health.lost)
         advice_put_problem(lines, advice, "its audit %s has lost %llu event%s: %s",
                            is_file ? "file" : "webhook", health.lost, health.lost > 1 ? "s" : "",
-                           health.problem[0]
-                               ? health.problem
-                               : "it did not accept them, or not as fast as they came");
+                           health.problem[0] ? health.problem
+                                             : "the backend rejected them or could not keep up");
     else if (health.problem[0])
-        advice_put_problem(lines, advice,
-                           "its audit log stands still, and loses events when too many wait: %s",
-                           health.problem);
+        advice_put_problem(
+            lines, advice,
+            "its audit log is stalled, and will drop events when the queue is full: %s",
+            health.problem);
 }
 
 void master_audit_tick(struct master_audit *a, struct core *core)

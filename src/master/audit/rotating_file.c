@@ -175,7 +175,8 @@ static int end_last_line(struct rotating_file *f, struct error *err)
     size_t at = 0;
     if (!cut) return 0;
     if (first != '{' || ftruncate(f->fd, start)) return rotating_file_write(f, STR("\n"), &at, err);
-    trace_warn("audit", "%s ended in the middle of an event, which is removed", f->path);
+    trace_warn("audit", "%s ended in the middle of an event, so the partial event was removed",
+               f->path);
     f->size = (uint64_t)start;
     return 0;
 }

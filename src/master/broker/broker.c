@@ -31,7 +31,7 @@ struct served_call {
 static int call_refuse(struct served_call *c, const char *reason)
 {
     if (!reason) return 0;
-    trace_warn("broker", "refuses %s: %s", c->path.data, reason);
+    trace_warn("broker", "refused access to %s: %s", c->path.data, reason);
     buf_clear(&c->reply_body);
     buf_puts(&c->reply_body, reason);
     return BROKER_REFUSED;

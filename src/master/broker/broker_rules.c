@@ -206,15 +206,15 @@ const char *broker_check_call(enum broker_class class, enum broker_call call, co
         CALL(STAT) | CALL(MAKE_DIR) | CALL(SYNC_DIR) | CALL(OPEN_DIR) | CALL(LIST) | CALL(SPACE);
     struct str rest = str_of(path);
     if (!((calls_of(class) | for_all) >> call & 1))
-        return class == BROKER_FOREIGN ? BROKER_NOT_NAMED : "a confined master may not change it";
+        return class == BROKER_FOREIGN ? BROKER_NOT_NAMED : "a sandboxed master may not change it";
     if (call == BROKER_ROTATE &&
         (strlen(body.p) != body.n || !rotating_file_is_rotation(path, body.p)))
         return "the new name is not that of a rotated log";
     if (call != BROKER_REPLACE) return NULL;
     if (class == BROKER_KUBECONFIG && !kubeconfig_is_plain(body))
-        return "a confined master may write only addresses and certificates to a kubeconfig";
+        return "a sandboxed master may write only addresses and certificates to a kubeconfig";
     if (class == BROKER_PROBE && !str_eq(body, take_last_component(&rest)))
-        return "a probe may hold only its name";
+        return "a write test file may contain only its own name";
     return NULL;
 }
 
@@ -225,8 +225,8 @@ const char *broker_check_new_place(const char *real_path)
         "/@(bin|boot|etc|lib*([!/])|proc|run|sbin|sys|usr|var/spool)?(/*)", "*/.*", "*.d?(/*)"};
     for (size_t i = 0; i < COUNT_OF(places); i++)
         if (fnmatch(places[i], real_path, FNM_EXTMATCH) == 0)
-            return "a confined master creates nothing in a system, hidden or .d directory; create "
-                   "the empty file as root";
+            return "a sandboxed master cannot create files in a system, hidden or .d directory; "
+                   "create the empty file as root";
     return NULL;
 }
 
@@ -234,6 +234,6 @@ const char *broker_check_new_place(const char *real_path)
 const char *broker_check_probe_place(const char *real_path)
 {
     return fnmatch("*.d/+([!/])", real_path, FNM_EXTMATCH) == 0
-               ? "a confined master keeps no backups in a .d directory"
+               ? "a sandboxed master cannot store backups in a .d directory"
                : NULL;
 }

@@ -5,7 +5,7 @@
 #include "base/broker_protocol.h"
 #include "base/str.h"
 
-#define BROKER_NOT_NAMED "a confined master may use only the files that MASTER_OPTIONS names"
+#define BROKER_NOT_NAMED "a sandboxed master may use only the files that MASTER_OPTIONS names"
 
 enum broker_class {
     BROKER_FOREIGN,

@@ -62,7 +62,10 @@ void cluster_settings_open(struct cluster_settings *c)
 {
     struct error err = {0};
     if (settings_file_read(c->options->dir, c->keys, &c->file, &err))
-        trace_warn("settings", "uses only its options until it has read the log: %s", err.text);
+        trace_warn("settings",
+                   "using only the command-line options until the cluster's settings are read from "
+                   "the log: %s",
+                   err.text);
     describe_options(c);
     settings_merge(&c->file.stored, &c->report, &c->options->given, &c->merged);
     log_superseded_options(c);
@@ -92,7 +95,7 @@ static void use_merged_values(struct cluster_settings *c)
 /* --- The Secret --- */
 
 /* Returns whether the settings file is newer than the state, as on a voter that has only loaded a keyframe so far. A
- * follower folds its whole log at startup, so a lower revision there means that it has discarded entries. */
+ * standby master folds its whole log at startup, so a lower revision there means that it has discarded entries. */
 static bool state_is_older_than_copy(const struct cluster_settings *c, const struct object *secret)
 {
     const struct core *core = c->core;
@@ -127,11 +130,11 @@ static void check_first_settings(struct cluster_settings *c)
 {
     struct health_problems *problems = &c->core->health_problems;
     c->wants_restart = c->file.revision && c->report.needs_restart && !c->is_unsaved;
-    if (c->wants_restart) trace_info("settings", "starts again with the cluster's settings");
+    if (c->wants_restart) trace_info("settings", "restarting with the cluster's settings");
     c->is_new = !knows_first_settings(c);
     if (awaits_first_settings(c) || c->wants_restart)
         health_problem_set(problems, HEALTH_FIRST_SETTINGS, HEALTH_NOT_SERVING | HEALTH_TRANSIENT,
-                           NULL, "it waits for the cluster's settings, which come with the log");
+                           NULL, "it is waiting for the cluster's settings to be replicated");
     else
         health_problem_clear(problems, HEALTH_FIRST_SETTINGS);
 }
@@ -154,7 +157,7 @@ static void read_secret(struct cluster_settings *c, bool retries)
     }
     if (secret && stored_settings_read(buf_str(&packed), &stored, &c->unreadable)) return;
     if (stored.version != c->file.stored.version)
-        trace_info("settings", "uses version %" PRIu64 " of the cluster's settings",
+        trace_info("settings", "using version %" PRIu64 " of the cluster's settings",
                    stored.version);
     stored_settings_free(&c->file.stored);
     c->file.stored = stored;

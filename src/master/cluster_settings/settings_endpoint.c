@@ -110,8 +110,8 @@ static char *settings_describe_drop(const struct settings_request *s)
     if (!keep_policy_parse(before, &old, NULL) && !keep_policy_parse(after, &new, NULL) &&
         !keep_policy_keeps_less(&new, &old))
         return NULL;
-    return mem_printf("keep-past %s keeps less than the cluster keeps now (%s), so all sites will "
-                      "drop history permanently",
+    return mem_printf("keep-past %s keeps less history than the cluster keeps now (%s), so all "
+                      "sites will drop history permanently",
                       after, before && *before ? before : "everything");
 }
 
@@ -227,7 +227,7 @@ void settings_endpoint_serve(struct request *r)
     const bool applies = str_is(http_method(r->x), "PUT");
     if (!r->masters || r->impersonates) {
         reply_error(r, 403, NULL,
-                    "settings are read and changed by members of the group system:masters");
+                    "only members of the group system:masters may read or change the settings");
         return;
     }
     if (!applies && !str_is(http_method(r->x), "GET")) {

@@ -59,11 +59,11 @@ static void agreement_check_account_key(struct core *core)
     if (key_check_account(k, &core->members, core_now_ms(core)) != KEY_WRONG)
         health_problem_clear(&core->health_problems, HEALTH_ACCOUNT_KEY);
     else
-        health_problem_set(
-            &core->health_problems, HEALTH_ACCOUNT_KEY, WRONG, ADVICE(ADVICE_USE_ACCOUNT_KEY),
-            "--account-key differs from that of %s: tokens of service accounts would be "
-            "valid at some masters only",
-            names_of(core, k->others, names, sizeof names));
+        health_problem_set(&core->health_problems, HEALTH_ACCOUNT_KEY, WRONG,
+                           ADVICE(ADVICE_USE_ACCOUNT_KEY),
+                           "--account-key differs from that of %s: service account tokens would be "
+                           "valid only on some masters",
+                           names_of(core, k->others, names, sizeof names));
 }
 
 static void agreement_check_state(struct core *core)
@@ -77,15 +77,17 @@ static void agreement_check_state(struct core *core)
         health_problem_clear(&core->health_problems, HEALTH_STATE);
         break;
     case STATE_OTHERS_DIFFER:
-        health_problem_set(&core->health_problems, HEALTH_STATE, HEALTH_NOTICE, NULL,
-                           "%s made another state of the same log than this master (build %s)",
-                           names_of(core, c->differ, names, sizeof names), own);
+        health_problem_set(
+            &core->health_problems, HEALTH_STATE, HEALTH_NOTICE, NULL,
+            "%s computed a different state from the same log than this master (build %s)",
+            names_of(core, c->differ, names, sizeof names), own);
         break;
     case STATE_IS_WRONG:
-        health_problem_set(&core->health_problems, HEALTH_STATE, WRONG,
-                           ADVICE(ADVICE_USE_SAME_BUILD, .then = &lost),
-                           "this master (build %s) made another state of the log than the majority",
-                           own);
+        health_problem_set(
+            &core->health_problems, HEALTH_STATE, WRONG,
+            ADVICE(ADVICE_USE_SAME_BUILD, .then = &lost),
+            "this master (build %s) computed a different state from the log than the majority",
+            own);
         break;
     }
 }
@@ -108,7 +110,7 @@ static void agreement_update_features(struct core *core)
 void agreement_tick(struct core *core)
 {
     uint32_t off = core->options.guards_off;
-    /* A follower compares its state with that of its source instead (sites/site_copy.c). */
+    /* A standby master compares its state with that of its source instead (sites/site_copy.c). */
     if (!(off & GUARD_STATES) && !core->follows) agreement_check_state(core);
     if (core->options.opens_secret && !(off & GUARD_KEYS)) {
         agreement_check_seal_key(core);

@@ -21,7 +21,8 @@ static void expiry_check(struct core *core, enum health_problem which, int64_t e
                            "%s expires at %s", subject, time);
     else
         health_problem_set(&core->health_problems, which, HEALTH_NOTICE, ADVICE(advice),
-                           "%s has expired at %s, so nobody trusts this master", subject, time);
+                           "%s has expired at %s, so clients and other masters reject this master",
+                           subject, time);
 }
 
 void certificate_expiry_tick(struct core *core)
@@ -29,6 +30,6 @@ void certificate_expiry_tick(struct core *core)
     const struct peer_status *own = &core->members.own;
     expiry_check(core, HEALTH_CERTIFICATE, own->certificate_s, "its certificate",
                  ADVICE_RENEW_CERTIFICATE);
-    expiry_check(core, HEALTH_CA, own->authority_s, "the authority that signed its certificate",
+    expiry_check(core, HEALTH_CA, own->authority_s, "the CA that signed its certificate",
                  ADVICE_RENEW_AUTHORITY);
 }

@@ -75,11 +75,11 @@ static void client_command_give_up(struct client_command *x)
         client_command_finish(x);
     } else if (x->undecided)
         client_command_refuse(x, 504, "Timeout",
-                              "no leader has confirmed this: it may have been done, or may yet be; "
-                              "look before you repeat it");
+                              "no leader has confirmed this request: it may have been applied, or "
+                              "may still be; check before you repeat it");
     else
         client_command_refuse(x, 503, "ServiceUnavailable",
-                              "no quorum of masters has a leader now");
+                              "the masters have no leader or no quorum now");
 }
 
 /* Returns the version of the object that the command produced. If this master skipped that version by loading a
@@ -104,7 +104,7 @@ static void client_command_finish_if_applied(struct client_command *x)
     if (x->result.http < 400 && !x->c->dry_run &&
         !sites_keep_revision(x->core->sites, x->result.revision)) {
         client_command_refuse(x, 504, "Timeout",
-                              "another site has taken over, and does not have this change; look "
+                              "another site has taken over, and does not have this change; check "
                               "there before you repeat it");
         return;
     }
@@ -270,7 +270,7 @@ void client_commands_tick(struct core_gate *g, uint64_t now_ms)
         struct client_command *x = container_of(it, struct client_command, link);
         if (now_ms < x->deadline_ms) continue;
         client_command_refuse(x, 504, "Timeout",
-                              "it was done, but this master has not seen it yet");
+                              "the change was committed, but this master has not applied it yet");
     }
 }
 

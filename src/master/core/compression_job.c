@@ -143,7 +143,8 @@ static void compression_inventory_taken(struct bulk_job *bulk, int ran)
     job->running = false;
     if (ran) return;
     if (job->inventory.marked && !job->taken.marked)
-        trace_info("compression", "history is expanded; versions without compression can read it");
+        trace_info("compression",
+                   "history is decompressed; versions without compression can read it");
     job->inventory = job->taken;
     compression_step_begin(job);
 }

@@ -67,8 +67,8 @@ static void core_lead(void *ctx, bool leads, uint64_t term)
     struct core *core = ctx;
     late_fold_now(core);
     trace_info("core",
-               leads ? "leads in term %llu at revision %llu"
-                     : "does not lead any more (term %llu, revision %llu)",
+               leads ? "this master leads in term %llu at revision %llu"
+                     : "lost leadership (term %llu, revision %llu)",
                (unsigned long long)term, (unsigned long long)core->world->revision);
     core->elected_term = leads ? term : 0;
     core_update_leading(core);

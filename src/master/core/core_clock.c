@@ -31,15 +31,15 @@ void core_clock_tick(struct core *core)
         c->said_ms = 0;
     } else if (c->check.verdict == CLOCK_WRONG) {
         double s = deviation_to_tell(c, ahead_ms);
-        health_problem_set(
-            &core->health_problems, HEALTH_CLOCK, HEALTH_AVOID_LEADING, ADVICE(ADVICE_SET_CLOCK),
-            "its clock is %.0f s %s those of the other masters, so it leads only if no "
-            "other can, and goes by theirs",
-            s, ahead_ms > 0 ? "ahead of" : "behind");
+        health_problem_set(&core->health_problems, HEALTH_CLOCK, HEALTH_AVOID_LEADING,
+                           ADVICE(ADVICE_SET_CLOCK),
+                           "its clock is %.0f s %s those of the other masters, so it uses their "
+                           "time, and becomes leader only if no other master can",
+                           s, ahead_ms > 0 ? "ahead of" : "behind");
     } else {
-        health_problem_set(
-            &core->health_problems, HEALTH_CLOCK, HEALTH_NOTICE, ADVICE(ADVICE_COMPARE_CLOCKS),
-            "the clocks of the connected masters differ by seconds, and they are too few "
-            "to tell which is right");
+        health_problem_set(&core->health_problems, HEALTH_CLOCK, HEALTH_NOTICE,
+                           ADVICE(ADVICE_COMPARE_CLOCKS),
+                           "the clocks of the connected masters differ by seconds, and too few are "
+                           "connected to tell which is right");
     }
 }

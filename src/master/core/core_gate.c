@@ -143,7 +143,7 @@ static void core_gate_other(const struct core *core, const struct member *p, uin
     if (!member_sends_no_status(p, now)) return;
     /* Only versions of the first level send no status. At a higher level, silence means a fault. */
     if (system_level(core->system) <= LEVEL_FIRST)
-        snprintf(m->build, sizeof m->build, "an earlier build");
+        snprintf(m->build, sizeof m->build, "an older version");
     else
         m->health_problems =
             STR("it is connected but has sent no status, so its health is unknown. Check its log, "

@@ -31,11 +31,11 @@ static void put_quorum(const struct core *core, struct buf *out)
          .value = q.leads},
         {.name = "etcd_server_leader_changes_seen_total",
          .type = "counter",
-         .help = "How often this master has seen another leader.",
+         .help = "The number of leader changes that this master has seen.",
          .value = core->counts.leader_changes},
         {.name = "etcd_server_proposals_committed_total",
          .type = "counter",
-         .help = "The last log entry that a majority has.",
+         .help = "The index of the last committed log entry.",
          .value = q.commit_index},
         {.name = "etcd_server_proposals_applied_total",
          .type = "counter",
@@ -43,7 +43,7 @@ static void put_quorum(const struct core *core, struct buf *out)
          .value = q.applied_index},
         {.name = "etcd_server_proposals_pending",
          .type = "gauge",
-         .help = "Log entries of this master that no majority has yet.",
+         .help = "The number of this master's log entries that are not committed yet.",
          .value = q.last_index > q.commit_index ? q.last_index - q.commit_index : 0},
         {.name = "etcd_server_proposals_failed_total",
          .type = "counter",
@@ -62,9 +62,11 @@ static void put_data(const struct core *core, struct buf *out)
     metric_put(out, "etcd_mvcc_db_total_size_in_bytes", "gauge",
                "The size of this master's data: log and keyframes.", (double)bytes);
     metric_put(out, "etcd_mvcc_db_total_size_in_use_in_bytes", "gauge",
-               "The same: the log keeps every change.", (double)bytes);
+               "The size of this master's data in use, which is all of it, because the log keeps "
+               "every change.",
+               (double)bytes);
     metric_put(out, "etcd_server_quota_backend_bytes", "gauge",
-               "How large they can become on this disk.",
+               "The size to which this master's data can grow on its disk.",
                (double)(bytes + store_usage(core->store).disk_free_bytes));
 }
 
@@ -74,7 +76,8 @@ static void put_history(const struct core *core, struct buf *out)
     metric_put(out, "logship_history_disk_bytes", "gauge",
                "The size of this master's segments and keyframes.", (double)h.disk_bytes);
     metric_put(out, "logship_history_uncompressed_bytes", "gauge",
-               "The size that they would have without compression.", (double)h.uncompressed_bytes);
+               "The size of this master's segments and keyframes without compression.",
+               (double)h.uncompressed_bytes);
     metric_put(out, "logship_history_compressed_files", "gauge",
                "The number of segments and keyframes that are compressed.",
                (double)h.compressed_files);
@@ -98,7 +101,7 @@ static void put_writes(const struct core *core, struct buf *out)
     metric_begin(out, sync, "histogram", "How long the disk takes to make log entries durable.");
     metric_put_histogram(out, sync, "", store_commit_times(core->store));
     metric_begin(out, whole, "histogram",
-                 "The same with all that writing them takes, such as new files.");
+                 "The total time to write log entries, including the creation of new files.");
     metric_put_histogram(out, whole, "", store_append_times(core->store));
 }
 

@@ -5,15 +5,14 @@
 enum { REPORT_DELAY_MS = 200 }; /* A peer status that arrives now may be up to this old. */
 
 static const char *const disk_texts[] = {
-    [DISK_FIFTH_FREE] = "a fifth of the disk with its data is free, or less",
-    [DISK_TENTH_FREE] = "a tenth of the disk with its data is free, or less",
-    [DISK_LOW] =
-        "the disk with its data is nearly full. Unless a majority of the masters has room, "
-        "clients can only delete and change statuses while it leads. Controllers and their Leases "
-        "go on",
+    [DISK_FIFTH_FREE] = "20% or less of the disk with its data is free",
+    [DISK_TENTH_FREE] = "10% or less of the disk with its data is free",
+    [DISK_LOW] = "the disk with its data is nearly full. While it is the leader, clients can only "
+                 "delete objects and update statuses, unless a majority of the masters has space. "
+                 "Controllers and Leases still work",
     [DISK_SCARCE] =
-        "the disk with its data is full but for a small rest, which is kept for deletions "
-        "and statuses. While it leads, controllers cannot go on: Services may keep old endpoints",
+        "the disk with its data is full, except for a reserve for deletions and status updates. "
+        "While it is the leader, controllers are blocked, so Services may keep old endpoints",
 };
 
 /* The forecast is rounded up to a few fixed steps, so that the warning is not logged again after every measurement. */
@@ -26,8 +25,7 @@ static void disk_growth_tick(struct core *core)
         if (full_s > days[i] * DAY_S) continue;
         health_problem_set(
             &core->health_problems, HEALTH_DISK_GROWTH, HEALTH_NOTICE, ADVICE(ADVICE_SLOW_GROWTH),
-            "the disk with its data will be full in less than %u day%s, if it fills on as "
-            "it did lately",
+            "the disk with its data will be full in less than %u day%s at the current rate",
             days[i], days[i] > 1 ? "s" : "");
         return;
     }

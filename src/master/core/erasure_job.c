@@ -117,7 +117,7 @@ static void erasure_done(struct bulk_job *bulk, int ran)
     if (ran) return;
     if (job->status) {
         job->due_ms = core_now_ms(core) + RETRY_MS;
-        trace_warn("erasure", "old values are still in this master's files: %s; trying again",
+        trace_warn("erasure", "erased values are still in this master's files: %s; trying again",
                    job->err.text);
         health_problem_set(
             &core->health_problems, HEALTH_ERASURE, HEALTH_NOTICE,

@@ -41,7 +41,7 @@ void founding_wait_tick(struct core *core)
         core->waits_to_found = false;
         health_problem_clear(&core->health_problems, HEALTH_FOUNDING);
         if (!blank) return;
-        trace_info("core", "all masters are connected and empty: they begin a new cluster");
+        trace_info("core", "all masters are connected and empty: bootstrapping a new cluster");
         quorum_allow_founding(core->quorum);
     } else if (now - core->waits_since_ms >= MEMBERS_SILENT_MS) {
         health_problem_set(

@@ -74,7 +74,7 @@ static void change_done(void *arg, int status, uint64_t index)
 {
     struct member_change *c = arg;
     (void)index;
-    if (!status) trace_info("core", "the change of the masters is committed");
+    if (!status) trace_info("core", "the membership change is committed");
     change_answer(
         c, status,
         status ? "the outcome is unknown because the leader may have changed; repeat the request"

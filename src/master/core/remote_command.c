@@ -160,7 +160,7 @@ void remote_command_receive(struct core *core, uint64_t from, uint64_t sequence,
     struct remote_command *e = mem_new(struct remote_command);
     *e = (struct remote_command){.core = core, .from = from, .sequence = sequence, .term = term};
     if (!core_leads_in(core, term)) {
-        result_refuse(&r, 503, "ServiceUnavailable", "this master does not lead in that term");
+        result_refuse(&r, 503, "ServiceUnavailable", "this master is not the leader in that term");
     } else if (command_decode(bytes, &c, &err)) {
         result_refuse(&r, 500, "InternalError",
                       "the leader cannot read a request that %s forwarded to it: %s. Run the same "

@@ -133,7 +133,7 @@ static void job_end(struct retention_job *job)
     /* These errors are transient: the log has changed in the meantime. */
     else if (job->status != E_BUSY && job->status != E_GONE)
         health_problem_set(&core->health_problems, HEALTH_KEEP_PAST, HEALTH_NOTICE, &advice,
-                           "it cannot drop its old past: %s", job->err.text);
+                           "it cannot drop its old history: %s", job->err.text);
 }
 
 /* --- applying a drop --- */
@@ -259,15 +259,16 @@ static bool masters_agree(struct retention_job *job)
     const char *unheard = !other && !known ? who_is_unheard(core) : NULL;
     if (!other && !unheard) job->differs_since_ms = now_ms;
     if (other && now_ms - job->differs_since_ms > DIFFER_MS)
-        health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_DIFFERS, HEALTH_NOTICE,
-                           ADVICE(ADVICE_SAME_KEEP_PAST),
-                           "it has --keep-past %s, but %s has not, so nothing is dropped",
-                           job->policy.text, other);
+        health_problem_set(
+            &core->health_problems, HEALTH_KEEP_PAST_DIFFERS, HEALTH_NOTICE,
+            ADVICE(ADVICE_SAME_KEEP_PAST),
+            "it has --keep-past %s, but %s has a different value, so no history is dropped",
+            job->policy.text, other);
     else if (unheard && now_ms - job->differs_since_ms > MEMBERS_GONE_MS)
         health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_DIFFERS, HEALTH_NOTICE,
                            ADVICE(ADVICE_START_UNHEARD, .subject = unheard),
-                           "it drops nothing until it has heard from %s, whose build may not know "
-                           "--keep-past",
+                           "it drops no history until it has heard from %s, whose version may not "
+                           "support --keep-past",
                            unheard);
     else
         health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST_DIFFERS);
@@ -322,7 +323,7 @@ static bool kinds_are_named_right(struct retention_job *job)
         if (!meant) continue;
         health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_KIND, HEALTH_NOTICE,
                            ADVICE(ADVICE_CORRECT_RESOURCE, .subject = meant->object->id->name),
-                           "its --keep-past names %s, so nothing is dropped", kind->key);
+                           "its --keep-past names %s, so no history is dropped", kind->key);
         return false;
     }
     health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST_KIND);
@@ -341,8 +342,8 @@ static void check_kept_have_room(struct retention_job *job)
     time_format_s(rule->since_ms / 1000, time);
     health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_SIZE, HEALTH_NOTICE,
                        ADVICE(ADVICE_RAISE_SIZE),
-                       "its --keep-past has too small a size for the age of %s: such changes from "
-                       "before %s are lost",
+                       "the size limit in its --keep-past is too small for the retention period of "
+                       "%s: such changes from before %s are lost",
                        rule->what, time);
 }
 

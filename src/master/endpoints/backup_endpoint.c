@@ -166,8 +166,8 @@ void backup_endpoint_serve(struct request *request)
     viewer_free(viewer);
     if (!everything) {
         plain_path_refuse(x, 403,
-                          "a backup needs the right to read everything, as administrators "
-                          "(system:masters) have it");
+                          "a backup requires permission to read everything, which administrators "
+                          "(system:masters) have");
         return;
     }
     if (!str_is(http_method(x), "GET")) {

@@ -109,9 +109,9 @@ static const char *capsule_refusal(struct capsule_request *r, struct request *re
     if (!str_is(http_method(request->x), "GET"))
         *code = 405, why = "use GET";
     else if (!r->ns || name_check_dns_label(str_of(r->ns)))
-        *code = 400, why = "the namespace is missing, or no namespace can have that name";
+        *code = 400, why = "the parameter 'namespace' is missing or is not a valid name";
     else if (secrets.p && !r->options.secret_names && !str_is(secrets, "false"))
-        *code = 400, why = "secretNames is 'true' or 'false'";
+        *code = 400, why = "secretNames must be 'true' or 'false'";
     else if (!viewer_is_ready(viewer))
         *code = 503, why = "this master has just started and has not read the roles yet; try again";
     else if (viewer && !capsule_note_permissions(r, viewer))
@@ -134,7 +134,7 @@ void capsule_endpoint_serve(struct request *request)
     const char *why = capsule_refusal(r, request, &code);
     if (!why && atomic_fetch_add(&capsules_under_way, 1) >= CAPSULES_AT_A_TIME) {
         atomic_fetch_sub(&capsules_under_way, 1);
-        why = "this master is copying other namespaces; try again, or ask another one";
+        why = "this master is busy exporting other namespaces; try again, or use another master";
     }
     if (why) {
         plain_path_refuse(request->x, code, why);

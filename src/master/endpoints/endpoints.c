@@ -40,8 +40,8 @@ bool params_are_known(struct http_exchange *x, const char *known)
     for (unsigned i = 0; (name = http_param_name(x, i)).p; i++) {
         mem_auto char *word = mem_printf(" %.*s ", STR_ARGS(name));
         if (strstr(known, word) || strstr(always, word)) continue;
-        mem_auto char *why =
-            mem_printf("there is no parameter '%.*s' here; there are%s", STR_ARGS(name), known);
+        mem_auto char *why = mem_printf("unknown parameter '%.*s'; the valid parameters are:%s",
+                                        STR_ARGS(name), known);
         plain_path_refuse(x, 400, why);
         return false;
     }

@@ -147,7 +147,7 @@ static void erasing_begin(struct request *r, struct fetch *f)
     e->plan.at_least = f->status->revision;
     e->request = request_ref(r);
     if (!past_thread_post(e->edge->past, &e->task)) return;
-    reply_error(r, 429, NULL, "too many questions about the past wait for their answers");
+    reply_error(r, 429, NULL, "too many history queries are waiting; try again later");
     request_unref(r);
 }
 
@@ -201,13 +201,14 @@ static const char *kind_mistake(const struct erasing *e)
     const struct kind *kind = e->plan.kind;
     bool fields = e->plan.fields.type == MP_ARRAY;
     if (kind == kind_crd)
-        return "old versions of definitions are needed to read the objects of their time";
+        return "old versions of CRDs cannot be erased, because they are needed to read old custom "
+               "resources";
     if (fields && kind == kind_secret)
-        return "the values of a Secret are encrypted together: erase them all, without field";
+        return "the values of a Secret are encrypted together: omit the field to erase them all";
     if (fields && kind == kind_job)
-        return "of jobs only whole versions can be erased, without field";
+        return "single fields of Jobs cannot be erased: omit the field to erase whole versions";
     if (kind->namespaced && !kind->custom && (!e->ns || !*e->ns))
-        return "name the object's namespace, too";
+        return "the object's namespace is required";
     return NULL;
 }
 
@@ -220,7 +221,7 @@ static bool read_target(struct request *r, struct erasing *e)
     e->until = params_text(r->x, "until");
     e->dry_run = request_flag(r, "dryRun");
     if (!resource || !*resource || !e->name || !*e->name) {
-        reply_error(r, 400, NULL, "name one object, with resource and name");
+        reply_error(r, 400, NULL, "specify one object with the parameters 'resource' and 'name'");
         return false;
     }
     e->plan.kind = kind_find_by_name(resource, &err);

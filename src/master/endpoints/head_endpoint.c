@@ -112,7 +112,7 @@ void head_endpoint_serve(struct request *request)
     if (!str_is(http_method(x), "GET")) {
         plain_path_refuse(x, 405, "use GET");
     } else if (entry.p && (!str_to_u64(entry, &number) || !number)) {
-        plain_path_refuse(x, 400, "?entry= must be the number of an entry of the log");
+        plain_path_refuse(x, 400, "the parameter 'entry' must be the index of a log entry");
     } else {
         struct head_request *r = mem_new(struct head_request);
         r->edge = edge;

@@ -181,13 +181,14 @@ void masters_endpoint_serve(struct request *request)
         .task.run = masters_on_core, .edge = edge, .x = x, .change.done = masters_changed};
     bool post = str_is(http_method(x), "POST");
     if (!tls_peer_is_in(http_peer(x), "system:masters", now_s)) {
-        plain_path_refuse(x, 403, "this needs a client certificate of the group system:masters");
+        plain_path_refuse(x, 403,
+                          "this request requires a client certificate of the group system:masters");
         return;
     }
     if (follows) {
         plain_path_refuse(x, 503,
-                          "this master only follows the cluster's log. Ask a master of the leading "
-                          "site, or run 'logship site list'");
+                          "this is a standby master. Ask a master of the leading site, or run "
+                          "'logship site list'");
         return;
     }
     if (!post && !str_is(http_method(x), "GET")) {

@@ -255,8 +255,9 @@ static void history_request_send(struct history_request *a, struct request *r);
 static void history_request_untraced(struct request *r, const char *why)
 {
     struct history_request *a = r->state;
-    mem_auto char *warning = mem_printf(
-        "old values of Secrets are hidden, since the log cannot say now who reads them: %s", why);
+    mem_auto char *warning = mem_printf("old values of Secrets are hidden, because this access "
+                                        "cannot be recorded in the log now: %s",
+                                        why);
     r->state = NULL;
     r->state_free = NULL;
     a->hides_secrets = true;
@@ -313,7 +314,7 @@ static void say_not_kept(struct history_request *a, struct past_log *log)
         time_format_ms(a->question.expired_ms, time);
         buf_printf(&text,
                    "%sthe content of Events or Leases up to %s is not kept (--keep-past), so this "
-                   "answer may lack what they told",
+                   "result may be incomplete",
                    text.len ? "; " : "", time);
     }
     if (!text.len) return;
@@ -374,7 +375,7 @@ static void history_request_gone(struct http_exchange *x, void *data)
 static void history_request_send(struct history_request *a, struct request *r)
 {
     if (past_thread_post(a->edge->past, &a->task)) {
-        plain_path_refuse(r->x, 429, "too many questions about the past wait for their answers");
+        plain_path_refuse(r->x, 429, "too many history queries are waiting; try again later");
         history_request_free(a);
         return;
     }
@@ -415,7 +416,7 @@ void past_endpoint_serve(struct request *r)
     const struct plain_path *path = r->plain;
     struct viewer *viewer = viewer_new(r);
     if (!path->question) {
-        plain_path_refuse(r->x, 404, "there is no such question about the past");
+        plain_path_refuse(r->x, 404, "unknown history query");
     } else if (!viewer_is_ready(viewer)) {
         plain_path_refuse(r->x, 503,
                           "this master has just started and has not read the roles yet; try again");

@@ -1,7 +1,7 @@
 /* Handles a join request in the following steps, skipping those that its plan does not need: decide the request (on the
- * core), mark the token as used, record the node's key or list the follower, change the membership (on the core), build
- * the response (on the core), and record in the token which master it has created. If a step fails, the earlier steps
- * are not undone, and a repeated request finds them already done. */
+ * core), mark the token as used, record the node's key or list the standby master, change the membership (on the core),
+ * build the response (on the core), and record in the token which master it has created. If a step fails, the earlier
+ * steps are not undone, and a repeated request finds them already done. */
 #include "master/join/join_endpoint.h"
 
 #include "actors/admission/addresses/service_range.h"
@@ -43,7 +43,7 @@ struct join_job {
     struct join_request asked;
     struct join_plan plan;
     struct object *token, *holder;
-    /* For a follower, its entry in the list of sites, the sites Secret if there is one, and its next body. */
+    /* For a standby master, its entry in the list of sites, the sites Secret if there is one, and its next body. */
     struct site_master follower;
     char first_site[SITE_NAME_MAX];
     struct object *sites;
@@ -205,7 +205,8 @@ static void join_mark_token(struct join_job *j)
                             FIELD_TEXT(JOIN_KEY, j->asked.key), FIELD_TEXT(JOIN_USED_BY, machine),
                             FIELD_IF(j->has_answer, FIELD_TEXT(JOIN_MEMBER, member))));
     if (!j->has_answer)
-        trace_info("api", "%s uses the token %s, which yields all keys", machine, j->join_token.id);
+        trace_info("api", "%s is joining with the token %s, which grants all keys of the cluster",
+                   machine, j->join_token.id);
     join_write(j, j->token, object_name(j->token),
                edit_doc(j->token->body, "metadata.annotations", buf_str(&annotations)));
 }
@@ -293,7 +294,8 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
                                      .masters = &masters,
                                      .system_uid = uid,
                                      .data = compare_data(core, &j->asked)};
-    /* A follower renews the certificates of nodes, which needs no write. Everything else is for the leading site. */
+    /* A standby master renews the certificates of nodes, which needs no write. Everything else is for the leading
+     * site. */
     const char *refusal =
         j->asked.token || j->asked.peer.n ? sites_write_refusal(core->sites) : NULL;
     if (refusal)
@@ -337,7 +339,7 @@ static int join_read_subject(struct join_job *j, struct str pem, struct error *e
     j->asked.name = str_of(user + strlen(NODE_USER_PREFIX));
     j->asked.key = str_of(f->key_id);
     const char *why = name_check_dns_subdomain(j->asked.name);
-    return why ? error_set(err, E_INVALID, "this cannot be a node's name: %s", why) : 0;
+    return why ? error_set(err, E_INVALID, "invalid node name: %s", why) : 0;
 }
 
 static bool is_listed_token(const struct keyring *k, struct str token)
@@ -426,7 +428,7 @@ void join_endpoint_serve(struct request *r)
     const struct endpoints *e = endpoints_of(r);
     /* A node stays with the master that answers, and would never learn of new masters or a new CA from this one. */
     if (gate_is_behind(r->api->options.gate)) {
-        reply_error(r, 503, NULL, "this follower is too far behind the leading site");
+        reply_error(r, 503, NULL, "this standby master is too far behind the leading site");
     } else if (str_is(http_method(r->x), "GET")) {
         buf_auto struct buf json = BUF_INIT;
         if (request_flag(r, "ranges"))
@@ -437,9 +439,9 @@ void join_endpoint_serve(struct request *r)
     } else if (!str_is(http_method(r->x), "POST")) {
         reply_no_such_method(r);
     } else if (!rate_limit_take(e->joining, uv_now(r->api->options.loop))) {
-        reply_error(r, 429, NULL, "too many machines join at once; try again");
+        reply_error(r, 429, NULL, "too many machines are joining at once; try again");
     } else if (atomic_load(&r->api->options.gate->not_serving)) {
-        reply_error(r, 503, NULL, "this master does not serve now: 'logship status' says why");
+        reply_error(r, 503, NULL, "this master is not ready: 'logship status' says why");
     } else {
         struct join_job *j = mem_new(struct join_job);
         struct error err = {0};

@@ -11,13 +11,13 @@
  *                     struct join_request in join_rules.h. "request" is a certificate signing request for
  *                     system:node:NAME, and "node" says whether the machine wants that certificate.
  *                     The response has "certificate" for a node and "id" for a master. Only for a master token
- *                     does it also have "cluster", "options", "keys" and "new". A follower of another
+ *                     does it also have "cluster", "options", "keys" and "new". A standby at another
  *                     site adds {"follower": {"site", "leadingSite", "api", "node"}}, and also gets the list of
  *                     "sites". The client should retry after 429, 503, and 409 with the reason "Busy".
  *
  * /logship/join-tokens is restricted to the group system:masters:
  *
- *   POST ?role=node&seconds=N   Creates a token for a node, master or follower that is valid for N seconds, or
+ *   POST ?role=node&seconds=N   Creates a token for a node, master or "follower" that is valid for N seconds, or
  *                               forever if N is 0.
  *                               Returns {"token", "address"}. The address is the cluster's, or this
  *                               master's if the cluster has none or no master holds it.

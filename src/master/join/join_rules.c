@@ -1,6 +1,7 @@
 #include "master/join/join_rules.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
@@ -74,7 +75,7 @@ static int decide_token(const struct join_request *q, const struct join_state *s
                         struct join_plan *plan, struct error *err)
 {
     const struct join_token *t = q->token;
-    const char *option = t->follower ? " --follower" : t->master ? " --master" : "";
+    const char *option = t->follower ? " --standby" : t->master ? " --master" : "";
     struct str expires = annotation(s->token, JOIN_EXPIRES), key = annotation(s->token, JOIN_KEY),
                user = annotation(s->token, JOIN_USED_BY);
     if (!token_is_known(t, s))
@@ -90,7 +91,7 @@ static int decide_token(const struct join_request *q, const struct join_state *s
             t->id, STR_ARGS(expires), option);
     if (t->master != (q->peer.n > 0) || t->follower != q->follows || (q->follows && q->wants_node))
         return error_set(err, E_DENIED, "token %s is for %s only", t->id,
-                         t->follower ? "a follower"
+                         t->follower ? "a standby master"
                          : t->master ? "a master"
                                      : "nodes");
     if (t->master && key.n && (!str_eq(key, q->key) || member_is_removed(s)))
@@ -121,9 +122,8 @@ static int decide_master(const struct join_request *q, const struct join_state *
     }
     if (!q->token)
         return error_set(err, E_DENIED,
-                         "m%" PRIu64
-                         " is no master of this cluster any more. To join as a new one, "
-                         "give a token of 'logship token create --master'",
+                         "m%" PRIu64 " is no longer a master of this cluster. To join as a new "
+                         "one, use a token from 'logship token create --master'",
                          q->id);
     if (there && there->up)
         return error_set(err, E_CONFLICT,
@@ -161,12 +161,10 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
     bool invited = q->token || q->administrator;
     bool holds = str_eq(annotation(s->holder, JOIN_KEY), q->key);
     if (!invited && (!holds || !s->node))
-        return error_set(
-            err, E_DENIED,
-            "the cluster has no node %.*s with this key: it was deleted, or has joined "
-            "since the backup that was restored. 'logship join' with a new token lets "
-            "it in again",
-            STR_ARGS(q->name));
+        return error_set(err, E_DENIED,
+                         "the cluster has no node %.*s with this key: it was deleted, or joined "
+                         "after the restored backup was taken. Run 'logship join' with a new token",
+                         STR_ARGS(q->name));
     /* After a restore no key, or an outdated one, may be registered for the name; the node's certificate then proves
      * its claim. Only a joining master may displace a registered key that way. */
     bool returns = q->is_that_node && (!s->holder || q->peer.n);
@@ -176,12 +174,13 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
                     !node_is_live(s->node);
     bool may_take = reinstalled || released || returns ||
                     (!s->holder && (q->has_listed_token || q->administrator));
-    if (!holds && s->node && !may_take)
-        return error_set(
-            err, E_CONFLICT,
-            "the cluster has a node %.*s already. Give this one another --name; or, if "
-            "it takes the place of that one: kubectl delete node %.*s",
-            STR_ARGS(q->name), STR_ARGS(q->name));
+    if (!holds && s->node && !may_take) {
+        mem_auto char *removal = printable_command("kubectl delete node %.*s", STR_ARGS(q->name));
+        return error_set(err, E_CONFLICT,
+                         "the cluster has a node %.*s already. Choose another --name, or delete "
+                         "the old node if this machine replaces it: %s",
+                         STR_ARGS(q->name), removal);
+    }
     plan->holds_name = !holds;
     return 0;
 }
@@ -193,7 +192,7 @@ int join_decide(const struct join_request *q, const struct join_state *s, struct
     bool heir = false;
     int rc = q->token ? decide_token(q, s, &plan, err) : 0;
     if (!rc && !q->token && (q->follows || (!q->administrator && (q->peer.n || !q->wants_node))))
-        rc = error_set(err, E_DENIED, "this needs a token");
+        rc = error_set(err, E_DENIED, "a join token is required");
     if (!rc && q->cluster.n && !str_is(q->cluster, s->cluster))
         rc = error_set(err, E_CONFLICT,
                        "this machine has the files of another cluster, %.*s. To leave that "

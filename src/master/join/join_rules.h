@@ -45,7 +45,7 @@ struct join_request {
     struct str seen;
     struct str name; /* The name of the machine's node. */
     bool wants_node;
-    bool follows; /* The machine is to be a follower of another site, and not a voter. */
+    bool follows; /* The machine is to be a standby master, and not a voter. */
     /* The address at which other masters reach the machine. It is empty unless the machine joins as a master. */
     struct str peer;
     uint64_t id; /* The ID of the master whose data the machine has, or 0. */

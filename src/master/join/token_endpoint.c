@@ -70,7 +70,7 @@ static void token_made(struct gate_query *q, int status)
 {
     struct token_job *j = container_of(q, struct token_job, query);
     struct request *r = j->request;
-    if (r->x && status) reply_error(r, 503, NULL, "this master stops");
+    if (r->x && status) reply_error(r, 503, NULL, "this master is stopping");
     if (r->x && !status) {
         mem_auto char *name = mem_printf(JOIN_TOKEN_PREFIX "%s", j->token.id);
         struct command *c = command_new(COMMAND_CREATE, kind_secret, istr_of(JOIN_NAMESPACE),
@@ -90,16 +90,19 @@ void token_endpoint_serve(struct request *r)
     bool follower = str_is(role, "follower"), master = follower || str_is(role, "master");
     uint64_t seconds = 0;
     if (!r->masters || r->impersonates) {
-        reply_error(r, 403, NULL, "join tokens are made by members of the group system:masters");
+        reply_error(r, 403, NULL,
+                    "only members of the group system:masters may create join tokens, and not "
+                    "through impersonation");
     } else if (!str_is(http_method(r->x), "POST")) {
         reply_no_such_method(r);
     } else if ((!master && !str_is(role, "node")) ||
                !str_to_u64(http_param(r->x, "seconds"), &seconds) || seconds > NODE_TOKEN_MAX_S) {
         reply_error(r, 400, NULL,
-                    "give ?role=node, master or follower, and &seconds= up to 20 years");
+                    "specify ?role=node, master or follower, and &seconds= up to 20 years");
     } else if (master && (!seconds || seconds > JOIN_MASTER_TOKEN_MAX_S)) {
         reply_error(r, 400, NULL,
-                    "a master's token yields all keys of the cluster, so it lasts an hour at most");
+                    "a master token grants all keys of the cluster, so its lifetime can be at most "
+                    "an hour");
     } else {
         struct token_job *j = mem_new(struct token_job);
         j->query = (struct gate_query){.on_core = token_on_core, .done = token_made};

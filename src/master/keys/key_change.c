@@ -1,5 +1,7 @@
 #include "master/keys/key_change.h"
 
+#include "base/mem.h"
+#include "base/printable.h"
 #include "base/trace.h"
 #include "history/archive/schedule.h"
 #include "history/backup/schedule_secret.h"
@@ -69,7 +71,7 @@ static int add_account_key(struct key_list *l, struct key_edit *e, struct error 
     if (place < 0 || l->certificate_count != certificates ||
         !EVP_PKEY_is_a(l->keys[place], "RSA") || EVP_PKEY_get_bits(l->keys[place]) < BITS_LEAST ||
         EVP_PKEY_get_bits(l->keys[place]) > BITS_MOST)
-        return error_set(err, E_INVALID, "this is not one RSA key of 2048 to 8192 bits");
+        return error_set(err, E_INVALID, "expected exactly one RSA key of 2048 to 8192 bits");
     e->place = (unsigned)place;
     return 0;
 }
@@ -89,7 +91,7 @@ static int add_seal_key(struct seal_keys *keys, struct key_edit *e, struct error
     struct seal_file given;
     int rc = seal_list_parse(e->text, &given, err);
     if (rc) return rc;
-    if (given.keys.count != 1) return error_set(err, E_INVALID, "this is more than one key");
+    if (given.keys.count != 1) return error_set(err, E_INVALID, "expected exactly one key");
     for (e->place = 0; e->place < keys->count; e->place++)
         if (!sodium_memcmp(keys->keys[e->place], given.keys.keys[0], SEAL_KEY_BYTES)) return 0;
     if (keys->count == SEAL_KEYS_MAX) return E_FULL;
@@ -121,7 +123,7 @@ static int key_edit_make(struct keyring *k, enum key_kind kind, struct key_edit 
     static const char *const done[] = {"accepts a new", "uses another", "accepts only one"};
     int rc = edits[kind](k, e, err);
     if (!rc) rc = keyring_reload(k, err);
-    if (!rc) trace_info("core", "%s %s key from now on", done[e->step], key_kind_names[kind]);
+    if (!rc) trace_info("core", "this master now %s %s key", done[e->step], key_kind_names[kind]);
     return rc;
 }
 
@@ -134,8 +136,8 @@ int key_change_add(struct keyring *k, enum key_kind kind, struct str text, struc
     if (rc) return rc;
     if (fingerprint_is_set(&own[PEER_KEYS_MAX - 1]))
         return error_set(err, E_CONFLICT,
-                         "there are %d keys already: 'logship keys retire %s' first", PEER_KEYS_MAX,
-                         key_kind_names[kind]);
+                         "there are %d keys already: run 'logship keys retire %s' first",
+                         PEER_KEYS_MAX, key_kind_names[kind]);
     rc = key_edit_make(k, kind, &e, err);
     if (!rc) *out = own[e.place];
     return rc;
@@ -205,18 +207,19 @@ int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err)
                          "interrupted, repeat it",
                          core_member_name(k->core, slot), key_kind_names[kind]);
     size_t old = kind == KEYS_SEAL ? key_change_old_secrets(k, NULL, NULL) : 0;
-    if (old) return error_set(err, E_BUSY, "%zu Secrets are still sealed with an old key", old);
+    if (old) return error_set(err, E_BUSY, "%zu Secrets are still encrypted with an old key", old);
     if (kind == KEYS_SEAL && schedule_needs_old_key(k))
         return error_set(err, E_BUSY, "the backup schedule is still encrypted with an old key");
     if (kind == KEYS_SEAL && settings_need_old_key(k))
         return error_set(err, E_BUSY, "the cluster's settings are still encrypted with an old key");
     const char *follower =
         sites_find_outdated_follower(k->core->sites, world_changed(k->core->world, kind_secret));
-    if (follower)
-        return error_set(
-            err, E_BUSY,
-            "follower %s does not have the new key and the latest Secrets yet. If it is "
-            "gone for good, run 'logship site remove %s'",
-            follower, follower);
+    if (follower) {
+        mem_auto char *removal = printable_command("logship site remove %s", follower);
+        return error_set(err, E_BUSY,
+                         "standby master %s does not have the new key and the latest Secrets yet. "
+                         "If it is gone for good, run '%s'",
+                         follower, removal);
+    }
     return key_edit_make(k, kind, &(struct key_edit){.step = STEP_RETIRE}, err);
 }

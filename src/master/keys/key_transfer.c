@@ -24,7 +24,7 @@ static int check_pem(struct mp keys, const char *name, bool has_key, struct erro
     key_list_auto struct key_list list = {0};
     int rc = key_list_read(&list, mp_str(mp_get(keys, name)), err);
     if (rc || (has_key ? list.key_count : list.certificate_count)) return rc;
-    return error_set(err, E_INVALID, "the keys lack \"%s\"", name);
+    return error_set(err, E_INVALID, "the received keys do not include \"%s\"", name);
 }
 
 int key_transfer_save(const struct key_files *files, struct mp keys, struct error *err)

@@ -1,4 +1,4 @@
-/* Passes all keys of the cluster to a master that joins, and to a follower of another site. They travel as a msgpack
+/* Passes all keys of the cluster to a master that joins, and to a standby master. They travel as a msgpack
  * map with the content of each key file. */
 #pragma once
 

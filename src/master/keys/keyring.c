@@ -17,7 +17,7 @@
 
 enum { RENEWAL_LOOK_MS = 60 * 1000, FILES_LOOK_MS = 2000, KEY_LOOK_MS = 200 };
 static_assert((int)PEER_KEYS_MAX == (int)SEAL_KEYS_MAX && (int)PEER_KEYS_MAX == (int)KEY_LIST_KEYS,
-              "facts name every key");
+              "the peer status lists every key");
 
 static int keyring_read(struct keyring *k, bool in_use, struct error *err)
 {
@@ -165,12 +165,12 @@ static void keyring_check_files(struct keyring *k)
         if (errno == BROKER_UNREACHABLE)
             health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
                                ADVICE(ADVICE_RESTART_BROKER),
-                               "its file broker does not respond, so it cannot use the files "
-                               "outside its data directory");
+                               "its file broker (the privileged helper process) does not respond, "
+                               "so it cannot use the files outside its data directory");
         else
             health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
                                ADVICE(ADVICE_PUT_KEY_BACK),
-                               "%s is missing, so it could not start again", files[i]);
+                               "%s is missing, so the master would fail to restart", files[i]);
         return;
     }
     health_problem_clear(&k->core->health_problems, HEALTH_KEY_FILES);

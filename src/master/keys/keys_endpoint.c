@@ -152,16 +152,16 @@ void keys_endpoint_serve(struct request *r)
                              .names_secrets = str_is(http_param(r->x, "secrets"), "old")};
     bool post = str_is(http_method(r->x), "POST");
     if (!r->masters || r->impersonates) {
-        reply_error(r, 403, NULL, "keys are for members of the group system:masters");
+        reply_error(r, 403, NULL, "only members of the group system:masters may manage keys");
     } else if (!post && !str_is(http_method(r->x), "GET")) {
         reply_no_such_method(r);
     } else if (post && r->api->options.gate->follows) {
         reply_error(r, 409, NULL,
-                    "a follower gets its keys from the leading site: change them there");
+                    "a standby master gets its keys from the leading site: change them there");
     } else if (post && !keys_read_step(r->x, &asked)) {
         reply_error(r, 400, NULL,
-                    "give ?add=KIND, ?use=KIND&key=FINGERPRINT or ?retire=KIND, with ca, account "
-                    "or seal as KIND");
+                    "specify ?add=KIND, ?use=KIND&key=FINGERPRINT or ?retire=KIND, with ca, "
+                    "account or seal as KIND");
     } else {
         struct keys_job *j = mem_copy(&asked, sizeof asked);
         struct str body = http_body(r->x);

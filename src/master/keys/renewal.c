@@ -45,13 +45,13 @@ int renewal_renew_master(const struct master_options *o, struct authority *a, bo
     key_list_auto struct key_list own = {0};
     *renewed = authority_renew(a, clock_wall_s());
     int rc = *renewed ? authority_save(a, o->ca_file, o->ca_key_file, err) : 0;
-    if (!rc && *renewed) trace_info("core", "has renewed the certificate of the CA");
+    if (!rc && *renewed) trace_info("core", "renewed the CA certificate");
     if (!rc) rc = holder_load(&own, o->cert_file, o->key_file, err);
     if (rc || !authority_needs_reissue(&a->trusted, &own, clock_wall_s())) return rc;
     rc = authority_issue_again(a, &own, NULL, err);
     if (!rc) rc = holder_save(&own, o->cert_file, o->key_file, err);
     if (rc) return error_wrap(err, rc, "renewing %s", o->cert_file);
-    trace_info("core", "has renewed its certificate");
+    trace_info("core", "renewed this master's certificate");
     *renewed = true;
     return 0;
 }
@@ -81,7 +81,7 @@ static void put_kubeconfig(struct buf *out, const struct authority *a, const str
     buf_auto struct buf contexts = BUF_INIT;
     mem_auto char *own = mem_printf("m%" PRIu64, places->slots[own_slot - 1].id);
     buf_printf(out,
-               "# The master of this machine writes this file anew when something in it changes.\n"
+               "# The master of this machine rewrites this file when something in it changes.\n"
                "apiVersion: v1\nkind: Config\ncurrent-context: %s\nclusters:\n",
                *cluster_address ? SHARED_CONTEXT : own);
     if (*cluster_address) put_server(out, &contexts, a, SHARED_CONTEXT, cluster_address);
@@ -124,7 +124,7 @@ int renewal_renew_administrator(const char *kubeconfig, const struct authority *
             .common_name = "kubernetes-admin", .organizations = groups, .key = fresh.keys[0]};
         rc = authority_issue(a, &request, admin, err);
         if (!rc) rc = key_list_save(admin, file, err);
-        if (!rc) trace_info("core", "has made a new certificate for %s", kubeconfig);
+        if (!rc) trace_info("core", "issued a new client certificate for %s", kubeconfig);
     }
     return rc;
 }

@@ -1,6 +1,8 @@
 #include "master/keys/seal_key.h"
 
 #include "base/files.h"
+#include "base/mem.h"
+#include "base/printable.h"
 #include "base/text_file.h"
 #include "base/trace.h"
 #include "proto/codec/base64.h"
@@ -94,20 +96,20 @@ int seal_key_read(const char *file, bool in_use, struct seal_file *out, struct e
     }
     if (n < SEAL_KEY_BYTES)
         return error_set(err, E_INVALID,
-                         "--seal-key %s has %zu bytes, and a key has exactly %d; make one with "
-                         "'head -c %d /dev/urandom > FILE' and give all masters the same",
+                         "--seal-key %s has %zu bytes, but a key has exactly %d; create one with "
+                         "'head -c %d /dev/urandom > FILE' and use it on all masters",
                          file, n, SEAL_KEY_BYTES, SEAL_KEY_BYTES);
+    mem_auto char *extract = printable_command("head -c %d %s > FILE", SEAL_KEY_BYTES, file);
     if (n > SEAL_KEY_BYTES && !in_use)
-        return error_set(
-            err, E_INVALID,
-            "--seal-key %s has more than %d bytes, and a key has exactly as many; make "
-            "one with 'head -c %d /dev/urandom > FILE'. If other masters run with this "
-            "file, they use its first bytes: 'head -c %d %s > FILE'",
-            file, SEAL_KEY_BYTES, SEAL_KEY_BYTES, SEAL_KEY_BYTES, file);
+        return error_set(err, E_INVALID,
+                         "--seal-key %s has more than %d bytes, the exact size of a key; create "
+                         "one with 'head -c %d /dev/urandom > FILE'. If other masters already run "
+                         "with this file, extract the key that they use: '%s'",
+                         file, SEAL_KEY_BYTES, SEAL_KEY_BYTES, extract);
     if (n > SEAL_KEY_BYTES)
         trace_warn("core",
-                   "--seal-key %s has more than %d bytes; only the first are the key, as when this "
-                   "cluster was made. 'head -c %d %s > FILE' makes a file of the right size",
-                   file, SEAL_KEY_BYTES, SEAL_KEY_BYTES, file);
+                   "--seal-key %s has more than %d bytes; the extra bytes are ignored, as they "
+                   "were when this cluster was created. '%s' makes a file of the right size",
+                   file, SEAL_KEY_BYTES, extract);
     return seal_key_parse((struct str){bytes, n}, out, err);
 }

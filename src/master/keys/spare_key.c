@@ -19,7 +19,7 @@ static void spare_key_wait(struct spare_key *s)
 void spare_key_prepare(struct spare_key *s)
 {
     if (s->has_thread || s->made.key_count) return;
-    trace_info("core", "generates the next key of the administrator");
+    trace_info("core", "generating the administrator's next private key");
     /* The new thread blocks all signals, because the core thread handles them. */
     sigset_t all, before;
     sigfillset(&all);

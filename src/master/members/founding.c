@@ -5,9 +5,8 @@ static const char *obstacle(const struct member *p, uint64_t now_ms)
     if (!p->up) return "is not connected";
     if (p->known) return p->peer_status.blank ? NULL : "has data";
     return member_sends_no_status(p, now_ms)
-               ? "is of an earlier release, which does not say whether it "
-                 "has data"
-               : "has not said yet whether it has data";
+               ? "runs an older version, which does not report whether it has data"
+               : "has not reported yet whether it has data";
 }
 
 bool members_may_found(struct members *m, uint64_t now_ms, struct buf *why)

@@ -53,7 +53,7 @@ void health_problem_clear(struct health_problems *c, enum health_problem which)
 {
     if (!c->of[which].effects) return;
     for (struct str rest = str_of(c->of[which].text), line; str_split(&rest, '\n', &line);)
-        trace_info("core", "no longer so: %.*s", STR_ARGS(line));
+        trace_info("core", "resolved: %.*s", STR_ARGS(line));
     c->of[which].effects = 0;
     mem_free(c->of[which].text);
     c->of[which].text = NULL;
@@ -97,7 +97,7 @@ static const struct {
                            .suspect = "its disk",
                            .limit_s = 300},
     [HEALTH_WORK_DATA_SIZE] = {.name = "the measurement of its data",
-                               .consequence = "the forecast for its disk is old",
+                               .consequence = "its disk usage forecast is out of date",
                                .suspect = "its disk",
                                .limit_s = 300},
     [HEALTH_WORK_ERASURE] = {.name = "an erasure",
@@ -110,7 +110,7 @@ static const struct {
                                .limit_s = 900},
     [HEALTH_WORK_LOG_COPY] = {.name = "the copy of the log",
                               .consequence = "the backups may lack the later changes",
-                              .suspect = "the location of the backups",
+                              .suspect = "the backup location",
                               .limit_s = 20},
 };
 

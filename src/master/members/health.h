@@ -56,8 +56,8 @@ enum health_problem {
     HEALTH_AUTHENTICATION, /* The authentication configuration has changed and cannot be used. */
     HEALTH_ISSUERS,        /* The keys of a token issuer cannot be fetched. */
     HEALTH_BACKUPS,        /* Scheduled backups fail, are damaged, too old or paused. */
-    HEALTH_COPY,           /* This follower of another site cannot copy the log. */
-    HEALTH_SITE_KEYS,      /* This follower has other keys than the leading site. */
+    HEALTH_COPY,           /* This standby master cannot copy the log. */
+    HEALTH_SITE_KEYS,      /* This standby master has other keys than the leading site. */
     HEALTH_ELECTIONS,      /* The leader keeps changing. */
     HEALTH_COUNT
 };

@@ -49,4 +49,5 @@ unsigned key_check_find_lacking_master(const struct members *m, enum key_kind ki
                                        const struct fingerprint *key, bool first);
 
 /* The text of the health problem that a master reports while the verdict is KEY_WAITS. */
-#define KEY_WAITS_TEXT "waits until a majority of the masters is connected, to compare --seal-key"
+#define KEY_WAITS_TEXT                                                                             \
+    "it is waiting until a majority of the masters is connected, to compare --seal-key"

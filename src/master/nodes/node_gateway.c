@@ -182,7 +182,8 @@ static void gateway_on_closed(struct link *link, const struct error *why)
         trace_info("nodes", "%s: link closed: %s", nl->name, why->text);
         if (!g->stopping) gateway_report(nl, REPORT_CLOSED);
     } else {
-        trace_debug("nodes", "%s: closed before hello: %s", link_address(link), why->text);
+        trace_debug("nodes", "%s: connection closed before the handshake: %s", link_address(link),
+                    why->text);
     }
     gateway_remove(nl);
     gateway_finish(g);
@@ -227,7 +228,7 @@ static void gateway_on_sweep(uv_timer_t *timer)
         if (nl->closing || !nl->heard_ms || now - nl->heard_ms < limit) continue;
         nl->closing = true;
         link_close(nl->link, E_TIMEOUT,
-                   nl->name ? "the node sent nothing for 60 s" : "no hello within 10 s");
+                   nl->name ? "the node sent nothing for 60 s" : "no handshake within 10 s");
     }
     /* After a change of keys or masters, a token has to be signed for every node, which takes many iterations. */
     g->unswept = due;
@@ -314,7 +315,7 @@ void node_gateway_stop(struct node_gateway *g, void (*stopped)(void *arg), void 
     {
         struct node_link *nl = container_of(it, struct node_link, all);
         nl->closing = true;
-        link_close(nl->link, E_CLOSED, "the master stops");
+        link_close(nl->link, E_CLOSED, "the master is stopping");
     }
     link_listener_close(g->listener, gateway_on_listener_closed, g);
     uv_close((uv_handle_t *)&g->check, gateway_on_handle_closed);

@@ -195,7 +195,7 @@ void node_link_on_frame(struct link *link, const void *bytes, size_t n)
     if (node_message_read(bytes, n, &m, &err) < 0) {
         link_refuse(nl, E_INVALID, err.text);
     } else if (nl->tunnel) {
-        link_refuse(nl, E_INVALID, "nothing may follow a request for a tunnel");
+        link_refuse(nl, E_INVALID, "unexpected message after a tunnel request");
     } else if (!nl->name && m.type == NODE_MESSAGE_HELLO) {
         node_hello(nl, &m);
     } else if (!nl->name && m.type == NODE_MESSAGE_TUNNEL_REQUEST) {
@@ -208,7 +208,8 @@ void node_link_on_frame(struct link *link, const void *bytes, size_t n)
         node_report(nl, &m);
     } else {
         link_refuse(nl, E_INVALID,
-                    nl->name ? "a message that no node sends" : "hello must come first");
+                    nl->name ? "unexpected message type from a node"
+                             : "the first message must be the handshake");
     }
 }
 

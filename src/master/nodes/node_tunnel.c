@@ -121,7 +121,7 @@ static void tunnel_on_outlook(struct gate_query *q, int status)
                                  "network and the agent's log"},
         [TUNNEL_AWAITED] = {.waits = true, .why = NOT_CONNECTED},
         [TUNNEL_NODE_LOST] = {.why = NOT_CONNECTED},
-        [TUNNEL_UNSUPPORTED] = {.why = "it opens no tunnels: upgrade its agent"},
+        [TUNNEL_UNSUPPORTED] = {.why = "its agent does not support tunnels: upgrade the agent"},
         [TUNNEL_NOT_LEADER] = {.why = "not the leader"},
     };
 #undef NOT_CONNECTED
@@ -156,7 +156,7 @@ static void tunnel_on_dialed(struct inbox_task *task)
         close(t->fd);
     if (t->master)
         tunnel_decline(t->master, NODE_MESSAGE_REFUSE,
-                       "the leader cannot join the connections: raise its limit of open files");
+                       "the leader cannot relay the tunnel: raise its limit of open files");
     tunnel_unref(t);
 }
 

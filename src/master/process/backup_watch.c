@@ -14,7 +14,7 @@ void backup_watch_tick(struct backup_watch *w, const struct backup_job *job, str
         health_problem_set(
             health, HEALTH_NO_BACKUP, HEALTH_TRANSIENT, NULL,
             "no verified backup is known yet, because it is still listing, taking or verifying "
-            "one. If this lasts, check whether the location of the backups hangs");
+            "one. If this persists, check whether the backup location responds");
     else
         health_problem_clear(health, HEALTH_NO_BACKUP);
     bool awaits_copy = seems_well && status->verified_ms;

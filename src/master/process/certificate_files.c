@@ -13,15 +13,14 @@ void certificate_files_tick(struct certificate_files *f, struct core *core)
     for (unsigned i = 0; changed >= 0 && i < CERTIFICATE_CONFIGS; i++)
         changed = tls_config_refresh(f->configs[i], &err);
     if (changed < 0)
-        health_problem_set(
-            &core->health_problems, HEALTH_CERTIFICATE_FILES, HEALTH_NOTICE,
-            ADVICE(ADVICE_CORRECT_CERTIFICATE),
-            "its certificate files have changed and cannot be used, so it goes on with "
-            "what they held before: %s",
-            err.text);
+        health_problem_set(&core->health_problems, HEALTH_CERTIFICATE_FILES, HEALTH_NOTICE,
+                           ADVICE(ADVICE_CORRECT_CERTIFICATE),
+                           "its certificate files have changed and cannot be used, so it keeps the "
+                           "previous certificates: %s",
+                           err.text);
     else
         health_problem_clear(&core->health_problems, HEALTH_CERTIFICATE_FILES);
-    if (changed > 0) trace_info("core", "has read its changed certificate files");
+    if (changed > 0) trace_info("core", "reloaded the changed certificate files");
     struct tls_expiry expiry = tls_config_expiry(f->configs[0]);
     core->members.own.certificate_s = expiry.certificate_s;
     core->members.own.authority_s = expiry.authority_s;

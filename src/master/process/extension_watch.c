@@ -72,7 +72,7 @@ static void failure_put(const struct webhook_failure *f, struct buf *lines)
                            "the conversion webhook of %s fails: %s", f->object, f->reason.text);
         return;
     }
-    mem_auto char *configuration = mem_printf("%s %s", f->kind->resource, f->object);
+    mem_auto char *configuration = mem_printf("%s/%s", f->kind->resource, f->object);
     bool is_ignored = mp_is(mp_get(mp_read_buf(&f->settings), "failurePolicy"), "Ignore");
     advice_put_problem(lines, ADVICE(ADVICE_REPAIR_WEBHOOK, .subject = configuration),
                        "the admission webhook %s fails, so requests %s: %s", f->name,

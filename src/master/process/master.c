@@ -105,7 +105,7 @@ static void loop_heartbeat(uv_timer_t *timer)
 static void loop_give_up_requests(uv_timer_t *timer)
 {
     if (!container_of(timer, struct master, stop_deadline)->changes_role)
-        trace_warn("core", "stops although requests are still running after %d s",
+        trace_warn("core", "stopping although requests are still running after %d s",
                    STOP_PATIENCE_MS / 1000);
     uv_stop(timer->loop);
 }
@@ -125,7 +125,7 @@ bool master_begin_stop(struct master *m, unsigned patience_ms)
 static void loop_signal(uv_signal_t *signal, int number)
 {
     struct master *m = signal->data;
-    trace_info("core", "stops on signal %d", number);
+    trace_info("core", "stopping on signal %d", number);
     m->changes_role = false;
     core_announce_stop(&m->core);
     if (number == SIGINT)
@@ -139,9 +139,8 @@ static void loop_signal(uv_signal_t *signal, int number)
 static void loop_hangup(uv_signal_t *signal, int number)
 {
     (void)signal, (void)number;
-    trace_info("core",
-               "SIGHUP has no effect: changed join tokens and certificates are read without it; "
-               "keys and API tokens are read at the start");
+    trace_info("core", "SIGHUP has no effect: join tokens and certificates are reloaded "
+                       "automatically; keys and API tokens are read at startup");
 }
 
 static void loop_open_handles(struct master *m)
@@ -191,7 +190,8 @@ static int loop_open_store(struct master *m, struct error *err)
     if (rc) return rc;
     if (!m->site.start.file.follows &&
         keyframe_catch_up(m->store, CATCH_UP_EVENTS, &m->options.core.folded, err))
-        trace_warn("keyframe", "none is written at the start, which then takes longer: %s",
+        trace_warn("keyframe",
+                   "cannot write snapshots (keyframes) during startup, which will take longer: %s",
                    err->text);
     *err = (struct error){0};
     m->disk = committer_start(m->store, &m->inbox);

@@ -37,7 +37,7 @@ static bool reload_option_file(struct master_options *o, enum setting which, str
     settings_set(&o->spelled, which, rc ? NULL : text.data);
     if (rc || settings_parse(&o->given, which, buf_str(&text), path, wrong)) return false;
     wrong->code = 0;
-    trace_info("core", "uses the changed contents of %s", path);
+    trace_info("core", "reloaded %s", path);
     return true;
 }
 
@@ -55,10 +55,10 @@ bool option_files_tick(struct option_files *f, struct core *core)
                            "keeps the previous one: %s",
                            f->wrong_authentication.text);
     if (f->wrong_policy.code)
-        advice_put_problem(&policy, ADVICE(ADVICE_CORRECT_FILE),
-                           "its audit policy has changed and cannot be used, so it goes on with "
-                           "the one before: %s",
-                           f->wrong_policy.text);
+        advice_put_problem(
+            &policy, ADVICE(ADVICE_CORRECT_FILE),
+            "its audit policy has changed and cannot be used, so it keeps the previous one: %s",
+            f->wrong_policy.text);
     oidc_shared_put_problems(f->options->api.oidc, &issuers);
     health_problem_set_lines(&core->health_problems, HEALTH_ISSUERS, HEALTH_NOTICE,
                              buf_str(&issuers));

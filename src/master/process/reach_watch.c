@@ -131,7 +131,7 @@ static void watch_awaited_nodes(struct reach_watch *w, struct core *core)
     else
         health_problem_set(&core->health_problems, HEALTH_AWAITED_NODES, HEALTH_TRANSIENT,
                            ADVICE(ADVICE_RECONNECT_NODES),
-                           "%zu node%s not reconnected since this master began to lead: %s", count,
+                           "%zu node%s not reconnected since this master became leader: %s", count,
                            count > 1 ? "s have" : " has", names.data);
 }
 

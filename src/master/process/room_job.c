@@ -18,7 +18,7 @@ static void room_done(struct bulk_job *job, int ran)
     uint64_t now_ms = core_now_ms(r->core);
     r->core->rewrites_files = false;
     r->due_ms = now_ms + PAUSE_MS + PAUSE_RUNS * (now_ms - r->began_ms);
-    if (!ran && r->status) trace_warn("keyframe", "cannot make room on the disk: %s", r->err.text);
+    if (!ran && r->status) trace_warn("keyframe", "cannot free disk space: %s", r->err.text);
 }
 
 /* A run waits for the local log, because the leader can fold an entry before that entry is on its own disk. */

@@ -1,6 +1,6 @@
-/* Tests the ports that a follower's site would use for Raft if it took over. The follower listens on its own port,
- * which also keeps other programs from taking it, and probes those of the other masters of its site. Nothing is sent
- * on these connections. Use it only on the core thread. */
+/* Tests the ports that a standby master's site would use for Raft if it took over. The standby master listens on its
+ * own port, which also keeps other programs from taking it, and probes those of the other masters of its site. Nothing
+ * is sent on these connections. Use it only on the core thread. */
 #pragma once
 
 #include "master/sites/sites.h"

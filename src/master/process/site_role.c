@@ -1,4 +1,4 @@
-/* Gives the master process the role that its site file demands: that of a voter, or of a follower of another site. */
+/* Gives the master process the role that its site file demands: that of a voter, or of a standby master. */
 #include "master/process/master_internal.h"
 
 #include "base/trace.h"
@@ -18,7 +18,7 @@ static struct master *master_of(struct core *core)
 static void role_restart(struct core *core)
 {
     struct master *m = master_of(core);
-    trace_info("core", "starts again in its new role");
+    trace_info("core", "restarting in the new role");
     m->changes_role = master_begin_stop(m, RESTART_PATIENCE_MS);
 }
 
@@ -35,7 +35,7 @@ static int role_take_keys(struct core *core, struct mp keys, struct error *err)
                                     o->seal_key_file};
     int rc = key_transfer_save(&files, keys, err);
     if (!rc) rc = keyring_reload(&m->keys, err);
-    if (!rc) trace_info("core", "has taken over the keys of the leading site");
+    if (!rc) trace_info("core", "installed the keys of the leading site");
     return rc;
 }
 

@@ -39,10 +39,11 @@ void stall_counts_put(const struct stall_counts *c, struct buf *out)
     static const char stalls[] = "logship_event_loop_stalls_total",
                       seconds[] = "logship_event_loop_stall_seconds_total";
     metric_begin(out, stalls, "counter",
-                 "Turns of an event loop that took at least 100 ms, by what held the thread.");
+                 "Event loop iterations that took at least 100 ms, by cause.");
     for (const struct stall_series *s = c->series; s < c->series + c->count; s++)
         stall_series_put(s, stalls, "", (double)s->count, out);
-    metric_begin(out, seconds, "counter", "The time that those turns spent computing and waiting.");
+    metric_begin(out, seconds, "counter",
+                 "The time that stalled event loop iterations spent computing and waiting.");
     for (const struct stall_series *s = c->series; s < c->series + c->count; s++) {
         stall_series_put(s, seconds, ",state=\"cpu\"", (double)s->cpu_us / 1e6, out);
         stall_series_put(s, seconds, ",state=\"waiting\"", (double)(s->us - s->cpu_us) / 1e6, out);

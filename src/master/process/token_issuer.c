@@ -41,7 +41,7 @@ static struct doc *body_in_clear(const struct master_token_issuer *m, const stru
     struct error err = {0};
     struct object *open = seal_decrypt(m->seal_key, sealed, &err);
     struct doc *clear = open ? doc_ref(open->body) : NULL;
-    if (!open) trace_error("core", "no token is issued: %s", err.text);
+    if (!open) trace_error("core", "cannot issue a service account token: %s", err.text);
     object_unref(open);
     object_unref(sealed);
     return clear;

@@ -175,10 +175,10 @@ void watchdog_put_metrics(struct watchdog *w, struct buf *out)
     }
     watchdog_put_gauge(
         "logship_event_loop_longest_turn_work",
-        "The most counted work in one turn of an event loop, in units of about 1 ns.", most_work,
-        out);
+        "The largest estimated work in one event loop iteration, in units of about 1 ns.",
+        most_work, out);
     watchdog_put_gauge("logship_event_loop_longest_turn_cpu_seconds",
-                       "The most CPU time in one turn of an event loop.", most_seconds, out);
+                       "The longest CPU time of one event loop iteration.", most_seconds, out);
     /* The text is formatted from a copy, so that the watchdog need not wait for it. */
     pthread_mutex_lock(&w->lock);
     const struct stall_counts counts = w->counts;

@@ -74,7 +74,7 @@ static void job_answer(struct past_job *job, int status, const struct error *err
 static void job_refuse(struct past_job *job)
 {
     struct error err;
-    error_set(&err, E_BUSY, "too many moments of the past are being read");
+    error_set(&err, E_BUSY, "too many historical states are being read at once; try again later");
     job_answer(job, E_BUSY, &err);
 }
 
@@ -131,7 +131,7 @@ static void replay_done(struct bulk_job *bulk, int ran)
     struct core *core = r->core;
     struct replayed_state *s = NULL;
     replayed_states_return_checkpoints(core, r->checkpoints, r->log.erased);
-    if (ran) r->status = error_set(&r->err, ran, "this master ends");
+    if (ran) r->status = error_set(&r->err, ran, "this master is stopping");
     if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->log);
     list_each_safe(it, &r->waiting)
     {
@@ -223,7 +223,7 @@ static int find_revision(struct past_job *job)
     int rc = replay_find_moment(s, q->moment, MOMENT_END, job->now_ms, &q->revision, &q->time_ms,
                                 &q->err);
     if (!rc && !q->revision)
-        return error_set(&q->err, E_INVALID, "revisions of the log begin with 1");
+        return error_set(&q->err, E_INVALID, "the revision must be at least 1");
     if (!rc && !q->time_ms && q->revision > job->last)
         return error_set(&q->err, E_NOTFOUND,
                          "revision %" PRIu64 " is in the future: the last one is %" PRIu64,
@@ -251,7 +251,7 @@ static void find_done(struct bulk_job *bulk, int ran)
     struct core *core = job->core;
     struct past_query *q = job->query;
     core->replayed_states->finds = false;
-    if (ran) q->status = error_set(&q->err, ran, "this master ends");
+    if (ran) q->status = error_set(&q->err, ran, "this master is stopping");
     if (atomic_load(&q->left)) q->status = E_CLOSED;
     struct replayed_state *s = q->status ? NULL : replayed_state_find(core, q->revision);
     if (s)

@@ -126,10 +126,10 @@ static bool put_option_text(enum setting which, struct mp value, struct buf *tex
 static int read_setting(enum setting which, struct mp value, struct settings *out,
                         struct error *err)
 {
-    static const char *const wanted[] = {[SETTING_AS_TEXT] = "a text; put it in quotes",
+    static const char *const wanted[] = {[SETTING_AS_TEXT] = "a string; put it in quotes",
                                          [SETTING_AS_NUMBER] = "a whole number",
-                                         [SETTING_AS_LIST] = "a list of texts",
-                                         [SETTING_AS_LINES] = "a list of texts",
+                                         [SETTING_AS_LIST] = "a list of strings",
+                                         [SETTING_AS_LINES] = "a list of strings",
                                          [SETTING_AS_DOCUMENT] = "a document with fields"};
     const struct setting_row *row = &setting_rows[which];
     buf_auto struct buf text = BUF_INIT;

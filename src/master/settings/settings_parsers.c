@@ -76,7 +76,7 @@ int setting_parse_duration(const struct setting_input *in, struct buf *out, stru
 {
     int64_t ns;
     if (duration_parse(in->text, &ns, err) || ns < 1000000 || ns / 1000000 > INT32_MAX)
-        return error_set(err, E_INVALID, "%s must be a time like 500ms or 30s", in->label);
+        return error_set(err, E_INVALID, "%s must be a duration like 500ms or 30s", in->label);
     int64_t ms = ns / 1000000;
     buf_put_int(out, ms % 1000 ? ms : ms / 1000);
     buf_puts(out, ms % 1000 ? "ms" : "s");
@@ -197,7 +197,7 @@ int setting_parse_algorithms(const struct setting_input *in, struct buf *out, st
     buf_auto struct buf names = BUF_INIT;
     for (struct str rest = in->text, item; next_list_item(&rest, &item);) {
         if (!jws_algorithm_bit(item))
-            return error_set(err, E_INVALID, "%s: '%.*s' is none of " JWS_ALGORITHM_NAMES,
+            return error_set(err, E_INVALID, "%s: '%.*s' is not one of " JWS_ALGORITHM_NAMES,
                              in->label, STR_ARGS(item));
         put_list_item(&names, "", item);
     }
@@ -222,8 +222,8 @@ int setting_parse_audit_words(const struct setting_input *in, struct buf *out, s
     unsigned words;
     if (!audit_words_parse(in->text.p, &words))
         return error_set(err, E_INVALID,
-                         "%s has a word that is none of tokens, node-tokens, refused-writes, "
-                         "refused-reads, past, shells, port-forwards, secret-reads, all and none",
+                         "%s accepts only tokens, node-tokens, refused-writes, refused-reads, "
+                         "past, shells, port-forwards, secret-reads, all and none",
                          in->label);
     if (words && words != AUDIT_ALL)
         audit_words_put(words, out);
@@ -252,7 +252,7 @@ int setting_parse_controllers(const struct setting_input *in, struct buf *out, s
     struct str unknown = controllers_find_unknown(in->text.p, &known);
     if (unknown.p)
         return error_set(err, E_INVALID,
-                         "%s: there is no controller '%.*s' to select, but these: %s", in->label,
+                         "%s: there is no controller '%.*s'; the controllers are: %s", in->label,
                          STR_ARGS(unknown), known.data);
     for (struct str rest = in->text, word; !out->len && next_list_item(&rest, &word);)
         if (str_is(word, "*")) buf_putc(out, '*');

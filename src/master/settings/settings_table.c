@@ -228,10 +228,9 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
                              .parse = setting_parse_number, .valid = {0, UINT32_MAX},
                              .safe = {200, 60000},
                              .help = "MS  Raft election timeout (default: 1000)"},
-    [SETTING_MAX_LAG_MS] = {NAMED("max-lag-ms"), .default_text = "60000",
-                            .traits = SETTING_IS_INHERITED, .shape = SETTING_AS_NUMBER,
-                            .parse = setting_parse_number, .valid = {0, UINT32_MAX},
-                            .safe = {1000, UINT32_MAX},
-                            .help = "MS  lag above which /readyz fails while the master follows "
-                                    "another site (default: 60000)"},
+    [SETTING_MAX_LAG_MS] =
+        {NAMED("max-lag-ms"), .default_text = "60000", .traits = SETTING_IS_INHERITED,
+         .shape = SETTING_AS_NUMBER, .parse = setting_parse_number, .valid = {0, UINT32_MAX},
+         .safe = {1000, UINT32_MAX},
+         .help = "MS  lag above which /readyz fails on a standby master (default: 60000)"},
 };

@@ -117,7 +117,7 @@ static int put_header_lines(const struct webhook_access *a, struct buf *out, str
                 put_header_line(out, "Impersonate-User:", a->as);
     for (struct mp_iter it = mp_items(a->as_groups); good && mp_iter_next(&it);)
         good = put_header_line(out, "Impersonate-Group:", mp_str(it.value));
-    return good ? 0 : error_set(err, E_INVALID, "a value of the user holds a line break");
+    return good ? 0 : error_set(err, E_INVALID, "the user's credentials contain a line break");
 }
 
 static int check_tls_texts(struct tls_client_texts texts, struct error *err)
@@ -133,7 +133,7 @@ static int read_server(struct webhook_config *c, struct error *err)
 {
     mem_auto char *server = mem_printf("%.*s", STR_ARGS(c->access.server));
     if (strpbrk(server, "\r\n"))
-        return error_set(err, E_INVALID, "the server's URL holds a line break");
+        return error_set(err, E_INVALID, "the server's URL contains a line break");
     int rc = server_url_parse(server, &c->url, err);
     if (rc) return rc;
     if (c->url.secure) return check_tls_texts(c->access.tls, err);

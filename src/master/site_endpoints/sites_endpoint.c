@@ -138,7 +138,7 @@ static void change_start(struct request *r)
     if (given != 1 || !value.n || (!verbs[verb].takes_subject && !str_is(value, "true")) ||
         (dry_run.p && !str_is(dry_run, "All"))) {
         reply_error(r, 400, NULL,
-                    "give one of ?switch=SITE, ?remove=NAME, ?promote=true and ?yield=true, and "
+                    "specify one of ?switch=SITE, ?remove=NAME, ?promote=true and ?yield=true, and "
                     "&dryRun=All to only check it");
         return;
     }
@@ -160,7 +160,7 @@ void sites_endpoint_serve(struct request *r)
     } else if (!str_is(http_method(r->x), "POST")) {
         reply_no_such_method(r);
     } else if (!r->masters || r->impersonates) {
-        reply_error(r, 403, NULL, "sites are changed by members of the group system:masters");
+        reply_error(r, 403, NULL, "only members of the group system:masters may change sites");
     } else {
         change_start(r);
     }

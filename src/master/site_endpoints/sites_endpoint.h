@@ -7,8 +7,8 @@
  *
  *   GET                  Describes the sites, as "sites" in /logship/status does, and adds the "view".
  *   POST ?switch=SITE    On the leader, hands the cluster over to SITE.
- *   POST ?remove=NAME    On the leader, removes a site, or the follower with this API address.
- *   POST ?promote=true   On a follower, makes its site the leading one.
+ *   POST ?remove=NAME    On the leader, removes a site, or the standby master with this API address.
+ *   POST ?promote=true   On a standby master, makes its site the leading one.
  *   POST ?yield=true     Makes this master follow the site that was promoted as well as its own.
  *
  * POST is restricted to the group system:masters, and with &dryRun=All it only checks the change. Its response has the

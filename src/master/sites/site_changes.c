@@ -37,7 +37,8 @@ static bool voter_describe(struct sites *s, uint64_t slot, const struct site_vie
     return out->api[0];
 }
 
-/* Lists the current voters first, which nodes then try first, and the followers with the keys that they report. */
+/* Lists the current voters first, which nodes then try first, and the standby masters with the keys that they
+ * report. */
 static void draft_masters(struct sites *s, struct site_view *v)
 {
     mem_auto struct site_view *old = mem_copy(v, sizeof *v);
@@ -62,7 +63,7 @@ static int draft_view(struct sites *s, struct site_view *out, struct error *err)
     const struct site_view *own = &s->file.view, *stored = s->stored;
     if (!own->origin && !stored)
         return error_set(err, E_NOTFOUND,
-                         "this cluster has only one site. 'logship token create --follower' prints "
+                         "this cluster has only one site. 'logship token create --standby' prints "
                          "the command that starts another");
     if (!own->origin)
         return error_set(err, E_BUSY, "this master is still reading the list of sites");
@@ -117,7 +118,7 @@ void site_changes_tick(struct sites *s)
     system_send(s->core->system, c);
 }
 
-/* --- A new follower --- */
+/* --- A new standby master --- */
 
 static struct site_branch branch_new(struct sites *s, const char *site, const char *user)
 {
@@ -152,7 +153,7 @@ static int draft_first_view(struct sites *s, const char *first_site, struct site
                          " is needed for the list of sites: give yours another name");
     if (!level_has_feature(members_supported_level(&core->members), FEATURE_SITES))
         return error_set(err, E_CONFLICT,
-                         "not all masters are known to support sites: upgrade them all, and see "
+                         "not all masters are known to support sites: upgrade them all, and check "
                          "that 'logship status' shows them connected");
     const struct site_branch first =
         branch_new(s, first_site ? first_site : DEFAULT_FIRST_SITE, "");
@@ -174,11 +175,10 @@ int sites_plan_follower(struct sites *s, const struct site_master *follower, con
         return error_set(err, E_CONFLICT, "the leading site is called %s: omit --leading-site",
                          leading);
     if (strcmp(follower->site, leading) == 0)
-        return error_set(
-            err, E_CONFLICT,
-            "site %s is the one that leads. Give another --site, or add a master to it "
-            "with 'logship join'",
-            leading);
+        return error_set(err, E_CONFLICT,
+                         "site %s is the leading site. Choose another --site, or add a master to "
+                         "it with 'logship join'",
+                         leading);
     if (old && !site_master_follows(v, old))
         return error_set(err, E_CONFLICT,
                          "%s is a master of the leading site. Remove it first with 'logship reset' "
@@ -187,7 +187,7 @@ int sites_plan_follower(struct sites *s, const struct site_master *follower, con
     if (!old && site_view_count_masters(v, follower->site) == MEMBER_SLOTS)
         return error_set(err, E_CONFLICT, "a site has at most %d masters", MEMBER_SLOTS);
     if (site_view_put_master(v, follower, err))
-        return error_wrap(err, E_CONFLICT, "%s cannot follow", follower->api);
+        return error_wrap(err, E_CONFLICT, "%s cannot become a standby master", follower->api);
     *out = site_view_body(v);
     return 0;
 }
@@ -203,7 +203,7 @@ static int check_founder(struct sites *s, const struct site_peer *p, struct erro
     if (!site_peer_shares_branch(s, p) || !r->follows || !r->serves)
         return error_set(err, E_CLOSED, "%s does not serve the current log", p->at.api);
     if (!digest_equal(&r->keys, &own.keys) && sites_guard(s, GUARD_SITE_KEYS))
-        return error_set(err, E_CLOSED, "%s has other keys", p->at.api);
+        return error_set(err, E_CLOSED, "%s has different keys", p->at.api);
     if (site_fitness_check(p->at.api, r, err)) return E_CLOSED;
     if (r->lag_ms <= SWITCH_LAG_MS) return 0;
     return error_set(err, E_CLOSED, "%s is %" PRIu64 " s behind", p->at.api, r->lag_ms / 1000);
@@ -222,7 +222,7 @@ static int plan_switch(struct sites *s, struct site_change *c, struct site_view 
     if (!system_has_feature(s->core->system, FEATURE_SITES))
         return error_set(&c->err, E_CONFLICT,
                          "not all masters of the leading site are known to support sites: upgrade "
-                         "them all, and see that 'logship status' shows them connected");
+                         "them all, and check that 'logship status' shows them connected");
     c->branch = branch_new(s, site, c->user);
     skip_reported_ids(s, v);
     site_view_add_branch(v, &c->branch);
@@ -257,14 +257,14 @@ static int plan_removal(struct site_change *c, struct site_view *v)
         if (strcmp(m->site, c->subject) != 0 && strcmp(m->api, c->subject) != 0) continue;
         if (!site_master_follows(v, m))
             return error_set(&c->err, E_CONFLICT,
-                             "%s is a master of the leading site. Run 'logship switch' first, or "
-                             "remove a single master with 'logship master remove'",
+                             "%s is a master of the leading site. Run 'logship site switch' first, "
+                             "or remove a single master with 'logship master remove'",
                              m->api);
         site_view_remove_master(v, i);
     }
     if (v->master_count < before) return 0;
     return error_set(&c->err, E_NOTFOUND,
-                     "%s is neither a site nor a follower's address: see 'logship site list'",
+                     "%s is neither a site nor a standby master's address: see 'logship site list'",
                      c->subject);
 }
 
@@ -303,7 +303,7 @@ static bool change_on_leader(struct sites *s, struct site_change *c)
     return true;
 }
 
-/* --- Promoting, on a follower --- */
+/* --- Promoting, on a standby master --- */
 
 static int check_own_copy(struct sites *s, struct error *err)
 {
@@ -320,7 +320,7 @@ static int check_own_copy(struct sites *s, struct error *err)
                          "cluster of its data, use 'logship init --restore'");
     if (sites_guard(s, GUARD_SITE_KEYS) && (reason || s->copy.has_other_keys))
         return error_set(err, E_CONFLICT, "this master cannot take over, so try another one: %s",
-                         reason ? reason : "it has other keys than the leading site");
+                         reason ? reason : "it has different keys than the leading site");
     const struct object *erased = restore_find_erased(core->world);
     if (!erased) return 0;
     return error_set(err, E_CONFLICT,
@@ -329,8 +329,9 @@ static int check_own_copy(struct sites *s, struct error *err)
                      erased->id->kind->kind, STR_ARGS(object_name(erased)));
 }
 
-/* A follower that hears of a current state, even through other followers, has no reason to take over. It also first
- * collects the entries that any other master has beyond its own, including surviving masters of the leading site. */
+/* A standby master that hears of a current state, even through other standby masters, has no reason to take over. It
+ * also first collects the entries that any other master has beyond its own, including surviving masters of the leading
+ * site. */
 static int check_others(struct sites *s, struct error *err)
 {
     const struct site_view *v = &s->file.view;
@@ -355,7 +356,7 @@ static int check_others(struct sites *s, struct error *err)
                          leading);
     if (is_current)
         return error_set(err, E_BUSY,
-                         "site %s is still running, so 'logship switch' can take over from it "
+                         "site %s is still running, so 'logship site switch' can take over from it "
                          "without losing anything. If it runs but cannot do that, stop its masters",
                          leading);
     return is_behind ? error_set(err, E_BUSY, "this master is copying the last entries") : 0;
@@ -388,7 +389,7 @@ static void add_promoted_founders(struct sites *s, struct site_view *v)
             site_view_add_founder(v, found[i].key, found[i].peer);
 }
 
-/* A follower that is behind may lack an earlier promotion's skip, although nodes and watchers have seen it.
+/* A standby master that is behind may lack an earlier promotion's skip, although nodes and watchers have seen it.
  *
  * Two sites that are promoted at once can arrive at the same bound. A random distance keeps their revisions apart, so
  * that a watch from the one that yields does not resume on the other. The clock overtakes it within 17 seconds. */

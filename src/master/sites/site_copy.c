@@ -1,5 +1,5 @@
-/* A follower's copy of the log: choosing the master to copy from, verifying, storing and folding what it sends, and
- * writing keyframes. */
+/* A standby master's copy of the log: choosing the master to copy from, verifying, storing and folding what it sends,
+ * and writing keyframes. */
 #include "master/sites/sites_internal.h"
 
 #include "api/server/advice.h"
@@ -73,8 +73,8 @@ static void set_current(struct sites *s, int64_t current_ms)
     atomic_store(&s->core->gate.gate.current_ms, current_ms);
 }
 
-/* A follower that lacks some of the source's entries is as far behind the source as its last change is older. Both
- * times come from the log, so the clocks of the two sites need not agree. */
+/* A standby master that lacks some of the source's entries is as far behind the source as its last change is older.
+ * Both times come from the log, so the clocks of the two sites need not agree. */
 static void note_progress(struct sites *s, const struct site_report *source, int64_t source_ms)
 {
     struct core *core = s->core;
@@ -86,14 +86,15 @@ static void note_progress(struct sites *s, const struct site_report *source, int
     if (w->revision && w->revision == source->revision &&
         !digest_equal(&w->digest, &source->digest) && source->serves &&
         sites_guard(s, GUARD_SITE_CHAIN))
-        health_problem_set(
-            &core->health_problems, HEALTH_STATE, HEALTH_NOT_SERVING, ADVICE(ADVICE_USE_SAME_BUILD),
-            "this follower (build %s) made another state of the log than %s (build %s)",
-            core->members.own.build, source->at.api, source->build);
+        health_problem_set(&core->health_problems, HEALTH_STATE, HEALTH_NOT_SERVING,
+                           ADVICE(ADVICE_USE_SAME_BUILD),
+                           "this standby master (build %s) computed a different state from the log "
+                           "than %s (build %s)",
+                           core->members.own.build, source->at.api, source->build);
     if (w->revision == source->revision && digest_equal(&w->digest, &source->digest))
         health_problem_clear(&core->health_problems, HEALTH_STATE);
     if (!s->file.has_copy && !s->is_leaving && has_all && source->serves) {
-        trace_info("sites", "has copied the log up to revision %" PRIu64, w->revision);
+        trace_info("sites", "copied the log up to revision %" PRIu64, w->revision);
         s->file.has_copy = true;
         sites_save(s);
     }
@@ -180,7 +181,7 @@ static void records_stored(struct disk_job *job, int status)
 }
 
 /* Checks that the entry can be folded after `revision`, and advances that. A master stops if a fold fails, and a
- * follower would do so again at every start. */
+ * standby master would do so again at every start. */
 static int check_command(const struct record *r, uint64_t *revision, struct error *err)
 {
     struct entry_head head;
@@ -204,7 +205,7 @@ static int records_read(struct site_delivery *d, const struct digest *expected, 
     int rc = wire_read(buf_str(&d->bytes), &frame, err);
     if (rc) return rc;
     if (frame.type != WIRE_RECORDS || frame.log.after != s->copy.index || !frame.log.count)
-        return error_set(err, E_INVALID, "it has sent other entries than were asked for");
+        return error_set(err, E_INVALID, "it sent different entries than were requested");
     struct record *records = d->job.records = mem_zalloc(frame.log.count * sizeof *records);
     struct mp_iter it = mp_items(frame.log.records);
     for (size_t i = 0; !rc && i < frame.log.count && wire_record_next(&it, &records[i]); i++) {
@@ -234,10 +235,9 @@ static int receive_records(struct sites *s, const struct site_message *m, int64_
     if (!rc && term < d->job.records[d->job.count - 1].term)
         rc = store_hard_state_set(store, d->job.records[d->job.count - 1].term, 0, err);
     if (rc == E_UNSUPPORTED)
-        health_problem_set(
-            &s->core->health_problems, HEALTH_COPY, HEALTH_NOTICE, NULL,
-            "it has stopped copying, because the leading site writes a newer format. "
-            "Upgrade this follower");
+        health_problem_set(&s->core->health_problems, HEALTH_COPY, HEALTH_NOTICE, NULL,
+                           "it has stopped copying, because the leading site writes a newer "
+                           "format. Upgrade this standby master");
     if (rc) {
         delivery_free(d);
         return rc;
@@ -248,7 +248,7 @@ static int receive_records(struct sites *s, const struct site_message *m, int64_
     return 0;
 }
 
-/* --- A keyframe, if the source has dropped the entries that this follower needs --- */
+/* --- A keyframe, if the source has dropped the entries that this standby master needs --- */
 
 void site_copy_abandon_state(struct sites *s)
 {
@@ -274,7 +274,7 @@ static int state_store(struct disk_job *job, struct store *store)
     if (rc) return rc;
     /* From here on, the log may be ahead of the state in memory. */
     if (site_install_keyframe(store, meta.revision, &d->err))
-        trace_fatal("sites", "a received keyframe cannot be installed: %s", d->err.text);
+        trace_fatal("sites", "cannot install the received snapshot (keyframe): %s", d->err.text);
     return 0;
 }
 
@@ -287,13 +287,13 @@ static void state_restore(struct sites *s)
     keyframe_masters_free(&c->masters);
     if (keyframe_open(store, c->state_revision, &k, &err) || s->hooks->restore(s->core, k, &err) ||
         keyframe_masters_begin(&c->masters, store, c->state_revision, &err))
-        trace_fatal("sites", "a received keyframe cannot be restored: %s", err.text);
+        trace_fatal("sites", "cannot restore the received snapshot (keyframe): %s", err.text);
     c->index = c->keyframe_index = keyframe_meta(k)->index;
     c->bytes_since_keyframe = 0;
     keyframe_close(k);
     trace_warn("sites",
-               "continues at revision %" PRIu64 ", because its source has dropped the "
-               "entries before",
+               "continuing at revision %" PRIu64
+               ", because the source master has dropped the earlier entries",
                c->state_revision);
 }
 
@@ -303,7 +303,7 @@ static void state_stored(struct disk_job *job, int status)
     struct sites *s = d->sites;
     struct site_copy *c = &s->copy;
     c->state_offset += d->bytes.len;
-    if (status) trace_warn("sites", "a keyframe cannot be received: %s", d->err.text);
+    if (status) trace_warn("sites", "cannot receive a snapshot (keyframe): %s", d->err.text);
     if (store_bounds(s->core->store).last_index > c->index) state_restore(s);
     delivery_free(d);
     if (status || c->state_offset == c->state_size) site_copy_abandon_state(s);
@@ -323,7 +323,7 @@ static int receive_state(struct sites *s, const struct site_message *m, struct e
     }
     if (m->state_revision != c->state_revision || m->state_offset != c->state_offset ||
         !m->bytes.n || m->state_offset + m->bytes.n > c->state_size)
-        return error_set(err, E_INVALID, "its keyframe came in pieces that do not fit together");
+        return error_set(err, E_INVALID, "the chunks of its snapshot are inconsistent");
     struct site_delivery *d = delivery_new(s, m, 0);
     d->job = (struct disk_job){.type = DISK_CALL, .call = state_store, .done = state_stored};
     delivery_submit(s, d);
@@ -332,7 +332,7 @@ static int receive_state(struct sites *s, const struct site_message *m, struct e
 
 /* --- Responses --- */
 
-/* The keys come before the entries, so that the follower never has a Secret that it cannot decrypt. */
+/* The keys come before the entries, so that the standby master never has a Secret that it cannot decrypt. */
 static int receive_keys(struct sites *s, const struct site_message *m, struct error *err)
 {
     struct site_report own;
@@ -357,7 +357,7 @@ int site_copy_receive(struct sites *s, const struct site_message *m, uint64_t se
         health_problem_set(problems, HEALTH_COPY, HEALTH_NOTICE, ADVICE(ADVICE_FOLLOW_AGAIN),
                            "it has stopped copying, because its log differs from that of %s",
                            m->report.at.api);
-        return error_set(err, E_CONFLICT, "it has another log");
+        return error_set(err, E_CONFLICT, "its log has diverged");
     }
     if (m->cargo != SITE_CARGO_RECORDS && m->cargo != SITE_CARGO_STATE) return 0;
     health_problem_clear(problems, HEALTH_COPY);
@@ -381,7 +381,7 @@ void site_copy_fill_request(struct sites *s, struct site_message *m)
 /* --- The source --- */
 
 /* The best source is an up-to-date voter, and if possible not the leader, which has the most to do. Without one, the
- * follower collects what any other master has beyond its own log. */
+ * standby master collects what any other master has beyond its own log. */
 static unsigned source_rank(const struct sites *s, const struct site_peer *p)
 {
     const struct site_report *r = &p->report;
@@ -431,12 +431,13 @@ void site_copy_tick(struct sites *s)
         health_problem_clear(problems, HEALTH_FOUNDING);
     else
         health_problem_set(problems, HEALTH_FOUNDING, HEALTH_NOT_SERVING | HEALTH_TRANSIENT, NULL,
-                           "this follower is still copying the cluster's log");
+                           "this standby master is still copying the cluster's log");
     if (!s->copy.has_other_keys)
         health_problem_clear(problems, HEALTH_SITE_KEYS);
     else
-        health_problem_set(problems, HEALTH_SITE_KEYS, HEALTH_NOTICE, ADVICE(ADVICE_FOLLOW_AGAIN),
-                           "it has other keys than the leading site, so it could not take over");
+        health_problem_set(
+            problems, HEALTH_SITE_KEYS, HEALTH_NOTICE, ADVICE(ADVICE_FOLLOW_AGAIN),
+            "it has different keys than the leading site, so it could not take over");
 }
 
 int site_copy_start(struct sites *s, struct error *err)
@@ -456,7 +457,8 @@ int site_copy_start(struct sites *s, struct error *err)
     world_adopt(core->world, replay_finish(r));
     c->index = store_bounds(core->store).last_index;
     c->keyframe_index = c->masters.index;
-    /* Until the follower hears from a source, it knows only that it had every change when the last one was made. */
+    /* Until the standby master hears from a source, it knows only that it had every change when the last one was
+     * made. */
     int64_t age_ms = core->host->wall_ms(core->host) - core->world->time_ms;
     set_current(s, (int64_t)core_now_ms(core) - (age_ms > 0 ? age_ms : 0));
     site_copy_tick(s);

@@ -1,5 +1,5 @@
-/* Decides whether followers could lead. A complete copy of the log is not enough: each must be able to start again and
- * to store changes, and a majority must reach each other's ports for Raft. */
+/* Decides whether standby masters could lead. A complete copy of the log is not enough: each must be able to start
+ * again and to store changes, and a majority must reach each other's ports for Raft. */
 #include "master/sites/sites_internal.h"
 
 #include "api/server/advice.h"
@@ -11,7 +11,7 @@
 /* Probes may have failed just before a port was opened, so a port is reported only after it has been open this long. */
 enum { PORT_SETTLED_MS = 4000 };
 
-/* These health problems do not stop a follower, but would keep it from working as a voter. */
+/* These health problems do not stop a standby master, but would keep it from working as a voter. */
 static const struct {
     enum health_problem problem;
     const char *obstacle;
@@ -59,7 +59,7 @@ int site_fitness_check(const char *api, const struct site_report *r, struct erro
     return obstacle ? error_set(err, E_CLOSED, "%s could not lead, because %s", api, obstacle) : 0;
 }
 
-/* A follower of an older version does not listen, so a failure to reach it proves nothing. */
+/* A standby master of an older version does not listen, so a failure to reach it proves nothing. */
 static bool link_is_blocked(const struct site_report *from, const struct site_report *to)
 {
     for (struct str rest = str_of(from->fitness.unreached), word; str_split(&rest, ' ', &word);)
@@ -114,7 +114,7 @@ void site_fitness_put_problems(struct sites *s, struct buf *lines)
     for (unsigned i = 0; i < count; i++) {
         struct error why = {0};
         if (site_fitness_check(followers[i]->at.api, followers[i], &why))
-            advice_put_problem(lines, NULL, "follower %s", why.text);
+            advice_put_problem(lines, NULL, "standby master %s", why.text);
         put_blocked_port(followers, count, followers[i], lines);
     }
 }

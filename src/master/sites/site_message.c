@@ -108,11 +108,11 @@ int site_message_read(struct str bytes, struct site_message *out, struct error *
 {
     struct site_message m = {.view.type = MP_END, .keys.type = MP_END};
     if (!mp_valid(bytes.p, bytes.n))
-        return error_set(err, E_INVALID, "this is not the message of another site");
+        return error_set(err, E_INVALID, "malformed message from another site");
     int rc = record_read(&message_layout, mp_read(bytes.p, bytes.n), &m, err);
-    if (rc) return error_wrap(err, rc, "the message of another site");
+    if (rc) return error_wrap(err, rc, "the message from another site");
     if (!numbers_are_valid(&m))
-        return error_set(err, E_INVALID, "the message of another site has a number out of range");
+        return error_set(err, E_INVALID, "the message from another site has a number out of range");
     *out = m;
     return 0;
 }

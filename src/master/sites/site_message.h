@@ -1,9 +1,9 @@
 /* The one call that masters of different sites make to each other. The request and the response have the same form, a
  * msgpack map whose unknown fields are ignored. This code does no I/O.
  *
- * Both carry the sender's report, and its view of the sites if the receiver may have another one. A follower also asks
- * one master, its source, for the entries after its last one. The source holds that request until it has such entries,
- * for at most SITE_HOLD_MS, so that the follower can tell an idle cluster from a silent one. */
+ * Both carry the sender's report, and its view of the sites if the receiver may have another one. A standby master also
+ * asks one master, its source, for the entries after its last one. The source holds that request until it has such
+ * entries, for at most SITE_HOLD_MS, so that the standby master can tell an idle cluster from a silent one. */
 #pragma once
 
 #include "history/sites/site_file.h"
@@ -21,7 +21,7 @@ enum {
     SITE_LAG_UNKNOWN_S = 365 * 24 * 3600,
 };
 
-/* What a follower has found out about its ability to lead. Older versions leave all of it empty. */
+/* What a standby master has found out about its ability to lead. Older versions leave all of it empty. */
 struct site_fitness {
     char obstacle[200];    /* Why it could not lead, as a clause that begins with "it" or "its". */
     uint64_t listening_ms; /* How long its port for Raft has been open, or 0 if it is not. */
@@ -51,7 +51,7 @@ struct site_report {
     struct digest keys;        /* A digest of the fingerprints of all its keys. */
     struct digest active_keys; /* A digest of those that it signs and encrypts with. */
     struct site_loss loss;
-    /* A follower's health problems or, from a voter, those of all voters. There is one per line. */
+    /* A standby master's health problems or, from a voter, those of all voters. There is one per line. */
     char problems[SITE_PROBLEMS_MAX];
     /* The sender is a voter that fills in `problems` and the leader's figures below. Older versions do not. */
     bool covers_voters;
@@ -84,7 +84,7 @@ struct site_message {
     uint64_t state_revision, state_offset, state_size;
     struct str bytes;
     uint64_t held_ms; /* In a response, the time between the request's arrival and the report. */
-    struct mp keys;   /* In a response, the cluster's keys if the follower has others. */
+    struct mp keys;   /* In a response, the cluster's keys if the standby master has others. */
 };
 
 /* Copies as many whole lines as fit, and says in a last one how many do not. */

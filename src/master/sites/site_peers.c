@@ -1,7 +1,8 @@
 /* Exchanges reports and views with the masters of other sites.
  *
- * A follower calls every other master once a second. A voter calls a follower only after that has been silent, so that
- * followers behind NAT work too, and so that a voter still learns of a promotion if only its own calls get through. */
+ * A standby master calls every other master once a second. A voter calls a standby master only after that has been
+ * silent, so that standby masters behind NAT work too, and so that a voter still learns of a promotion if only its own
+ * calls get through. */
 #include "master/sites/sites_internal.h"
 
 #include "api/server/advice.h"
@@ -17,7 +18,7 @@ enum {
     OUT_OF_TOUCH_MS = 4000, /* This is longer than a change of role usually takes. */
     /* The pause after the first failure. It is short because masters start again whenever their role changes. */
     FIRST_RETRY_MS = 200,
-    /* A follower that has caught up asks at most this often, so that a busy source sends many entries at once. */
+    /* A standby master that has caught up asks at most this often, so that a busy source sends many entries at once. */
     ASK_PERIOD_MS = 10,
 };
 
@@ -265,7 +266,8 @@ void sites_put_evidence(const struct sites *s, struct buf *packed)
     if (v->origin) record_write(packed, FIELD_STRUCT(NULL, &site_view_layout, v));
 }
 
-/* A backup outlasts its writer, whose address may belong to a new follower by now. Only the key tells them apart. */
+/* A backup outlasts its writer, whose address may belong to a new standby master by now. Only the key tells them
+ * apart. */
 static bool lists_a_founder(const struct sites *s, const struct site_view *other)
 {
     for (const struct site_peer *p = s->peers; p < s->peers + s->peer_count; p++)

@@ -1,7 +1,7 @@
-/* Answers the calls of other sites' masters, and sends followers the entries that they lack.
+/* Answers the calls of other sites' masters, and sends standby masters the entries that they lack.
  *
- * A master keeps nothing for a follower except one waiting request. It reads the entries from its disk on a bulk
- * thread, like a backup, so neither a slow follower nor one that is far behind delays a write. */
+ * A master keeps nothing for a standby master except one waiting request. It reads the entries from its disk on a bulk
+ * thread, like a backup, so neither a slow standby master nor one that is far behind delays a write. */
 #include "master/sites/sites_internal.h"
 
 #include "base/wipe.h"
@@ -85,7 +85,9 @@ static int read_state(struct site_answer *a, struct store *store, struct error *
     if (!rc) rc = keyframe_file_size(serving->base, &m->state_size, err);
     if (rc) return rc;
     if (keyframe_meta(serving->base)->index > m->report.index)
-        return error_set(err, E_BUSY, "its oldest state is not part of the current branch");
+        return error_set(
+            err, E_BUSY,
+            "its oldest snapshot is from a log that has diverged from the current one");
     m->cargo = SITE_CARGO_STATE;
     m->state_revision = keyframe_meta(serving->base)->revision;
     if (a->asked.state_revision == m->state_revision && a->asked.state_size == m->state_size &&
@@ -182,7 +184,7 @@ void site_serving_tick(struct sites *s)
     serving->base = NULL;
 }
 
-/* A follower that asks again has given up its earlier request. */
+/* A standby master that asks again has given up its earlier request. */
 static void answer_earlier_requests(struct sites *s, const char *api)
 {
     list_each_safe(it, &s->serving.waiting)

@@ -9,7 +9,7 @@
 
 enum {
     ASK_FIRST_MS = 2000,
-    /* A voter that has handed over stays this long, so that its peers and the followers learn of that from it. */
+    /* A voter that has handed over stays this long, so that its peers and the standby masters learn of that from it. */
     HANDOVER_STAY_MS = 100,
     LOSS_CHECK_MS = 5000,
     PAUSE_MS = 1500, /* A longer time between two ticks counts as a pause of the process. */
@@ -278,8 +278,7 @@ const char *sites_write_refusal(struct sites *s)
     const struct site_view *v = s->is_closed && !s->is_leaving ? s->stored : &s->file.view;
     const char *site = site_view_branch(v)->site, *separator = " at ";
     buf_clear(&s->refusal);
-    buf_printf(&s->refusal, "this master only follows the cluster's log. Send changes to site %s",
-               site);
+    buf_printf(&s->refusal, "this standby master is read-only. Send changes to site %s", site);
     for (unsigned i = 0; i < v->master_count; i++) {
         if (strcmp(v->masters[i].site, site) != 0 ||
             strcmp(v->masters[i].api, sites_own_api(s)) == 0)

@@ -1,8 +1,9 @@
 /* The part of a master's core that deals with the other sites of its cluster (history/site_view/site_view.h).
  *
- * On a voter, it serves the log to followers, keeps the list of masters in the sites Secret up to date, and stops all
- * writes once another site has taken over. On a follower, it replaces Raft: it copies committed entries from another
- * master, and folds them. A master changes between the two roles only by starting again (history/sites/site_start.h).
+ * On a voter, it serves the log to standby masters, keeps the list of masters in the sites Secret up to date, and stops
+ * all writes once another site has taken over. On a standby master, it replaces Raft: it copies committed entries from
+ * another master, and folds them. A master changes between the two roles only by starting again
+ * (history/sites/site_start.h).
  *
  * Like the rest of the core, this code has no socket or thread of its own. All functions run on the core thread, and
  * those that a core calls on its own accept NULL, which stands for a master without sites. */
@@ -27,26 +28,26 @@ struct site_options {
     struct site_net *net;
     const char *dir;         /* The master's data directory. */
     struct site_start start; /* The outcome of site_start. */
-    unsigned max_lag_ms;     /* The lag above which a follower is not ready. 0 means a minute. */
+    unsigned max_lag_ms; /* The lag above which a standby master is not ready. 0 means a minute. */
     /* Asks for the master to be stopped and started again, which it must be before it can take its new role. */
     void (*restart)(struct core *core);
     /* These two functions append the cluster's keys as msgpack, and store the keys of another master. They are NULL if
      * the master does not manage its keys. */
     int (*put_keys)(struct core *core, struct buf *packed, struct error *err);
     int (*take_keys)(struct core *core, struct mp keys, struct error *err);
-    /* Fills in what a follower knows about its site's ports for Raft. It may be NULL. */
+    /* Fills in what a standby master knows about its site's ports for Raft. It may be NULL. */
     void (*describe_ports)(struct core *core, struct site_fitness *out);
 };
 
 /* The bits in core_options.guards_off with which the simulation shows that each rule is needed. */
 enum {
-    GUARD_SITE_CLOSE = 1 << 23,    /* A voter writes nothing after a handover. */
-    GUARD_SITE_FENCE = 1 << 24,    /* A fenced voter acknowledges nothing beyond the fork. */
-    GUARD_SITE_BRANCH = 1 << 25,   /* A follower copies only from masters of its own branch. */
-    GUARD_SITE_CHAIN = 1 << 26,    /* A follower verifies the hash chain and the state digest. */
-    GUARD_SITE_SKIP = 1 << 27,     /* A promotion skips revisions. */
-    GUARD_SITE_KEYS = 1 << 28,     /* A site with other keys cannot take over. */
-    GUARD_SITE_LIMITS = 1 << 29,   /* A master holds one request for each known follower. */
+    GUARD_SITE_CLOSE = 1 << 23,  /* A voter writes nothing after a handover. */
+    GUARD_SITE_FENCE = 1 << 24,  /* A fenced voter acknowledges nothing beyond the fork. */
+    GUARD_SITE_BRANCH = 1 << 25, /* A standby master copies only from masters of its own branch. */
+    GUARD_SITE_CHAIN = 1 << 26, /* A standby master verifies the hash chain and the state digest. */
+    GUARD_SITE_SKIP = 1 << 27,  /* A promotion skips revisions. */
+    GUARD_SITE_KEYS = 1 << 28,  /* A site with other keys cannot take over. */
+    GUARD_SITE_LIMITS = 1 << 29,   /* A master holds one request for each known standby master. */
     GUARD_SITE_STRANGER = 1 << 30, /* Only a listed master can fence another one. */
 };
 
@@ -65,7 +66,7 @@ struct site_hooks {
 /* --- For the core --- */
 
 struct sites *sites_new(struct core *core, const struct site_hooks *hooks);
-/* Loads a follower's state from its log. */
+/* Loads a standby master's state from its log. */
 int sites_start(struct sites *s, struct error *err);
 void sites_tick(struct sites *s);
 void sites_turn(struct sites *s);
@@ -73,7 +74,7 @@ void sites_turn(struct sites *s);
 uint64_t sites_due_ms(const struct sites *s);
 /* Call this whenever the state has changed, before the next entry is proposed. */
 void sites_folded(struct sites *s);
-/* Reports the end of a follower's keyframe, and the size of its records. */
+/* Reports the end of a standby master's keyframe, and the size of its records. */
 void sites_keyframe_done(struct sites *s, uint64_t bytes, int status);
 
 /* Returns the highest cluster level to use, given the one that all masters support. Only a cluster that has or had a
@@ -88,7 +89,7 @@ const char *sites_write_refusal(struct sites *s);
 bool sites_keep_revision(const struct sites *s, uint64_t revision);
 /* Returns false while a switch is being committed, which must know all master IDs that are in use. */
 bool sites_allow_member_changes(const struct sites *s);
-/* On a follower, calls `done` once the state has reached `revision`, or after a few seconds. */
+/* On a standby master, calls `done` once the state has reached `revision`, or after a few seconds. */
 void sites_await_revision(struct sites *s, uint64_t revision, quorum_read_fn *done, void *arg);
 /* Returns the address at which the leader of another site accepts nodes, or NULL if it is unknown. */
 const char *sites_leader_node_address(const struct sites *s);
@@ -104,12 +105,12 @@ const char *sites_own_site(const struct sites *s);
 bool sites_master_votes(struct sites *s, const struct site_master *m);
 /* Returns whether the master could have been promoted without the leading site hearing of it. */
 bool sites_master_is_out_of_touch(struct sites *s, const struct site_master *m);
-/* Returns the API address of a follower that is down or lacks this master's active keys or `revision`, or NULL. Old
- * keys do not count, because the voters retire them one after the other. */
+/* Returns the API address of a standby master that is down or lacks this master's active keys or `revision`, or NULL.
+ * Old keys do not count, because the voters retire them one after the other. */
 const char *sites_find_outdated_follower(const struct sites *s, uint64_t revision);
 
-/* On a follower, returns the current report of the voter that knows most about the leading site. Otherwise, or if no
- * voter reports the health of that site, it returns NULL. */
+/* On a standby master, returns the current report of the voter that knows most about the leading site. Otherwise, or if
+ * no voter reports the health of that site, it returns NULL. */
 const struct site_report *sites_leading_report(const struct sites *s);
 /* Appends the description of all sites as JSON. `with_view` adds the whole view. */
 void sites_put_json(struct sites *s, bool with_view, struct buf *json);
@@ -125,7 +126,7 @@ void sites_put_evidence(const struct sites *s, struct buf *packed);
  * over, this master stops writing and follows that site. Returns the name of the site that leads according to the
  * evidence, or NULL unless that is another branch of this cluster's log. */
 istr sites_hear_evidence(struct sites *s, struct str packed);
-/* Returns whether this master votes, and has followers that all answer and are on its branch. */
+/* Returns whether this master votes, and has standby masters that all answer and are on its branch. */
 bool sites_all_follow(const struct sites *s);
 
 /* --- For the masters of other sites --- */
@@ -141,17 +142,17 @@ void sites_serve(struct sites *s, struct site_request *r);
 
 /* --- For administrators. The errors come with a message for the operator, and E_BUSY means "try again soon". --- */
 
-/* Returns the body of the sites Secret with one more follower, which the caller then writes. `first_site` names the
- * leading site if it has no name yet, and may be NULL. */
+/* Returns the body of the sites Secret with one more standby master, which the caller then writes. `first_site` names
+ * the leading site if it has no name yet, and may be NULL. */
 int sites_plan_follower(struct sites *s, const struct site_master *follower, const char *first_site,
                         struct doc **out, struct error *err);
 
 enum site_verb {
     /* On the leader, hands the cluster over to the site `subject`. */
     SITE_SWITCH,
-    /* On the leader, removes the site, or the follower with the API address, in `subject`. */
+    /* On the leader, removes the site, or the standby master with the API address, in `subject`. */
     SITE_REMOVE,
-    /* On a follower, makes its site the leading one although the old one is silent. */
+    /* On a standby master, makes its site the leading one although the old one is silent. */
     SITE_PROMOTE,
     /* On a master of one of two sites that were both promoted, makes it follow the other one. */
     SITE_YIELD,

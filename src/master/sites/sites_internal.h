@@ -23,7 +23,7 @@ struct site_peer {
     bool needs_news;
 };
 
-/* A follower's copy of the log (site_copy.c). */
+/* A standby master's copy of the log (site_copy.c). */
 struct site_copy {
     uint64_t index; /* The last entry that is stored and folded. */
     /* The job that stores what a response has brought, or NULL. There is only one at a time. */
@@ -41,13 +41,13 @@ struct site_copy {
     struct list readers; /* The queries that wait for a revision. */
 };
 
-/* The requests of followers (site_serve.c). */
+/* The requests of standby masters (site_serve.c). */
 struct site_serving {
     struct list waiting;
-    /* The request whose entries a bulk thread is reading, or NULL. There is only one at a time, so that followers never
-     * occupy more than one thread. */
+    /* The request whose entries a bulk thread is reading, or NULL. There is only one at a time, so that standby masters
+     * never occupy more than one thread. */
     struct site_answer *reading;
-    /* The base keyframe while a follower is receiving it, and when it was last used. */
+    /* The base keyframe while a standby master is receiving it, and when it was last used. */
     struct keyframe *base;
     uint64_t base_used_ms;
 };
@@ -66,8 +66,8 @@ struct sites {
     /* The master waits to start again. `restart_ms` is when to ask for that, or 0 once it has asked. */
     bool is_leaving;
     uint64_t restart_ms;
-    /* After its start, a voter writes nothing until it has asked the followers whether one was promoted, but it waits
-     * only until this time. It is 0 afterwards. */
+    /* After its start, a voter writes nothing until it has asked the standby masters whether one was promoted, but it
+     * waits only until this time. It is 0 afterwards. */
     uint64_t asks_first_until_ms;
     /* The time of the last tick, and the last time at which this process was seen to have been paused, or 0. */
     uint64_t ticked_ms, paused_ms;
@@ -100,8 +100,8 @@ static inline const char *sites_own_api(const struct sites *s)
 {
     return s->core->members.own.api_address;
 }
-/* Returns whether the view lists the master as a follower. A founder stops being one when the leader notices that it
- * votes. */
+/* Returns whether the view lists the master as a standby master. A founder stops being one when the leader notices that
+ * it votes. */
 static inline bool site_master_follows(const struct site_view *v, const struct site_master *m)
 {
     return m->key || strcmp(m->site, site_view_branch(v)->site) != 0;
@@ -114,7 +114,7 @@ void sites_save(struct sites *s);
 void sites_follow(struct sites *s, const struct site_view *view, struct site_fork fork);
 /* Returns whether this process was paused lately, so that other masters seem silent although they may not be. */
 bool sites_was_paused(struct sites *s);
-/* Makes a follower start again if it is now due to become a voter. */
+/* Makes a standby master start again if it is now due to become a voter. */
 void sites_check_founding(struct sites *s);
 /* Replaces the view with another one of the same branch. */
 void sites_update_view(struct sites *s, const struct site_view *view);
@@ -149,12 +149,12 @@ void sites_status_tick(struct sites *s);
 
 /* --- site_copy.c --- */
 int site_copy_start(struct sites *s, struct error *err);
-/* Chooses the source again, and updates the follower's health and its waiting readers. */
+/* Chooses the source again, and updates the standby master's health and its waiting readers. */
 void site_copy_tick(struct sites *s);
 void site_copy_choose_source(struct sites *s);
 void site_copy_fill_request(struct sites *s, struct site_message *m);
-/* Handles the source's response to a request that was sent at `sent_ms`. Returns an error if the follower should try
- * another source. */
+/* Handles the source's response to a request that was sent at `sent_ms`. Returns an error if the standby master should
+ * try another source. */
 int site_copy_receive(struct sites *s, const struct site_message *m, uint64_t sent_ms,
                       struct error *err);
 /* Discards a partly received keyframe. */
@@ -167,12 +167,12 @@ void site_serving_tick(struct sites *s);
 
 /* --- site_fitness.c --- */
 void site_fitness_describe(struct sites *s, struct site_fitness *out);
-/* Returns an error if the follower at `api` reports that it could not lead. */
+/* Returns an error if the standby master at `api` reports that it could not lead. */
 int site_fitness_check(const char *api, const struct site_report *r, struct error *err);
-/* Returns an error unless one of these followers could be elected by a majority of `voters` masters. */
+/* Returns an error unless one of these standby masters could be elected by a majority of `voters` masters. */
 int site_fitness_check_links(const struct site_report *const *ready, unsigned count,
                              unsigned voters, struct error *err);
-/* Appends a line for each follower that could not lead, and for each port that would prevent an election. */
+/* Appends a line for each standby master that could not lead, and for each port that would prevent an election. */
 void site_fitness_put_problems(struct sites *s, struct buf *lines);
 
 /* --- site_changes.c --- */

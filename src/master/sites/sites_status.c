@@ -68,7 +68,7 @@ static void standing_of(struct sites *s, const struct site_master *at, struct st
     out->silent_ms = core_now_ms(s->core) - (p->heard_ms ? p->heard_ms : p->known_ms);
     out->why_silent = p->why_failed;
     out->lag_ms = p->report.lag_ms + (out->answers ? 0 : out->silent_ms);
-    /* A follower with this master's last entry is not behind it, however long ago it last asked. */
+    /* A standby master with this master's last entry is not behind it, however long ago it last asked. */
     if (out->answers && out->shares_branch && p->report.index >= sites_last_index(s) &&
         sites_own_lag_ms(s) < out->lag_ms)
         out->lag_ms = sites_own_lag_ms(s);
@@ -135,10 +135,10 @@ void sites_put_metrics(struct sites *s, struct buf *out)
     const struct site_view *v = sites_view(s);
     struct standing m;
     if (!v->origin) return;
-    metric_put(out, "logship_site_follows", "gauge", "1 if this master follows another site.",
+    metric_put(out, "logship_site_follows", "gauge", "1 if this is a standby master.",
                s->core->follows);
     metric_begin(out, "logship_follower_lag_seconds", "gauge",
-                 "How far each follower may be behind the leading site.");
+                 "How far each standby master may be behind the leading site.");
     for (unsigned i = 0; i < v->master_count; i++) {
         standing_of(s, &v->masters[i], &m);
         if (m.report.follows)
@@ -228,10 +228,11 @@ static void put_other_branch(const struct sites *s, const struct standing *m, co
         advice_put_problem(lines, ADVICE(ADVICE_STOP_ONE_COPY),
                            "there are two leaders: %s leads a restored copy of this cluster", name);
     else
-        advice_put_problem(lines, NULL,
-                           "%s has another branch of the log. After a switch or promotion, this "
-                           "ends within seconds. Otherwise, run 'logship status' on its machine",
-                           name);
+        advice_put_problem(
+            lines, NULL,
+            "%s has a log that diverges from this master's. After a switch or promotion, this ends "
+            "within seconds. Otherwise, run 'logship status' on its machine",
+            name);
 }
 
 static void put_follower_problems(struct sites *s, const struct standing *m, const char *name,
@@ -241,10 +242,11 @@ static void put_follower_problems(struct sites *s, const struct standing *m, con
     if (!m->is_self) put_reported(name, &m->report, lines);
     if (m->shares_branch && strcmp(m->at->site, site_view_branch(&s->file.view)->site) == 0 &&
         !site_view_find_founder(&s->file.view, m->report.at.key))
-        advice_put_problem(lines, NULL,
-                           "%s was away when its site took over, so it does not vote. Run the "
-                           "command of 'logship token create --master' on its machine",
-                           name);
+        advice_put_problem(
+            lines, NULL,
+            "%s was unreachable when its site took over, so it does not vote. Run 'logship token "
+            "create --master', and then the printed command on its machine",
+            name);
     if (m->is_self || !m->report.serves || m->lag_ms < sites_own_lag_ms(s) + PROBLEM_LAG_MS) return;
     time_put_age((int64_t)(m->lag_ms / 1000), &age);
     advice_put_problem(lines, NULL,
@@ -259,8 +261,9 @@ static void put_master_problems(struct sites *s, struct standing *m, struct buf 
     if (is_listed_voter && !s->core->follows)
         return; /* api/server/cluster_health.c reports the other voters. */
     if (!m->answers) m->report.follows = !is_listed_voter;
-    mem_auto char *name = mem_printf("%s %s of site %s", m->report.follows ? "follower" : "master",
-                                     m->at->api, m->at->site);
+    mem_auto char *name =
+        mem_printf("%s %s of site %s", m->report.follows ? "standby master" : "master", m->at->api,
+                   m->at->site);
     if (!m->answers) {
         put_silent(m, name, lines);
         return;
@@ -285,7 +288,7 @@ static void put_leading_problems(const struct sites *s, struct buf *lines)
     put_reported(name, r, lines);
 }
 
-/* Returns a master that answers but belongs to a cluster that was restored since this follower began. */
+/* Returns a master that answers but belongs to a cluster that was restored since this standby master began. */
 static const struct site_peer *find_restored(const struct sites *s)
 {
     for (unsigned i = 0; i < s->peer_count; i++)
@@ -310,21 +313,22 @@ static void put_own_problem(struct sites *s, struct buf *lines)
     const struct site_peer *restored = find_restored(s);
     uint64_t lag_ms = sites_own_lag_ms(s);
     if (!sites_own_site(s)[0]) {
-        advice_put_problem(
-            lines, ADVICE(ADVICE_FOLLOW_AGAIN),
-            "this follower was removed from the cluster's sites, and copies nothing");
+        advice_put_problem(lines, ADVICE(ADVICE_FOLLOW_AGAIN),
+                           "this standby master was removed from the cluster's sites, and has "
+                           "stopped replicating");
     } else if (lag_ms < (leading_site_answers(s) ? PROBLEM_SILENT_MS : SITE_SILENT_MS) ||
                !s->file.has_copy) {
         return;
     } else if (restored) {
-        advice_put_problem(lines, ADVICE(ADVICE_FOLLOW_AGAIN),
-                           "%s was restored from a backup, so this follower copies nothing",
-                           restored->at.api);
+        advice_put_problem(
+            lines, ADVICE(ADVICE_FOLLOW_AGAIN),
+            "%s was restored from a backup, so this standby master has stopped replicating",
+            restored->at.api);
     } else {
         time_put_age((int64_t)(lag_ms / 1000), &age);
         advice_put_problem(lines, ADVICE(ADVICE_PROMOTE),
-                           "this follower may lack the changes of the last %s at site %s", age.data,
-                           site_view_branch(&s->file.view)->site);
+                           "this standby master may lack the changes of the last %s at site %s",
+                           age.data, site_view_branch(&s->file.view)->site);
     }
 }
 

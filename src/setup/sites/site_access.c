@@ -17,7 +17,7 @@ enum {
 static int describe_with(struct session *s, bool once, struct session_answer *out,
                          struct error *err)
 {
-    /* The warning about a follower's lag is not printed, because the lag is part of the description. */
+    /* The warning about a standby master's lag is not printed, because the lag is part of the description. */
     buf_auto struct buf warnings = BUF_INIT;
     const struct session_call call = {.path = SITES_PATH,
                                       .total_ms = DESCRIBE_MS,
@@ -27,7 +27,7 @@ static int describe_with(struct session *s, bool once, struct session_answer *ou
     int rc = session_fetch(s, &call, out, err);
     if (rc || mp_get(mp_read_buf(&out->packed), "masters").count) return rc;
     return error_set(err, E_NOTFOUND,
-                     "this cluster has only one site. 'logship token create --follower' prints the "
+                     "this cluster has only one site. 'logship token create --standby' prints the "
                      "command that starts another");
 }
 
@@ -67,11 +67,10 @@ static int change_once(struct session *s, const struct access_options *access, c
     struct mp sites = mp_read_buf(&a.packed), leader = sites_find_master(sites, "role", "leader");
     if (leader.type != MP_END)
         return sites_change_at(access, site_master_api(leader), query, out, err);
-    return error_set(
-        err, E_BUSY,
-        "site %.*s has no leader that answers, so nothing was changed. If that site is "
-        "lost, 'logship promote' makes another one take over",
-        STR_ARGS(mp_str(mp_get(sites, "leading"))));
+    return error_set(err, E_BUSY,
+                     "site %.*s has no leader that answers, so nothing was changed. If that site "
+                     "is lost, 'logship site promote' makes another one take over",
+                     STR_ARGS(mp_str(mp_get(sites, "leading"))));
 }
 
 int sites_change_on_leader(struct session *s, const struct access_options *access,

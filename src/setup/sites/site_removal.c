@@ -6,7 +6,7 @@
 
 #include <unistd.h>
 
-/* A cut-off site takes its successor for a dead follower. Once it has removed that site, nothing can fence it. */
+/* A cut-off site takes its successor for a dead standby master. Once it has removed that site, nothing can fence it. */
 static int check_not_promoted(struct session *s, const struct access_options *access,
                               const char *name, struct error *err)
 {

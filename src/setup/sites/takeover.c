@@ -124,7 +124,7 @@ static void print_new_leader(struct mp sites, uint64_t began_ms)
     print_new_names(sites);
 }
 
-/* --- logship switch --- */
+/* --- logship site switch --- */
 
 static int choose_site(struct mp sites, struct str *out, struct error *err)
 {
@@ -143,7 +143,7 @@ static int choose_site(struct mp sites, struct str *out, struct error *err)
     }
     return out->n ? 0
                   : error_set(err, E_NOTFOUND,
-                              "there is no standby site. 'logship token create --follower' prints "
+                              "there is no standby site. 'logship token create --standby' prints "
                               "the command that starts one");
 }
 
@@ -205,7 +205,7 @@ int takeover_switch(struct session *s, const struct access_options *access, cons
     if (!rc && await_founding(access, before, site, &last, &why))
         return error_set(err, E_TIMEOUT,
                          "the old site has handed over, but %s. To go back, stop them all, and run "
-                         "'logship promote' at the old site",
+                         "'logship site promote' at the old site",
                          why.text);
     print_new_leader(mp_read_buf(&last.packed), began_ms);
     print_line(stdout, "It has every change up to the handover at revision %lld.",
@@ -215,7 +215,7 @@ int takeover_switch(struct session *s, const struct access_options *access, cons
     return 0;
 }
 
-/* --- logship promote --- */
+/* --- logship site promote --- */
 
 /* A master needs some seconds to notice that the leading site is silent, and to collect the last entries. */
 static int promote_when_possible(const struct access_options *access, struct str api, bool dry_run,

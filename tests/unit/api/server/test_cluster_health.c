@@ -56,9 +56,9 @@ static void a_master_that_does_not_answer_is_named_with_the_reason(void **state)
     s.members[2].certificate_s = s.now_s + 1;
     expect(&s, 1, "refused). Start it");
     s.members[2].certificate_s = s.now_s;
-    expect(&s, 1, "refused). Its certificate has expired at 2026-01-31T03:12:00Z. Put a new");
+    expect(&s, 1, "refused). Its certificate has expired at 2026-01-31T03:12:00Z. Write a new");
     s.members[2] = (struct gate_member){.name = "m3", .why_down = "certificate is not yet valid"};
-    expect(&s, 1, "valid). It runs: check whether its clock");
+    expect(&s, 1, "valid). It is running. Check its clock");
     s = healthy();
     s.members[1].silent_ms = MASTER_SILENT_MS; /* its connection is open, but it hangs */
     expect(&s, 1, "m2 is down: it has not answered for 5s. Its connection is still open");
@@ -69,7 +69,7 @@ static void without_a_leader_nothing_can_be_changed(void **state)
     (void)state;
     struct gate_status s = healthy();
     s.leader[0] = '\0';
-    expect(&s, 1, "there is no leader, so nothing can be changed. The masters elect one");
+    expect(&s, 1, "there is no leader, so nothing can be changed. The masters elect a leader");
     s.members[1].up = s.members[2].up = false;
     expect(&s, 3,
            "changed: 1 of 3 masters answers, and 2 must. Either the others are gone, or this "
@@ -77,8 +77,10 @@ static void without_a_leader_nothing_can_be_changed(void **state)
     snprintf(s.members[1].why_down, sizeof s.members[1].why_down, "connection refused");
     expect(&s, 3, "and 2 must. Without a majority no master can join");
     expect(&s, 3, "'logship init --restore /data/m1'");
-    expect(&s, 3, "its log says why it ended\n"); /* a replacement needs a majority */
-    s.revision = 0;                               /* it has nothing to restore from */
+    s.data_dir = "/my data";
+    expect(&s, 3, "--restore '/my data'");
+    expect(&s, 3, "its log says why it exited\n"); /* a replacement needs a majority */
+    s.revision = 0;                                /* it has nothing to restore from */
     expect(&s, 3, "and 2 must\n");
 }
 

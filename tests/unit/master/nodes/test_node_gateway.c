@@ -110,7 +110,7 @@ static void clients_that_do_not_speak_the_protocol_are_disconnected(void **state
                         bad = hello("first");
     node_hello(d, &beat);
     UNTIL(d, d->closed == 1);
-    assert_string_equal(d->refused, "hello must come first");
+    assert_string_equal(d->refused, "the first message must be the handshake");
     old.version = 99;
     node_hello(d, &old);
     UNTIL(d, d->closed == 2);
@@ -134,7 +134,7 @@ static void a_node_must_not_send_messages_of_a_master(void **state)
     UNTIL(d, d->synced == 1);
     node_send(d, &(struct node_message){.type = NODE_MESSAGE_SYNCED});
     UNTIL(d, d->closed == 1);
-    assert_string_equal(d->refused, "a message that no node sends");
+    assert_string_equal(d->refused, "unexpected message type from a node");
 }
 
 /* Else every `kubectl describe node` would fail from then on. */
