@@ -85,7 +85,7 @@ class Guards(unittest.TestCase):
         create_leading_site([a])
         add_site(a, [b], "west")
         plan = a.run("reset", "--dry-run", *a.dirs).stdout
-        self.assertIn(f"The follower {b.address}:6443 has a copy", plan)
+        self.assertIn(f"The standby master {b.address}:6443 has a copy", plan)
         self.assertNotIn("last copy", plan)
         keyboard, terminal = pty.openpty()
         self.addCleanup(os.close, keyboard)
