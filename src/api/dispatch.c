@@ -135,8 +135,9 @@ static bool dispatch_refresh(struct request *r)
 static void dispatch_refuse_not_serving(struct request *r, struct fetch *f)
 {
     const char *reason = f->status->not_serving_reason;
-    reply_status(r, &(struct status){.code = 503,
-                                     .message = reason ? reason : "this master begins to serve"});
+    reply_status(r, &(struct status){
+                        .code = 503,
+                        .message = reason ? reason : "this master is still starting; try again"});
 }
 
 /* If this master is currently not serving objects, rejects the request with the reason and returns true. */
@@ -336,7 +337,7 @@ static void dispatch_refuse_stranger(struct request *r)
     if (!why && peer->expires_s && peer->expires_s < gate_wall_s(r->api->options.gate))
         why = TLS_REJECTION_EXPIRED;
     if (!why && peer->fingerprint[0] && !peer->common_name[0])
-        why = "has no common name, which would be the user";
+        why = "has no common name, which is required as the user name";
     mem_auto char *warning = why ? mem_printf("the client certificate %s", why) : NULL;
     if (warning) reply_warn(r, str_of(warning));
     reply_error(r, 401, NULL, "Unauthorized");

@@ -37,7 +37,7 @@ void process_metrics_put_start(struct buf *out)
     if (!process_read_stat(fields)) return;
     /* Whole seconds keep the value the same in every scrape, so that it changes only with a restart. */
     int64_t booted_s = (clock_wall_us() - clock_read_us(CLOCK_BOOTTIME)) / 1000000;
-    metric_put(out, "process_start_time_seconds", "gauge", "When the process began (Unix time).",
+    metric_put(out, "process_start_time_seconds", "gauge", "When the process started (Unix time).",
                (double)booted_s + (double)fields[PROCESS_START] / (double)sysconf(_SC_CLK_TCK));
 }
 

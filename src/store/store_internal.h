@@ -143,4 +143,4 @@ uint64_t space_free_bytes(const struct store *s);
 
 /* The advice that error messages give for a master whose data cannot be trusted. */
 #define STORE_REPLACE_ADVICE                                                                       \
-    "`logship master replace` replaces it by an empty master under a new id"
+    "`logship master replace` replaces it with an empty master that has a new ID"

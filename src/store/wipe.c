@@ -56,7 +56,8 @@ static void write_zeros(int fd, off_t size, const char *name)
 static void warn_of_reader(const char *name)
 {
     trace_warn("store",
-               "%s: the old file was removed, but not overwritten: another process reads it", name);
+               "%s: the old file was removed, but not overwritten: another process is reading it",
+               name);
 }
 
 void store_wipe(int fd, const char *name)

@@ -246,7 +246,7 @@ class Audit(ClusterTest):
         eventually(lambda: level() == "Request")
         self.policy.write_text(POLICY.replace("Metadata", "Metdata"))
         concerns = eventually(lambda: [text for text in self.cluster.status(3)["concerns"] if "audit policy" in text])
-        self.assertIn("rules[2].level: 'Metdata' is no level", concerns[0])
+        self.assertIn("rules[2].level: 'Metdata' is not a valid level", concerns[0])
         advised(self.cluster, "CORRECT_FILE")
         self.assertEqual(level(), "Request")
         self.policy.write_text(POLICY)
@@ -280,7 +280,7 @@ class Audit(ClusterTest):
                   *(f"--{name}=127.0.0.1:1" for name in ("peer", "node-port-of", "api", "node")),
                   *(f"--{name}=none" for name in ("ca", "cert", "key", "join-tokens", "seal-key"))]
         for options, text in [
-                (["--audit-policy-file", wrong, "--audit-log-path", "-"], "rules[0].users: must be a list of texts"),
+                (["--audit-policy-file", wrong, "--audit-log-path", "-"], "rules[0].users: must be a list of strings"),
                 (["--audit-policy-file", self.policy], "needs a destination for the audit log"),
                 (["--audit-log-path", "-"], "needs --audit-policy-file"),
                 (["--audit-policy-file", self.policy, "--audit-log-path", "-", "--audit-log-format", "legacy"],

@@ -442,7 +442,7 @@ class Containers(unittest.TestCase):
                    and phase("static-n1") == "Running")
         (node.manifests / "static.yaml").unlink()
         eventually(lambda: cluster.call("GET", f"{PODS}/static-n1")[0] == 404)
-        self.assertEqual(node.log.read_text().count("broken.yaml is not run"), 1)
+        self.assertEqual(len(re.findall(r"cannot run static pod \S*broken.yaml", node.log.read_text())), 1)
 
 
 class Disturbances(unittest.TestCase):
@@ -534,7 +534,7 @@ class Disturbances(unittest.TestCase):
         status = wait_for_phase("leaks", "Failed")
         self.assertEqual(node.condition("PIDPressure"), "True")
         self.assertRegex(status["message"], r"low on resource: pids. The pod was using (5\d|60) processes and threads")
-        self.assertEqual(re.search(r"(\S+) is evicted", node.log.read_text()[logged:])[1], "default/leaks")
+        self.assertEqual(re.search(r"evicting pod (\S+):", node.log.read_text()[logged:])[1], "default/leaks")
 
     def test_3_short_memory_evicts_a_pod_and_refuses_others(self):
         node.stop()

@@ -198,7 +198,7 @@ class Conversion(ClusterTest):
         with self.assertRaises(urllib.error.HTTPError) as refused:
             urllib.request.urlopen(replay + self.path("v1", "/s"))
         with refused.exception as got:
-            self.assertIn(b"a replay calls no conversion webhook", got.read())
+            self.assertIn(b"conversion webhooks are not called in a replay", got.read())
 
     def test_preflight_names_webhooks_that_have_no_server(self):
         def preflight():

@@ -160,7 +160,7 @@ class Tokens(MachinesTest):
     def test_an_init_that_failed_can_be_repeated(self):
         machine = self.machines.add("repeated")
         failed = machine.set_up("init", "--node-arg=--cpu=much", check=False)
-        self.assert_refused(failed, "is not an amount")
+        self.assert_refused(failed, "is not a valid quantity")
         authority = (machine.config / "ca.crt").read_text()
         machine.set_up("init", "--node-arg=--cpu=2")
         self.assertEqual((machine.config / "ca.crt").read_text(), authority)
@@ -241,7 +241,7 @@ class Tokens(MachinesTest):
         self.assertEqual(self.first.call("POST", "/logship/keys?add=ca", "x", tls=tls)[0], 401)
         for query in ("add=ca", "add=account", "add=seal", "add=other", "use=ca&key=zz"):
             self.assertEqual(self.first.call("POST", f"/logship/keys?{query}", "x")[0], 400, query)
-        self.assert_refused(self.machines.add("cut").set_up("join", self.token[:60], check=False), "only a part")
+        self.assert_refused(self.machines.add("cut").set_up("join", self.token[:60], check=False), "invalid or incomplete")
 
 
 class Masters(MachinesTest):

@@ -156,7 +156,7 @@ class Log(ClusterTest):
         for args, text in (((at, "delete", "cm", "b"), "can only be read"),
                            ((f"{server}/2999-01-01", "get", "pods"), "in the future"),
                            ((f"{server}/2001-01-01", "get", "pods"), "begins after"),
-                           ((f"{server}/soon", "get", "pods"), "is no moment")):
+                           ((f"{server}/soon", "get", "pods"), "is not a point in time")):
             done = self.cluster.kubectl("--server", *args, check=False)
             self.assertIn(text, done.stderr)
 
@@ -251,7 +251,7 @@ class Log(ClusterTest):
     def test_invalid_arguments(self):
         server = ["--server", f"https://127.0.0.1:{self.cluster.port}"]
         for source in ([], server):
-            for args, text in ((["--since", "yesterday"], "is no moment"),
+            for args, text in ((["--since", "yesterday"], "is not a point in time"),
                                (["--kind", "nonsense"], "no kind called 'nonsense'")):
                 done = self.cluster.logship("log", "--dir", self.cluster.dir, *source, *args,
                                             check=False)
@@ -260,7 +260,7 @@ class Log(ClusterTest):
         done = self.cluster.logship("replay", "--dir", self.cluster.dir, "--until",
                                     "2020-01-01T00:00:00Z", check=False)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("as old as that", done.stderr)
+        self.assertIn("events that old", done.stderr)
         done = self.cluster.logship("replay", "--dir", self.cluster.dir, "--until", 10**9,
                                     check=False)
         self.assertEqual(done.returncode, 1)

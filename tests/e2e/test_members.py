@@ -99,7 +99,7 @@ class Members(unittest.TestCase):
 
     def test_mistakes_are_explained(self):
         self.start(1)
-        for args, why in ((("remove", "m1"), "the only master that votes"),
+        for args, why in ((("remove", "m1"), "the only voting master"),
                           (("remove", "m7"), "there is no master m7"),
                           (("move", "m1", "nowhere"), "it must be HOST:PORT")):
             done = self.cluster.logship("master", args[0], "--dir", self.cluster.dir, *args[1:], check=False)

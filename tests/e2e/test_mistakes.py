@@ -277,7 +277,7 @@ class Masters(Story):
                                             "--node-port-of", f"127.0.0.1:{c.port + 200 + k}")]
         status, said = run(*words, *more)
         self.assertEqual(status, 1, said)
-        self.assertIn("the data is of a cluster with 3 masters, but --peer is given 5 times", said)
+        self.assertIn("the data belongs to a cluster with 3 masters, but --peer is given 5 times", said)
         c.up()
         eventually(lambda: c.status(3)["leader"])
         eventually(lambda: all(m["revision"] > 0 for m in c.get("/logship/masters", master=3)["members"]))

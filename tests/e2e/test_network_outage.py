@@ -48,7 +48,7 @@ class Outage(unittest.TestCase):
             self.cluster.stop("n2")
             self.cluster.start_node("n2")
             eventually(lambda: "in force" in self.explain("known")[1]
-                       and "does not run" not in self.explain("known")[1])
+                       and "is not running" not in self.explain("known")[1])
             got = self.hosts.run("n2", "busybox", "wget", "-qO-", f"http://{address}/").stdout
             self.assertEqual(got.strip(), "web")
         finally:

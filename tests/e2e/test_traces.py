@@ -59,7 +59,7 @@ class Traces(unittest.TestCase):
             self.assertEqual(status, 200, answer)
         status, answer = c.call("GET", f"/logship/at/{old}{SECRETS}/a", master=survivor)
         self.assertEqual(status, 503, answer)
-        self.assertIn("only when the log says who read them", answer["message"])
+        self.assertIn("only after the access is recorded in the log", answer["message"])
         status, answer = c.call("GET", QUESTION + "a", master=survivor)
         self.assertEqual(status, 200, answer)
         self.assertEqual(answer["items"][0]["fields"], [{"path": "data.p", "old": "(hidden)", "new": "(hidden)"}])

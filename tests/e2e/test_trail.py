@@ -188,7 +188,7 @@ class Trail(ClusterTest):
                          ["listed the Secrets in shop", "read the Secret shop/tls"])
         shown = self.past("access", "secret/tls", "-n", "shop", "--since", "1h")
         self.assertRegex(shown.stdout, "kubernetes-admin as carol +read the Secret shop/tls")
-        self.assertRegex(shown.stdout, "kubernetes-admin +read the past of the Secret shop/tls")
+        self.assertRegex(shown.stdout, "kubernetes-admin +read the history of the Secret shop/tls")
         self.assertEqual(shown.stderr, "")
         self.assertIn("never been", self.past("access", "secret/tsl", "-n", "shop", check=False).stderr)
 

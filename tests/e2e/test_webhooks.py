@@ -263,6 +263,6 @@ class DeadWebhook(ClusterTest):
         self.assertEqual(status, 500, answer)
         self.assertIn('no endpoints available for service "hook"', answer["message"])
         made = cluster.kubectl("create", "-f", "-", stdin=json.dumps(replica_set("hook", 2)))
-        self.assertIn("was not asked about its own pods", made.stderr)
+        self.assertIn("was skipped for its own pods", made.stderr)
         hooks = "/api/v1/namespaces/default/pods?labelSelector=app=hook"
         eventually(lambda: [pod["status"]["phase"] for pod in cluster.get(hooks)["items"]].count("Running"), equals=2)

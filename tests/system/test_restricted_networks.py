@@ -157,7 +157,7 @@ class Guide(unittest.TestCase):
             cp newer.tar cut.tar {NODE}/images""")
         for image, tag in (f"{APP}:2", "6"), (f"{APP}:1", "1"), ("app:3", "3"):
             self.assertEqual(tag, self.outcome(image))
-        self.assertIn("cut.tar is no complete image archive", self.outcome(f"{APP}:7"))
+        self.assertIn("cut.tar is not a complete image archive", self.outcome(f"{APP}:7"))
 
     def test_4_the_sandbox_image_of_a_runtime_that_the_user_manages(self):
         pause = "registry.example.com/pause:3"

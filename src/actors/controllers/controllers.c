@@ -256,20 +256,21 @@ void controllers_put_metrics(const struct controllers *c, struct buf *out)
 {
     const struct reconciler *r;
     metric_begin(out, "workqueue_adds_total", "counter",
-                 "Objects that controllers had to look at, by controller.");
+                 "Objects added to the work queue, by controller.");
     for (unsigned i = 0; (r = next_reconciler(c, &i));)
         buf_printf(out, "workqueue_adds_total{name=\"%s\"} %" PRIu64 "\n", r->type->name,
                    r->queue.added);
     metric_begin(out, "workqueue_retries_total", "counter",
-                 "Objects that they look at again because a command failed.");
+                 "Objects requeued because a write failed.");
     for (unsigned i = 0; (r = next_reconciler(c, &i));)
         buf_printf(out, "workqueue_retries_total{name=\"%s\"} %" PRIu64 "\n", r->type->name,
                    r->queue.retried);
-    metric_begin(out, "workqueue_depth", "gauge", "Objects that wait for their controller now.");
+    metric_begin(out, "workqueue_depth", "gauge", "Objects currently in the work queue.");
     for (unsigned i = 0; (r = next_reconciler(c, &i));)
         buf_printf(out, "workqueue_depth{name=\"%s\"} %zu\n", r->type->name,
                    work_queue_depth(&r->queue));
-    metric_begin(out, "workqueue_queue_duration_seconds", "histogram", "How long they waited.");
+    metric_begin(out, "workqueue_queue_duration_seconds", "histogram",
+                 "Time that objects spent in the work queue.");
     for (unsigned i = 0; (r = next_reconciler(c, &i));) {
         mem_auto char *name = mem_printf("name=\"%s\"", r->type->name);
         metric_put_histogram(out, "workqueue_queue_duration_seconds", name, &r->queue.waits);

@@ -73,7 +73,7 @@ static void hello_refuse_claim(struct remotes *r, const struct remote *remote,
                      : "Give this agent another --name; or, to move the node here, stop the other "
                        "one and wait until the node is NotReady";
     m->text = mem_printf("another agent runs the node %s: it %s %s. %s", remote->name,
-                         remote->edge ? "is connected from" : "was connected lately, from",
+                         remote->edge ? "is connected from" : "was recently connected from",
                          owner.address[0] ? owner.address : "an unknown address", advice);
 }
 

@@ -16,7 +16,8 @@ static void remotes_reported(struct command *c, const struct result *result)
     if (!later && !foreign) {
         struct remote_message *refusal =
             remotes_queue(remote->edge, remote->link, NODE_MESSAGE_HEARTBEAT);
-        refusal->text = mem_printf("report on %s refused: %s", c->name, result->message);
+        refusal->text =
+            mem_printf("rejected a node's status report for %s: %s", c->name, result->message);
         trace_warn("remotes", "%s: %s", remote->name, refusal->text);
         return;
     }

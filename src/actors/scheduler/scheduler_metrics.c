@@ -41,10 +41,12 @@ static void put_durations(const struct scheduler_counts *counts, struct buf *out
                       sli[] = "scheduler_pod_scheduling_sli_duration_seconds",
                       searches[] = "scheduler_scheduling_algorithm_duration_seconds",
                       attempts[] = "scheduler_scheduling_attempt_duration_seconds";
-    metric_begin(out, pods, "histogram", "From the arrival of a pod until it has a node.");
+    metric_begin(out, pods, "histogram", "Time from the arrival of a pod until it is scheduled.");
     metric_put_histogram(out, pods, "", &counts->times);
     /* A pod with scheduling gates arrives only when they are removed, as Kubernetes' SLI requires. */
-    metric_begin(out, sli, "histogram", "The same, under the name that Kubernetes uses today.");
+    metric_begin(out, sli, "histogram",
+                 "Time from the arrival of a pod until it is scheduled, under Kubernetes' current "
+                 "metric name.");
     metric_put_histogram(out, sli, "", &counts->times);
     metric_begin(out, searches, "histogram", "The time of each search for a node.");
     metric_put_histogram(out, searches, "", &counts->searches);
@@ -64,7 +66,7 @@ void scheduler_put_metrics(const struct scheduler *s, struct buf *out)
                                                 [ATTEMPT_ERROR] = s->counts.refused};
     put_pending(s, out);
     metric_begin(out, name, "counter",
-                 "Attempts to give a pod a node; one that fails counts for all pods like it.");
+                 "Attempts to schedule a pod; a failed attempt counts for all equivalent pods.");
     for (size_t i = 0; i < COUNT_OF(attempts); i++)
         buf_printf(out, "%s{profile=\"default-scheduler\",result=\"%s\"} %" PRIu64 "\n", name,
                    result_names[i], attempts[i]);

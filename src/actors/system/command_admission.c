@@ -245,9 +245,9 @@ static bool admission_begin_again(struct command *c)
         admission_retry_later(c->review->system, c);
         return false;
     }
-    command_refuse(c, 409, "Conflict",
-                   "the object has changed each time while admission webhooks were asked about it; "
-                   "try again");
+    command_refuse(
+        c, 409, "Conflict",
+        "the object kept changing while admission webhooks were reviewing it; try again");
     return false;
 }
 

@@ -5,9 +5,9 @@
 static const struct reserved_secret reserved_secrets[] = {
     {.name = SITES_SECRET,
      .type = SITES_SECRET_TYPE,
-     .refusal = "this Secret lists the cluster's sites, so only 'logship follow', 'switch', "
-                "'promote' and 'site' change it",
-     .undo_hint = "it lists the cluster's sites: use 'logship switch' or 'logship site'"},
+     .refusal =
+         "this Secret lists the cluster's sites, so only the 'logship site' commands can change it",
+     .undo_hint = "it lists the cluster's sites: use the 'logship site' commands"},
     {.name = SETTINGS_SECRET,
      .type = SETTINGS_SECRET_TYPE,
      .refusal =

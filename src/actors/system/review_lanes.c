@@ -30,7 +30,8 @@ bool review_lane_defers(struct system *s, struct command *c)
     if (!lane || lane->reviews < LANE_WIDTH) return false;
     c->actor = NULL;
     if (s->lane_commands >= s->options.backlog_max) {
-        command_refuse(c, 429, "TooManyRequests", "too many requests wait for admission webhooks");
+        command_refuse(c, 429, "TooManyRequests",
+                       "too many requests are waiting for admission webhooks");
         return true;
     }
     list_push(&lane->waiting, &c->link);

@@ -164,9 +164,8 @@ static void decision_check_documents(struct system *s, const struct command *c, 
     }
 }
 
-const char system_erasure_unknown[] =
-    "not all masters are known to be of a build that can erase: upgrade them all, see that all are "
-    "connected, and try again";
+const char system_erasure_unknown[] = "some masters may run a version that cannot erase: upgrade "
+                                      "them all, check that all are connected, and try again";
 
 static bool has_erasure(const struct list *commands)
 {
@@ -261,7 +260,7 @@ void system_route(struct system *s, struct command *c)
         a->waiting--;
         world_actor_release(s->world, a);
     } else if (a->waiting >= s->options.mailbox_max) {
-        command_refuse(c, 429, "TooManyRequests", "too many requests wait for this object");
+        command_refuse(c, 429, "TooManyRequests", "too many requests are waiting for this object");
     } else {
         list_push(&a->mailbox, &c->link);
         a->waiting++;
@@ -309,21 +308,21 @@ void system_send(struct system *s, struct command *c)
 {
     const struct reserved_secret *reserved = reserved_secret_of_command(s->world, c);
     if (strlen(c->name) > ACTOR_NAME_MAX) {
-        command_refuse(c, 404, "NotFound", "no object has a name that is so long");
+        command_refuse(c, 404, "NotFound", "the object name is too long");
     } else if (reserved && c->api_version) {
         command_refuse(c, 403, "Forbidden", reserved->refusal);
     } else if (c->dry_run) {
         system_route(s, c); /* A dry run writes nothing, so any master may decide it. */
     } else if (!s->leads) {
-        command_refuse(c, 503, "ServiceUnavailable", "this master does not lead");
+        command_refuse(c, 503, "ServiceUnavailable", "this master is not the leader");
     } else if (command_answer_repeated(s, c)) {
         /* An earlier leader already carried out the command, so it must not be rejected. */
         return;
     } else if (!system_has_room(s, c)) {
         command_refuse(c, 507, "InsufficientStorage",
                        "the masters' disk is nearly full: only deletes and status changes are "
-                       "accepted until it has more room. Deleting large objects makes some; "
-                       "the log keeps them as long as --keep-past says");
+                       "accepted until space is freed. Deleting large objects frees some, but the "
+                       "log retains them according to --keep-past");
     } else if (command_is_report(c)) {
         system_queue(s, &s->reports, &s->report_count, c);
     } else if (!batch_full(s) && list_empty(&s->backlog)) {
@@ -378,7 +377,7 @@ void system_committed(struct system *s, uint64_t index, struct str entry)
     struct error err = {0};
     uint64_t before = s->world->revision;
     if (world_fold(s->world, index, entry, &err))
-        trace_fatal("system", "a committed entry cannot be folded: %s", err.text);
+        trace_fatal("system", "cannot apply a committed log entry: %s", err.text);
     s->entries++;
     s->events += s->world->revision - before;
 }

@@ -134,10 +134,10 @@ static void refuse_too_large(struct system *s, struct list *commands)
 {
     if (list_empty(commands) || commands->next->next != commands)
         refuse_persisting(s, commands, 503, "ServiceUnavailable",
-                          "too much was to be written at once, try again");
+                          "too many writes at once, try again");
     else
         refuse_persisting(s, commands, 413, "RequestEntityTooLarge",
-                          "this change is too large for an entry of the log, which takes 8 MiB: "
+                          "this change is too large for a log entry, which is limited to 8 MiB: "
                           "make it in smaller steps");
 }
 
@@ -156,9 +156,9 @@ void system_proposed(struct system *s, int status)
     } else if (status == E_TOOBIG) {
         refuse_too_large(s, &commands);
     } else if (status) {
-        refuse_persisting(
-            s, &commands, 504, "Timeout",
-            "the leader was lost while this was being written: it may or may not have been done");
+        refuse_persisting(s, &commands, 504, "Timeout",
+                          "the leader was lost while this was being written: it may or may not "
+                          "have been applied");
     } else {
         batch_await_clients(s, &commands);
         for (struct list *it; (it = list_shift(&commands));)

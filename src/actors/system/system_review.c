@@ -40,7 +40,7 @@ bool review_start(struct system *s, struct review *r, struct review_ticket *t)
 {
     if (!review_has_room(s, r->kind)) {
         r->result = command_refusal(429, "TooManyRequests",
-                                    "too many requests wait for admission webhooks");
+                                    "too many requests are waiting for admission webhooks");
         return false;
     }
     review_add_state(s, r);

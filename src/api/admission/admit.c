@@ -154,7 +154,7 @@ static void admitting_queried(struct gate_query *q, int status)
     }
     if (status) {
         result_refuse(&a->review->result, 503, "ServiceUnavailable",
-                      "no quorum of masters has a leader now");
+                      "the masters currently have no leader or no quorum");
         a->review->result.retry_after_s = 1;
     }
     admitting_end(a);

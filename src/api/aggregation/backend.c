@@ -109,7 +109,7 @@ static int load_tls(const struct derived_ca *front_proxy, struct mp spec, struct
     buf_auto struct buf pem = BUF_INIT;
     struct str bundle = mp_str(mp_get(spec, "caBundle"));
     if (bundle.n && !base64_decode(bundle, &pem))
-        return error_set(err, E_INVALID, "spec.caBundle is no Base64");
+        return error_set(err, E_INVALID, "spec.caBundle is not valid base64");
     const struct tls_client_texts texts = {
         .ca = buf_str(&pem),
         .cert = buf_str(&front_proxy->certificate),
@@ -177,7 +177,7 @@ static void call_on_body(struct http_call *h, const void *bytes, size_t n)
     if (c->why.code) return;
     buf_append(&c->answer, bytes, n);
     if (c->answer.len > ANSWER_MAX)
-        error_set(&c->why, E_TOOBIG, "the answer is larger than 32 MiB");
+        error_set(&c->why, E_TOOBIG, "the response is larger than 32 MiB");
     else if (uv_now(c->lease.backend->all->timer.loop) > c->deadline_ms)
         error_set(&c->why, E_TIMEOUT, "context deadline exceeded");
     if (c->why.code) http_call_cancel(h);

@@ -5,6 +5,7 @@
 #include "api/auth/user_info.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "kube/aggregation/api_service.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
@@ -113,11 +114,13 @@ void serve_aggregated(struct request *r)
     if (!s || !api_service_path_is_plain(str_of(r->path))) {
         reply_no_such_path(r);
     } else if (!s->available) {
-        buf_printf(&why, "'kubectl describe apiservice %s' says why", s->object->id->name);
+        printable_put_command(&why, "'kubectl describe apiservice %s' says why",
+                              s->object->id->name);
         reply_unavailable(r, why.data);
     } else if (!api_service_put_user(mp_read_buf(&user), &headers)) {
-        reply_error(r, 400, NULL,
-                    "the user's name or groups have characters that cannot be passed on");
+        reply_error(
+            r, 400, NULL,
+            "the user's name or groups contain characters that are not allowed in HTTP headers");
     } else if (backend_lease(aggregation_backends(r->api), s->object,
                              !str_is(http_method(r->x), "GET"), &lease, &err)) {
         reply_unavailable(r, err.text);

@@ -42,8 +42,8 @@ static int read_stages(struct mp list, const char *where, unsigned *out, struct 
         while (stage <= AUDIT_STAGE_PANIC && !mp_is(it.value, audit_stage_name(stage))) stage *= 2;
         if (stage > AUDIT_STAGE_PANIC)
             return error_set(err, E_INVALID,
-                             "%somitStages: '%.*s' is no stage; there are RequestReceived, "
-                             "ResponseStarted, ResponseComplete and Panic",
+                             "%somitStages: '%.*s' is not a valid stage; the stages are "
+                             "RequestReceived, ResponseStarted, ResponseComplete and Panic",
                              where, (int)(it.value.s.n < 64 ? it.value.s.n : 64), it.value.s.p);
         *out |= stage;
     }
@@ -58,9 +58,9 @@ static int read_level(struct mp level, const char *where, enum audit_level *out,
     }
     struct str text = mp_str(level);
     return error_set(err, E_INVALID,
-                     "%slevel: %s%.*s%s; write None, Metadata, Request or RequestResponse", where,
+                     "%slevel: %s%.*s%s; use None, Metadata, Request or RequestResponse", where,
                      text.n ? "'" : "", (int)(text.n < 64 ? text.n : 64), text.n ? text.p : "",
-                     text.n ? "' is no level" : "is missing");
+                     text.n ? "' is not a valid level" : "is missing");
 }
 
 /* Returns the named list, or MP_END if it is missing or empty. */
@@ -81,10 +81,11 @@ static int check_resources(struct mp resources, const char *where, struct error 
         struct str group = mp_str(mp_get(it.value, "group"));
         if (group.n && memchr(group.p, '/', group.n))
             return error_set(err, E_INVALID,
-                             "%sgroup: must be without a version, such as apps instead of apps/v1",
+                             "%sgroup: must not include a version, such as apps instead of apps/v1",
                              at);
         if (list_of(it.value, "resourceNames").count && !list_of(it.value, "resources").count)
-            return error_set(err, E_INVALID, "%sresourceNames: needs resources beside it", at);
+            return error_set(err, E_INVALID,
+                             "%sresourceNames: requires resources in the same entry", at);
     }
     return 0;
 }
@@ -129,8 +130,8 @@ static int read_rule(struct mp rule, unsigned number, const struct audit_verdict
     if (!rc) rc = check_paths(out->paths, where, err);
     if (!rc && out->paths.count && (out->resources.count || out->namespaces.count))
         return error_set(err, E_INVALID,
-                         "%snonResourceURLs: no request has both a resource and such a path; make "
-                         "two rules",
+                         "%snonResourceURLs: a rule cannot match both resources and non-resource "
+                         "URLs; use two rules",
                          where);
     return rc;
 }
@@ -150,8 +151,8 @@ static int read_policy(struct audit_policy *p, struct mp policy, struct error *e
     if (rc) return rc;
     if (!rules.count)
         return error_set(err, E_INVALID,
-                         "rules: there is none, so nothing would be recorded; '- level: Metadata' "
-                         "records every request");
+                         "rules: the list is empty, so nothing would be recorded; '- level: "
+                         "Metadata' records every request");
     p->omitted = defaults.omitted;
     p->rules = mem_zalloc(rules.count * sizeof *p->rules);
     for (struct mp_iter it = mp_items(rules); !rc && mp_iter_next(&it); p->count++)

@@ -60,12 +60,10 @@ void audit_trail_send(struct audit_trail *t, struct str line)
 
 void audit_trail_put_metrics(const struct audit_trail *t, struct buf *out)
 {
-    metric_begin(out, "apiserver_audit_event_total", "counter",
-                 "Events that were made for the audit log.");
+    metric_begin(out, "apiserver_audit_event_total", "counter", "Audit events generated.");
     buf_printf(out, "apiserver_audit_event_total %llu\n", atomic_load(&t->events));
-    metric_begin(
-        out, "apiserver_audit_error_total", "counter",
-        "Events that reached a back end of the audit log late or not at all, because it failed.");
+    metric_begin(out, "apiserver_audit_error_total", "counter",
+                 "Audit events that were delayed or lost because a backend failed.");
     for (const struct audit_backend *b = t->backends; b; b = b->next)
         buf_printf(out, "apiserver_audit_error_total{plugin=\"%s\"} %llu\n", b->plugin,
                    atomic_load(&b->errors));

@@ -99,7 +99,7 @@ static void pending_event_write(struct access_events *t, struct pending_event *f
 {
     struct gate *gate = t->api->options.gate;
     if (gate->follows)
-        trace_warn("audit", "a follower cannot add this to the cluster's log: %s", f->key);
+        trace_warn("audit", "a standby master cannot add this to the cluster's log: %s", f->key);
     else
         gate_command(gate, event_command(t, f), t->api->options.home);
     f->count = 0;
@@ -341,8 +341,8 @@ struct secret_read {
 static void secret_read_refuse(struct request *r, const char *why)
 {
     reply_error(r, 503, NULL,
-                "old Secrets are shown only when the log says who read them, and that cannot be "
-                "written now: %s",
+                "old Secrets are shown only after the access is recorded in the log, which cannot "
+                "be written now: %s",
                 why);
 }
 

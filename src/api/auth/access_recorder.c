@@ -197,13 +197,16 @@ void access_recorder_free(struct access_recorder *t)
     mem_free(t);
 }
 
-/* Queues a record for writing. Returns NULL on a follower, and if too many records are overdue. */
+/* Queues a record for writing. Returns NULL on a standby master, and if too many records are overdue. */
 static struct unwritten *recorder_take(struct access_recorder *t, const struct occurrences *o)
 {
     bool follows = t->api->options.gate->follows;
     if (!follows && t->late < LATE_MAX) return unwritten_new(t, o);
-    tell_unwritten(o, follows ? "a follower cannot add this to the cluster's log"
-                              : "too many records wait, so the cluster's log will lack this one");
+    tell_unwritten(
+        o,
+        follows
+            ? "a standby master cannot add this to the cluster's log"
+            : "too many access records are queued, so this one is not added to the cluster's log");
     return NULL;
 }
 

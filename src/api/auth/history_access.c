@@ -4,6 +4,7 @@
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "proto/scalar/names.h"
 
 struct waiting_reader {
@@ -53,9 +54,9 @@ void history_authorize(struct request *r, struct str ns, request_handler *then)
         return;
     }
     mem_auto char *advice =
-        named ? mem_printf("an admin of the namespace can allow it: kubectl -n %.*s create "
-                           "rolebinding past --clusterrole=logship:past-reader --user=NAME",
-                           STR_ARGS(ns))
+        named ? printable_command("an admin of the namespace can allow it: kubectl -n %.*s create "
+                                  "rolebinding past --clusterrole=logship:past-reader --user=NAME",
+                                  STR_ARGS(ns))
               : mem_strdup("a role in a namespace (namespaces/past) covers only requests about "
                            "that namespace (-n)");
     if (authorize_path_or_advise(r, reads ? advice : NULL)) then(r);

@@ -33,9 +33,9 @@ static void exchange_on_body(struct http_call *h, const void *bytes, size_t n)
     if (err->code) return;
     buf_append(&x->answer, bytes, n);
     if (x->answer.len > ANSWER_MAX)
-        error_set(err, E_TOOBIG, "the answer is larger than 8 MiB");
+        error_set(err, E_TOOBIG, "the response is larger than 8 MiB");
     else if (uv_now(x->loop) > x->deadline_ms)
-        error_set(err, E_TIMEOUT, "the answer takes too long");
+        error_set(err, E_TIMEOUT, "the response timed out");
     if (err->code) http_call_cancel(h);
 }
 
@@ -43,9 +43,9 @@ static void read_answer(struct api_call *c, const struct buf *text)
 {
     buf_auto struct buf doc = BUF_INIT;
     if (c->status != 200)
-        error_set(&c->err, E_INVALID, "the answer has the status %d", c->status);
+        error_set(&c->err, E_INVALID, "the response has the status %d", c->status);
     else if (!text->len || json_parse(text->data, text->len, &doc, NULL))
-        error_set(&c->err, E_INVALID, "the answer is no JSON");
+        error_set(&c->err, E_INVALID, "the response is not JSON");
     else
         c->answer = doc_from_buf(&doc);
 }

@@ -168,7 +168,7 @@ static void tunneled_on_closed(struct conn *c, const struct error *reason)
 {
     struct node_dial *d = conn_owner(c);
     d->tunneled = NULL;
-    error_set(&d->tunnel_error, reason->code, "the handshake in it failed (%.120s): try again",
+    error_set(&d->tunnel_error, reason->code, "the TLS handshake failed (%.120s): try again",
               reason->text);
     tunnel_fail(d);
 }

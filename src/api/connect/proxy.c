@@ -229,12 +229,11 @@ static void serve_proxy(struct request *r)
 
 void serve_connect(struct request *r)
 {
-    /* A follower could not record the access, and its permissions may be out of date. */
+    /* A standby master could not record the access, and its permissions may be out of date. */
     if (r->api->options.gate->follows)
-        reply_error(
-            r, 503, NULL,
-            "this master only follows the cluster's log. Use a master of the leading site for %.*s",
-            STR_ARGS(r->route.connect));
+        reply_error(r, 503, NULL,
+                    "this is a standby master. Use a master of the leading site for %.*s",
+                    STR_ARGS(r->route.connect));
     else
         connect_review(r, str_is(r->route.connect, "proxy") ? serve_proxy : serve_stream);
 }

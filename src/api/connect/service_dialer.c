@@ -58,8 +58,8 @@ static void dial_explain(struct service_dial *s, const struct http_dial_result *
     bool old = node && result->status == 404;
     if (old)
         error_set(&s->err, E_UNSUPPORTED,
-                  "node \"%s\" runs an earlier version of Logship, which cannot carry connections "
-                  "of masters to services: upgrade it",
+                  "node \"%s\" runs an older version of Logship, which cannot forward connections "
+                  "from masters to Services: upgrade it",
                   node);
     else if (node)
         error_set(&s->err, result->err.code, "error trying to reach service: node \"%s\": %s", node,
@@ -159,7 +159,7 @@ static void dialer_dial(void *ctx, struct http_dial *dial)
     s->port = (unsigned)port;
     s->choice = randombytes_random() / 2; /* Halving it keeps later increments from wrapping. */
     d->users++;
-    if (!str_is(svc, "svc")) error_set(&s->err, E_INVALID, "a service's name has no dots");
+    if (!str_is(svc, "svc")) error_set(&s->err, E_INVALID, "a Service name must not contain dots");
     (s->err.code ? dial_give_up : dial_next)(s);
 }
 

@@ -93,13 +93,13 @@ static void exports_on_core(struct gate_query *query, struct system *s)
     }
 }
 
-/* A follower whose leading site is silent must be silent too, or the other clusters would never expire its
+/* A standby master whose leading site is silent must be silent too, or the other clusters would never expire its
  * endpoints. */
 static bool state_is_current(struct gate *gate)
 {
-    enum { FOLLOWER_LAG_MS = 3000 };
+    enum { STANDBY_LAG_MS = 3000 };
     return !atomic_load(&gate->not_serving) &&
-           (!gate->follows || gate_lag_ms(gate) < FOLLOWER_LAG_MS);
+           (!gate->follows || gate_lag_ms(gate) < STANDBY_LAG_MS);
 }
 
 static void exports_done(struct gate_query *query, int status)
@@ -148,7 +148,8 @@ static void exports_authenticate(struct request *r, struct fetch *f)
     } else if (since.n && !str_to_u64(since, &revision)) {
         reply_error(r, 400, NULL, "?since= must be the revision of an earlier response");
     } else if (!reader_may_ask(&digest)) {
-        reply_error(r, 429, NULL, "a cluster may ask for the exports five times per second");
+        reply_error(r, 429, NULL,
+                    "a cluster may request the exports at most five times per second");
     } else {
         struct clusterset_query *q = mem_new(struct clusterset_query);
         *q = (struct clusterset_query){.query = {.on_core = exports_on_core, .done = exports_done},

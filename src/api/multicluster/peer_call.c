@@ -127,8 +127,9 @@ static void peer_on_done(struct http_call *h, const struct error *err)
     struct api_call *c = l->call;
     if (!c->err.code) c->err = *err;
     if (c->err.code == E_DENIED)
-        error_wrap(&c->err, E_DENIED,
-                   "spec.caBundle does not verify it; run 'logship clusterset join' again");
+        error_wrap(
+            &c->err, E_DENIED,
+            "its certificate is not signed by spec.caBundle; run 'logship clusterset join' again");
     if (!c->err.code) peer_read_response(c, buf_str(&l->response));
     if (c->err.code && !strstr(c->err.text, l->address))
         error_wrap(&c->err, c->err.code, "%s", l->address);

@@ -229,9 +229,9 @@ static void record_set_reset(struct record_set *t)
     record_set_serve(t);
 }
 
-static void feed_follow(struct hub_follower *follower, const struct feed_batch *b)
+static void feed_follow(struct hub_listener *listener, const struct feed_batch *b)
 {
-    struct network_feed *f = container_of(follower, struct network_feed, follower);
+    struct network_feed *f = container_of(listener, struct network_feed, listener);
     for (unsigned i = 0; i < 2; i++) {
         struct record_set *t = &f->record_sets[i];
         if (b->reset)
@@ -247,7 +247,7 @@ struct network_feed *network_feed_new(struct api *a)
 {
     struct network_feed *f = mem_new(struct network_feed);
     f->api = a;
-    f->follower.batch = feed_follow;
+    f->listener.batch = feed_follow;
     for (unsigned i = 0; i < 2; i++) {
         struct record_set *t = &f->record_sets[i];
         t->feed = f;
@@ -256,7 +256,7 @@ struct network_feed *network_feed_new(struct api *a)
         record_index_init(&t->index);
     }
     uv_timer_init(a->options.loop, &f->timer);
-    watch_hub_follow(a->watches, &f->follower);
+    watch_hub_listen(a->watches, &f->listener);
     return f;
 }
 

@@ -31,7 +31,7 @@ struct record_set {
 
 struct network_feed {
     struct api *api;
-    struct hub_follower follower;
+    struct hub_listener listener;
     struct record_set record_sets[2]; /* Index 1 holds the pods, and index 0 all other kinds. */
     uv_timer_t timer; /* Fires when the pending changes are due to be sent to the streams. */
     uint64_t due_ms, told_ms;

@@ -173,7 +173,7 @@ void serve_network(struct request *r)
     }
     if (kinds.n && !str_is(kinds, "pods")) {
         reply_error(r, 400, NULL,
-                    "?kinds= can only be \"pods\"; without it, all but pods are told");
+                    "?kinds= can only be \"pods\"; without it, all kinds except pods are sent");
         return;
     }
     struct node_stream *s = mem_new(struct node_stream);

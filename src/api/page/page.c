@@ -22,9 +22,8 @@
     "Cross-Origin-Resource-Policy: same-origin\r\n"                                                \
     "Cache-Control: no-cache\r\n"
 
-static const char page_missing[] = "This build of Logship has no page: npm was missing when it was "
-                                   "built. Install npm, and build it "
-                                   "again.\n";
+static const char page_missing[] = "This build of Logship has no web UI: npm was missing when it "
+                                   "was built. Install npm, and build it again.\n";
 
 static void page_plain(struct http_exchange *x, int status, const char *headers, const char *text)
 {

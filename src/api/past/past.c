@@ -148,8 +148,8 @@ static void past_ready(struct request *r, struct fetch *f)
     bool streams = route->connect.n || (route->sub && route->sub->streams);
     if (route->type == ROUTE_RESOURCE && (streams || request_watches(r)))
         reply_error(r, 405, NULL, "%s",
-                    streams ? "only the present has running containers"
-                            : "the past does not change: it can be read, but not watched");
+                    streams ? "containers cannot be reached in a historical view"
+                            : "history does not change: it can be read, but not watched");
     else if (!past_is_within_reach(r) ||
              (route->type == ROUTE_OTHER && !is_about_the_api(str_of(r->path)) &&
               !(r->plain && r->plain->has_past)))
@@ -223,7 +223,7 @@ static void past_open(struct request *r)
         return;
     }
     if (!str_is(method, "GET") && !str_is(method, "HEAD")) {
-        reply_error(r, 405, NULL, "this is the past: it can only be read");
+        reply_error(r, 405, NULL, "this is a historical view: it can only be read");
         return;
     }
     struct past_opening *o = mem_new(struct past_opening);

@@ -79,8 +79,9 @@ static void list_write(struct request *r, struct listing *l)
 {
     if (r->form.yaml || r->form.protobuf) {
         r->form = (struct form){.kind = FORM_OBJECT};
-        reply_error(r, 406, NULL,
-                    "the list is too long for this form: ask for JSON, or for pages with limit");
+        reply_error(
+            r, 406, NULL,
+            "the list is too large for this content type: request JSON, or paginate with limit");
         return;
     }
     if (!l->streaming) {
@@ -103,7 +104,7 @@ static void list_fail(struct request *r, const struct listing *l, const struct e
         reply_error(r, 500, NULL, "%s", err->text);
         return;
     }
-    trace_error("api", "a list is cut off: %s", err->text);
+    trace_error("api", "aborted a list response: %s", err->text);
     request_audit_failed(r, err->text);
     http_stream_break(r->x);
 }
@@ -346,7 +347,7 @@ static void list_past_done(struct snapshot_query *p, int status)
     else if (status == E_INVALID || status == E_NOTFOUND)
         fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_ANY, list_too_large);
     else if (status)
-        reply_error(r, 500, NULL, "the past cannot be read: %s", error_string(status));
+        reply_error(r, 500, NULL, "cannot read history: %s", error_string(status));
     else
         list_answer(r, s, s->revision);
     request_unref(r);

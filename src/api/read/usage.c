@@ -120,7 +120,7 @@ static void usage_done(struct usage_query *q, int status)
     struct usage_reading *u = container_of(q, struct usage_reading, query);
     struct request *r = u->request;
     if (r->x && status)
-        reply_error(r, 503, NULL, "the leader, which knows what nodes use, did not answer: %s",
+        reply_error(r, 503, NULL, "cannot get resource usage from the leader: %s",
                     error_string(status));
     else if (r->x)
         usage_step(&r->task);
@@ -181,7 +181,7 @@ static void usage_fetched(struct request *r, struct fetch *f)
 void serve_usage(struct request *r)
 {
     if (!r->api->options.gate->usage) {
-        reply_error(r, 503, NULL, "what nodes use is known only of the present");
+        reply_error(r, 503, NULL, "resource usage is not available in history");
         return;
     }
     struct usage_reading *u = mem_new(struct usage_reading);

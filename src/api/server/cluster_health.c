@@ -92,7 +92,7 @@ static void put_no_majority(const struct gate_status *s, unsigned up, unsigned v
     unsigned majority = voters / 2 + 1;
     advice_put_problem(lines, unexplained >= majority ? &ask : ask.then,
                        "there is no leader, so nothing can be changed: %u of %u masters answer%s, "
-                       "and %u must",
+                       "and a quorum needs %u",
                        up, voters, up == 1 ? "s" : "", majority);
 }
 
@@ -137,7 +137,7 @@ static void put_condition(const char *node, const struct gate_condition *c, stru
         advice_put(ADVICE(ADVICE_LOOK_AT_NODE, .subject = node), &problem);
     }
     if (c->message[0])
-        buf_printf(&problem, "%s: %s", c->is_unknown ? "" : ", which says", c->message);
+        buf_printf(&problem, "%s: %s", c->is_unknown ? "" : ", with the message", c->message);
     advice_put_problem(lines, c->is_unknown ? ADVICE(ADVICE_START_AGENT, .subject = node) : NULL,
                        "%s", problem.data);
 }
@@ -152,7 +152,7 @@ static unsigned put_nodes(const struct gate_nodes *nodes, struct buf *lines)
     }
     if (nodes->troubled == shown) return put;
     advice_put_problem(lines, ADVICE(ADVICE_LIST_NODES),
-                       "%zu more nodes are not ready or short of something",
+                       "%zu more nodes are not ready or under resource pressure",
                        nodes->troubled - shown);
     return put + 1;
 }

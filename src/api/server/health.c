@@ -116,12 +116,12 @@ static void health_answer(struct request *r, bool quorum, bool bootstrapped,
     const struct health_check checks[] = {
         {.id = CHECK_PING, .failure = NULL},
         {.id = CHECK_ETCD,
-         .failure = is_behind                 ? "this follower is too far behind the leading site"
+         .failure = is_behind ? "this standby master is too far behind the leading site"
                     : quorum || gate->follows ? NULL
-                                              : "no leader confirms reads"},
+                                              : "no leader is available to confirm reads"},
         {.id = CHECK_MASTERS_AGREE, .failure = health_problem},
         {.id = CHECK_BOOTSTRAP,
-         .failure = !quorum || bootstrapped ? NULL : "the first objects are being made"},
+         .failure = !quorum || bootstrapped ? NULL : "the initial objects are being created"},
     };
     enum { COUNT = COUNT_OF(checks) };
     struct str wanted = health_check_name(r);

@@ -26,7 +26,7 @@ static void metrics_put_masters(struct buf *out, const struct gate_status *info)
 {
     metric_begin(out, "logship_master_info", "gauge",
                  "1 for each master that this one is connected to, with its build and the newest "
-                 "format of the log that it knows.");
+                 "log format that it supports.");
     for (unsigned i = 0; i < info->member_count; i++) {
         const struct gate_member *m = &info->members[i];
         buf_printf(out,
@@ -73,7 +73,7 @@ static void metrics_put_process(int64_t now_s, bool with_usage, struct buf *out)
         if (str_to_u64(word, &value)) values[at] = value;
     }
     double tick = (double)sysconf(_SC_CLK_TCK), booted = (double)(now_s - clock_uptime_s());
-    metric_put(out, "process_start_time_seconds", "gauge", "When the process began (Unix time).",
+    metric_put(out, "process_start_time_seconds", "gauge", "When the process started (Unix time).",
                booted + (double)values[START] / tick);
     if (!with_usage) return;
     metric_put(out, "process_cpu_seconds_total", "counter", "User and system time spent.",
@@ -87,7 +87,7 @@ static void metrics_put_disk(struct buf *out, const struct gate_status *s)
     if (!s->disk_bytes) return;
     metric_put(out, "logship_disk_free_bytes", "gauge",
                "Free space on the disk with this master's data.", (double)s->disk_free_bytes);
-    metric_put(out, "logship_disk_size_bytes", "gauge", "The size of that disk.",
+    metric_put(out, "logship_disk_size_bytes", "gauge", "Size of the disk with this master's data.",
                (double)s->disk_bytes);
 }
 
@@ -95,9 +95,9 @@ static void metrics_put_disk(struct buf *out, const struct gate_status *s)
 static void metrics_put_forecast(struct buf *out, const struct gate_status *s)
 {
     static const char name[] = "logship_disk_full_in_seconds";
-    metric_begin(out, name, "gauge",
-                 "When the disk with each master's data will be full, if it fills on as it did "
-                 "lately.");
+    metric_begin(
+        out, name, "gauge",
+        "When the disk with each master's data will be full, at the recent rate of growth.");
     for (unsigned i = 0; i < s->member_count; i++)
         if (s->members[i].disk_full_s)
             buf_printf(out, "%s{master=\"%s\"} %" PRIu64 "\n", name, s->members[i].name,
@@ -146,7 +146,7 @@ static void metrics_put_aggregated_apis(const struct api_services *all, struct b
         const struct api_service *s = api_services_at(all, i);
         buf_printf(out, "%s{name=\"%s\"} %d\n", down, s->object->id->name, !s->available);
     }
-    metric_begin(out, outages, "counter", "How often each of them has become unavailable.");
+    metric_begin(out, outages, "counter", "Times that each aggregated API has become unavailable.");
     for (size_t i = 0; i < api_services_count(all); i++) {
         const struct api_service *s = api_services_at(all, i);
         for (unsigned k = 0; k < OUTAGE_REASONS; k++)
@@ -176,10 +176,9 @@ static void metrics_done(struct gate_query *a, int status)
         buf_printf(out, "kubernetes_build_info{git_version=\"%s\",major=\"1\",minor=\"%s\"} 1\n",
                    v.git, v.minor);
         metric_put(out, "logship_revision", "gauge",
-                   "The newest event that this master has folded.", (double)m->info.revision);
-        metric_put(out, "logship_term", "gauge", "The term of the masters' quorum.",
-                   (double)m->info.term);
-        metric_put(out, "logship_leads", "gauge", "1 where this master leads.", m->info.leads);
+                   "The newest revision that this master has applied.", (double)m->info.revision);
+        metric_put(out, "logship_term", "gauge", "The current Raft term.", (double)m->info.term);
+        metric_put(out, "logship_leads", "gauge", "1 if this master is the leader.", m->info.leads);
         metric_put(out, "logship_serves", "gauge",
                    "0 while this master refuses requests for objects; /logship/status says why.",
                    !atomic_load(&r->api->options.gate->not_serving));

@@ -78,7 +78,7 @@ struct request_id request_next_id(struct request *r)
     return id;
 }
 
-/* Every response of a follower says how old its data may be. kubectl shows the warning. */
+/* Every response of a standby master says how old its data may be. kubectl shows the warning. */
 static void request_tell_lag(struct request *r)
 {
     enum { WARNS_ABOVE_MS = 10 * 1000 };
@@ -86,8 +86,9 @@ static void request_tell_lag(struct request *r)
     int64_t lag_ms = gate_lag_ms(r->api->options.gate);
     buf_printf(&lines, "Logship-Lag-Seconds: %.3f\r\n", (double)lag_ms / 1000);
     if (lag_ms > WARNS_ABOVE_MS) {
-        buf_puts(&lines, "Warning: 299 - \"this master follows another site, and may lack the "
-                         "changes of the last ");
+        buf_puts(
+            &lines,
+            "Warning: 299 - \"this is a standby master, which may lack the changes of the last ");
         time_put_age(lag_ms / 1000, &lines);
         buf_puts(&lines, "\"\r\n");
     }

@@ -337,12 +337,12 @@ void request_metrics_put(struct request_metrics *m, struct buf *out)
     static const char inflight[] = "apiserver_current_inflight_requests",
                       certificates[] = "apiserver_client_certificate_expiration_seconds";
     metric_begin(out, "apiserver_request_total", "counter",
-                 "Answered requests by verb, resource and status; code 0: the client left before.");
+                 "Completed requests by verb, resource and status; code 0 means that the client "
+                 "disconnected first.");
     put_each(m, put_answers, out);
-    metric_begin(
-        out, "apiserver_request_duration_seconds", "histogram",
-        "Time from a request to the end of its answer; of watches and connections, how long "
-        "they lasted.");
+    metric_begin(out, "apiserver_request_duration_seconds", "histogram",
+                 "Time from a request to the end of its response; for watches and connections, "
+                 "their duration.");
     put_each(m, put_times, out);
     metric_begin(out, "apiserver_request_sli_duration_seconds", "histogram",
                  "Latency of requests for objects, without the time spent waiting for flow control "
@@ -352,7 +352,7 @@ void request_metrics_put(struct request_metrics *m, struct buf *out)
                  "Requests that flow control rejected, or whose aggregated API was unavailable.");
     put_each(m, put_dropped, out);
     put_unforwarded(m, out);
-    metric_begin(out, inflight, "gauge", "Requests that are worked on or wait for that.");
+    metric_begin(out, inflight, "gauge", "Requests that are being served or are queued.");
     buf_printf(out, "%s{request_kind=\"mutating\"} %u\n", inflight, atomic_load(&m->changing));
     buf_printf(out, "%s{request_kind=\"readOnly\"} %u\n", inflight, atomic_load(&m->reading));
     metric_begin(out, certificates, "histogram",

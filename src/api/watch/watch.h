@@ -52,10 +52,10 @@ struct watch {
 };
 
 /* Another consumer of the feed on the hub's thread, to which the hub forwards the batches. */
-struct hub_follower {
+struct hub_listener {
     struct list link;
     /* Called after the hub has processed the batch. */
-    void (*batch)(struct hub_follower *f, const struct feed_batch *b);
+    void (*batch)(struct hub_listener *f, const struct feed_batch *b);
 };
 
 struct watch_hub {
@@ -71,7 +71,7 @@ struct watch_hub {
     const struct feed_batch *dispatching;
     size_t dispatched;
     struct map topics;
-    struct list watches, followers;
+    struct list watches, listeners;
 };
 
 /* Creates a hub and subscribes it to the feed. */
@@ -87,7 +87,7 @@ void watch_hub_tick(struct watch_hub *h, uint64_t now_ms);
 void watch_hub_end_kind(struct watch_hub *h, const struct kind *kind);
 /* Lets the core know whether the hub has any watches. Call it after adding or removing one. */
 void watch_hub_note_watches(struct watch_hub *h);
-void watch_hub_follow(struct watch_hub *h, struct hub_follower *f);
+void watch_hub_listen(struct watch_hub *h, struct hub_listener *f);
 /* watch_hub_find returns the ring index of the first batch with a change after `revision`, which must not be less than
  * h->first_after. watch_hub_batch returns the batch at an index, or NULL past the last one. */
 size_t watch_hub_find(const struct watch_hub *h, uint64_t revision);

@@ -62,16 +62,16 @@ void watch_hub_note_watches(struct watch_hub *h)
     atomic_store(&h->listener.unwatched, list_empty(&h->watches));
 }
 
-void watch_hub_follow(struct watch_hub *h, struct hub_follower *f)
+void watch_hub_listen(struct watch_hub *h, struct hub_listener *f)
 {
-    list_push(&h->followers, &f->link);
+    list_push(&h->listeners, &f->link);
 }
 
-static void hub_tell_followers(struct watch_hub *h, const struct feed_batch *b)
+static void hub_tell_listeners(struct watch_hub *h, const struct feed_batch *b)
 {
-    list_each(it, &h->followers)
+    list_each(it, &h->listeners)
     {
-        struct hub_follower *f = container_of(it, struct hub_follower, link);
+        struct hub_listener *f = container_of(it, struct hub_listener, link);
         f->batch(f, b);
     }
 }
@@ -157,7 +157,7 @@ static void hub_batch(struct feed_listener *l, struct feed_batch *b)
 {
     struct watch_hub *h = container_of(l, struct watch_hub, listener);
     if (b->reset) hub_reset(h, b);
-    if (b->reset && !h->closing) hub_tell_followers(h, b);
+    if (b->reset && !h->closing) hub_tell_listeners(h, b);
     if (b->forget && !h->closing) hub_forget(h, b);
     if (b->reset || b->forget || h->closing) {
         feed_batch_unref(b);
@@ -170,7 +170,7 @@ static void hub_batch(struct feed_listener *l, struct feed_batch *b)
     pod_policies_follow(h->api->pod_policies, b);
     legacy_setting_follow(h->api, b);
     authorizer_follow(h->api->authorizer, b);
-    hub_tell_followers(h, b);
+    hub_tell_listeners(h, b);
     if (b->count)
         hub_keep(h, b);
     else
@@ -195,7 +195,7 @@ struct watch_hub *watch_hub_new(struct api *a)
     struct watch_hub *h = mem_new(struct watch_hub);
     h->api = a;
     list_init(&h->watches);
-    list_init(&h->followers);
+    list_init(&h->listeners);
     h->listener =
         (struct feed_listener){.home = a->options.home, .batch = hub_batch, .started = hub_started};
     watch_hub_note_watches(h);

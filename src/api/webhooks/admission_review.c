@@ -140,7 +140,7 @@ static int read_patch(struct mp response, const char *review_version, struct adm
     /* A denial takes effect even if its patch is malformed. */
     if (!mp_bool(mp_get(response, "allowed"), false)) return 0;
     if (!base64_decode(mp_str(patch), &json))
-        return error_set(err, E_INVALID, "response.patch is no Base64");
+        return error_set(err, E_INVALID, "response.patch is not valid base64");
     int rc = json_parse(json.data, json.len, &out->patch, err);
     enum mp_type parsed = mp_read_buf(&out->patch).type; /* Go writes an empty list as null. */
     if (rc || parsed == MP_ARRAY || parsed == MP_NIL) return rc;

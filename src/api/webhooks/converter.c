@@ -258,7 +258,7 @@ static void job_step(struct job *j)
 {
     struct conversion *c = j->conversion;
     if (!c->err.code && c->request && !c->request->x)
-        error_set(&c->err, E_CLOSED, "the client has left");
+        error_set(&c->err, E_CLOSED, "the client disconnected");
     struct job *other = c->err.code ? NULL : job_gather(j);
     if (!j->count && !other) {
         job_end(j);
@@ -281,7 +281,7 @@ static void converter_convert(struct converter *self, struct conversion *c)
     j->conversion = c;
     list_init(&j->waiters);
     if (++j->of->jobs > JOBS_MAX)
-        error_set(&c->err, E_BUSY, "too many requests wait for conversion webhooks");
+        error_set(&c->err, E_BUSY, "too many requests are waiting for conversion webhooks");
     job_step(j);
 }
 

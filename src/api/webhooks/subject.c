@@ -18,7 +18,7 @@ static int find_versions(struct subject *s, struct error *err)
     s->kind = r->kind;
     if (r->kind->custom) {
         if (!r->definition)
-            return error_set(err, E_NOTFOUND, "the definition of %s is missing", r->kind->key);
+            return error_set(err, E_NOTFOUND, "the CRD of %s is missing", r->kind->key);
         int rc = definition_share(r->definition, &s->definition, err);
         if (rc) return rc;
     }

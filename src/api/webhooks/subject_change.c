@@ -70,7 +70,7 @@ int subject_replace(struct subject *s, const struct kind_version *v, struct mp n
 {
     buf_auto struct buf whole = BUF_INIT;
     if (subject_is_fixed(s)) return subject_equals(s, next) ? 0 : refuse_change(err);
-    if (next.type != MP_MAP) return error_set(err, E_INVALID, "it does not leave an object");
+    if (next.type != MP_MAP) return error_set(err, E_INVALID, "the result is not an object");
     int rc = put_decoded(s, v, next, &whole, err);
     if (rc || subject_equals(s, mp_read_buf(&whole))) return rc;
     struct buf before = s->now;
@@ -114,7 +114,7 @@ static int check_identity(const struct review *r, struct mp metadata, struct err
 {
     struct str name = mp_str(mp_get(metadata, "name")), ns = mp_str(mp_get(metadata, "namespace"));
     if ((!name.n || str_is(name, r->name)) && (!ns.n || str_eq(ns, istr_str(r->ns)))) return 0;
-    return error_set(err, E_INVALID, "they have changed its name or namespace");
+    return error_set(err, E_INVALID, "its name or namespace was changed");
 }
 
 /* Appends the complete object that the command will store. */

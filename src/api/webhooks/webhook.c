@@ -292,8 +292,7 @@ int webhook_call(struct webhook *h)
     struct webhook_client *to =
         webhook_client_get(&v->w->webhook_clients, mp_get(h->doc, "clientConfig"), &err);
     if (to && !version)
-        error_set(&err, E_INVALID,
-                  "it knows none of the versions v1 and v1beta1 of AdmissionReview");
+        error_set(&err, E_INVALID, "it supports neither v1 nor v1beta1 of AdmissionReview");
     if (!err.code) {
         admission_review_uid(h->uid);
         admission_review_put(&v->subject, h->version, version, h->uid, &json);

@@ -85,7 +85,7 @@ static int read_authority(struct webhook_client *c, struct str bundle, struct er
 {
     buf_auto struct buf pem = BUF_INIT;
     if (bundle.n && !base64_decode(bundle, &pem))
-        return error_set(err, E_INVALID, "its caBundle is no Base64");
+        return error_set(err, E_INVALID, "its caBundle is not valid base64");
     return tls_config_from_texts(&c->tls, &(struct tls_client_texts){.ca = buf_str(&pem)}, err);
 }
 
@@ -115,7 +115,7 @@ struct webhook_client *webhook_client_get(struct webhook_clients *all, struct mp
     struct str url = mp_str(mp_get(client_config, "url"));
     int rc = url.n ? read_url(c, url, err) : read_service(c, mp_get(client_config, "service"), err);
     if (!rc && c->ns && !all->dialer)
-        rc = error_set(err, E_INVALID, "this master has no way to Services");
+        rc = error_set(err, E_INVALID, "this master cannot connect to Services");
     if (!rc) rc = read_authority(c, mp_str(mp_get(client_config, "caBundle")), err);
     if (rc) {
         webhook_client_free(c);
@@ -185,7 +185,7 @@ static int call_problem(const struct webhook_request *c, const struct error *rea
                         struct error *err)
 {
     if (c->answer.len > ANSWER_MAX)
-        return error_set(err, E_TOOBIG, "the answer is larger than 3 MiB");
+        return error_set(err, E_TOOBIG, "the response is larger than 3 MiB");
     if (reason->code == E_TIMEOUT || (reason->code && call_is_late(c)))
         return error_set(err, E_TIMEOUT, "context deadline exceeded");
     if (reason->code) return error_set(err, reason->code, "%s", reason->text);

@@ -17,14 +17,14 @@ static const struct {
 } metrics[] = {
     {.name = PREFIX "admission_duration_seconds",
      .type = "histogram",
-     .help = "How long webhooks take."},
-    {.name = PREFIX "request_total", .type = "counter", .help = "Calls of webhooks."},
+     .help = "Duration of admission webhook calls."},
+    {.name = PREFIX "request_total", .type = "counter", .help = "Admission webhook calls."},
     {.name = PREFIX "rejection_count",
      .type = "counter",
-     .help = "Requests that were refused by webhooks, or for want of their answer."},
+     .help = "Requests that were rejected by a webhook, or because calling it failed."},
     {.name = PREFIX "fail_open_count",
      .type = "counter",
-     .help = "Failed calls of webhooks that were passed over."},
+     .help = "Failed webhook calls that were ignored."},
 };
 enum { DURATION, REQUESTS, REJECTIONS, FAIL_OPEN, METRICS };
 

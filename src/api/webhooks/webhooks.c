@@ -85,10 +85,9 @@ static void admission_call_end(struct admission_call *v)
         !admission_call_ensure_version(v, v->subject.used, admission_call_end))
         return;
     if (r->result.http < 400 && subject_store(&v->subject, r, &err) && r->result.http < 400)
-        result_refuse(
-            &r->result, 500, "InternalError",
-            "Internal error occurred: what webhooks made of the object cannot be stored: %s",
-            err.text);
+        result_refuse(&r->result, 500, "InternalError",
+                      "Internal error occurred: cannot store the object as mutated by webhooks: %s",
+                      err.text);
     if (r->result.http < 400 && r->changed && r->next && v->subject.converts)
         admission_call_convert_back(v, admission_call_finish);
     else
@@ -161,8 +160,7 @@ static void admission_call_settled(struct webhook *h, bool own)
     struct admission_call *v = h->of;
     if (own) {
         buf_auto struct buf text = BUF_INIT;
-        buf_printf(&text,
-                   "webhook \"%.*s\" cannot be reached, and was not asked about its own pods",
+        buf_printf(&text, "webhook \"%.*s\" cannot be reached, and was skipped for its own pods",
                    STR_ARGS(h->name));
         record_list_add(&v->warnings, FIELD_TEXT(NULL, &text));
         h->result = (struct result){0};
@@ -226,7 +224,8 @@ void webhooks_review(struct webhooks *w, struct review *r,
     bool may_convert = gate_has_feature(w->options.gate, FEATURE_EXTENSIONS);
     if (subject_open(&v->subject, r, w->options.seal_key, may_convert, &err)) {
         result_refuse(&r->result, 500, "InternalError",
-                      "Internal error occurred: webhooks cannot be shown the object: %s", err.text);
+                      "Internal error occurred: cannot prepare the object for webhooks: %s",
+                      err.text);
         admission_call_end(v);
         return;
     }

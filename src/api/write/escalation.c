@@ -117,7 +117,7 @@ static bool has_permissions(struct request *r, struct rbac_user *u, struct str n
     bool good = whole && !g.missing.len;
     if (!whole && !g.missing.len) {
         buf_printf(&text,
-                   "the role grants %zu single rights or more, which are not checked one by one; "
+                   "the role grants %zu or more permissions, too many to check for escalation; "
                    "split it, or let a cluster-admin write it",
                    g.most);
     } else if (!good) {

@@ -272,7 +272,7 @@ void serve_evict(struct request *r)
     struct str kind = mp_str(mp_get(doc, "kind"));
     prepare_names(doc, (struct str){0}, r->route.ns, &e->doc);
     if (kind.n && !str_is(kind, "Eviction"))
-        reply_error(r, 400, NULL, "the object provided is no Eviction");
+        reply_error(r, 400, NULL, "the object provided is not an Eviction");
     else if (body_check_path(r, doc) && write_options_parse(r, &e->options.write))
         evict_start(r);
 }

@@ -36,7 +36,7 @@ static bool mutate_patched(struct request *r, struct attempt *a, struct mp targe
                 : rc == E_TOOBIG ? 413
                                  : 400,
                 unprocessable ? "Invalid" : NULL, "%s",
-                rc ? a->err.text : "the patch does not leave an object");
+                rc ? a->err.text : "the result of the patch is not an object");
     return false;
 }
 

@@ -31,13 +31,12 @@ void write_warn_definition(struct request *r, const struct causes *warnings)
     if (!r->route.kind->custom) return;
     const struct definition_version *v = definition_of(r->route.kind);
     if (v->definition->webhook.type == MP_MAP && !request_converts(r))
-        reply_warn(r,
-                   STR("the conversion webhook of its definition is not called until all masters "
-                       "have been upgraded"));
+        reply_warn(r, STR("the conversion webhook of its CRD is not called until all masters have "
+                          "been upgraded"));
     if (write_pipeline(r).skips_crd_rules) {
         if (v->rules)
-            reply_warn(r, STR("the rules of its definition (x-kubernetes-validations) are not "
-                              "checked until all masters have been upgraded"));
+            reply_warn(r, STR("the rules of its CRD (x-kubernetes-validations) are not checked "
+                              "until all masters have been upgraded"));
         return;
     }
     for (size_t i = 0; i < warnings->count; i++) {
@@ -46,8 +45,8 @@ void write_warn_definition(struct request *r, const struct causes *warnings)
         reply_warn(r, str_of(text));
     }
     if (!v->bad_rules) return;
-    mem_auto char *text = mem_printf(
-        "a rule of its definition is not checked, because it is invalid: %s", v->bad_rules);
+    mem_auto char *text =
+        mem_printf("a rule of its CRD is not checked, because it is invalid: %s", v->bad_rules);
     reply_warn(r, str_of(text));
 }
 

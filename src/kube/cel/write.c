@@ -22,7 +22,7 @@ static int write_items(struct writer *w, struct cel_value v, unsigned depth)
     int rc = 0;
     for (struct cel_iter it = cel_items(v); !rc && cel_next(w->run, &it); count++) {
         if (v.kind != CEL_LIST && it.key.kind != CEL_STRING)
-            return error_set(w->err, E_INVALID, "a key is no string but %s",
+            return error_set(w->err, E_INVALID, "a key must be a string, not %s",
                              cel_kind_name(it.key.kind));
         if (v.kind != CEL_LIST) mp_put_str(w->out, it.key.s);
         rc = write_value(w, it.value, depth + 1);
@@ -41,7 +41,7 @@ static int write_text(struct writer *w, struct cel_value v)
     if (v.kind == CEL_BYTES)
         base64_encode(v.s, &text);
     else if (!cel_text_of(v, &text))
-        return error_set(w->err, E_INVALID, "a value of the type %s is no JSON",
+        return error_set(w->err, E_INVALID, "a value of type %s cannot be represented in JSON",
                          cel_kind_name(v.kind));
     mp_put_str(w->out, buf_str(&text));
     return 0;
@@ -65,7 +65,8 @@ static int write_value(struct writer *w, struct cel_value v, unsigned depth)
         mp_put_uint(w->out, v.u);
         return 0;
     case CEL_DOUBLE:
-        if (!isfinite(v.d)) return error_set(w->err, E_INVALID, "NaN and infinity are no JSON");
+        if (!isfinite(v.d))
+            return error_set(w->err, E_INVALID, "NaN and infinity cannot be represented in JSON");
         mp_put_double(w->out, v.d);
         return 0;
     case CEL_STRING:

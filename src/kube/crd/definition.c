@@ -85,7 +85,7 @@ int definition_compile(const struct object *crd, struct definition **out, struct
     struct mp accepted = status_path(crd->status, "acceptedNames");
     const struct kind *identity = kind_by_key(object_name(crd));
     if (!identity || !identity->custom)
-        return error_set(err, E_INVALID, "\"%s\" cannot be the name of a custom kind",
+        return error_set(err, E_INVALID, "\"%s\" cannot be the name of a custom resource",
                          crd->id->name);
     if (list.type != MP_ARRAY || !list.count || list.count > VERSIONS_MAX)
         return error_set(err, E_INVALID, "the number of versions must be between 1 and %d",

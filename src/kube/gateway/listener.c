@@ -31,9 +31,10 @@ void gateway_ports_release(unsigned char ports[GATEWAY_PORTS], int64_t port)
 struct gateway_fault gateway_check(struct mp spec)
 {
     if (mp_path(spec, "infrastructure.parametersRef").type != MP_END)
-        return (struct gateway_fault){"InvalidParameters",
-                                      "Gateways of this class take no infrastructure.parametersRef",
-                                      {0}};
+        return (struct gateway_fault){
+            "InvalidParameters",
+            "Gateways of this class do not support infrastructure.parametersRef",
+            {0}};
     if (mp_path(spec, "tls.frontend").type != MP_END)
         return (struct gateway_fault){
             "Invalid", "client certificates (tls.frontend) are not supported", {0}};
@@ -59,13 +60,12 @@ static struct gateway_fault check_accepted(const struct gateway_lookup *f,
                                       "only HTTP and HTTPS are supported, not",
                                       mp_str(mp_get(l->spec, "protocol"))};
     if (!l->port || f->ports[l->port] != protocol)
-        return (struct gateway_fault){
-            "PortUnavailable",
-            "an older Gateway, or the Ingresses, use this port of the nodes for the other one of "
-            "HTTP and HTTPS",
-            {0}};
+        return (struct gateway_fault){"PortUnavailable",
+                                      "an older Gateway or the Ingresses already use this port of "
+                                      "the nodes with a different protocol",
+                                      {0}};
     if (l->hostname.n && !hostname_is_valid(l->hostname))
-        return (struct gateway_fault){"UnsupportedValue", "this is no hostname:", l->hostname};
+        return (struct gateway_fault){"UnsupportedValue", "invalid hostname:", l->hostname};
     if (l->tls && mp_is(mp_get(tls, "mode"), "Passthrough"))
         return (struct gateway_fault){"UnsupportedValue", "tls.mode must be Terminate", {0}};
     if (mp_get(tls, "options").count)
@@ -87,7 +87,7 @@ static struct gateway_fault check_certificate(const struct gateway_lookup *f, st
     if (!f->secret(f, r.ns, r.name))
         return (struct gateway_fault){
             "InvalidCertificateRef",
-            "there is no certificate with its key (type kubernetes.io/tls) in Secret", r.name};
+            "there is no certificate and key (type kubernetes.io/tls) in Secret", r.name};
     return (struct gateway_fault){0};
 }
 
@@ -105,7 +105,7 @@ static struct gateway_fault check_refs(const struct gateway_lookup *f, struct st
             l->takes_routes = known;
         else
             fault = (struct gateway_fault){"InvalidRouteKinds",
-                                           "listeners take HTTPRoutes only, not", mp_str(kind)};
+                                           "listeners accept HTTPRoutes only, not", mp_str(kind)};
     }
     if (!l->tls || fault.reason) return fault;
     if (certificates.type != MP_ARRAY || !certificates.count)

@@ -53,12 +53,12 @@ struct gateway_fault backend_check(const struct gateway_lookup *f, struct str ns
     case SERVICE_ABSENT:
         return (struct gateway_fault){"BackendNotFound", "there is no Service", r.name};
     case SERVICE_WITHOUT_PORT:
-        return (struct gateway_fault){
-            "BackendNotFound", "the backendRef's port is none of the TCP ports of Service", r.name};
+        return (struct gateway_fault){"BackendNotFound",
+                                      "the backendRef's port is not a TCP port of Service", r.name};
     case SERVICE_WANTS_TLS:
         return (struct gateway_fault){
             "UnsupportedProtocol",
-            "proxies speak no TLS to backends, as the port's appProtocol asks for, of Service",
+            "TLS to backends is not supported, but is required by the appProtocol of Service",
             r.name};
     default:
         return (struct gateway_fault){0};

@@ -34,7 +34,7 @@ static struct gateway_fault check_fields(struct mp map, const char *known)
         struct str rest = str_of(known), word;
         bool found = false;
         while (!found && str_split(&rest, ' ', &word)) found = str_eq(word, it.key);
-        if (!found) return UNSUPPORTED("proxies cannot do this field", it.key);
+        if (!found) return UNSUPPORTED("unsupported field", it.key);
     }
     return fine;
 }
@@ -65,7 +65,7 @@ static struct gateway_fault check_match(struct mp match)
     if (value.n && value.p[0] != '/')
         return UNSUPPORTED("paths must begin with a slash, unlike", value);
     if (method.type == MP_STR && !is_token(method.s))
-        return UNSUPPORTED("there is no such method", method.s);
+        return UNSUPPORTED("unknown HTTP method", method.s);
     fault = check_pairs(mp_get(match, "headers"));
     return fault.reason ? fault : check_pairs(mp_get(match, "queryParams"));
 }
@@ -99,7 +99,7 @@ static struct gateway_fault check_target(struct mp filter, struct mp matches, co
     struct mp prefix = mp_get(path, "replacePrefixMatch"), full = mp_get(path, "replaceFullPath");
     if (fault.reason) return fault;
     if (hostname.type == MP_STR && !hostname_is_valid(hostname.s))
-        return UNSUPPORTED("this is no hostname", hostname.s);
+        return UNSUPPORTED("invalid hostname", hostname.s);
     if (!is_line(mp_str(prefix)) || !is_line(mp_str(full)))
         return UNSUPPORTED("there are control characters in the path of a filter", STR(""));
     if (path.type == MP_MAP &&
@@ -123,7 +123,7 @@ static struct gateway_fault check_filter(struct mp filter, struct mp matches)
                             "scheme hostname path port statusCode");
     if (mp_is(type, "URLRewrite"))
         return check_target(mp_get(filter, "urlRewrite"), matches, "hostname path");
-    return UNSUPPORTED("proxies have no filter of type", mp_str(type));
+    return UNSUPPORTED("unsupported filter type", mp_str(type));
 }
 
 static unsigned count_of(struct mp filters, struct str type)
@@ -139,7 +139,7 @@ static struct gateway_fault check_filters(struct mp filters, struct mp matches)
     struct gateway_fault fault = fine;
     if (count_of(filters, STR("RequestRedirect")) && count_of(filters, STR("URLRewrite")))
         return (struct gateway_fault){
-            "IncompatibleFilters", "a redirect leaves nothing for URLRewrite to do", {0}};
+            "IncompatibleFilters", "RequestRedirect and URLRewrite cannot be combined", {0}};
     for (struct mp_iter it = mp_items(filters); !fault.reason && mp_iter_next(&it);) {
         struct str type = mp_str(mp_get(it.value, "type"));
         fault = check_filter(it.value, matches);
@@ -184,7 +184,7 @@ static struct gateway_fault check_timeouts(struct mp timeouts)
     struct gateway_fault fault = check_fields(timeouts, "request backendRequest");
     for (struct mp_iter it = mp_items(timeouts); !fault.reason && mp_iter_next(&it);)
         if (gateway_duration_ms(mp_str(it.value)) < 0)
-            fault = UNSUPPORTED("this is no duration", mp_str(it.value));
+            fault = UNSUPPORTED("invalid duration", mp_str(it.value));
     return fault;
 }
 
@@ -209,7 +209,7 @@ struct gateway_fault route_check(struct mp route_spec)
     for (struct mp_iter it = mp_items(mp_get(route_spec, "hostnames"));
          !fault.reason && mp_iter_next(&it);)
         if (!hostname_is_valid(mp_str(it.value)))
-            fault = UNSUPPORTED("this is no hostname", mp_str(it.value));
+            fault = UNSUPPORTED("invalid hostname", mp_str(it.value));
     for (struct mp_iter it = mp_items(mp_get(route_spec, "rules"));
          !fault.reason && mp_iter_next(&it);)
         fault = check_rule(it.value);

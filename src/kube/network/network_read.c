@@ -12,14 +12,14 @@ static int record_parse(struct mp m, struct network_record *out, struct error *e
     struct mp type = mp_at(m, 0), body = mp_at(m, 3);
     if (m.type != MP_ARRAY || m.count < 4 || type.type != MP_INT || type.i <= 0 ||
         mp_at(m, 1).type != MP_STR || mp_at(m, 2).type != MP_STR)
-        return error_set(err, E_INVALID, "a record of the network is damaged");
+        return error_set(err, E_INVALID, "a network update is damaged");
     *out = (struct network_record){.type = type.i < NETWORK_TYPES ? (enum network_type)type.i : 0,
                                    .ns = mp_str(mp_at(m, 1)),
                                    .name = mp_str(mp_at(m, 2)),
                                    .body = body};
     if (out->type != NETWORK_REVISION) return 0;
     if (body.type != MP_INT || body.i < 0)
-        return error_set(err, E_INVALID, "a record of the network has no revision");
+        return error_set(err, E_INVALID, "a network update has no revision");
     out->revision = (uint64_t)body.i;
     int64_t types = mp_i64(mp_at(m, 4), NETWORK_REVISION + 1);
     out->types = types < 0 ? 0 : types > NETWORK_VERSION ? NETWORK_VERSION : (unsigned)types;
@@ -33,11 +33,11 @@ int network_record_read(struct str bytes, struct network_record *out, size_t *us
     if (bytes.n < LENGTH_BYTES) return 0;
     for (int i = 0; i < LENGTH_BYTES; i++) n = n << 8 | (unsigned char)bytes.p[i];
     if (n > NETWORK_RECORD_MAX)
-        return error_set(err, E_INVALID, "a record of the network has %zu bytes, more than %d", n,
+        return error_set(err, E_INVALID, "a network update has %zu bytes, more than %d", n,
                          NETWORK_RECORD_MAX);
     if (bytes.n < LENGTH_BYTES + n) return 0;
     if (!mp_valid(bytes.p + LENGTH_BYTES, n))
-        return error_set(err, E_INVALID, "a record of the network is damaged");
+        return error_set(err, E_INVALID, "a network update is damaged");
     int rc = record_parse(mp_whole(bytes.p + LENGTH_BYTES, n), out, err);
     if (rc) return rc;
     *used = LENGTH_BYTES + n;

@@ -51,8 +51,7 @@ static const struct parameter {
     {.name = "sendInitialEvents",
      .type = "boolean",
      .sets = QUERY_LIST,
-     .description =
-         "Whether a watch begins with all objects that there are, and a bookmark after them."},
+     .description = "Whether a watch begins with all existing objects, followed by a bookmark."},
     {.name = "timeoutSeconds",
      .type = "integer",
      .sets = QUERY_LIST,
@@ -111,7 +110,7 @@ static const struct parameter {
     {.name = "sinceSeconds",
      .type = "integer",
      .sets = QUERY_LOG,
-     .description = "Only lines of the last so many seconds."},
+     .description = "Only lines newer than this many seconds."},
     {.name = "tailLines",
      .type = "integer",
      .sets = QUERY_LOG,

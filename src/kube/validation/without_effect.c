@@ -34,12 +34,12 @@ static const struct part {
     {.kind = "apiservices.apiregistration.k8s.io",
      .find = find_built_in_api,
      .message = "spec.service is kept, but gets no requests: the masters serve this group and "
-                "version themselves. Of theirs, only metrics.k8s.io can be replaced"},
+                "version themselves. Of the built-in groups, only metrics.k8s.io can be replaced"},
     {.kind = "podsecuritypolicies.policy",
      .object = "",
      .field = "spec",
-     .message = "pod security policies are kept, but not evaluated: pods that break them are "
-                "accepted"},
+     .message =
+         "pod security policies are kept, but not evaluated: pods that violate them are accepted"},
     {.kind = "serviceaccounts",
      .object = "metadata.annotations",
      .field = "kubernetes.io/enforce-mountable-secrets",
@@ -54,46 +54,46 @@ static const struct part {
     {.kind = "flowschemas.flowcontrol.apiserver.k8s.io",
      .object = "",
      .field = "spec",
-     .message =
-         "flow schemas are kept, but sort no requests: " FIXED_LEVEL "nodes and service accounts"},
+     .message = "flow schemas are kept, but do not classify requests: " FIXED_LEVEL
+                "nodes and service accounts"},
     {.kind = "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io",
      .object = "",
      .field = "spec",
-     .message = "priority levels are kept, but limit no requests: " FIXED_LEVEL
+     .message = "priority levels are kept, but do not limit requests: " FIXED_LEVEL
                 "nodes and service accounts"},
     {.kind = "services",
      .object = "spec",
      .field = "topologyKeys",
-     .message = "topologyKeys are kept, but without effect: " HINTS},
+     .message = "topologyKeys are kept, but have no effect: " HINTS},
     {.kind = "services",
      .object = "metadata.annotations",
      .field = "service.kubernetes.io/topology-mode",
      .harmless = {"Disabled", "disabled"},
-     .message = "service.kubernetes.io/topology-mode is kept, but without effect: " HINTS},
+     .message = "service.kubernetes.io/topology-mode is kept, but has no effect: " HINTS},
     {.kind = "services",
      .object = "metadata.annotations",
      .field = "service.kubernetes.io/topology-aware-hints",
      .harmless = {"Disabled", "disabled"},
-     .message = "service.kubernetes.io/topology-aware-hints is kept, but without effect: " HINTS},
+     .message = "service.kubernetes.io/topology-aware-hints is kept, but has no effect: " HINTS},
     {.kind = "services",
      .object = "metadata.annotations",
      .field = "service.alpha.kubernetes.io/tolerate-unready-endpoints",
      .only = "true",
-     .message = "service.alpha.kubernetes.io/tolerate-unready-endpoints is kept, but without "
+     .message = "service.alpha.kubernetes.io/tolerate-unready-endpoints is kept, but has no "
                 "effect: use spec.publishNotReadyAddresses"},
     {.kind = "ingresses.networking.k8s.io",
      .object = "spec.rules.http.paths.backend",
      .field = "resource",
-     .message = "backends that are no Services are kept, but not served: requests for them get an "
-                "error"},
+     .message =
+         "backends that are not Services are kept, but not served: requests for them get an error"},
     {.kind = "ingresses.networking.k8s.io",
      .object = "spec.defaultBackend",
      .field = "resource",
-     .message = "a default backend that is no Service is kept, but not served: requests for it get "
-                "an error"},
+     .message = "a default backend that is not a Service is kept, but not served: requests for it "
+                "get an error"},
     {.kind = "ingresses.networking.k8s.io",
      .find = find_foreign_annotations,
-     .message = "the nodes' proxies do not know these annotations: {}"},
+     .message = "the nodes' proxies do not support these annotations: {}"},
     {.kind = "ingressclasses.networking.k8s.io",
      .find = find_class_parameters,
      .message = "spec.parameters are kept, but the controller {} does not read them"},

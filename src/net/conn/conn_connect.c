@@ -42,8 +42,8 @@ static void connect_fail(struct conn_connect *cc)
     c->connecting = NULL;
     connect_free(cc);
     if (count > 1)
-        conn_abort(c, E_IO, "%s: none of its %u addresses answers, the last: %s", c->address, count,
-                   uv_strerror(status));
+        conn_abort(c, E_IO, "%s: none of its %u addresses responds; last error: %s", c->address,
+                   count, uv_strerror(status));
     else
         conn_abort(c, E_IO, "%s: %s", c->address, uv_strerror(status));
 }

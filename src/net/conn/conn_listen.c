@@ -54,11 +54,11 @@ static void listener_refuse(struct conn_listener *l, struct conn *c)
     conn_close_handles(c);
     if (l->warned_ms && now_ms - l->warned_ms < WARN_EVERY_MS) return;
     l->warned_ms = now_ms;
-    trace_warn("conn",
-               "%s: connections are refused, because there are %u and this process needs the other "
-               "files that it may open for itself. Raise the limit of open files (ulimit -n, or "
-               "LimitNOFILE= of the service)",
-               l->address, open_files_for_connections());
+    trace_warn(
+        "conn",
+        "%s: connections are refused, because %u are open and this process is running out of file "
+        "descriptors. Raise the limit of open files (ulimit -n, or LimitNOFILE= of the service)",
+        l->address, open_files_for_connections());
 }
 
 static bool listener_has_room(const struct conn *c)

@@ -141,7 +141,7 @@ int conn_join_pair(struct conn *c, struct error *err)
 {
     int fds[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) != 0) {
-        error_set(err, E_IO, "no socket can be created: %s", uv_strerror(-errno));
+        error_set(err, E_IO, "cannot create a socket: %s", uv_strerror(-errno));
         conn_discard(c);
         return E_IO;
     }

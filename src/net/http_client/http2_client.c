@@ -256,7 +256,7 @@ int http2_call(struct http2_client *h, const struct http2_call_request *request,
 {
     if (h->reason.code) return error_set(err, h->reason.code, "%s", h->reason.text);
     if (!nghttp2_session_check_request_allowed(h->frames))
-        return error_set(err, E_CLOSED, "%s: the connection takes no more requests", h->address);
+        return error_set(err, E_CLOSED, "%s: the connection accepts no more requests", h->address);
     struct http2_call *call = mem_zalloc(sizeof *call + request->body.n);
     call->events = events;
     call->data = data;

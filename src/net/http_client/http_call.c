@@ -40,7 +40,8 @@ static struct http_call *call_new(struct http_client *hc, const char *method, co
                hc->host ? hc->host : hc->address);
     if (headers) buf_puts(&call->request, headers);
     if (!call_is_printable(method) || !call_is_printable(target))
-        http_call_fail(call, E_INVALID, "the method or target holds spaces or control characters");
+        http_call_fail(call, E_INVALID,
+                       "the method or target contains spaces or control characters");
     return call;
 }
 

@@ -27,7 +27,7 @@ static void proxy_go_direct(void *dial, const struct http_dial_result *result)
         return;
     }
     const char *address = http_dial_address(dial);
-    trace_warn("net", "connects directly to %s, because the proxy fails: %s", address,
+    trace_warn("net", "connecting directly to %s, because the proxy failed: %s", address,
                result->err.text);
     http_dial_try(dial, &(struct http_route){.address = address}, proxy_give_up, dial);
 }

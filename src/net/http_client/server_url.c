@@ -20,7 +20,7 @@ int server_url_parse(const char *text, struct server_url *out, struct error *err
     const char *colon = memrchr(rest, ':', host), *bracket = memrchr(rest, ']', host);
     bool has_port = colon && (!bracket || colon > bracket);
     if (!host || memchr(rest, '@', host) || host > 280)
-        return error_set(err, E_INVALID, "the server's URL names no host: %s", text);
+        return error_set(err, E_INVALID, "the server's URL has no host: %s", text);
     snprintf(out->address, sizeof out->address, "%.*s%s", (int)host, rest,
              has_port      ? ""
              : out->secure ? ":443"

@@ -33,7 +33,7 @@ static void bytes_on_client_end(struct http_exchange *x, void *data)
     (void)x;
     struct http_forward *f = data;
     f->x = NULL;
-    if (f->server && f->status != 101) conn_abort(f->server, E_CLOSED, "the client has gone");
+    if (f->server && f->status != 101) conn_abort(f->server, E_CLOSED, "the client disconnected");
     http_forward_check_end(f);
 }
 

@@ -156,7 +156,7 @@ void http2_timeout(struct http_session *s)
         return;
     }
     if (conn_queued(s->conn) && now - h->progress_ms >= s->server->options.stall_ms) {
-        conn_abort(s->conn, E_TIMEOUT, "the client does not read");
+        conn_abort(s->conn, E_TIMEOUT, "the client has stopped reading");
         return;
     }
     list_each(it, &h->streams) check_stream(container_of(it, struct http2_stream, link), now);

@@ -21,13 +21,13 @@ static const struct http_refusal http_refusals[] = {
                 "path, and 16384 parameters"},
     {.status = 417,
      .reason = "BadRequest",
-     .message = "only \\\"Expect: 100-continue\\\" is understood"},
+     .message = "only \\\"Expect: 100-continue\\\" is supported"},
     {.status = 431, .reason = "BadRequest", .message = "the request headers are too large"},
     {.status = 501,
      .reason = "BadRequest",
      .message = "the method or transfer encoding is not supported"},
     {.status = 503, .reason = "ServiceUnavailable", .message = "too many connections or requests"},
-    {.status = 505, .reason = "BadRequest", .message = "only HTTP/1.0 and HTTP/1.1 are understood"},
+    {.status = 505, .reason = "BadRequest", .message = "only HTTP/1.0 and HTTP/1.1 are supported"},
 };
 
 void http_incomplete_begin(struct http_session *s)

@@ -188,7 +188,7 @@ void http_stream_break(struct http_exchange *x)
     else if (x->http10)
         http_abort(x);
     else
-        conn_close(x->session->conn, E_CLOSED, "the stream broke off");
+        conn_close(x->session->conn, E_CLOSED, "the stream was interrupted");
 }
 
 void http_watch_client(struct http_exchange *x, unsigned stall_ms)

@@ -133,7 +133,7 @@ static void session_on_timeout(struct conn *c)
     else if (s->x->stage == HTTP_READING)
         http_refuse(s, 408);
     else
-        conn_abort(c, E_TIMEOUT, "the client does not read");
+        conn_abort(c, E_TIMEOUT, "the client has stopped reading");
 }
 
 static void session_on_eof(struct conn *c)

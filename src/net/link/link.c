@@ -27,7 +27,7 @@ static size_t link_size(const char *head)
 static bool link_accepts(struct link *l, size_t n)
 {
     if (n <= l->frame_max) return true;
-    mem_auto char *why = mem_printf("%s: a frame of %zu bytes, at most %zu are allowed",
+    mem_auto char *why = mem_printf("%s: a frame of %zu bytes exceeds the limit of %zu",
                                     conn_address(l->conn), n, l->frame_max);
     link_close(l, E_TOOBIG, why);
     return false;

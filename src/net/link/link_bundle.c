@@ -187,7 +187,7 @@ static void bundle_on_frame(struct link *carrier, const void *bytes, size_t n)
         return;
     }
     if (n < NUMBER) {
-        link_close(carrier, E_INVALID, "a frame without the number of its link");
+        link_close(carrier, E_INVALID, "received a frame without a link number");
         return;
     }
     uint32_t number = (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];

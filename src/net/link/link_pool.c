@@ -108,7 +108,8 @@ void link_pool_fall_back(struct link_bundle *b)
     struct link_pool *p = b->pool;
     const char *address = link_address(b->carrier);
     struct list *it;
-    trace_info("link", "%s does not know shared connections: each link gets its own", address);
+    trace_info("link", "%s does not support shared connections: opening one connection per node",
+               address);
     p->shares = false;
     mem_free(p->without);
     p->without = mem_strdup(address);
@@ -119,5 +120,5 @@ void link_pool_fall_back(struct link_bundle *b)
         l->bundle = NULL;
         link_dial(l, p->loop, p->without, &b->options);
     }
-    link_close(b->carrier, E_UNSUPPORTED, "the peer does not know shared connections");
+    link_close(b->carrier, E_UNSUPPORTED, "the peer does not support shared connections");
 }

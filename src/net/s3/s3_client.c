@@ -161,7 +161,7 @@ static const char *s3_remedy(struct str code)
         {.code = "RequestTimeTooSkewed", .remedy = " (set this machine's clock)"},
         {.code = "AuthorizationHeaderMalformed", .remedy = " (check --s3-region)"},
         {.code = "InvalidObjectState", .remedy = " (restore the object from its archive class)"},
-        {.code = "TemporaryRedirect", .remedy = " (if this lasts, check --s3-region)"},
+        {.code = "TemporaryRedirect", .remedy = " (if this persists, check --s3-region)"},
         {.code = "PermanentRedirect", .remedy = " (check --s3-region)"}};
     for (size_t i = 0; i < COUNT_OF(remedies); i++)
         if (str_is(code, remedies[i].code)) return remedies[i].remedy;
@@ -363,7 +363,8 @@ static int s3_list_page(struct s3_client *s, const struct s3_listing *l, struct 
     s3_xml_text(page, "NextContinuationToken", &next);
     bool continues = str_is(buf_str(&truncated), "true");
     if (continues && (!next.len || str_eq(buf_str(&next), buf_str(token))))
-        return error_set(err, E_IO, "%s does not continue its list; it must support ListObjectsV2",
+        return error_set(err, E_IO,
+                         "%s does not paginate its object list; it must support ListObjectsV2",
                          s->host);
     buf_clear(token);
     if (continues) buf_append(token, next.data, next.len);

@@ -78,7 +78,7 @@ int authority_add(struct authority *a, struct str pem, struct error *err)
     if (given.key_count != 1 || given.certificate_count != 1 ||
         key_list_find_certificate(&given, given.keys[0]) < 0 ||
         !X509_check_ca(given.certificates[0]))
-        return error_set(err, E_INVALID, "this is not the certificate of a CA with its key");
+        return error_set(err, E_INVALID, "expected a CA certificate and its private key");
     key_list_put_keys(&given, &key);
     key_list_put_certificates(&given, &certificate);
     rc = key_list_read(&a->signing, buf_str(&key), err);
@@ -164,7 +164,7 @@ static int issue_for(const struct authority *a, const X509_NAME *subject, GENERA
         key_list_make_key(&made, KEY_EC);
     X509 *certificate = pki_leaf_new(subject, names, made.keys[0], AUTHORITY_ISSUES_DAYS,
                                      a->trusted.certificates[0], a->signing.keys[0]);
-    if (!certificate) return tls_error(err, E_INVALID, "the certificate cannot be made");
+    if (!certificate) return tls_error(err, E_INVALID, "cannot create the certificate");
     key_list_insert_certificate(&made, 0, certificate);
     for (unsigned i = 0; i < a->signing.certificate_count && i < CROSS_CERTIFICATES_MAX; i++) {
         X509_up_ref(a->signing.certificates[i]);

@@ -151,7 +151,7 @@ int csr_make(const struct key_list *holder, const char *common_name,
     BIO_free(memory);
     X509_NAME_free(name);
     X509_REQ_free(request);
-    return good ? 0 : tls_error(err, E_INVALID, "no request for a certificate can be made");
+    return good ? 0 : tls_error(err, E_INVALID, "cannot create a certificate signing request");
 }
 
 /* --- the CA --- */
@@ -234,5 +234,5 @@ int csr_sign(const struct csr_ca *ca, const struct csr *c, const struct csr_gran
     if (good && c->names) good = X509_add1_ext_i2d(cert, NID_subject_alt_name, c->names, 0, 0) == 1;
     good = good && X509_sign(cert, ca->key, EVP_sha256()) && put_pem(cert, pem);
     X509_free(cert);
-    return good ? 0 : tls_error(err, E_INVALID, "the certificate cannot be made");
+    return good ? 0 : tls_error(err, E_INVALID, "cannot create the certificate");
 }

@@ -161,7 +161,7 @@ int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err)
     }
     peer->rejection =
         verdict == X509_V_OK
-            ? "has a subject with a name that is invalid or too long, or with too many"
+            ? "has a subject with too many names, or with one that is invalid or too long"
             : tls_rejection(verdict);
     *out = peer;
     return 0;

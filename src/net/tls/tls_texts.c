@@ -29,9 +29,7 @@ static int texts_use_ca(SSL_CTX *ctx, struct str text, struct error *err)
     /* Reaching the end of the text also leaves an error in OpenSSL's queue. */
     ERR_clear_error();
     return count ? 0
-                 : error_set(err, E_INVALID,
-                             "the certificate authority is no certificate in PEM "
-                             "form");
+                 : error_set(err, E_INVALID, "the certificate authority is not a PEM certificate");
 }
 
 static int texts_use_cert(SSL_CTX *ctx, struct str text, struct error *err)
@@ -44,8 +42,7 @@ static int texts_use_cert(SSL_CTX *ctx, struct str text, struct error *err)
         good = SSL_CTX_add1_chain_cert(ctx, next) == 1;
     BIO_free(bio);
     ERR_clear_error();
-    return good ? 0
-                : error_set(err, E_INVALID, "the client certificate is no certificate in PEM form");
+    return good ? 0 : error_set(err, E_INVALID, "the client certificate is not a PEM certificate");
 }
 
 static int texts_use_key(SSL_CTX *ctx, struct str text, struct error *err)
@@ -57,7 +54,7 @@ static int texts_use_key(SSL_CTX *ctx, struct str text, struct error *err)
     ERR_clear_error();
     if (!key)
         return error_set(err, E_INVALID,
-                         "the client key is no private key in PEM form, or has a password");
+                         "the client key is not a PEM private key, or has a password");
     bool fits = SSL_CTX_use_PrivateKey(ctx, key) == 1 && SSL_CTX_check_private_key(ctx) == 1;
     EVP_PKEY_free(key);
     ERR_clear_error();

@@ -199,7 +199,7 @@ static void agent_on_signal(uv_signal_t *signal, int number)
     /* SIGHUP is ignored so that closing a terminal does not stop the node. */
     if (a->stopping || number == SIGHUP) return;
     if (number == SIGTERM && agent_shutdown_start(a)) return;
-    trace_info("node", "%s stops on signal %d; its containers keep running", a->options.name,
+    trace_info("node", "%s is stopping on signal %d; its containers keep running", a->options.name,
                number);
     agent_stop(a);
 }

@@ -37,7 +37,7 @@ static bool review_ask(struct review *r, const char *path, const struct buf *doc
     if (rc == 201) return true;
     struct str said = mp_str(mp_get(mp_read_buf(answer), "message"));
     r->status = 503;
-    buf_printf(&r->text, "the masters do not say what this client may do: %.*s",
+    buf_printf(&r->text, "cannot check this client's permissions with the masters: %.*s",
                rc < 0 ? (int)strlen(err.text) : (int)said.n,
                rc < 0   ? err.text
                : said.n ? said.p
@@ -65,7 +65,7 @@ static bool review_identify(struct review *r)
     struct mp user = mp_get(status, "user");
     if (!mp_bool(mp_get(status, "authenticated"), false) || user.type != MP_MAP) {
         r->status = 401;
-        buf_puts(&r->text, "Unauthorized: the masters do not know this token");
+        buf_puts(&r->text, "Unauthorized: the masters do not recognize this token");
         return false;
     }
     mp_put(&r->user, user);

@@ -28,8 +28,8 @@ void agent_certificate_check(struct agent *a)
     } else if (expires_s && expires_s - clock_wall_s() < WARN_S) {
         time_format_s(expires_s, time);
         snprintf(now, sizeof now,
-                 "the certificate of the node's server ends at %s: put a new one into %s/node.crt "
-                 "and node.key, or remove them: then the agent makes its own",
+                 "the node's serving certificate expires at %s: replace %s/node.crt and node.key, "
+                 "or remove them so that the agent generates its own",
                  time, a->dir);
     }
     if (strcmp(now, a->certificate) == 0) return;

@@ -36,7 +36,7 @@ static int dir_lock(struct agent *a, struct error *err)
         if (errno != EWOULDBLOCK && errno != EINTR)
             return error_set(err, E_IO, "%s cannot be locked: %s", file, strerror(errno));
         if (waited >= WAIT_MS) return dir_in_use(a, err);
-        if (waited == 0) trace_info("node", "waits for another agent to leave %s", a->dir);
+        if (waited == 0) trace_info("node", "waiting for another agent to release %s", a->dir);
         (void)usleep(STEP_MS * 1000);
     }
     char pid[24];
@@ -59,7 +59,7 @@ static int dir_identify(struct agent *a, struct error *err)
         return 0;
     }
     if (getrandom(&uid, sizeof uid, 0) != sizeof uid)
-        return error_set(err, E_IO, "no random numbers: %s", strerror(errno));
+        return error_set(err, E_IO, "cannot generate random numbers: %s", strerror(errno));
     uid_text(&uid, a->id);
     return path_replace(file, str_of(a->id), 0600, err);
 }

@@ -46,7 +46,7 @@ static bool measure_layers(struct disks_job *j)
     if (j->count && runtime_list_disk(j->agent->runtime, &layers, &count, failure) < 0)
         return false;
     if (!runtime_image_disk(j->agent->runtime, &j->images)) {
-        (void)error_set(failure, E_IO, "the file system of its images cannot be measured");
+        (void)error_set(failure, E_IO, "cannot measure the disk usage of the image file system");
         return false;
     }
     for (size_t i = 0; i < count; i++)

@@ -134,7 +134,7 @@ static void housekeeping_run(uv_work_t *work)
 
 static void pod_evict(struct agent_pod *p, unsigned grace_ms, const char *text)
 {
-    trace_warn("node", "%s/%s is evicted: %s", p->brief.ns, p->brief.name, text);
+    trace_warn("node", "evicting pod %s/%s: %s", p->brief.ns, p->brief.name, text);
     agent_event(p->agent, &p->brief, NULL, true, "Evicted", text);
     agent_pod_fail(p, "Evicted", text, grace_ms);
     agent_pod_step(p);

@@ -199,10 +199,9 @@ static void setup_run(struct agent_job *j)
     j->awaits_masters = awaits_masters(&j->brief);
     if (j->awaits_masters) {
         j->reason = "FailedMount";
-        j->rc =
-            error_set(&j->err, E_BUSY,
-                      "the masters have not sent the pod's config maps and secrets yet, or cannot "
-                      "decrypt them (their logs say so)");
+        j->rc = error_set(&j->err, E_BUSY,
+                          "the masters have not sent the pod's config maps and secrets yet, or "
+                          "cannot decrypt them (see their logs)");
         return;
     }
     if (j->attempt == 0 && !agent_suits_pod(j->agent, &j->brief)) {

@@ -20,7 +20,7 @@ void agent_network_open_loopback(struct agent *a)
     if (!local || n->loopback_masters || !n->pods.range_count) return;
     pod_device_name(n->pods.ranges[0], device);
     if (pod_loopback_guard(device, &err) < 0) {
-        trace_warn("node", "pods do not reach the masters: %s", err.text);
+        trace_warn("node", "pods cannot reach the masters: %s", err.text);
         return;
     }
     n->loopback_masters = true;

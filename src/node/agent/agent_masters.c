@@ -31,7 +31,7 @@ void agent_masters_save(struct agent *a)
         strcmp(a->seen.cluster, a->saved_seen.cluster) == 0)
         return;
     if (masters_seen_save(&a->seen, a->seen_file, &err))
-        trace_warn("node", "cannot note what the masters know: %s", err.text);
+        trace_warn("node", "cannot save the last revision received from the masters: %s", err.text);
     else
         a->saved_seen = a->seen;
 }
@@ -44,14 +44,14 @@ void agent_masters_welcome(struct agent *a, const struct node_message *welcome)
     if (link_sites_trust(&a->link, &a->seen, welcome, why, sizeof why))
         agent_masters_save(a);
     else
-        trace_error("node", "%s does not obey master %s: %s", a->options.name,
+        trace_error("node", "%s does not trust master %s: %s", a->options.name,
                     link_address(a->link.link), why);
     bool others = seen.cluster[0] && strcmp(seen.cluster, a->seen.cluster) != 0;
     if (others || a->seen.revision < seen.revision)
         network_forget(a->network.thread, a->network.dir);
     memcpy(a->distrust, why, sizeof why);
     agent_update_readiness(a);
-    if (before && !why[0]) trace_info("node", "%s obeys the masters again", a->options.name);
+    if (before && !why[0]) trace_info("node", "%s trusts the masters again", a->options.name);
     if (before || why[0]) agent_send_node_status(a);
 }
 

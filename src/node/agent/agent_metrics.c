@@ -69,7 +69,8 @@ static void put_agent(const struct agent *a, struct buf *text)
     metric_put(text, "kubelet_pleg_last_seen_seconds", "gauge",
                "Unix time at which the runtime last listed its containers.",
                (double)a->counts.listed_s);
-    metric_put(text, "logship_node_jobs", "gauge", "Steps and probes of pods in progress", a->jobs);
+    metric_put(text, "logship_node_jobs", "gauge", "Pod operations and probes in progress",
+               a->jobs);
 }
 
 static void put_lifetime(struct buf *text, const char *name, int64_t expires_s)
@@ -102,10 +103,10 @@ static void put_counts(const struct agent *a, struct buf *text)
          .help = "Duration from seeing a pod for the first time to the pod starting to run",
          .times = &c->pod_starts},
         {.name = "kubelet_pleg_relist_duration_seconds",
-         .help = "Duration for listing what the runtime runs",
+         .help = "Duration of listing the runtime's containers",
          .times = &c->relists},
         {.name = "kubelet_pleg_relist_interval_seconds",
-         .help = "Interval between two such lists",
+         .help = "Interval between two listings of the runtime's containers",
          .times = &c->intervals},
     };
     for (size_t i = 0; i < COUNT_OF(stats); i++) {

@@ -69,7 +69,7 @@ static void network_serve(struct agent *a)
     self->api_ip = n->api_ip;
     self->api_port = n->api_port;
     if (network_start(&n->thread, &options, &err) < 0)
-        trace_error("node", "the cluster's network is not served here: %s", err.text);
+        trace_error("node", "cannot start cluster networking on this node: %s", err.text);
     pthread_rwlock_unlock(&n->lock);
 }
 
@@ -110,7 +110,7 @@ static bool address_update(struct agent *a)
     int rc = node_server_move(a->server, address, &err);
     node_server_fingerprint(a->server, a->info.fingerprint);
     if (rc < 0) {
-        trace_error("node", "logs and exec are not served at %s: %s", address, err.text);
+        trace_error("node", "cannot serve logs and exec at %s: %s", address, err.text);
         return false;
     }
     a->network.address = address;
@@ -190,7 +190,7 @@ static int device_make_first(struct agent *a, struct error *err)
     struct agent_network *n = &a->network;
     int rc = n->pods.range_count ? device_make(a, &n->pods, err) : 0;
     if (rc != E_EXISTS) return rc;
-    trace_error("node", "pods get no network: %s", err->text);
+    trace_error("node", "cannot set up the pod network: %s", err->text);
     snprintf(n->refused, sizeof n->refused, "%s", err->text);
     n->pods = (struct pod_network){0};
     return 0;
@@ -293,7 +293,7 @@ static bool ranges_try(struct agent *a)
     struct error err = {0};
     bool taken = ranges_take(a, &n->told, &err) == 0;
     bool same = strcmp(n->refused, err.text) == 0;
-    if (!taken && !same) trace_error("node", "pods get no network: %s", err.text);
+    if (!taken && !same) trace_error("node", "cannot set up the pod network: %s", err.text);
     snprintf(n->refused, sizeof n->refused, "%s", taken ? "" : err.text);
     agent_update_readiness(a);
     if (!taken && !same) agent_send_node_status(a);

@@ -40,8 +40,9 @@ void agent_host_ports(const struct agent *a, const struct pod_brief *b, const st
     if (!changed || !n->pods.range_count) return;
     pod_device_name(n->pods.ranges[0], device);
     if (node_host_ports_write(n->host_ports, device, &err) < 0)
-        trace_warn("node", "the host ports of pod %s/%s may lead to another pod: %s", b->ns,
-                   b->name, err.text);
+        trace_warn("node",
+                   "cannot update the host ports of pod %s/%s, so they may reach another pod: %s",
+                   b->ns, b->name, err.text);
 }
 
 void agent_host_ports_recall(const struct agent_pod *p)

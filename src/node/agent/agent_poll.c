@@ -99,7 +99,8 @@ static void poll_note_advice(struct agent *a, const struct poll *l)
     if (str_eq(now, buf_str(&a->advice))) return;
     buf_clear(&a->advice);
     buf_append(&a->advice, now.p, now.n);
-    if (now.n) trace_warn("node", "the container runtime works, but says: %s", l->advice.data);
+    if (now.n)
+        trace_warn("node", "the container runtime is running, but reports: %s", l->advice.data);
 }
 
 static void poll_done(uv_work_t *work, int status)
@@ -115,7 +116,7 @@ static void poll_done(uv_work_t *work, int status)
             poll_note_problem(a, l);
             poll_note_advice(a, l);
         }
-        if (l->rc < 0) trace_debug("node", "the runtime lists no containers: %s", l->err.text);
+        if (l->rc < 0) trace_debug("node", "cannot list the runtime's containers: %s", l->err.text);
         poll_index(l);
         if (l->rc == 0) {
             a->counts.listed_s = clock_wall_s();

@@ -190,7 +190,7 @@ void agent_load(struct agent *a)
         load_pod(a, mp_read(bytes.data, bytes.len));
     }
     if (dir) closedir(dir);
-    trace_info("node", "took over %zu pods of the last run", a->pods.count);
+    trace_info("node", "took over %zu pods from the agent's previous run", a->pods.count);
     agent_poll(a);
     struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) agent_pod_step(p);

@@ -159,7 +159,7 @@ static void static_add(struct agent *a, struct manifest *m)
 static void file_refuse(struct agent *a, const char *path, const char *why, struct buf *problems)
 {
     const struct buf *told = &a->manifest_problems;
-    mem_auto char *line = mem_printf("static pod %s is not run: %s\n", path, why);
+    mem_auto char *line = mem_printf("cannot run static pod %s: %s\n", path, why);
     size_t n = strlen(line);
     buf_append(problems, line, n);
     if (told->len && memmem(told->data, told->len, line, n)) return;

@@ -133,7 +133,7 @@ static int parse_answer(const struct buf *json, struct buf *out, struct error *e
 {
     if (!out || !json->len) return 0;
     int rc = json_parse(json->data, json->len, out, err);
-    return rc ? error_wrap(err, rc, "the master's answer") : 0;
+    return rc ? error_wrap(err, rc, "the master's response") : 0;
 }
 
 /* `rc` is the status of the response, or a negative error code if there was none. */

@@ -86,7 +86,7 @@ static int pause_image_import(const struct containerd *c, struct error *err)
     int rc = exec_run(EXEC("ctr", "--address", c->socket, "--namespace", "k8s.io", "images",
                            "import", "--no-unpack", "-"),
                       &options, NULL, err);
-    return rc < 0 ? error_wrap(err, rc, "the image of pods' first process") : 0;
+    return rc < 0 ? error_wrap(err, rc, "cannot import the pause image") : 0;
 }
 
 /* Creates a symlink to the socket in containerd's directory, because the real path is hard for users to guess. */
@@ -116,7 +116,7 @@ static int containerd_run(const struct containerd *c, const struct containerd_op
     const char *stale = containerd_stale_variable(c);
     if (!stale) stale = containerd_stale_trust(c);
     if (stale)
-        trace_info("node", "%s has changed: containerd is restarted, and pods keep running", stale);
+        trace_info("node", "%s has changed: restarting containerd; pods keep running", stale);
     if (changed || stale || !containerd_pid(c) || !containerd_is_responsive(c)) {
         /* Stop any containerd that hangs or has an outdated configuration. */
         containerd_terminate(c);
@@ -153,7 +153,7 @@ int containerd_set_network(const struct containerd_options *options, struct erro
     rc = containerd_configure(&c, options, &changed, err);
     for (unsigned waited = 0; rc == 0 && !network_is_loaded(&c, name); waited += STEP_MS) {
         if (waited >= LOADED_MS)
-            rc = error_set(err, E_TIMEOUT, "containerd does not load the network %s", name);
+            rc = error_set(err, E_TIMEOUT, "containerd did not load the CNI network %s", name);
         nanosleep(&(struct timespec){0, STEP_MS * 1000000}, NULL);
     }
     containerd_close(&c);
@@ -163,7 +163,7 @@ int containerd_set_network(const struct containerd_options *options, struct erro
 int containerd_ensure(const struct containerd_options *options, char **socket, struct error *err)
 {
     struct containerd c;
-    if (geteuid() != 0) return error_set(err, E_DENIED, "containers need root");
+    if (geteuid() != 0) return error_set(err, E_DENIED, "running containers requires root");
     int rc = containerd_open(options->dir, true, &c, err);
     if (rc < 0) return rc;
     rc = containerd_run(&c, options, err);

@@ -86,7 +86,7 @@ static void toml_write(struct buf *b, const struct containerd *c, const char *cn
 {
     bool lowers = machine_lowers_oom_scores(), overlays = machine_has_overlays(c->dir);
     if (!overlays)
-        trace_warn("node", "no overlay file systems in %s: each container copies its image",
+        trace_warn("node", "overlayfs is not available in %s, so each container copies its image",
                    c->dir);
     buf_puts(b, "version = 2\n");
     toml_path(b, "root", c->dir, "root");

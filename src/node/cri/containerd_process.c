@@ -161,8 +161,9 @@ int containerd_start(const struct containerd *c, struct error *err)
     if (rc < 0) return rc;
     for (unsigned waited = 0; waited < START_MS; waited += STEP_MS) {
         if (containerd_is_responsive(c)) return 0;
-        if (waited > 1000 && !containerd_pid(c)) return start_failed(c, "ended at its start", err);
+        if (waited > 1000 && !containerd_pid(c))
+            return start_failed(c, "exited during startup", err);
         pause_ms(STEP_MS);
     }
-    return start_failed(c, "does not answer", err);
+    return start_failed(c, "does not respond", err);
 }

@@ -36,7 +36,7 @@ static void pod_remove(const struct cri *cri, char *id)
     request.pod_sandbox_id = id;
     int rc = cri_call(cri, CRI_STOP_POD_SANDBOX, &request, NULL, NULL, &err);
     if (rc == 0) rc = cri_call(cri, CRI_REMOVE_POD_SANDBOX, &request, NULL, NULL, &err);
-    if (rc < 0) trace_warn("node", "pod sandbox %.12s is removed by force: %s", id, err.text);
+    if (rc < 0) trace_warn("node", "force-removing pod sandbox %.12s: %s", id, err.text);
 }
 
 static void *pods_remover(void *arg)
@@ -145,7 +145,7 @@ int containerd_stop(const char *dir, struct error *err)
     if ((containerd_pid(&c) && containerd_is_responsive(&c)) || containerd_start(&c, &why) == 0)
         pods_remove(&c);
     else
-        trace_warn("node", "pods are removed by force: %s", why.text);
+        trace_warn("node", "force-removing pods: %s", why.text);
     containerd_terminate(&c);
     containers_kill(&c);
     shims_kill(&c);

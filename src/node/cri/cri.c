@@ -108,7 +108,7 @@ static int call_method(const struct cri *c, enum cri_method method, const void *
     int rc = grpc_call(&call, answer ? &received : NULL, err);
     if (rc < 0 || !answer) return rc;
     if (answer_unpack(m->answer, &received, answer)) return 0;
-    return error_set(err, E_IO, "the runtime's answer to %s is not valid", m->name);
+    return error_set(err, E_IO, "the runtime's response to %s is not valid", m->name);
 }
 
 int cri_call_containerd(const struct cri *c, const char *path, const void *request,
@@ -125,7 +125,7 @@ int cri_call_containerd(const struct cri *c, const char *path, const void *reque
                                       .timeout_ms = TIMEOUT_MS};
     int rc = grpc_call(&call, &received, err);
     if (rc < 0 || answer_unpack(answer_type, &received, answer)) return rc;
-    return error_set(err, E_IO, "containerd's answer to %s is not valid", path);
+    return error_set(err, E_IO, "containerd's response to %s is not valid", path);
 }
 
 int cri_call(const struct cri *c, enum cri_method method, const void *request,
@@ -158,13 +158,13 @@ void cri_put_metrics(struct buf *out)
     } stats[] = {
         {.name = "kubelet_runtime_operations_total",
          .type = "counter",
-         .help = "Calls of the container runtime."},
+         .help = "Calls to the container runtime."},
         {.name = "kubelet_runtime_operations_errors_total",
          .type = "counter",
-         .help = "Those that failed."},
+         .help = "Failed calls to the container runtime."},
         {.name = "kubelet_runtime_operations_duration_seconds",
          .type = "histogram",
-         .help = "How long they took."},
+         .help = "Duration of calls to the container runtime."},
     };
     buf_auto struct buf label = BUF_INIT;
     for (int k = 0; k < 3; k++) {

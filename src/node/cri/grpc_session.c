@@ -86,11 +86,11 @@ static int on_data(nghttp2_session *http, uint8_t flags, int32_t stream, const u
     buf_append(&s->answer, bytes, n);
     if (s->answer.len < PREFIX) return 0;
     size_t length = message_length(&s->answer);
-    if (s->answer.data[0]) return session_break(s, E_UNSUPPORTED, "the answer is compressed"), 0;
+    if (s->answer.data[0]) return session_break(s, E_UNSUPPORTED, "the response is compressed"), 0;
     if (length > GRPC_MESSAGE_MAX)
-        return session_break(s, E_TOOBIG, "the answer is larger than 16 MiB"), 0;
+        return session_break(s, E_TOOBIG, "the response is larger than 16 MiB"), 0;
     if (s->answer.len > PREFIX + length)
-        session_break(s, E_IO, "the answer has more than one message");
+        session_break(s, E_IO, "the response has more than one message");
     return 0;
 }
 
@@ -105,7 +105,7 @@ static int on_close(nghttp2_session *http, int32_t stream, uint32_t code, void *
 static int on_invalid(nghttp2_session *http, const nghttp2_frame *frame, int why, void *user)
 {
     (void)http, (void)frame, (void)why;
-    session_break(user, E_IO, "the server's answer breaks the rules of HTTP/2");
+    session_break(user, E_IO, "the server's response violates the HTTP/2 protocol");
     return 0;
 }
 
@@ -268,9 +268,9 @@ int grpc_session_result(const struct grpc_session *s, struct buf *answer, struct
         int code = s->http_status == 404 ? E_UNSUPPORTED : s->http_status > 500 ? E_CLOSED : E_IO;
         return error_set(err, code, "the server answered with HTTP status %d", s->http_status);
     }
-    if (s->status < 0) return error_set(err, E_CLOSED, "the server went away during the call");
+    if (s->status < 0) return error_set(err, E_CLOSED, "the server disconnected during the call");
     if (s->answer.len < PREFIX || s->answer.len != PREFIX + message_length(&s->answer))
-        return error_set(err, E_IO, "the answer is incomplete");
+        return error_set(err, E_IO, "the response is incomplete");
     if (answer) buf_append(answer, s->answer.data + PREFIX, s->answer.len - PREFIX);
     return 0;
 }

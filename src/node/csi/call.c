@@ -93,7 +93,7 @@ static int call_failed(const struct csi_call *call, const char *text, struct err
     if (call->status > 0)
         return error_set(err, E_IO, "%s failed with %s: %s", name, status_name(call->status),
                          shown.data);
-    return error_set(err, E_IO, "%s got no usable answer: %s", name, shown.data);
+    return error_set(err, E_IO, "%s got no usable response: %s", name, shown.data);
 }
 
 int csi_call(const struct csi *c, struct csi_call *call, void *answer, struct error *err)
@@ -118,7 +118,7 @@ int csi_call(const struct csi *c, struct csi_call *call, void *answer, struct er
     if (rc < 0) return call_failed(call, why.text, err);
     buf_puts(&bytes, "");
     void *message = protobuf_c_message_unpack(m->answer, NULL, bytes.len, (uint8_t *)bytes.data);
-    if (!message) return call_failed(call, "the answer is no valid message", err);
+    if (!message) return call_failed(call, "the response is not a valid message", err);
     if (answer)
         memcpy(answer, &message, sizeof message);
     else

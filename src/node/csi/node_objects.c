@@ -188,7 +188,7 @@ static void announce_run(void *arg)
         if (c->drivers.count) csi_due_by(&c->announce_ms, clock_now_ms() + ANNOUNCE_AGAIN_MS);
     }
     if (before_ms < c->announce_backoff_ms && c->announce_backoff_ms == ANNOUNCE_BACKOFF_MAX_MS)
-        trace_warn("csi", "cannot write the node's CSINode, and keeps trying: %s", err.text);
+        trace_warn("csi", "cannot update the node's CSINode, retrying: %s", err.text);
     c->announcing = false;
     pthread_mutex_unlock(&c->lock);
 }

@@ -49,20 +49,20 @@ int csi_driver_from_plugin(const Csi__PluginInfo *info, const char *socket, stru
 {
     const char *endpoint = info->endpoint[0] ? info->endpoint : socket;
     if (strcmp(info->type, "CSIPlugin") != 0)
-        return error_set(err, E_UNSUPPORTED, "it is no storage driver");
+        return error_set(err, E_UNSUPPORTED, "it is not a CSI driver");
     if (!driver_name_is_valid(info->name))
-        return error_set(err, E_INVALID, "its name is no domain name of up to 63 characters");
+        return error_set(err, E_INVALID, "its name is not a domain name of up to 63 characters");
     snprintf(out->name, sizeof out->name, "%s", info->name);
     if (strncmp(endpoint, "unix://", strlen("unix://")) == 0) endpoint += strlen("unix://");
     if (endpoint[0] != '/' || strlen(endpoint) >= sizeof out->endpoint ||
         !str_is_utf8(str_of(endpoint)))
-        return error_set(err, E_INVALID, "its endpoint is no absolute path of up to 107 bytes");
+        return error_set(err, E_INVALID, "its endpoint is not an absolute path of up to 107 bytes");
     snprintf(out->endpoint, sizeof out->endpoint, "%s", endpoint);
     out->version = 0;
     for (size_t i = 0; i < info->n_versions; i++)
         if (version_of(info->versions[i]) > out->version)
             out->version = version_of(info->versions[i]);
-    return out->version ? 0 : error_set(err, E_INVALID, "it speaks no version 1 of CSI");
+    return out->version ? 0 : error_set(err, E_INVALID, "it does not support CSI version 1");
 }
 
 static int segment_order(const void *a, const void *b)
@@ -77,9 +77,8 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
     size_t count = info->topology ? info->topology->n_segments : 0;
     Csi__Entry *sorted[SEGMENTS_MAX];
     if (!id.n || id.n >= sizeof d->node_id || !str_is_utf8(id))
-        return error_set(err, E_INVALID, "its id of this node is no text of 1 to 256 bytes");
-    if (info->most_volumes < 0)
-        return error_set(err, E_INVALID, "its limit of volumes is negative");
+        return error_set(err, E_INVALID, "its node ID is not a string of 1 to 256 bytes");
+    if (info->most_volumes < 0) return error_set(err, E_INVALID, "its volume limit is negative");
     if (count > SEGMENTS_MAX) return error_set(err, E_INVALID, "its topology has too many labels");
     for (size_t i = 0; i < count; i++) sorted[i] = info->topology->segments[i];
     qsort(sorted, count, sizeof(Csi__Entry *), segment_order);
@@ -88,7 +87,8 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
         if (name_check_qualified(str_of(sorted[i]->key)) ||
             name_check_label_value(str_of(sorted[i]->value)) ||
             (i && segment_order(&sorted[i - 1], &sorted[i]) == 0))
-            return error_set(err, E_INVALID, "its topology has a segment that is no valid label");
+            return error_set(err, E_INVALID,
+                             "its topology has a segment that is not a valid label");
         record_list_add_pair(&labels, str_of(sorted[i]->key), FIELD_TEXT(NULL, sorted[i]->value));
     }
     snprintf(d->node_id, sizeof d->node_id, "%s", info->node_id);
@@ -148,7 +148,7 @@ static void plugin_notify(const struct csi_plugin *p, const struct error *refusa
 static void plugin_unregister(struct csi_plugin *p)
 {
     if (!p->registered) return;
-    trace_info("csi", "the driver %s has left", p->driver.name);
+    trace_info("csi", "the driver %s has unregistered", p->driver.name);
     map_del(&p->csi->drivers, p->driver.name, strlen(p->driver.name));
     p->registered = false;
     p->due_ms = 0;
@@ -184,7 +184,7 @@ static int plugin_enter(struct csi_plugin *p, struct error *err)
 {
     struct csi *c = p->csi;
     struct csi_plugin *other = map_get(&c->drivers, p->driver.name, strlen(p->driver.name));
-    if (p->gone) return error_set(err, E_GONE, "its socket has gone");
+    if (p->gone) return error_set(err, E_GONE, "its socket was removed");
     if (other && other->driver.version >= p->driver.version && socket_is_alive(other->path))
         return error_set(err, E_EXISTS, "%s has registered this name already", other->path);
     if (other) plugin_unregister(other);

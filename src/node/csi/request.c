@@ -136,7 +136,7 @@ int csi_job_secrets(struct csi_job *j, const char *field, struct csi_entries *ou
                                                   : csi_field(j->record, "namespace");
     if (!name.n) return 0;
     if (name_check_dns_label(ns) || name_check_dns_subdomain(name))
-        return error_set(err, E_INVALID, "%s is no valid name of a Secret", field);
+        return error_set(err, E_INVALID, "%s is not a valid Secret name", field);
     mem_auto char *path =
         mem_printf("/api/v1/namespaces/%.*s/secrets/%.*s", STR_ARGS(ns), STR_ARGS(name));
     struct buf buf_auto secret = BUF_INIT, value = BUF_INIT;

@@ -54,7 +54,7 @@ static int root_move(const char *dir, const char *own, const char *wanted, struc
     struct stat st;
     /* The two directories must differ, because each has its own subdirectory "pods". */
     if (path_is_same(dir, wanted))
-        return error_set(err, E_INVALID, "--kubelet-dir must be another directory than --dir");
+        return error_set(err, E_INVALID, "--kubelet-dir must differ from --dir");
     if (root_has_mounts(own))
         return error_set(err, E_BUSY,
                          "--kubelet-dir cannot change while pods have volumes below %s: start "

@@ -13,8 +13,8 @@ static int unmount_disowned(const struct csi_job *j, const char *path, struct er
 {
     int rc = mount_points_unmount(path, err);
     if (rc < 0)
-        return error_wrap(err, E_IO, "CSI driver %s does not know its mount", j->driver.name);
-    trace_warn("csi", "driver %s does not know its mount at %s, so the node has unmounted it",
+        return error_wrap(err, E_IO, "CSI driver %s does not recognize the mount", j->driver.name);
+    trace_warn("csi", "driver %s does not recognize the mount at %s, so the node has unmounted it",
                j->driver.name, path);
     return 0;
 }
@@ -31,7 +31,7 @@ static int undo(struct csi_job *j, enum csi_method method, char *path, struct er
     if (!mount_points_any(path)) return 0;
     if (++j->disowned >= DISOWNED_MAX) return unmount_disowned(j, path, err);
     if (rc < 0) return rc;
-    return error_set(err, E_IO, "CSI driver %s says that it is done, but %s is still mounted",
+    return error_set(err, E_IO, "CSI driver %s reported success, but %s is still mounted",
                      j->driver.name, path);
 }
 

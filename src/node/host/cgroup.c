@@ -113,7 +113,7 @@ static int make_v1(const struct cgroups *c, const char *path, struct error *err)
         if (path_exists(top))
             rc = path_make_dir(dir, 0755, err);
         else if (!c->no_limits)
-            rc = error_set(err, E_UNSUPPORTED, "%s is not there", top);
+            rc = error_set(err, E_UNSUPPORTED, "%s does not exist", top);
     }
     return rc;
 }
@@ -167,7 +167,9 @@ int cgroups_open(struct cgroups *c, const char *root, struct error *err)
     int rc = cgroup_make(c, path, &probe, err);
     (void)cgroup_remove(c, path, NULL);
     c->no_limits = rc < 0;
-    return rc < 0 ? error_wrap(err, E_UNSUPPORTED, "CPU and memory cannot be limited here") : 0;
+    return rc < 0 ? error_wrap(err, E_UNSUPPORTED,
+                               "CPU and memory limits cannot be enforced on this machine")
+                  : 0;
 }
 
 /* --- removing --- */

@@ -169,8 +169,8 @@ int confine_process(struct confinement *out, struct error *err)
     /* A change of the user resets the two settings, so they follow it. */
     if (!privileges_drop() || prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) ||
         prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L))
-        return error_set(err, E_DENIED, "cannot give up root for user %d: %s", CONFINED_ID,
-                         strerror(errno));
+        return error_set(err, E_DENIED, "cannot drop root privileges and switch to user %d: %s",
+                         CONFINED_ID, strerror(errno));
     out->filters_calls = calls_filter();
     return 0;
 }

@@ -71,7 +71,7 @@ static int address_read(const char *text, union dial_address *out, socklen_t *le
     if (text[0] != '/') return net_address(text, out, len, err);
     size_t n = strlen(text);
     if (n >= sizeof out->local.sun_path)
-        return error_set(err, E_INVALID, "%s: the path of a socket has at most %zu bytes", text,
+        return error_set(err, E_INVALID, "%s: a socket path may have at most %zu bytes", text,
                          sizeof out->local.sun_path - 1);
     out->local.sun_family = AF_UNIX;
     memcpy(out->local.sun_path, text, n);

@@ -155,7 +155,7 @@ int exec_run(const char *const *argv, const struct exec_options *options, struct
     while (waitpid(c.pid, &status, 0) < 0 && errno == EINTR) {
     }
     if (cut == E_GONE) return error_set(err, cut, "%s was cancelled", argv[0]);
-    if (cut) return error_set(err, cut, "%s did not end in time", argv[0]);
+    if (cut) return error_set(err, cut, "%s did not finish in time", argv[0]);
     if (WIFSIGNALED(status)) {
         return exec_fail(argv[0], "ended by signal", WTERMSIG(status), &noise, out, err);
     }

@@ -106,7 +106,7 @@ static bool identity_prefers_voter(struct node_identity *i, struct mp answer)
     return prefers;
 }
 
-/* Unless `skipped` is NULL, the answer of a follower may be ignored, and its address is then stored there. */
+/* Unless `skipped` is NULL, the answer of a standby master may be ignored, and its address is then stored there. */
 static int identity_ask(struct node_identity *i, const char *address, istr *skipped,
                         struct error *err)
 {
@@ -131,7 +131,7 @@ static int identity_round(struct node_identity *i)
 {
     struct known_masters masters;
     struct error err = {0};
-    istr follower = NULL;
+    istr standby = NULL;
     int rc = E_CLOSED;
     uv_mutex_lock(&i->lock);
     i->woken = false;
@@ -139,10 +139,10 @@ static int identity_round(struct node_identity *i)
     for (unsigned tries = 0;
          identity_load_masters(i, &masters) && rc && tries < masters.shared_count + masters.count;
          tries++) {
-        rc = identity_ask(i, api_address_at(&masters, i->turn), &follower, &err);
+        rc = identity_ask(i, api_address_at(&masters, i->turn), &standby, &err);
         if (rc) i->turn++;
     }
-    if (rc && follower) rc = identity_ask(i, follower, NULL, &err);
+    if (rc && standby) rc = identity_ask(i, standby, NULL, &err);
     struct error unusable = {0};
     if (tls_config_refresh(i->tls, &unusable) < 0) err = unusable, rc = E_INVALID;
     /* Unreachable or busy masters are not reported here, because the master link already reports connection

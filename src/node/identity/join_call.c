@@ -23,8 +23,8 @@ int join_call(const char *address, struct tls_config *tls, const char *path, str
     if (status == 401 || status == 404 || !text.len ||
         json_parse(text.data, text.len, answer, NULL))
         return error_set(err, E_INVALID,
-                         "%s lets nobody join this way. If its cluster was not made by 'logship "
-                         "init', run 'logship init --adopt' on each of its masters first",
+                         "%s does not accept join tokens. If its cluster was not created by "
+                         "'logship init', run 'logship init --adopt' on each of its masters first",
                          address);
     if (status == 200) return 0;
     struct mp refusal = mp_read_buf(answer);
@@ -39,7 +39,8 @@ int join_save_certificate(struct key_list *holder, struct mp answer, const char 
     while (holder->certificate_count) key_list_drop_certificate(holder, 0);
     int rc = key_list_read(holder, mp_str(mp_get(answer, "certificate")), err);
     if (!rc && key_list_find_certificate(holder, holder->keys[0]) != 0)
-        rc = error_set(err, E_INVALID, "the master has sent no certificate for this machine's key");
+        rc = error_set(err, E_INVALID,
+                       "the master did not send a certificate for this machine's key");
     return rc ? rc : key_list_save(holder, file, err);
 }
 
@@ -48,7 +49,7 @@ int join_save_ca(struct mp answer, const char *ca_file, struct error *err)
     key_list_auto struct key_list trusted = {0};
     int rc = key_list_read(&trusted, mp_str(mp_get(answer, "authority")), err);
     if (!rc && (!trusted.certificate_count || trusted.key_count))
-        rc = error_set(err, E_INVALID, "the master has sent no certificate of its CA");
+        rc = error_set(err, E_INVALID, "the master did not send its CA certificate");
     return rc ? rc : key_list_save(&trusted, ca_file, err);
 }
 
@@ -121,5 +122,5 @@ int known_masters_load(struct known_masters *out, const char *file, struct error
         out->is_joined[out->shared_count] = is_joined;
         memcpy(out->shared[out->shared_count++], api, sizeof api);
     }
-    return rc || out->count ? rc : error_set(err, E_INVALID, "%s names no master", file);
+    return rc || out->count ? rc : error_set(err, E_INVALID, "%s lists no masters", file);
 }

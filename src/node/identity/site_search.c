@@ -23,7 +23,7 @@ static struct branch_path search_branch(struct mp answer)
     return is_valid ? branch : (struct branch_path){0};
 }
 
-static bool is_from_follower(struct mp answer)
+static bool is_from_standby(struct mp answer)
 {
     return mp_bool(mp_path(answer, "sites.follows"), false);
 }
@@ -48,9 +48,9 @@ void site_search_note_answer(struct site_search *s, const char *address, struct 
     const struct branch_path branch = search_branch(answer);
     uint64_t slowdown = (uint64_t)mp_i64(mp_path(answer, "sites.slowdown"), s->slowdown);
     s->slowdown = slowdown < SEARCH_SLOWDOWN_MAX ? (unsigned)slowdown : SEARCH_SLOWDOWN_MAX;
-    /* A welcome from before the cluster's first follower names no branch. */
+    /* A welcome from before the cluster's first standby master names no branch. */
     if (!s->obeyed.origin && s->is_connected && !s->is_refusing && !branch.generation &&
-        !is_from_follower(answer))
+        !is_from_standby(answer))
         s->obeyed = branch;
     enum branch_relation relation = branch_path_compare(&s->obeyed, &branch);
     s->is_misinformed = relation != BRANCH_SAME && relation != BRANCH_DESCENDANT;
@@ -59,13 +59,13 @@ void site_search_note_answer(struct site_search *s, const char *address, struct 
     search_replace(&s->home, mp_path(answer, "sites.addresses"));
     for (struct mp_iter it = mp_items(mp_get(answer, "masters")); mp_iter_next(&it);)
         search_add(&s->home, mp_get(it.value, "api"));
-    if (relation == BRANCH_DESCENDANT || (s->is_refusing && !is_from_follower(answer)))
+    if (relation == BRANCH_DESCENDANT || (s->is_refusing && !is_from_standby(answer)))
         s->found = istr_of(address);
 }
 
 bool site_search_prefers_voter(const struct site_search *s, struct mp answer)
 {
-    return s->is_connected && !s->is_refusing && is_from_follower(answer);
+    return s->is_connected && !s->is_refusing && is_from_standby(answer);
 }
 
 unsigned site_search_pause_ms(const struct site_search *s)
@@ -83,5 +83,5 @@ bool site_search_wants(const struct site_search *s, struct mp answer)
     const struct branch_path branch = search_branch(answer);
     enum branch_relation relation = branch_path_compare(&s->obeyed, &branch);
     return relation == BRANCH_DESCENDANT ||
-           (relation == BRANCH_SAME && search_is_astray(s) && !is_from_follower(answer));
+           (relation == BRANCH_SAME && search_is_astray(s) && !is_from_standby(answer));
 }

@@ -12,8 +12,8 @@ static int check_quantity(const char *flag, const char *value, const char *examp
 {
     int64_t milli = 0;
     if (!value || (quantity_milli(str_of(value), &milli) && milli >= 0)) return 0;
-    return error_set(err, E_INVALID, "--%s \"%s\" is not an amount; give one like %s", flag, value,
-                     examples);
+    return error_set(err, E_INVALID, "--%s \"%s\" is not a valid quantity; use a value such as %s",
+                     flag, value, examples);
 }
 
 static int check_label(const char *label, struct error *err)
@@ -22,7 +22,8 @@ static int check_label(const char *label, struct error *err)
     str_split(&value, '=', &key);
     const char *why = name_check_qualified(key);
     if (!why && value.p) why = name_check_label_value(value);
-    return why ? error_set(err, E_INVALID, "--label \"%s\" cannot be a label: %s", label, why) : 0;
+    return why ? error_set(err, E_INVALID, "--label \"%s\" is not a valid label: %s", label, why)
+               : 0;
 }
 
 /* Checks the flags that real and simulated nodes have in common. */
@@ -38,7 +39,7 @@ static int check_common(const char *cpu, const char *memory, const char *const *
 static int check_name(const char *flag, const char *name, struct error *err)
 {
     const char *why = name_check_dns_subdomain(str_of(name));
-    return why ? error_set(err, E_INVALID, "--%s: \"%s\" cannot be a node's name: %s", flag, name,
+    return why ? error_set(err, E_INVALID, "--%s: \"%s\" is not a valid node name: %s", flag, name,
                            why)
                : 0;
 }
@@ -53,8 +54,8 @@ static int check_ranges(const char *text, struct error *err)
         good = ranges[i].bits <= 8 * ranges[i].first.size - 2 && ranges[i].bits >= 8;
     return good ? 0
                 : error_set(err, E_INVALID,
-                            "--pod-cidr \"%s\" is not a range like 10.88.0.0/24, or one and an "
-                            "IPv6 range with a comma between them",
+                            "--pod-cidr \"%s\" is not a range like 10.88.0.0/24, or a "
+                            "comma-separated pair of an IPv4 and an IPv6 range",
                             text);
 }
 
@@ -78,7 +79,7 @@ static int check_mtu(const struct node_options *o, struct error *err)
                          "--mtu applies only to the cluster's own pod network; with --cri or "
                          "--cni-conf, set the MTU in the CNI configuration");
     if (o->mtu >= NODE_MTU_MIN && o->mtu <= NODE_MTU_MAX) return 0;
-    return error_set(err, E_INVALID, "--mtu %u is not from %d to %d; give one such as 1400", o->mtu,
+    return error_set(err, E_INVALID, "--mtu %u must be between %d and %d, such as 1400", o->mtu,
                      NODE_MTU_MIN, NODE_MTU_MAX);
 }
 
@@ -93,7 +94,7 @@ int node_flags_check(const struct node_options *o, struct error *err)
     if (!rc && o->cgroup_driver) rc = check_cgroup_driver(o, err);
     if (!rc && o->mtu) rc = check_mtu(o, err);
     if (!rc && o->port > PORT_MAX)
-        rc = error_set(err, E_INVALID, "--port %u is too large; the last port is %d", o->port,
+        rc = error_set(err, E_INVALID, "--port %u is too large; the highest port is %d", o->port,
                        PORT_MAX);
     return rc;
 }

@@ -43,8 +43,9 @@ bool link_sites_move(struct master_link *l)
     istr found = node_identity_lock_search(m->identity)->found;
     node_identity_unlock_search(m->identity);
     if (!found) return false;
-    trace_warn("node", "%s leaves master %s, because %s shows that another site leads", l->name,
-               link_address(l->link), found);
+    trace_warn("node",
+               "%s is disconnecting from master %s, because %s reports that another site leads",
+               l->name, link_address(l->link), found);
     mem_free(m->leader);
     m->leader = NULL;
     l->turn = 0;

@@ -52,7 +52,7 @@ static void dial_note_failure(struct master_dial *d, int code, const char *why)
         error_set(&d->err, code, "%s", why);
     } else if (!d->relay_failed && (d->status || !same_host)) {
         struct error direct = d->err;
-        error_set(&d->err, code, "%.150s; and by way of the API address %.200s", direct.text, why);
+        error_set(&d->err, code, "%.150s; and through the API address %.200s", direct.text, why);
         d->relay_failed = true;
     }
 }
@@ -178,7 +178,8 @@ static void dial_try_next(struct master_dial *d)
         dial_connect(d);
         return;
     }
-    if (!d->err.code) error_set(&d->err, E_IO, "%s: no master reaches it", d->address);
+    if (!d->err.code)
+        error_set(&d->err, E_IO, "%s: no master can relay to this address", d->address);
     dial_end(d, NULL);
 }
 

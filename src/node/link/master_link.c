@@ -64,7 +64,7 @@ static int masters_init_certified(struct masters *m, const struct masters_access
                                               a->masters_file};
     if (!a->certificate_file || !a->masters_file || m->address_count || a->token || a->token_file)
         return error_set(err, E_INVALID,
-                         "--certificate and --masters-file go together, and in the place of "
+                         "--certificate and --masters-file must be used together, and instead of "
                          "--master and a token");
     int rc = tls_config_load(&m->tls, files.certificate, files.certificate, files.ca,
                              TLS_PEER_REQUIRED, err);
@@ -188,7 +188,7 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
     uint64_t silent = uv_now(l->masters->loop) - (heard > l->heard_ms ? heard : l->heard_ms);
     if (silent > (uint64_t)HEARTBEATS_MISSED * l->heartbeat_ms ||
         (l->is_fragile && silent > FRAGILE_SILENCE_MS)) {
-        link_close(l->link, E_TIMEOUT, "the master fell silent");
+        link_close(l->link, E_TIMEOUT, "the master stopped responding");
         return;
     }
     struct node_message beat = {.type = NODE_MESSAGE_HEARTBEAT};
@@ -255,12 +255,13 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
     case NODE_MESSAGE_REDIRECT:
         masters_set_leader(l->masters, m.address.p, m.address.n);
         if (m.address.n) l->tries = l->tries > 1 ? 1 : 0;
-        link_close(link, E_NOTLEADER, "this master follows");
+        link_close(link, E_NOTLEADER, "this master is not the leader");
         break;
     case NODE_MESSAGE_REFUSE: {
         mem_auto char *why = mem_strndup(m.text.p, m.text.n);
         if (link_problem_is_due(&l->masters->problem, why, uv_now(l->masters->loop)))
-            trace_error("node", "%s: master %s refuses: %s", l->name, link_address(link), why);
+            trace_error("node", "%s: master %s refuses the connection: %s", l->name,
+                        link_address(link), why);
         l->refused = true;
         l->refused_ms = m.retry_ms < REFUSED_RETRY_MS ? (unsigned)m.retry_ms : 0;
         link_close(link, E_DENIED, why);
@@ -377,7 +378,7 @@ static struct link_options master_link_options(const struct masters *m)
 static void master_link_on_no_welcome(uv_timer_t *timer)
 {
     struct master_link *l = timer->data;
-    link_close(l->link, E_TIMEOUT, "the response to the hello timed out");
+    link_close(l->link, E_TIMEOUT, "the handshake timed out");
 }
 
 static void master_link_on_dialed(void *arg, const char *address, struct conn *c,
@@ -439,7 +440,7 @@ void master_link_leave(struct master_link *l, unsigned ms)
 {
     if (!l->link || l->stopping) return;
     l->away_ms = ms;
-    link_close(l->link, E_CLOSED, "the node is told to be lost");
+    link_close(l->link, E_CLOSED, "simulating the loss of the node");
 }
 
 void master_link_stop(struct master_link *l)
@@ -455,7 +456,7 @@ void master_link_stop(struct master_link *l)
         master_link_attempt_done(l);
     }
     if (l->link) {
-        link_close(l->link, E_CLOSED, "the node stops");
+        link_close(l->link, E_CLOSED, "the node is stopping");
     } else {
         uv_close((uv_handle_t *)&l->timer, master_link_on_timer_closed);
     }

@@ -1,5 +1,6 @@
 #include "node/link/masters_seen.h"
 
+#include "base/printable.h"
 #include "node/host/paths.h"
 
 #include <stdio.h>
@@ -40,22 +41,24 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
         seen_take(seen, welcome, &branch);
         return true;
     }
-    char what[96] = "another cluster than these masters have";
+    char what[96] = "another cluster than that of these masters";
     if (same && is_other_site)
         snprintf(what, sizeof what, "a site that %s",
                  relation == BRANCH_ANCESTOR ? "has taken over from these masters"
-                                             : "was promoted as well as these masters");
+                                             : "was promoted in addition to these masters");
     else if (same && is_copy)
         snprintf(what, sizeof what, "a site that still led after these masters were restored");
     else if (same)
         snprintf(what, sizeof what, "this cluster, whose masters are only at %llu",
                  (ull)welcome->revision);
-    snprintf(
-        why, n,
-        "this node has seen revision %llu of %s, so it leaves its containers as they are. Start "
-        "the right masters; or, if these are right, let it end pods that they do not know: "
-        "kubectl annotate --overwrite node %s node.logship/forget-revision=%llu",
-        (ull)seen->revision, what, node, (ull)seen->revision);
+    mem_auto char *command =
+        printable_command("kubectl annotate --overwrite node %s node.logship/forget-revision=%llu",
+                          node, (ull)seen->revision);
+    snprintf(why, n,
+             "this node has seen revision %llu of %s, so it leaves its containers as they are. "
+             "Start the right masters; or, if these are right, let the node stop the pods that "
+             "they do not know: %s",
+             (ull)seen->revision, what, command);
     return false;
 }
 
@@ -74,7 +77,7 @@ int masters_seen_load(struct masters_seen *seen, const char *file, struct error 
     if (!uid_parse(cluster, &uid) || !str_to_u64(revision, &seen->revision) ||
         !branch_path_parse(branch, &seen->branch))
         return error_set(err, E_CORRUPT,
-                         "%s is damaged: it tells which masters this node belongs to. If you are "
+                         "%s is damaged: it records which masters this node belongs to. If you are "
                          "sure that --master names the right ones, remove it",
                          file);
     uid_text(&uid, seen->cluster);

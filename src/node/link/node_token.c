@@ -31,8 +31,8 @@ int node_token_open(struct node_token *t, const char *given, const char *file, s
     if (!given && !file)
         return error_set(
             err, E_INVALID,
-            "no join token: give --token-file FILE or --token TOKEN, with a token that "
-            "the masters accept (their --join-tokens; DIR/join-token of 'logship up')");
+            "no join token: specify --token-file FILE or --token TOKEN, with a token that the "
+            "masters accept (their --join-tokens; DIR/join-token with 'logship up')");
     if (!given) return token_read(t, err);
     /* Trim whitespace, because the token may come from "$(cat FILE)". */
     struct str token = text_trim(str_of(given));
@@ -51,6 +51,6 @@ const char *node_token_current(struct node_token *t, uint64_t now_ms)
     if (!t->file || now_ms == t->read_ms) return t->text;
     t->read_ms = now_ms;
     t->missing = token_read(t, &err) != 0;
-    if (t->missing && !missed) trace_warn("node", "%s; the last token still counts", err.text);
+    if (t->missing && !missed) trace_warn("node", "%s; still using the previous token", err.text);
     return t->text;
 }

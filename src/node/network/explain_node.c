@@ -101,11 +101,10 @@ static void put_others(struct ip_range pods, struct buf *out)
         dropping_program_put_name(&found[way], &names);
     }
     if (names.len)
-        buf_printf(
-            out,
-            "rules of %.*s drop what they do not allow. If that hits pods, this Node has the "
-            "condition PodPacketsDropped\n",
-            (int)names.len, names.data);
+        buf_printf(out,
+                   "rules of %.*s drop packets by default. If that affects pods, this Node has the "
+                   "condition PodPacketsDropped\n",
+                   (int)names.len, names.data);
 }
 
 int explain_node(const char *node_dir, const struct explain_question *q, struct explain_answer *out,
@@ -118,21 +117,22 @@ int explain_node(const char *node_dir, const struct explain_question *q, struct 
     bool live;
     own_file_read(dir, &own);
     if (!own.range_count)
-        return error_set(
-            err, E_NOTFOUND,
-            "%s is not the directory of a node that takes part in the cluster's network", node_dir);
+        return error_set(err, E_NOTFOUND,
+                         "%s is not the directory of a node that uses the built-in pod network",
+                         node_dir);
     pod_device_name(own.ranges[0], device);
     memcpy(self.ranges, own.ranges, sizeof self.ranges);
     self.ips[0] = own.address;
     struct view *v = fetch(dir, own.ranges[0], &live);
     if (!v)
         return error_set(err, E_NOTFOUND,
-                         "the masters have not told this node of the network yet: does the agent "
-                         "run, and does it reach them?");
+                         "this node has not received the network configuration yet: check that the "
+                         "agent is running and can reach the masters");
     self.node = view_own_node(v);
     int rc = explain(v, &self, q, out, err);
     if (!rc && !live)
-        buf_printf(&out->text, "the agent does not run: this is from revision %" PRIu64 "\n",
+        buf_printf(&out->text,
+                   "the agent is not running: this result is from revision %" PRIu64 "\n",
                    view_revision(v, VIEW_CLUSTER));
     if (!rc && out->is_service) put_kernel(&self, &out->key, &out->text);
     if (!rc) put_others(own.ranges[0], &out->text);

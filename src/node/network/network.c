@@ -171,7 +171,7 @@ int network_start(struct network **out, const struct network_options *options, s
     view_settle(n->view);
     n->feed = feed_open(&n->loop, options->api, n->view);
     if (!rc && pthread_create(&n->thread, NULL, network_run, n))
-        rc = error_set(err, E_IO, "no thread can be started for the network");
+        rc = error_set(err, E_IO, "cannot start the network thread");
     if (!rc) {
         *out = n;
         return 0;

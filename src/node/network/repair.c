@@ -34,8 +34,7 @@ static int table_exists(struct nft *nft, const char *device, const char *suffix,
     mem_auto char *table = mem_printf("%s%s", device, suffix);
     int rc = nft_tables(nft, table, &names, NULL);
     /* A concurrent transaction interrupts the listing, which the next pass repeats. */
-    if (rc < 0 && rc != E_BUSY)
-        return error_set(err, rc, "the tables of nftables cannot be listed");
+    if (rc < 0 && rc != E_BUSY) return error_set(err, rc, "cannot list the nftables tables");
     return rc < 0 ? rc : names.len > 0;
 }
 

@@ -16,7 +16,7 @@ static int read_records(struct str bytes, struct view *v, struct error *err)
     struct network_record r = {.type = NETWORK_REVISION};
     for (size_t used; bytes.n || r.type != NETWORK_REVISION; bytes.p += used, bytes.n -= used) {
         int rc = network_record_read(bytes, &r, &used, err);
-        if (rc <= 0) return rc ? rc : error_set(err, E_INVALID, "its end is missing");
+        if (rc <= 0) return rc ? rc : error_set(err, E_INVALID, "the file is truncated");
         if (r.type != NETWORK_REVISION) {
             rc = view_put(v, &r, err);
             if (rc) return rc;
@@ -41,7 +41,7 @@ void view_file_parse(struct str bytes, const char *path, struct view *v)
 {
     struct error err = {0};
     if (!read_records(bytes, v, &err)) return;
-    trace_warn("network", "%s is not used: %s", path, err.text);
+    trace_warn("network", "ignoring %s: %s", path, err.text);
     for (enum view_part part = 0; part < VIEW_PARTS; part++) {
         view_begin_sync(v, part);
         view_end_sync(v, part, 0);

@@ -71,8 +71,8 @@ struct view_socket *view_socket_open(uv_loop_t *loop, const char *path, const st
     if (!rc && chmod(path, 0600)) rc = -1;
     if (!rc) rc = uv_listen((uv_stream_t *)&s->listener, 8, socket_on_connection);
     if (!rc) return s;
-    trace_warn("network", "cannot listen at %s, so 'logship node explain' may know less: %s", path,
-               uv_strerror(rc));
+    trace_warn("network", "cannot listen at %s, so 'logship node explain' may be out of date: %s",
+               path, uv_strerror(rc));
     view_socket_close(s);
     return NULL;
 }

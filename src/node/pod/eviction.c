@@ -48,9 +48,9 @@ static int limit_parse(struct str text, struct eviction_limits *out, struct erro
         return 0;
     }
     return error_set(err, E_INVALID,
-                     "\"%.*s\" is not an eviction threshold; give some like "
-                     "memory.available<100Mi,nodefs.available<10%%,nodefs.inodesFree<5%%,"
-                     "imagefs.available<15%%,pid.available<5%%",
+                     "\"%.*s\" is not an eviction threshold; use a list such as "
+                     "memory.available<100Mi,nodefs.available<10%%,nodefs.inodesFree<5%%,imagefs."
+                     "available<15%%,pid.available<5%%",
                      STR_ARGS(text));
 }
 

@@ -67,7 +67,8 @@ static int manifest_check(struct mp doc, struct error *err)
                                       causes.items[0].message)
                           : 0;
     if (rc == 0 && foreign)
-        rc = error_set(err, E_INVALID, "static pods may not reference %s: only the masters have it",
+        rc = error_set(err, E_INVALID,
+                       "static pods may not reference %s: they must run without the API server",
                        foreign);
     causes_free(&causes);
     return rc;
@@ -81,7 +82,7 @@ static int manifest_parse(struct str text, const char *node, struct buf *out, st
     if (rc < 0) return rc;
     struct mp doc = mp_read_buf(&given);
     if (!mp_is(mp_get(doc, "kind"), "Pod") || !mp_is(mp_get(doc, "apiVersion"), "v1"))
-        return error_set(err, E_INVALID, "it is no Pod of v1");
+        return error_set(err, E_INVALID, "it is not a v1 Pod");
     rc = schema_prune(kind_pod->versions[0].type, doc, &pruned, NULL, err);
     if (rc < 0) return rc;
     struct str name = mp_str(mp_path(doc, "metadata.name"));

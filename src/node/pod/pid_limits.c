@@ -7,8 +7,8 @@ int pid_limits_parse(const char *text, int64_t *pod_max, struct error *err)
     int64_t number = 0;
     if (text && (!str_to_i64(str_of(text), &number) || number < -1 || number > PIDS_MAX))
         return error_set(err, E_INVALID,
-                         "--pod-max-pids \"%s\" is not a number up to %d; give one such as 4096, "
-                         "or -1 for no limit",
+                         "--pod-max-pids \"%s\" is not a number up to %d; use a value such as "
+                         "4096, or -1 for no limit",
                          text, PIDS_MAX);
     /* The kubelet also takes 0 for no limit. */
     *pod_max = text && !number ? PIDS_UNLIMITED : number;

@@ -216,7 +216,7 @@ static int env_add(struct draft *d, struct mp container, struct mp item, struct 
         return rc < 0 ? rc : draft_set_value(d, name, &value, err);
     }
     return error_set(err, E_UNSUPPORTED,
-                     "the environment variable %.*s has a source that this node does not know",
+                     "the environment variable %.*s has a source that this node does not support",
                      STR_ARGS(name));
 }
 

@@ -36,7 +36,7 @@ static int parse_item(const char *option, struct str item, bool given[RESERVABLE
         return 0;
     }
     return error_set(err, E_INVALID,
-                     "%s: \"%.*s\" is not a reservation; give a list such as "
+                     "%s: \"%.*s\" is not a reservation; use a list such as "
                      "cpu=500m,memory=1Gi,ephemeral-storage=10Gi,pid=1000",
                      option, STR_ARGS(item));
 }

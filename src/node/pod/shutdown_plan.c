@@ -19,9 +19,10 @@ static int period_parse(const char *option, const char *text, unsigned *out_ms, 
     if (!text) return 0;
     if (duration_parse(str_of(text), &ns, &ignored) || ns < 0 ||
         ns > PERIOD_MAX_MINUTES * INT64_C(60000000000))
-        return error_set(err, E_INVALID,
-                         "%s \"%s\" is not a duration from 0s to %dm; give one such as 30s or 2m",
-                         option, text, PERIOD_MAX_MINUTES);
+        return error_set(
+            err, E_INVALID,
+            "%s \"%s\" is not a duration from 0s to %dm; use a value such as 30s or 2m", option,
+            text, PERIOD_MAX_MINUTES);
     *out_ms = (unsigned)((ns + 999999) / 1000000);
     return 0;
 }
@@ -38,7 +39,7 @@ int shutdown_periods_parse(const char *total, const char *critical, bool on_by_d
     if (rc || out->critical_ms <= out->total_ms) return rc;
     return error_set(err, E_INVALID,
                      "--shutdown-grace-period-critical-pods %s is part of --shutdown-grace-period, "
-                     "which is only %gs; raise that one",
+                     "which is only %gs; increase the latter",
                      critical, out->total_ms / 1000.0);
 }
 

@@ -249,7 +249,7 @@ static enum probe_result run_grpc(const struct probe_call *call, struct mp actio
     if (!port_find(call, mp_get(action, "port"), &port))
         return port_unknown(mp_get(action, "port"), text);
     if (!probe_address(call->pod_ip, port, address))
-        return bad(text, "%s is no address", call->pod_ip);
+        return bad(text, "%s is not a valid address", call->pod_ip);
     struct str service = mp_str(mp_get(action, "service"));
     mem_auto char *name = mem_strndup(service.n ? service.p : "", service.n);
     Cri__HealthCheckRequest check = CRI__HEALTH_CHECK_REQUEST__INIT;

@@ -52,7 +52,7 @@ int cgroup_driver_find(const struct cri *cri, const char *option, bool *systemd,
 {
     const char *driver = NULL;
     int rc = ask_runtime(cri, &driver, err);
-    if (rc < 0) return error_wrap(err, rc, "cannot find out its cgroup driver");
+    if (rc < 0) return error_wrap(err, rc, "cannot determine its cgroup driver");
     if (driver && option && strcmp(driver, option) != 0)
         return error_set(err, E_INVALID,
                          "it uses the cgroup driver %s, but --cgroup-driver says %s: remove the "

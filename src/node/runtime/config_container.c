@@ -187,7 +187,7 @@ static int check_support(const struct container_plan *plan, struct error *err)
 {
     struct mp security = mp_path(plan->pod->body, "spec.securityContext");
     if (has_nul(plan->container))
-        return error_set(err, E_INVALID, "a text in the container's spec has a NUL byte");
+        return error_set(err, E_INVALID, "a string in the container's spec has a NUL byte");
     struct mp devices = mp_get(plan->container, "volumeDevices");
     if (devices.type == MP_ARRAY && devices.count > plan->device_count)
         return error_set(

@@ -173,7 +173,7 @@ static int set_seccomp(const struct container_plan *plan, struct arena *arena,
                          "localhostProfile must be set if seccompProfile type is Localhost.");
     if (name_check_inner_path(file) || !plan->seccomp_dir)
         return error_set(err, E_INVALID, "the seccomp profile \"%.*s\" %s", STR_ARGS(file),
-                         plan->seccomp_dir ? "must lie below the node's directory of profiles"
+                         plan->seccomp_dir ? "must be inside the node's seccomp profile directory"
                                            : "cannot be used: the node has no such profiles");
     struct buf buf_auto path = BUF_INIT;
     buf_printf(&path, "%s/%.*s", plan->seccomp_dir, STR_ARGS(file));

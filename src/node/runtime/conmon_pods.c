@@ -64,7 +64,8 @@ void conmon_pods_remove(const char *dir)
     mem_auto char *runtime = mem_printf("%s/run/runtime", dir), *run = mem_printf("%s/run", dir);
     mem_auto char *pods = mem_printf("%s/pods", dir), *cni = mem_printf("%s/cni", dir);
     if (!path_exists(runtime)) return;
-    trace_info("node", "%s: containers of an older agent are ended, to run through containerd",
+    trace_info("node",
+               "%s: stopping the containers of an older agent, to restart them with containerd",
                dir);
     entries_each(runtime, container_delete, runtime);
     entries_each(pods, pod_clean, NULL);

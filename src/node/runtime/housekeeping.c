@@ -168,7 +168,7 @@ void runtime_collect_images(struct runtime *r, bool all)
     if (freed < 0)
         trace_warn("node", "unused images cannot be removed: %s", err.text);
     else if (freed > 0)
-        trace_info("node", "removed unused images of %lld MiB", (long long)(freed >> 20));
+        trace_info("node", "removed unused images, freeing %lld MiB", (long long)(freed >> 20));
 }
 
 void runtime_put_images(const struct runtime *r, struct buf *out)
@@ -176,7 +176,7 @@ void runtime_put_images(const struct runtime *r, struct buf *out)
     struct error err = {0};
     /* The Node's Ready condition already reports a runtime that is down. */
     if (images_list(r->images, out, &err) < 0)
-        trace_debug("node", "the runtime lists no images: %s", err.text);
+        trace_debug("node", "cannot list the runtime's images: %s", err.text);
 }
 
 void runtime_reclaim_volumes(struct runtime *r)

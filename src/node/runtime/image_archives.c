@@ -104,11 +104,12 @@ static int archive_read(struct archive *one, int cancel, struct error *err)
     if (rc != E_GONE &&
         layout_read_member(one->path, "index.json", cancel, &one->index, NULL) == E_GONE)
         rc = E_GONE;
-    if (rc == E_GONE) return error_set(err, rc, "the pod ends");
+    if (rc == E_GONE) return error_set(err, rc, "the pod is terminating");
     if (has_names(one)) return 0;
     if (rc) trace_warn("node", "%s: %s", one->path, why.text);
-    one->problem = mem_printf(
-        "%s %s", one->path, rc ? "is no complete image archive" : "has only images without a name");
+    one->problem =
+        mem_printf("%s %s", one->path,
+                   rc ? "is not a complete image archive" : "has only images without a name");
     /* The file is read again at the next lookup, because the missing decompressor may be installed by then. */
     if (rc && strstr(why.text, "Cannot exec")) {
         mem_free(one->problem);
@@ -208,7 +209,7 @@ static int archives_search(struct image_archives *a, const char *full, struct la
         if (rc == 0) *path = mem_strdup(sorted[i]->path);
         if (rc != E_NOTFOUND) return rc;
     }
-    return error_set(err, E_NOTFOUND, "%s is in no archive in %s", full, a->dir);
+    return error_set(err, E_NOTFOUND, "%s was not found in any archive in %s", full, a->dir);
 }
 
 int image_archives_find(struct image_archives *a, const char *full, int cancel,

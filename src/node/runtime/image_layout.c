@@ -219,7 +219,7 @@ int layout_import(const char *layout, const struct layout_image *image, const ch
                   const struct cri *cri, int cancel, struct error *err)
 {
     char dir[] = "/tmp/logship-image-XXXXXX";
-    if (!mkdtemp(dir)) return error_set(err, E_IO, "%s cannot be made", dir);
+    if (!mkdtemp(dir)) return error_set(err, E_IO, "cannot create %s", dir);
     int rc = import_through(dir, layout, image, full, cri, cancel, err);
     path_remove_tree(dir);
     return rc;

@@ -116,7 +116,8 @@ static int image_from_registry(struct images *im, const struct image_params *w, 
     if (rc < 0) return rc;
     *pulled = (unsigned)((int64_t)clock_now_ms() - start) + 1;
     rc = image_lookup(im, w->full, out, err);
-    return rc == E_NOTFOUND ? error_set(err, E_NOTFOUND, "%s was pulled but is not there", w->full)
+    return rc == E_NOTFOUND ? error_set(err, E_NOTFOUND,
+                                        "%s was pulled, but the runtime cannot find it", w->full)
                             : rc;
 }
 

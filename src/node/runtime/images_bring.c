@@ -49,7 +49,7 @@ static int layout_is_of_use(const struct images *im, const char *full, struct er
     if (rc == 0 && strcmp(answer->runtime_name, "containerd") != 0)
         rc = error_set(
             err, E_UNSUPPORTED,
-            "%s takes no images from there: copy it with skopeo, to containers-storage:%s",
+            "%s cannot import local images: copy the image with skopeo to containers-storage:%s",
             answer->runtime_name, full);
     cri_answer_free(answer);
     return rc;
@@ -152,7 +152,7 @@ int image_import_from_layout(struct images *im, const struct image_request *requ
     if (!is_there && request->bringing) request->bringing(request->ctx, im->layout);
     bool came = !is_there;
     rc = turn_take(im, there->id, request->cancel);
-    if (rc < 0) return error_set(err, rc, "the pod ends");
+    if (rc < 0) return error_set(err, rc, "the pod is terminating");
     is_there = image_is(im, full, there->id);
     bool unpacked = is_there && is_unpacked(im, there->id);
     if (!is_there) rc = image_import(im, full, there, request->cancel, err);
@@ -187,7 +187,8 @@ int image_import_from_archive(struct images *im, const struct image_request *req
     int rc = layout_is_of_use(im, full, err);
     if (rc < 0) return rc;
     if (request->bringing) request->bringing(request->ctx, archive);
-    if (turn_take(im, archive, request->cancel) < 0) return error_set(err, E_GONE, "the pod ends");
+    if (turn_take(im, archive, request->cancel) < 0)
+        return error_set(err, E_GONE, "the pod is terminating");
     rc = archive_bring(im, full, id, archive, request->cancel, err);
     turn_end(im, archive, false);
     *took_ms = (unsigned)(clock_now_ms() - start_ms) + 1;

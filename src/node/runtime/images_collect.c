@@ -30,7 +30,8 @@ static int excess_find(const struct images *im, int64_t *out, struct error *err)
     bool known = answer->n_image_filesystems && answer->image_filesystems[0]->fs_id &&
                  statvfs(answer->image_filesystems[0]->fs_id->mountpoint, &disk) == 0;
     cri_answer_free(answer);
-    if (!known) return error_set(err, E_IO, "the disk of the images cannot be measured");
+    if (!known)
+        return error_set(err, E_IO, "cannot measure the disk usage of the image file system");
     *out = images_excess((int64_t)(disk.f_blocks * disk.f_frsize),
                          (int64_t)(disk.f_bavail * disk.f_frsize));
     return 0;

@@ -34,8 +34,7 @@ void images_use_registries(struct images *im, const char *node_dir, bool owns_ru
     struct error err = {0};
     im->node_dir = mem_strdup(node_dir);
     im->owns_runtime = owns_runtime;
-    if (registries_read(im, &file, &err))
-        trace_warn("node", "no image can be pulled: %s", err.text);
+    if (registries_read(im, &file, &err)) trace_warn("node", "cannot pull images: %s", err.text);
 }
 
 /* Makes certs.d/REGISTRY/hosts.toml equal to `text`, or removes it if that is empty. A directory that the user has

@@ -8,7 +8,7 @@
 
 int node_check_machine(const char *dir, struct error *err)
 {
-    if (geteuid() != 0) return error_set(err, E_DENIED, "containers need root");
+    if (geteuid() != 0) return error_set(err, E_DENIED, "running containers requires root");
     if (exec_run(EXEC("containerd", "--version"), NULL, NULL, NULL) < 0)
         return error_set(err, E_UNSUPPORTED,
                          "containerd is not installed (Debian: apt install containerd)");

@@ -63,7 +63,8 @@ int node_files_open(struct runtime *r, const struct node_files_options *options,
                    "kubelet is gone for good, remove " KUBELET_SOCKET " and restart the agent");
     struct error why = {0};
     if (!r->files.volumes && node_files_withdraw(r->dir, &why) < 0)
-        trace_warn("node", "volumes remain within reach of the kubelet: %s", why.text);
+        trace_warn("node", "cannot remove the pods' volumes from the kubelet's directory: %s",
+                   why.text);
     return logs_dir_choose(r, options->pod_logs_dir, beside_kubelet, err);
 }
 

@@ -93,7 +93,8 @@ void runtime_update_cgroups(const struct runtime *r)
     cgroup_share_least(&r->cgroups, best_effort.data);
     bool fails = limit_all_pods(r, &err) < 0;
     if (runtime_limit_all_pids(r, &err) < 0) fails = true;
-    if (fails && !failed) trace_warn("node", "cannot limit all pods together: %s", err.text);
+    if (fails && !failed)
+        trace_warn("node", "cannot enforce the node's allocatable resources: %s", err.text);
     failed = fails;
     pthread_mutex_unlock(&lock);
 }

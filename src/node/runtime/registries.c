@@ -98,7 +98,7 @@ static int check_config(struct mp config, const char *where, struct error *err)
     if (!rc && tls.type != MP_END && tls.type != MP_NIL)
         rc = config_check_fields(tls, tls_fields, in_tls, err);
     if (!rc && !mp_str(mp_get(tls, "cert_file")).n != !mp_str(mp_get(tls, "key_file")).n)
-        return error_set(err, E_INVALID, "%scert_file and key_file belong together", in_tls);
+        return error_set(err, E_INVALID, "%scert_file and key_file must be set together", in_tls);
     return rc;
 }
 

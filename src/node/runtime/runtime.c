@@ -90,7 +90,7 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
     struct statvfs disk;
     struct node_amounts *all = &r->allocatable;
     if (cgroups_open(&r->cgroups, "/sys/fs/cgroup", &err) < 0)
-        trace_warn("node", "containers run without limits of CPU and memory: %s", err.text);
+        trace_warn("node", "containers run without CPU and memory limits: %s", err.text);
     r->resolv_conf = o->resolv_conf ? mem_strdup(o->resolv_conf) : NULL;
     r->offer = (struct node_offer){
         .memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE),
@@ -109,9 +109,8 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
     r->pods_memory = o->pods_memory;
     r->pids = o->pids;
     if (!pids_can_limit(&r->cgroups))
-        trace_warn(
-            "node",
-            "pods run without limits of process IDs: the cgroup controller pids cannot be used");
+        trace_warn("node",
+                   "pods run without PID limits: the pids cgroup controller is not available");
 }
 
 int runtime_open(struct runtime **out, const struct runtime_options *options, struct error *err)
@@ -217,7 +216,7 @@ bool runtime_check(struct runtime *r, struct buf *why, struct buf *advice)
     int rc = cri_call(r->cri, CRI_STATUS, &request, &quick, &answer, &err);
     if ((rc == E_CLOSED || rc == E_TIMEOUT) && r->own) {
         mem_auto char *socket = NULL;
-        trace_warn("node", "containerd has ended or hangs: it is started again");
+        trace_warn("node", "containerd has exited or is not responding: restarting it");
         const struct containerd_options options = runtime_containerd(r);
         rc = containerd_ensure(&options, &socket, &err);
         if (rc == 0) rc = cri_call(r->cri, CRI_STATUS, &request, &quick, &answer, &err);

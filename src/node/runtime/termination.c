@@ -24,7 +24,7 @@ int termination_file_make(const char *file, struct error *err)
     int rc = path_make_dir(dir, 0750, err);
     if (rc == 0) rc = path_write(file, STR(""), 0666, err);
     if (rc == 0 && chmod(file, 0666) < 0) /* The mode must not depend on the umask. */
-        rc = error_set(err, E_IO, "%s: cannot be made writable for all", file);
+        rc = error_set(err, E_IO, "%s: cannot make the file world-writable", file);
     return rc;
 }
 

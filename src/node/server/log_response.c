@@ -181,12 +181,14 @@ void serve_container_log(struct node_server *server, struct http_exchange *x,
     struct error err = {0};
     struct str to, protocol = {0};
     if (!log_read_options(x, &options)) {
-        server_refuse(x, 400, "a log option is not a number or time as it should be");
+        server_refuse(x, 400, "a log option is not a valid number or time");
         return;
     }
     if (http_wants_upgrade(x, &to) &&
         (!http_wants_websocket(x) || !log_choose_protocol(x, &protocol))) {
-        server_refuse(x, 400, "logs have the protocols binary.k8s.io and base64.binary.k8s.io");
+        server_refuse(
+            x, 400,
+            "logs support only the WebSocket protocols binary.k8s.io and base64.binary.k8s.io");
         return;
     }
     int rc = server->source.find_log(server->source.ctx, path->part[1], path->part[2],

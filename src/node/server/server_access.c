@@ -162,7 +162,7 @@ void server_authorize(struct node_server *s, struct http_exchange *x)
 {
     struct access_request *q = asked_new(s, x);
     if (!question_take_client(q)) {
-        server_refuse(x, 401, "Unauthorized: show a bearer token or a client certificate");
+        server_refuse(x, 401, "Unauthorized: provide a bearer token or a client certificate");
         arena_free(q->arena);
         return;
     }
@@ -170,7 +170,8 @@ void server_authorize(struct node_server *s, struct http_exchange *x)
     const struct known_answer *known = answer_find(s, q->key);
     if (known || s->asked >= ASKED_MAX) {
         access_settle(s, x, known ? known->status : 503,
-                      known ? known->text : "too many clients wait for the masters' answer");
+                      known ? known->text
+                            : "too many requests are waiting for authorization by the masters");
         arena_free(q->arena);
         return;
     }

@@ -18,7 +18,8 @@ static void proxy_refused(void *ctx, struct http_exchange *x, int status, struct
                           const struct error *err)
 {
     (void)ctx, (void)status, (void)text;
-    proxy_unavailable(x, err->code ? err->text : "it changed the protocol without being asked");
+    proxy_unavailable(x,
+                      err->code ? err->text : "it switched protocols without an upgrade request");
 }
 
 static void proxy_ended(void *ctx)

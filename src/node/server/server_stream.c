@@ -113,7 +113,8 @@ static const char *stream_problem(struct stream *s)
     struct str to;
     if (!http_wants_upgrade(s->x, &to)) return "Upgrade request required";
     if (r->kind == STREAM_PORT_FORWARD)
-        return stream_read_ports(s) ? NULL : "ports must be numbers from 1 to 65535, and few";
+        return stream_read_ports(s) ? NULL
+                                    : "too many ports, or a port is not a number from 1 to 65535";
     if (!r->input && !r->output && !r->error)
         return "you must specify at least 1 of stdin, stdout, stderr";
     if (r->kind == STREAM_EXEC && !r->command_count) return "you must specify a command";

@@ -119,10 +119,9 @@ static void sim_on_welcome(struct master_link *l, const struct node_message *m)
         trace_info("node", "%s joined through %s", l->name, link_address(l->link));
     if (l->masters->identity && !link_sites_trust(l, seen, m, why, sizeof why) &&
         seen->branch.origin)
-        trace_warn(
-            "node",
-            "%s: master %s is not of the site that last led, so the node looks for that site",
-            l->name, link_address(l->link));
+        trace_warn("node",
+                   "%s: master %s is not at the last known leading site; searching for that site",
+                   l->name, link_address(l->link));
 }
 
 static void sim_on_message(struct master_link *l, const struct node_message *m)

@@ -54,7 +54,7 @@ static int reclaim(struct node_api *api, const char *node, const char *storage, 
     if (!is_ours_and_over(pv, node) || !dir.n || !uid.n) return 0;
     mem_auto char *path = mem_printf("%s/%.*s", storage, STR_ARGS(dir));
     if (!has_disk(storage, dir)) {
-        return error_set(err, E_NOTFOUND, "the directory above %s is missing", path);
+        return error_set(err, E_NOTFOUND, "the parent directory of %s is missing", path);
     }
     /* The containers of a force-deleted pod outlive the Pod object, and therefore its claim. */
     if (volume_is_linked(pods, "", path))

@@ -28,7 +28,8 @@ static int fetch_claim(const struct volumes *v, struct str name, struct buf *cla
                        struct error *err)
 {
     struct str ns = v->pod->ns;
-    if (name_check_dns_subdomain(name)) return error_set(err, E_INVALID, "invalid name of a claim");
+    if (name_check_dns_subdomain(name))
+        return error_set(err, E_INVALID, "invalid PersistentVolumeClaim name");
     mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/persistentvolumeclaims/%.*s",
                                      STR_ARGS(ns), STR_ARGS(name));
     int rc = api_get(v->api, path, claim, err);
@@ -58,7 +59,7 @@ static int read_volume(const struct volumes *v, struct mp claim, struct buf *pv,
 {
     struct str name = mp_str(mp_path(claim, "spec.volumeName"));
     if (name_check_dns_subdomain(name))
-        return error_set(err, E_INVALID, "invalid name of a volume");
+        return error_set(err, E_INVALID, "invalid PersistentVolume name");
     mem_auto char *path = mem_printf("/api/v1/persistentvolumes/%.*s", STR_ARGS(name));
     int rc = api_get(v->api, path, pv, err);
     if (rc < 0)

@@ -9,7 +9,7 @@ static int refuse_unknown(const char *where, struct str name, const struct confi
     buf_auto struct buf known = BUF_INIT;
     for (const struct config_field *f = fields; f->name; f++)
         buf_printf(&known, "%s%s", f == fields ? "" : ", ", f->name);
-    return error_set(err, E_INVALID, "%s%.*s: there is no such field; there are %s", where,
+    return error_set(err, E_INVALID, "%s%.*s: there is no such field; the fields are %s", where,
                      (int)(name.n < 64 ? name.n : 64), name.p, known.data);
 }
 
@@ -18,7 +18,7 @@ static int check_texts(struct mp list, const char *where, const char *name, stru
     unsigned i = 0;
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++)
         if (it.value.type != MP_STR)
-            return error_set(err, E_INVALID, "%s%s[%u]: must be a text; put it in quotes", where,
+            return error_set(err, E_INVALID, "%s%s[%u]: must be a string; put it in quotes", where,
                              name, i);
     return 0;
 }
@@ -27,7 +27,7 @@ static int check_value(const struct config_field *f, struct mp v, const char *wh
                        struct error *err)
 {
     static const char *const wanted[] = {[CONFIG_TEXT] = "a text",
-                                         [CONFIG_TEXTS] = "a list of texts",
+                                         [CONFIG_TEXTS] = "a list of strings",
                                          [CONFIG_FLAG] = "true or false",
                                          [CONFIG_ITEMS] = "a list",
                                          [CONFIG_ANY] = ""};
@@ -46,7 +46,7 @@ int config_check_fields(struct mp map, const struct config_field *fields, const 
                         struct error *err)
 {
     if (map.type != MP_MAP)
-        return error_set(err, E_INVALID, "%.*s%s must have fields, such as %s",
+        return error_set(err, E_INVALID, "%.*s%s must be a map with fields such as %s",
                          (int)strlen(where) - (*where != 0), where, *where ? "" : "the file",
                          fields->name);
     for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {

@@ -104,8 +104,7 @@ static bool fault_of_line(struct str line, struct text_place at, struct error *e
         return true;
     }
     if (!str_starts(line, "```")) return false;
-    error_set(err, E_INVALID,
-              "line %zu is a mark around code (```), and not a part of it: remove it", number);
+    error_set(err, E_INVALID, "line %zu is a Markdown code fence (```): remove it", number);
     return true;
 }
 

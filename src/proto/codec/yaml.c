@@ -82,12 +82,12 @@ static int reader_scalar(struct yaml_reader *r, struct buf *out)
     bool known = !tag || text || strcmp(tag, YAML_INT_TAG) == 0 ||
                  strcmp(tag, YAML_BOOL_TAG) == 0 || strcmp(tag, YAML_FLOAT_TAG) == 0 ||
                  strcmp(tag, YAML_NULL_TAG) == 0;
-    if (!known) return reader_fail(r, "JSON has no form for this tag");
+    if (!known) return reader_fail(r, "this tag cannot be represented in JSON");
     size_t before = out->len;
     if (text || (!plain && !tag))
         mp_put_str(out, reader_text(r));
     else if (!yaml_put_plain(reader_text(r), out))
-        return reader_fail(r, "JSON has no form for this number");
+        return reader_fail(r, "this number cannot be represented in JSON");
     return reader_count_bytes(r, out->len - before);
 }
 

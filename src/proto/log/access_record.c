@@ -29,9 +29,9 @@ static const char *secret_words(struct str verb)
 {
     if (str_is(verb, "get")) return "read";
     if (str_is(verb, "list")) return "listed";
-    if (str_is(verb, "watch")) return "began to watch";
-    if (str_is(verb, ACCESS_PAST)) return "read the past of";
-    return "got, in the answer to a write,";
+    if (str_is(verb, "watch")) return "started watching";
+    if (str_is(verb, ACCESS_PAST)) return "read the history of";
+    return "received, in the response to a write,";
 }
 
 static void put_beginning(const struct access_record *a, struct buf *out)

@@ -73,12 +73,12 @@ static int reader_head(struct reader *r, struct str bytes)
         return error_set(r->err, E_CORRUPT, "not an entry");
     if (format > LEVEL_NEWEST)
         return error_set(r->err, E_UNSUPPORTED,
-                         "the log has format %llu since all masters knew it, and this build knows "
-                         "up to %d: start a newer build",
+                         "the log has format %llu, but this version supports only formats up to "
+                         "%d: start a newer version",
                          (unsigned long long)format, LEVEL_NEWEST);
     r->head.format = format;
     if (!mp_take_header(&r->at, MP_INT, &time) || !mp_take_uint(&r->at, &r->head.first_revision))
-        return error_set(r->err, E_CORRUPT, "head of the entry is damaged");
+        return error_set(r->err, E_CORRUPT, "the entry's header is damaged");
     r->head.time_ms = time.i;
     r->revision = r->head.first_revision;
     r->extra = all.count - ENTRY_FIELDS;

@@ -80,12 +80,12 @@ int join_token_parse(struct str text, struct join_token *out, struct error *err)
         !take_digits(&token, JOIN_TOKEN_CA_ID, read.authority) || token.p)
         return error_set(
             err, E_INVALID,
-            "this is no join token, or only a part of one: it has the form "
-            "node.ID.SECRET.HASH or master.ID.SECRET.HASH. 'logship token create' on a "
-            "master prints a new one");
+            "the join token is invalid or incomplete: it must have the form node.ID.SECRET.HASH or "
+            "master.ID.SECRET.HASH. 'logship token create' on a master prints a new one");
     if (address.p && !address_complete(address, USUAL_API_PORT, read.address))
-        return error_set(err, E_INVALID,
-                         "behind the @ must be the address of a master, such as 192.0.2.1:6443");
+        return error_set(
+            err, E_INVALID,
+            "the @ must be followed by the address of a master, such as 192.0.2.1:6443");
     *out = read;
     return 0;
 }

@@ -44,7 +44,8 @@ int node_server_address(const struct object *node, struct buf *out, struct error
             break;
         }
     if (!address.n || port < 1 || port > 65535)
-        return error_set(err, E_NOTFOUND, "node \"%s\" does not say where its logs are",
+        return error_set(err, E_NOTFOUND,
+                         "node \"%s\" does not report an address and port for logs",
                          node->id->name);
     bool six = memchr(address.p, ':', address.n) != NULL;
     buf_printf(out, "%s%.*s%s:%d", six ? "[" : "", STR_ARGS(address), six ? "]" : "", (int)port);

@@ -78,7 +78,7 @@ int object_peek(struct str bytes, struct object_reference *out, struct error *er
     struct mp all = mp_read(bytes.p, bytes.n);
     struct decoder d = {.it = mp_items(all)};
     if (all.type != MP_ARRAY || !mp_valid(bytes.p, bytes.n))
-        return error_set(err, E_CORRUPT, "object: not one array");
+        return error_set(err, E_CORRUPT, "the stored object is not a single array");
     uint64_t version = object_take_uint(&d, UINT64_MAX);
     if (!d.damaged && version != OBJECT_CODEC_VERSION)
         return error_set(err, E_UNSUPPORTED, "object: encoding %llu was written by a newer build",
@@ -100,7 +100,7 @@ int object_peek(struct str bytes, struct object_reference *out, struct error *er
     if (out->name.n > IDENT_NAME_MAX || out->uid.n != sizeof(struct uid) ||
         out->grace_s < INT32_MIN || out->grace_s > INT32_MAX)
         d.damaged = true;
-    if (d.damaged) return error_set(err, E_CORRUPT, "object: damaged fields");
+    if (d.damaged) return error_set(err, E_CORRUPT, "the stored object has damaged fields");
     if (!out->kind) return error_set(err, E_CORRUPT, "object: unknown kind '%.*s'", STR_ARGS(key));
     return 0;
 }

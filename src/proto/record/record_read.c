@@ -150,7 +150,8 @@ int record_read(const struct record_layout *layout, struct mp value, void *to, s
 {
     struct first_problem r = {0};
     if (!read_struct(&r, layout, value, to))
-        r = (struct first_problem){"the record", layout->array ? "is no array" : "is no map"};
+        r = (struct first_problem){"the record",
+                                   layout->array ? "is not an array" : "is not a map"};
     if (!r.problem) return 0;
     return err ? error_set(err, E_INVALID, "%s %s", r.member, r.problem) : E_INVALID;
 }

@@ -155,8 +155,8 @@ int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, 
     if (!is_time_of_day && !parse_date(text, zone, &us) && !parse_unix(text, &us))
         return error_set(
             err, E_INVALID,
-            "'%.*s' is no moment: give a revision (1042), a time (2026-12-20T03:12:00Z, "
-            "2026-12-20, 03:12) or how long ago (5m, 2h30m, 1d)",
+            "'%.*s' is not a point in time: specify a revision (1042), a time "
+            "(2026-12-20T03:12:00Z, 2026-12-20, 03:12) or how long ago (5m, 2h30m, 1d)",
             (int)(text.n < 80 ? text.n : 80), text.p ? text.p : "");
     int64_t fraction = us % 1000000, ms = (us - fraction) / 1000 + fraction / 1000;
     /* Even ".000" counts as a fraction. */

@@ -114,7 +114,8 @@ int io_append(struct raft_io *io, struct raft_io_append *req, const struct raft_
 {
     struct quorum *q = io_quorum(io);
     if (guard_s8_foreign_change(q, q->log_last + 1, entries, n))
-        trace_fatal("quorum", "libraft would write a change of the members, which are fixed");
+        trace_fatal("quorum",
+                    "libraft tried to write a membership change, but the membership is fixed");
     for (unsigned i = 0; i < n; i++)
         if (membership_is_replacement(&entries[i])) membership_before_store(q, &entries[i]);
     io_note_members(q, entries, n);

@@ -73,7 +73,7 @@ static void io_install(struct quorum *q, struct raft_io_snapshot_put *req,
     struct keyframe *k;
     struct error err;
     if (io_open_received(q->options.disk->store, revision, &k, &err))
-        trace_fatal("quorum", "a received keyframe is gone: %s", err.text);
+        trace_fatal("quorum", "a keyframe received from the leader is missing: %s", err.text);
     struct install *in = mem_new(struct install);
     in->q = q;
     in->req = req;
@@ -152,7 +152,7 @@ static void io_take(struct quorum *q, struct raft_io_snapshot_put *req,
     q->put_index = snapshot->index;
     libraft_set_snapshot_threshold(q->raft, UINT32_MAX);
     if (store_chain_at(q->options.disk->store, meta.index, &meta.chain, &err)) {
-        trace_error("quorum", "no keyframe: %s", err.text);
+        trace_error("quorum", "cannot get a keyframe for a Raft snapshot: %s", err.text);
         io_finish_keyframe(q, E_CORRUPT);
         return;
     }

@@ -34,9 +34,10 @@ static int io_set_vote(struct raft_io *io, raft_id id)
 {
     struct quorum *q = io_quorum(io);
     if (guard_s5_second_vote(q, id))
-        trace_fatal("quorum", "a second vote in one term, for server %llu", (unsigned long long)id);
+        trace_fatal("quorum", "libraft tried to vote twice in one term, for server %llu",
+                    (unsigned long long)id);
     if (id && membership_is_catching_up(q))
-        trace_fatal("quorum", "libraft would vote before this master has caught up");
+        trace_fatal("quorum", "libraft tried to vote before this master has caught up");
     uint64_t term, vote;
     store_hard_state_get(q->options.disk->store, &term, &vote);
     io_set_hard_state(q, term, id);

@@ -35,7 +35,7 @@ void incarnations_record(struct quorum *q)
     while (l->incarnation + 1 < known->incarnation) incarnations_add(l, 0);
     incarnations_add(l, known->start_id);
     if (store_incarnations_set(store, l, &err))
-        trace_warn("quorum", "cannot store the id of this start: %s", err.text);
+        trace_warn("quorum", "cannot record this start in the data directory: %s", err.text);
 }
 
 uint64_t incarnations_start_id(const struct quorum *q, uint64_t incarnation)

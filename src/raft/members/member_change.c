@@ -44,15 +44,14 @@ static int change_check_leader(const struct quorum *q, struct error *err)
 {
     bool ready = guard_rule_is_enabled(q, GUARD_MEMBERS_OWN_TERM) ? is_ready(q) : is_leader(q);
     if (q->closing || !q->started || !ready)
-        return error_set(err, E_NOTLEADER, "this master does not lead");
+        return error_set(err, E_NOTLEADER, "this master is not the leader");
     /* If the cluster already uses member lists, all masters supported them when the first one was written. */
     if (!q->may_change_members && !q->lists_members)
-        return error_set(
-            err, E_BUSY,
-            "not all masters are known to run a build that can do this: start those that "
-            "are down, or upgrade them, and try again");
+        return error_set(err, E_BUSY,
+                         "some masters may run a version that does not support this: start those "
+                         "that are down, or upgrade them, and try again");
     if (change_is_pending(q))
-        return error_set(err, E_BUSY, "another change of the masters is not complete: try again");
+        return error_set(err, E_BUSY, "another membership change is in progress: try again");
     return 0;
 }
 
@@ -82,7 +81,8 @@ static int change_propose(struct quorum *q, struct proposal *p, const struct mem
                           struct error *err)
 {
     if (!next->slots[q->self].id)
-        return error_set(err, E_LOCKED, "m%llu leads: another master has to lead first",
+        return error_set(err, E_LOCKED,
+                         "m%llu is the leader: transfer the leadership to another master first",
                          (ull)q->member);
     int rc = change_check_majority(q, next, err);
     if (!rc) rc = guard_s9_first_list(q, err);
@@ -105,7 +105,7 @@ static int change_step(struct member_list *next, const struct quorum_change *c,
     case QUORUM_MOVE:
         return member_list_move(next, c->member, c->address, err);
     }
-    return error_set(err, E_INVALID, "unknown change");
+    return error_set(err, E_INVALID, "unknown membership change");
 }
 
 int quorum_change_members(struct quorum *q, const struct quorum_change *change,

@@ -31,7 +31,8 @@ static bool membership_is_founder(const struct quorum *q, uint64_t member)
 static void membership_save(struct quorum *q)
 {
     struct error err;
-    if (stale_disk_save(q, &err)) trace_fatal("quorum", "cannot store the members: %s", err.text);
+    if (stale_disk_save(q, &err))
+        trace_fatal("quorum", "cannot store the cluster membership: %s", err.text);
 }
 
 /* Older versions started with any number of masters, and then recorded the extra masters of a longer list. Such a
@@ -101,11 +102,11 @@ void membership_forget_master(struct quorum *q, struct peer *p)
     q->hooks->drop_held(q);
     mark(q, MARK_seat_lost);
     if (!p->member)
-        trace_info("quorum", "member slot %llu is free", (unsigned long long)p->id);
+        trace_info("quorum", "Raft member slot %llu is now vacant", (unsigned long long)p->id);
     else if (q->lists_members)
-        trace_info("quorum", "server %llu joins", (unsigned long long)p->member);
+        trace_info("quorum", "server %llu is joining the cluster", (unsigned long long)p->member);
     else
-        trace_info("quorum", "server %llu replaces an earlier one in its member slot",
+        trace_info("quorum", "server %llu is replacing an earlier member of the cluster",
                    (unsigned long long)p->member);
 }
 
@@ -139,7 +140,7 @@ static int membership_check_own(struct quorum *q, struct slot_holder c, struct e
         trace_fatal("quorum", "server %llu was replaced by server %llu: it must not run any more",
                     (unsigned long long)q->member, (unsigned long long)c.member);
     }
-    return error_set(err, E_DENIED, "server %llu is to replace this one",
+    return error_set(err, E_DENIED, "server %llu is replacing this master",
                      (unsigned long long)c.member);
 }
 
@@ -163,12 +164,14 @@ static int membership_read(const struct quorum *q, struct str bytes, struct slot
                            struct error *err)
 {
     unsigned n = q->options.server_count;
-    if (bytes.n != n * sizeof *out) return error_set(err, E_INVALID, "members: length");
+    if (bytes.n != n * sizeof *out)
+        return error_set(err, E_INVALID, "the peer's member list has the wrong length");
     memcpy(out, bytes.p, bytes.n);
     for (unsigned i = 0; i < n; i++) {
         out[i] = (struct slot_holder){le64toh(out[i].member), le64toh(out[i].index)};
         if (out[i].member == 0 || (out[i].member - 1) % n != i)
-            return error_set(err, E_INVALID, "members: a master in another one's slot");
+            return error_set(err, E_INVALID,
+                             "the peer's member list has a master in the wrong slot");
     }
     return 0;
 }
@@ -200,7 +203,7 @@ int membership_learn(struct quorum *q, struct str bytes, uint64_t *known_as, str
     size_t at = q->self * sizeof own, n = bytes.n / sizeof own;
     if (bytes.n % sizeof own || n > MEMBERS_MAX ||
         (!q->lists_members && n != q->options.server_count))
-        return error_set(err, E_INVALID, "damaged hello");
+        return error_set(err, E_INVALID, "malformed handshake message");
     if (at + sizeof own > bytes.n) return 0;
     memcpy(&own, bytes.p + at, sizeof own);
     *known_as = le64toh(own.member);

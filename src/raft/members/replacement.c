@@ -34,7 +34,7 @@ static int replacement_check(struct quorum *q, uint64_t lost, const struct peer 
     if (lost == 0 || lost > p->member)
         return error_set(err, E_NOTFOUND, "there is no master m%llu", (ull)lost);
     if (p->id == q->options.id)
-        return error_set(err, E_CONFLICT, "m%llu is alive: it leads", (ull)lost);
+        return error_set(err, E_CONFLICT, "m%llu is alive and is the leader", (ull)lost);
     /* A master that was already replaced passes the check, because that replacement may be incomplete. */
     if (lost < p->member) return 0;
     if (p->up && membership_is_admitted(q, p))
@@ -52,7 +52,7 @@ int quorum_replace(struct quorum *q, uint64_t lost, int64_t time_ms, uint64_t *o
                    quorum_done_fn *done, void *arg, struct error *err)
 {
     if (q->closing || !q->started || !is_ready(q))
-        return error_set(err, E_NOTLEADER, "this master does not lead");
+        return error_set(err, E_NOTLEADER, "this master is not the leader");
     if (q->lists_members)
         return member_change_replace(q, lost, time_ms, out_member, done, arg, err);
     unsigned n = q->options.server_count, position = (unsigned)((lost + n - 1) % n);

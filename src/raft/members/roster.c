@@ -77,7 +77,8 @@ static void roster_take_slot(struct quorum *q, unsigned i)
 static void roster_save_evidence(struct quorum *q)
 {
     struct error err;
-    if (stale_disk_save(q, &err)) trace_fatal("quorum", "cannot store the members: %s", err.text);
+    if (stale_disk_save(q, &err))
+        trace_fatal("quorum", "cannot store the cluster membership: %s", err.text);
 }
 
 /* Switches to member lists. The founding masters have always been allowed to vote. That fact is stored before the list
@@ -138,7 +139,7 @@ int roster_open(struct quorum *q, struct error *err)
     if (rc && (rc != E_NOTFOUND || !q->options.joins)) return rc == E_NOTFOUND ? 0 : rc;
     if (rc) {
         if (!q->options.server_count)
-            return error_set(err, E_INVALID, "a master that joins needs its own address");
+            return error_set(err, E_INVALID, "a joining master must be given its own address");
         /* A master that has a log has taken part in the cluster before, so it does not join as a new one. */
         if (store_bounds(q->options.disk->store).last_index) return 0;
         roster_begin_alone(q);
@@ -146,7 +147,8 @@ int roster_open(struct quorum *q, struct error *err)
         return E_CORRUPT;
     }
     if (!member_list_find(&q->members, q->options.id))
-        return error_set(err, E_CONFLICT, "server %llu is not among the masters of this directory",
+        return error_set(err, E_CONFLICT,
+                         "server %llu is not in the member list of this data directory",
                          (ull)q->options.id);
     q->lists_members = true;
     return 0;
@@ -223,7 +225,7 @@ static void roster_fill(const struct member_list *l, struct raft_configuration *
         const struct member_seat *m = &l->slots[i];
         int role = m->role == MEMBER_VOTER ? RAFT_VOTER : RAFT_STANDBY;
         if (m->id && raft_configuration_add(out, i + 1, m->address, role))
-            trace_fatal("quorum", "libraft does not take the list of masters");
+            trace_fatal("quorum", "libraft rejected the list of masters");
     }
 }
 
@@ -336,12 +338,15 @@ int roster_read_hello(struct str bytes, struct member_list *out)
 int roster_learn(struct quorum *q, struct str bytes, uint64_t *known_as, struct error *err)
 {
     struct member_list l;
-    if (roster_read_hello(bytes, &l)) return error_set(err, E_INVALID, "damaged hello");
+    if (roster_read_hello(bytes, &l))
+        return error_set(err, E_INVALID, "malformed handshake message");
     /* A master that is joining belongs to no branch yet. */
     bool joins = q->lists_members && !q->members.index;
     if (l.index && !joins && l.branch != q->members.branch &&
         guard_rule_is_enabled(q, GUARD_MEMBERS_BRANCH))
-        return error_set(err, E_DENIED, "it has followed another switch or promotion of a site");
+        return error_set(
+            err, E_DENIED,
+            "its log has diverged, because it followed a different site switch or promotion");
     *known_as = l.slots[q->self].id;
     if (l.index && (!q->lists_members || l.index > q->members.index)) {
         mark(q, MARK_members_told);

@@ -53,7 +53,7 @@ int stale_disk_start(struct quorum *q, struct error *err)
         return error_set(
             err, E_CORRUPT,
             "this is an older copy of the master's data, and other masters have refused it: "
-            "'logship master replace' replaces m%llu by an empty one under a new id",
+            "'logship master replace' replaces m%llu with an empty master that has a new ID",
             (unsigned long long)q->member);
     rc = member_count_check(q, &old, err);
     if (rc) return rc;
@@ -87,11 +87,11 @@ static int stale_disk_check(const struct store_peer *is, const struct store_peer
                             struct error *err)
 {
     if (is->incarnation < seen->incarnation)
-        return error_set(err, E_DENIED, "it has started %llu times, but start %llu was seen",
-                         (unsigned long long)is->incarnation,
-                         (unsigned long long)seen->incarnation);
+        return error_set(
+            err, E_DENIED, "its data records %llu starts, but it was seen after start %llu",
+            (unsigned long long)is->incarnation, (unsigned long long)seen->incarnation);
     if (is->incarnation == seen->incarnation && is->start_id != seen->start_id)
-        return error_set(err, E_DENIED, "start %llu had another id",
+        return error_set(err, E_DENIED, "its start number %llu had a different ID",
                          (unsigned long long)is->incarnation);
     return stale_disk_check_log(is, seen, err);
 }
@@ -118,8 +118,8 @@ static void stale_disk_die(struct quorum *q, uint64_t from, const struct error *
     if (stale_disk_save(q, &err)) trace_error("quorum", "%s", err.text);
     trace_fatal("quorum",
                 "server %llu was restored from an older copy of its data, or lost it: server %llu "
-                "says %s. If its disk is not mounted, mount it; else 'logship master replace' "
-                "replaces it by an empty one under a new id",
+                "says %s. If its disk is not mounted, mount it; otherwise 'logship master replace' "
+                "replaces it with an empty master",
                 (unsigned long long)q->member, (unsigned long long)from, why->text);
 }
 
@@ -133,7 +133,7 @@ static int stale_disk_check_own(const struct quorum *q, const struct store_peer 
     uint64_t start_id =
         seen->incarnation < now.incarnation ? incarnations_start_id(q, seen->incarnation) : 0;
     if (start_id && start_id != seen->start_id)
-        return error_set(err, E_DENIED, "start %llu had another id",
+        return error_set(err, E_DENIED, "its start number %llu had a different ID",
                          (unsigned long long)seen->incarnation);
     if (seen->incarnation < now.incarnation)
         return stale_disk_check_log(&q->stale_disk.at_start, seen, err);
@@ -159,10 +159,11 @@ static int stale_disk_check_peer(struct quorum *q, uint64_t from, const uint64_t
     struct error why;
     if (stale_disk_check(&theirs, seen, &why)) {
         mark(q, MARK_past_refused);
-        return error_set(err, E_DENIED,
-                         "server %llu was restored from an older copy of its data, or lost it: %s; "
-                         "'logship master replace' replaces it by an empty one under a new id",
-                         (unsigned long long)id, why.text);
+        return error_set(
+            err, E_DENIED,
+            "server %llu was restored from an older copy of its data, or lost it: %s; 'logship "
+            "master replace' replaces it with an empty master that has a new ID",
+            (unsigned long long)id, why.text);
     }
     struct peer *p = peer_find(q, from);
     p->hello = theirs;
@@ -175,7 +176,7 @@ int quorum_hello_check(struct quorum *q, uint64_t from, struct str bytes, bool a
                        struct error *err)
 {
     uint64_t f[HELLO_NUMBERS], known_as;
-    if (bytes.n < sizeof f) return error_set(err, E_INVALID, "damaged hello");
+    if (bytes.n < sizeof f) return error_set(err, E_INVALID, "malformed handshake message");
     struct str members = {bytes.p + sizeof f, bytes.n - sizeof f};
     int rc = membership_learn(q, members, &known_as, err);
     if (rc) return rc;
@@ -186,7 +187,7 @@ int quorum_hello_check(struct quorum *q, uint64_t from, struct str bytes, bool a
                    ? error_set(
                          err, E_DENIED,
                          "it has not been added to the cluster yet: 'logship master add' does that")
-                   : error_set(err, E_INVALID, "damaged hello");
+                   : error_set(err, E_INVALID, "malformed handshake message");
     memcpy(f, bytes.p, sizeof f);
     for (size_t i = 0; i < HELLO_NUMBERS; i++) f[i] = le64toh(f[i]);
     /* The peer's observations are about the master that it believes to hold our slot, which may be a predecessor. */
@@ -228,7 +229,9 @@ static int stale_disk_save_run(struct disk_job *job, struct store *s)
     struct saving *n = container_of(job, struct saving, job);
     struct error err;
     int rc = store_stale_disk_set(s, &n->evidence, n->version, &err);
-    if (rc) trace_warn("quorum", "cannot store what was seen of the other masters: %s", err.text);
+    if (rc)
+        trace_warn("quorum", "cannot store the last known state of the other masters: %s",
+                   err.text);
     return rc;
 }
 

@@ -72,7 +72,9 @@ static void leadership_begin(struct quorum *q)
     q->in_raft++;
     int rc = libraft_barrier(q->raft, &q->barrier, leadership_barrier_applied);
     q->in_raft--;
-    if (rc != 0) trace_fatal("quorum", "no barrier: %s", raft_strerror(rc));
+    if (rc != 0)
+        trace_fatal("quorum", "the new leader cannot append its barrier entry: %s",
+                    raft_strerror(rc));
     q->barrier_index = q->barrier.index;
     trace_info("quorum", "server %llu leads term %llu", (unsigned long long)q->member,
                (unsigned long long)libraft_current_term(q->raft));
@@ -96,11 +98,11 @@ static void leadership_check_invariants(struct quorum *q)
                        stored = libraft_stored_index(q->raft);
     unsigned long long last = libraft_last_index(q->raft);
     const char *broken = NULL;
-    if (term < q->seen_term) broken = "the term went back";
-    if (commit < q->seen_commit) broken = "the commit index went back";
-    if (applied > commit) broken = "applied beyond the commit index";
-    if (stored > last) broken = "stored beyond the log";
-    if (!q->installing && commit > stored) broken = "committed beyond what is stored";
+    if (term < q->seen_term) broken = "the Raft term decreased";
+    if (commit < q->seen_commit) broken = "the commit index decreased";
+    if (applied > commit) broken = "the applied index exceeds the commit index";
+    if (stored > last) broken = "the stored index exceeds the last log index";
+    if (!q->installing && commit > stored) broken = "the commit index exceeds the stored index";
     if (broken)
         trace_fatal("quorum", "%s: term %llu, commit %llu, applied %llu, stored %llu, last %llu",
                     broken, term, commit, applied, stored, last);
@@ -112,7 +114,7 @@ void leadership_observe(struct quorum *q)
     roster_sync(q);
     unsigned short state = libraft_state(q->raft);
     if (state == RAFT_UNAVAILABLE)
-        trace_fatal("quorum", "libraft gave up: %s", libraft_error(q->raft));
+        trace_fatal("quorum", "libraft stopped with an error: %s", libraft_error(q->raft));
     leadership_check_invariants(q);
     stalls_publish_role(q);
     bool led = q->seen_state == RAFT_LEADER, leads = state == RAFT_LEADER;

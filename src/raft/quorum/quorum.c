@@ -31,14 +31,15 @@ static int quorum_check(const struct quorum_options *o, bool lists_members, stru
         return error_set(err, E_INVALID, "heartbeat must be shorter than the election timeout");
     if (lists_members) return 0; /* The member list defines the membership. */
     if (o->server_count == 0 || o->server_count > MEMBERS_MAX)
-        return error_set(err, E_INVALID, "%u masters; 1 to %d are possible", o->server_count,
-                         MEMBERS_MAX);
+        return error_set(err, E_INVALID,
+                         "%u masters are configured, but a cluster must have 1 to %d",
+                         o->server_count, MEMBERS_MAX);
     for (unsigned i = 0; i < o->server_count; i++) {
         if (o->servers[i].id != i + 1)
             return error_set(err, E_INVALID, "the masters' ids must be 1, 2, 3 and so on");
         for (unsigned k = 0; k < i; k++)
             if (strcmp(o->servers[k].address, o->servers[i].address) == 0)
-                return error_set(err, E_INVALID, "two masters with one address");
+                return error_set(err, E_INVALID, "two masters have the same address");
     }
     /* An ID above the number of slots belongs to a replacement (membership.h). A single master can have such an ID only
      * after a restore, because there is no other master that could inform an empty one. */
@@ -201,11 +202,10 @@ static int quorum_bootstrap(struct quorum *q, struct error *err)
      * A replacement that has not caught up is exempt: it has never voted, and a crash may have interrupted its first
      * backfill. */
     if (term > 1 && !membership_is_catching_up(q))
-        return error_set(
-            err, E_CORRUPT,
-            "the log is gone, but this master has taken part up to term %llu: 'logship master "
-            "replace' replaces it by an empty one under a new id",
-            (unsigned long long)term);
+        return error_set(err, E_CORRUPT,
+                         "the log is gone, but this master was a member up to term %llu: 'logship "
+                         "master replace' replaces it with an empty master that has a new ID",
+                         (unsigned long long)term);
     if (q->lists_members) return 0; /* Even the first entry comes from the leader. */
     struct raft_configuration conf;
     raft_configuration_init(&conf);

@@ -85,7 +85,8 @@ static void receive_raft(struct quorum *q, struct raft_message *m)
     if (m->type == RAFT_APPEND_ENTRIES) {
         struct raft_append_entries *a = &m->append_entries;
         if (is_leader(q) && a->term == libraft_current_term(q->raft))
-            trace_fatal("quorum", "server %llu leads term %llu, and so does this one",
+            trace_fatal("quorum",
+                        "server %llu and this master both claim to be the leader of term %llu",
                         (unsigned long long)m->server_id, (unsigned long long)a->term);
         receive_trim_committed(q, a);
         guard_s6_clamp(q, a);
@@ -178,7 +179,7 @@ static void receive_append(struct quorum *q, struct peer *from, const struct wir
                                                     .n_entries = w->append.count};
     if (guard_s8_foreign_change(q, w->append.prev_index + 1, m.append_entries.entries,
                                 m.append_entries.n_entries)) {
-        trace_warn("quorum", "server %llu sent a change of members; refused",
+        trace_warn("quorum", "rejected an unexpected membership change from server %llu",
                    (unsigned long long)from->id);
         receive_free(&m);
         return;

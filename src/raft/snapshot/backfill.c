@@ -40,7 +40,7 @@ bool backfill_send_request(struct quorum *q, struct backfill *b, const struct pe
     struct digest chain;
     struct error err;
     if (store_chain_at(q->options.disk->store, b->after, &chain, &err)) {
-        trace_error("quorum", "the log cannot be completed: %s", err.text);
+        trace_error("quorum", "cannot copy older log entries from the leader: %s", err.text);
         return false;
     }
     struct wire w = {.type = WIRE_FETCH};
@@ -81,7 +81,8 @@ static enum backfill_next backfill_differs(struct quorum *q, struct backfill *b)
         return BACKFILL_ASK;
     }
     if (b->after <= b->low) {
-        trace_error("quorum", "our log and the leader's differ at index %llu, which is committed",
+        trace_error("quorum",
+                    "this master's log and the leader's differ at index %llu, which is committed",
                     (unsigned long long)b->after);
         return BACKFILL_REFUSED;
     }
@@ -242,7 +243,8 @@ int backfill_at_start(struct quorum *q, uint64_t keyframe_index, uint64_t *out_l
     uint64_t last = noted > keyframe_index ? noted : keyframe_index;
     if (rc || noted == 0 || last >= end) return store_backfill_end(s, err);
     if (last > noted && (rc = store_backfill_begin(s, last, err))) return rc;
-    trace_info("quorum", "a backfill is unfinished: Raft continues at entry %llu of %llu",
+    trace_info("quorum",
+               "copying older log entries was interrupted: Raft resumes at entry %llu of %llu",
                (unsigned long long)last, (unsigned long long)end);
     mark(q, MARK_backfill_resumed);
     q->ahead = true;

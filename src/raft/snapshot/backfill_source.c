@@ -69,8 +69,8 @@ static int fetch_read(struct disk_job *job, struct store *s)
     if (differs) {
         f->verdict = RECORDS_DIFFER;
     } else if (rc) {
-        trace_warn("quorum", "no history for server %llu: %s", (unsigned long long)f->peer->id,
-                   err.text);
+        trace_warn("quorum", "cannot read older log entries for server %llu: %s",
+                   (unsigned long long)f->peer->id, err.text);
         f->verdict = RECORDS_GONE;
         count = 0;
         f->records.len = begin;

@@ -92,13 +92,14 @@ static int install_source_open(struct quorum *q, struct peer *to, uint64_t revis
         !keyframe_find_base(q->options.disk->store, &base, NULL) && base.revision == revision;
     int rc = verifier_open_keyframe(q, revision, &s->k, &err);
     if (rc == 0 && keyframe_meta(s->k)->revision != revision)
-        rc = error_set(&err, E_GONE, "keyframe %llu is gone", (unsigned long long)revision);
+        rc =
+            error_set(&err, E_GONE, "keyframe %llu no longer exists", (unsigned long long)revision);
     if (rc == 0) rc = keyframe_file_size(s->k, &s->size, &err);
     if (rc == 0) {
         *out = s;
         return 0;
     }
-    if (rc != E_BUSY) trace_warn("quorum", "cannot offer a keyframe: %s", err.text);
+    if (rc != E_BUSY) trace_warn("quorum", "cannot send a keyframe to a follower: %s", err.text);
     install_source_free(s);
     return rc;
 }
@@ -141,7 +142,7 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
     s->term = args->term;
     s->active_ms = now_ms(q);
     to->source = s;
-    trace_info("quorum", "server %llu is far behind: keyframe %llu (%llu bytes) is offered",
+    trace_info("quorum", "server %llu is far behind: sending it keyframe %llu (%llu bytes)",
                (unsigned long long)to->id, (unsigned long long)revision,
                (unsigned long long)s->size);
     install_source_offer(q, s);

@@ -110,7 +110,7 @@ static void install_target_job_done(struct disk_job *job, int status)
     if (t->step == STEP_STORE) q->storing--;
     /* After a failed write to the log, the store rejects all further writes until the master restarts. */
     if (status == E_IO && t->step == STEP_STORE && !q->closing)
-        trace_fatal("quorum", "the log cannot be completed: %s", t->err.text);
+        trace_fatal("quorum", "cannot copy older log entries from the leader: %s", t->err.text);
     if (status) {
         trace_warn("quorum", "keyframe %llu was not installed: %s", (unsigned long long)t->revision,
                    t->err.text);

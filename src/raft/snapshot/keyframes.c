@@ -156,7 +156,7 @@ static int keyframes_check_log(struct quorum *q, const struct keyframe_meta *met
         return error_set(err, E_CORRUPT, "log: begins at %llu, after keyframe at index %llu",
                          (unsigned long long)bounds.first_index, (unsigned long long)meta->index);
     }
-    return error_set(err, E_GONE, "keyframe %llu is beyond the log",
+    return error_set(err, E_GONE, "keyframe %llu is ahead of the end of the log",
                      (unsigned long long)meta->revision);
 }
 
@@ -177,7 +177,7 @@ static int keyframes_start_beyond_log(struct quorum *q, uint64_t revision, bool 
     if (rc) return rc;
     const struct keyframe_meta *meta = keyframe_meta(k);
     mark(q, MARK_keyframe_ahead_of_log);
-    trace_warn("quorum", "the log is replaced and continues after keyframe %llu (index %llu)",
+    trace_warn("quorum", "discarding the local log and continuing after keyframe %llu (index %llu)",
                (unsigned long long)meta->revision, (unsigned long long)meta->index);
     rc = store_reset(s, meta->index, meta->term, &meta->chain, err);
     keyframe_close(k);
@@ -195,7 +195,7 @@ static int keyframes_start_from_log(struct quorum *q, int why, bool untouched, s
         if (why == E_NOTFOUND) return error_set(err, E_CORRUPT, "no keyframe can be restored");
         return why;
     }
-    trace_error("quorum", "no keyframe is whole: replaying the log from its first entry");
+    trace_error("quorum", "no keyframe is intact: replaying the log from its first entry");
     return 0;
 }
 

@@ -16,21 +16,23 @@ void hello_write(struct buf *out, const struct hello *h)
 
 int hello_read(struct hello *out, const void *bytes, size_t n, struct error *err)
 {
-    if (n > HELLO_MAX || !mp_valid(bytes, n)) return error_set(err, E_INVALID, "not a hello");
+    if (n > HELLO_MAX || !mp_valid(bytes, n))
+        return error_set(err, E_INVALID, "the first message is not a handshake");
     struct mp root = mp_read(bytes, n);
     if (root.type != MP_ARRAY || root.count != 6 || !mp_is(mp_at(root, 0), MAGIC))
-        return error_set(err, E_INVALID, "not a hello");
+        return error_set(err, E_INVALID, "the first message is not a handshake");
     int64_t version = mp_i64(mp_at(root, 1), -1);
     if (version != PEERS_WIRE_VERSION)
-        return error_set(err, E_UNSUPPORTED, "wire version %lld, ours is %d", (long long)version,
-                         PEERS_WIRE_VERSION);
+        return error_set(err, E_UNSUPPORTED,
+                         "the peer uses protocol version %lld, but this master uses %d",
+                         (long long)version, PEERS_WIRE_VERSION);
     struct hello h = {0};
     struct str cluster = mp_str(mp_at(root, 2)), digest = mp_str(mp_at(root, 4));
     struct mp quorum = mp_at(root, 5);
     int64_t id = mp_i64(mp_at(root, 3), 0);
     if (cluster.n >= sizeof h.cluster || digest.n != sizeof h.configuration || id <= 0 ||
         quorum.type != MP_BIN)
-        return error_set(err, E_INVALID, "hello: fields");
+        return error_set(err, E_INVALID, "the handshake has invalid fields");
     if (cluster.n) memcpy(h.cluster, cluster.p, cluster.n);
     memcpy(&h.configuration, digest.p, digest.n);
     h.id = (uint64_t)id;
@@ -43,7 +45,7 @@ int hello_check(const struct hello *own, const struct hello *theirs, uint64_t ce
                 struct error *err)
 {
     if (theirs->id != certified)
-        return error_set(err, E_DENIED, "says it is server %llu, its certificate says %llu",
+        return error_set(err, E_DENIED, "claims to be server %llu, but its certificate says %llu",
                          (unsigned long long)theirs->id, (unsigned long long)certified);
     if (strcmp(own->cluster, theirs->cluster) != 0)
         return error_set(err, E_DENIED, "belongs to cluster %s, not to %s", theirs->cluster,

@@ -57,7 +57,7 @@ int peers_check_hello(struct peers *p, struct link *l, const void *bytes, size_t
     uint64_t slot = rc ? 0 : peers_slot(p, theirs->id, theirs->quorum);
     if (rc == 0 && p->quorum) rc = quorum_hello_check(p->quorum, slot, theirs->quorum, answer, err);
     if (rc == 0 && p->quorum && quorum_member(p->quorum, slot) != theirs->id)
-        rc = error_set(err, E_DENIED, "has an id that does not hold its member slot");
+        rc = error_set(err, E_DENIED, "has a server ID that is not a current member");
     return rc;
 }
 
@@ -164,8 +164,8 @@ static void peers_change(struct outgoing *o)
     o->changed = false;
     o->retry_at = 0;
     o->backoff_ms = PEERS_BACKOFF_MIN_MS;
-    incoming_close(o->peers, o->id, "the masters have changed");
-    if (o->link) link_close(o->link, E_CLOSED, "the masters have changed");
+    incoming_close(o->peers, o->id, "the cluster membership has changed");
+    if (o->link) link_close(o->link, E_CLOSED, "the cluster membership has changed");
 }
 
 static void peers_watch(uv_timer_t *timer)
@@ -212,7 +212,7 @@ int peers_open(struct peers **out, const struct peers_options *options, struct e
         if (options->servers[i].id == place) address = options->servers[i].address;
     if (address && options->listen_address) address = options->listen_address;
     int rc = address ? incoming_listen(p, address, err)
-                     : error_set(err, E_INVALID, "our own id is not among the masters");
+                     : error_set(err, E_INVALID, "this master's ID is not in the list of masters");
     if (rc) {
         mem_free(p);
         return error_wrap(err, rc, "peer listener %s", address ? address : "");

@@ -70,7 +70,7 @@ static void incoming_notice(struct incoming *in, const struct stall_notice *noti
 {
     struct peers *p = in->peers;
     if (peers_certified(p, in->link, notice->member) != notice->member) {
-        link_close(in->link, E_DENIED, "a stall notice in the name of another master");
+        link_close(in->link, E_DENIED, "received a stall notice with another master's ID");
         return;
     }
     in->carries_notices = true;
@@ -108,7 +108,7 @@ void incoming_watch(struct peers *p, uint64_t now)
     {
         struct incoming *in = container_of(it, struct incoming, list);
         if (in->id == 0 && now - in->opened_at > PEERS_HELLO_MS)
-            link_close(in->link, E_TIMEOUT, "no hello");
+            link_close(in->link, E_TIMEOUT, "the peer sent no handshake");
     }
 }
 

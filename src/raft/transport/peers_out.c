@@ -16,7 +16,7 @@ static void outgoing_open(struct link *l)
             slot ? mem_printf("master %llu is at this address: start all masters with the same "
                               "--peer list, in the order of their ids",
                               (unsigned long long)slot)
-                 : mem_strdup("what answers there has no master's certificate");
+                 : mem_strdup("the server there does not have a master's certificate");
         link_close(l, E_DENIED, why);
         return;
     }
@@ -102,7 +102,7 @@ void outgoing_watch(struct outgoing *o, uint64_t now)
     }
     if (link_queued(o->link) == 0) o->waiting_since = 0;
     if (!o->up && now - o->opened_at > PEERS_HELLO_MS)
-        link_close(o->link, E_TIMEOUT, "no hello");
+        link_close(o->link, E_TIMEOUT, "the peer sent no handshake");
     else if (o->waiting_since && now - o->waiting_since > PEERS_STUCK_MS)
-        link_close(o->link, E_TIMEOUT, "it accepts no data");
+        link_close(o->link, E_TIMEOUT, "the peer has stopped reading");
 }

@@ -37,7 +37,7 @@ int server_order_explain(const struct quorum_server *own, unsigned count,
     if (count <= SERVERS_MAX) memcpy(list, own, count * sizeof *list);
     if (count > SERVERS_MAX || !server_order_find(list, count, 0, theirs))
         return error_set(err, E_DENIED,
-                         "was started with other addresses of masters (--peer) than this master; "
+                         "was started with different master addresses (--peer) than this master; "
                          "start all masters with the same list");
     while (at + 1 < count && strcmp(list[at].address, own[at].address) == 0) at++;
     return error_set(err, E_DENIED,

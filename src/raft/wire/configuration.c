@@ -49,15 +49,16 @@ static int configuration_servers(struct reader *r, struct raft_configuration *ou
 {
     uint64_t count = reader_number(r, 8);
     if (!r->ok || count == 0 || count > SERVERS_MAX)
-        return error_set(err, E_INVALID, "configuration: number of servers");
+        return error_set(err, E_INVALID, "the Raft configuration has an invalid number of servers");
     for (uint64_t i = 0; i < count; i++) {
         uint64_t id = reader_number(r, 8);
         const char *address = reader_text(r);
         uint64_t role = reader_number(r, 1);
-        if (!r->ok) return error_set(err, E_INVALID, "configuration: cut short");
+        if (!r->ok) return error_set(err, E_INVALID, "the Raft configuration is truncated");
         if (id == 0 || role > RAFT_SPARE ||
             raft_configuration_add(out, id, address, (int)role) != 0)
-            return error_set(err, E_INVALID, "configuration: server %llu", (unsigned long long)id);
+            return error_set(err, E_INVALID, "the Raft configuration has an invalid server %llu",
+                             (unsigned long long)id);
     }
     return 0;
 }
@@ -75,7 +76,7 @@ int configuration_read(struct str bytes, struct raft_configuration *out, struct 
     struct raft_configuration conf;
     raft_configuration_init(&conf);
     if (reader_number(&r, 1) != FORMAT)
-        return error_set(err, E_INVALID, "configuration: unknown format");
+        return error_set(err, E_INVALID, "the Raft configuration has an unknown format");
     int rc = configuration_servers(&r, &conf, err);
     struct member_list ignored;
     struct str rest = rc ? (struct str){0} : configuration_rest(&r, bytes);

@@ -38,7 +38,8 @@ static int member_list_check_address(const char *address, struct error *err)
 {
     const char *port = strrchr(address, ':');
     if (!port || port == address || !port[1] || strlen(address) >= MEMBER_ADDRESS_MAX)
-        return error_set(err, E_INVALID, "'%.300s' is no address: it must be HOST:PORT", address);
+        return error_set(err, E_INVALID, "'%.300s' is not a valid address: it must be HOST:PORT",
+                         address);
     return 0;
 }
 
@@ -109,7 +110,7 @@ int member_list_remove(struct member_list *l, uint64_t id, struct error *err)
     struct member_seat *m = member_list_get(l, id, err);
     if (!m) return existed ? E_EXISTS : E_NOTFOUND;
     if (m->role == MEMBER_VOTER && member_list_voters(l) == 1)
-        return error_set(err, E_CONFLICT, "m%llu is the only master that votes", (ull)id);
+        return error_set(err, E_CONFLICT, "m%llu is the only voting master", (ull)id);
     *m = (struct member_seat){0};
     member_list_did(l, MEMBER_REMOVED, id);
     return 0;
@@ -122,7 +123,8 @@ int member_list_move(struct member_list *l, uint64_t id, const char *address, st
     if (!m) return rc ? rc : E_NOTFOUND;
     uint64_t has = member_list_find_address(l, address);
     if (has == id) return E_EXISTS;
-    if (has) return error_set(err, E_CONFLICT, "m%llu has the address %s", (ull)has, address);
+    if (has)
+        return error_set(err, E_CONFLICT, "m%llu already has the address %s", (ull)has, address);
     snprintf(m->address, sizeof m->address, "%s", address);
     member_list_did(l, MEMBER_MOVED, id);
     return 0;
@@ -210,7 +212,7 @@ int member_list_read(struct str bytes, struct member_list *out, struct error *er
         bytes.n <= MEMBER_LIST_BYTES_MAX ? mp_read(bytes.p, bytes.n) : (struct mp){.type = MP_END};
     if (root.type != MP_ARRAY || root.raw.n != bytes.n || root.count < LIST_FIELDS ||
         root.count > LIST_FIELDS + 1)
-        return error_set(err, E_INVALID, "list of masters: not one");
+        return error_set(err, E_INVALID, "the list of masters is malformed");
     struct fields f = {mp_items(root), true};
     uint64_t format = fields_number(&f);
     l.index = fields_number(&f);
@@ -221,11 +223,11 @@ int member_list_read(struct str bytes, struct member_list *out, struct error *er
     struct mp members = fields_next(&f);
     if (root.count > LIST_FIELDS) l.branch = fields_number(&f);
     if (!f.ok || format != LIST_FORMAT || step > MEMBER_FOUNDED || members.type != MP_ARRAY)
-        return error_set(err, E_INVALID, "list of masters: fields");
+        return error_set(err, E_INVALID, "the list of masters has invalid fields");
     l.step = (enum member_step)step;
     for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
         if (!member_read(it.value, &l))
-            return error_set(err, E_INVALID, "list of masters: a master in it");
+            return error_set(err, E_INVALID, "the list of masters has an invalid entry");
     *out = l;
     return 0;
 }

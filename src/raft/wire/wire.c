@@ -46,7 +46,8 @@ static int wire_entry_check(const struct wire_entry *e, struct error *err)
     struct raft_configuration conf;
     switch (e->type) {
     case RAFT_COMMAND:
-        if (e->bytes.n < ENTRY_HEADER) return error_set(err, E_INVALID, "command without header");
+        if (e->bytes.n < ENTRY_HEADER)
+            return error_set(err, E_INVALID, "a command entry has no header");
         if (wire_is_replacement(e->bytes) && e->bytes.n != ENTRY_HEADER + REPLACEMENT_BYTES)
             return error_set(err, E_INVALID, "malformed replacement of a member");
         if (wire_is_member_list(e->bytes))
@@ -54,7 +55,7 @@ static int wire_entry_check(const struct wire_entry *e, struct error *err)
                 (struct str){e->bytes.p + ENTRY_HEADER, e->bytes.n - ENTRY_HEADER}, err);
         return 0;
     case RAFT_BARRIER:
-        return e->bytes.n == 0 ? 0 : error_set(err, E_INVALID, "barrier with content");
+        return e->bytes.n == 0 ? 0 : error_set(err, E_INVALID, "a barrier entry is not empty");
     case RAFT_CHANGE:
         if (e->bytes.n > WIRE_CONFIGURATION_MAX)
             return error_set(err, E_INVALID, "configuration too long");
@@ -73,16 +74,17 @@ static int wire_check_append(struct fields *f, struct wire *w, struct error *err
     w->append.commit = fields_number(f);
     struct mp entries = fields_next(f);
     if (!f->ok || entries.type != MP_ARRAY || entries.count > WIRE_ENTRIES_MAX)
-        return error_set(err, E_INVALID, "append: fields");
+        return error_set(err, E_INVALID, "AppendEntries has invalid fields");
     if ((w->append.prev_index == 0) != (w->append.prev_term == 0) || w->append.prev_term > w->term)
-        return error_set(err, E_INVALID, "append: previous entry");
+        return error_set(err, E_INVALID, "AppendEntries has an invalid previous entry");
     uint64_t term = w->append.prev_term ? w->append.prev_term : 1;
     struct mp_iter it = mp_items(entries);
     while (mp_iter_next(&it)) {
         struct wire_entry e;
-        if (!wire_entry_read(it.value, &e)) return error_set(err, E_INVALID, "append: entry");
+        if (!wire_entry_read(it.value, &e))
+            return error_set(err, E_INVALID, "AppendEntries has an invalid entry");
         if (e.term < term || e.term > w->term)
-            return error_set(err, E_INVALID, "append: terms of entries out of order");
+            return error_set(err, E_INVALID, "AppendEntries has terms that are out of order");
         term = e.term;
         int rc = wire_entry_check(&e, err);
         if (rc) return error_wrap(err, rc, "append");
@@ -111,7 +113,7 @@ static int wire_check_record(const struct record *r, struct error *err)
 {
     if (r->type == RAFT_COMMAND) return 0;
     if (r->first_revision || r->time_ms)
-        return error_set(err, E_INVALID, "records: a revision on an entry that is no command");
+        return error_set(err, E_INVALID, "a log record has a revision, but is not a command");
     if (r->type == RECORD_REPLACEMENT)
         return r->payload.n == REPLACEMENT_BYTES
                    ? 0
@@ -127,13 +129,13 @@ static int wire_check_records(struct fields *f, struct wire *w, struct error *er
     struct mp records = fields_next(f);
     if (!f->ok || records.type != MP_ARRAY || records.count > WIRE_ENTRIES_MAX ||
         w->log.verdict > RECORDS_GONE || (w->log.verdict != RECORDS_FOLLOW && records.count))
-        return error_set(err, E_INVALID, "records: fields");
+        return error_set(err, E_INVALID, "a batch of log records has invalid fields");
     uint64_t term = 1;
     struct mp_iter it = mp_items(records);
     for (uint32_t i = 0; i < records.count; i++) {
         struct record r;
         if (!wire_record_next(&it, &r) || r.term < term)
-            return error_set(err, E_INVALID, "records: record");
+            return error_set(err, E_INVALID, "a batch of log records has an invalid record");
         int rc = wire_check_record(&r, err);
         if (rc) return rc;
         term = r.term;
@@ -156,7 +158,7 @@ static int wire_check_offer(struct fields *f, struct wire *w, struct error *err)
     if (!f->ok || w->offer.index == 0 || w->offer.index_term == 0 ||
         w->offer.index_term > w->term || w->offer.size == 0 || w->offer.conf_index == 0 ||
         w->offer.conf_index > w->offer.index)
-        return error_set(err, E_INVALID, "offer: fields");
+        return error_set(err, E_INVALID, "a keyframe offer has invalid fields");
     struct raft_configuration conf;
     if (configuration_read(w->offer.conf, &conf, err)) return E_INVALID;
     raft_configuration_close(&conf);
@@ -233,7 +235,7 @@ int wire_read(struct str frame, struct wire *out, struct error *err)
     if (frame.n > WIRE_FRAME_MAX) return error_set(err, E_INVALID, "frame too long");
     struct mp root = mp_read(frame.p, frame.n);
     if (root.type != MP_ARRAY || root.raw.n != frame.n)
-        return error_set(err, E_INVALID, "not one msgpack array");
+        return error_set(err, E_INVALID, "the frame is not a single msgpack array");
     struct fields f = {mp_items(root), true};
     struct wire w = {0};
     uint64_t type = fields_number(&f);

@@ -42,7 +42,7 @@ static int trailer_load(int fd, const char *name, struct block_trailer *t, uint6
     if (rc) return rc;
     if (memcmp(t->magic, BLOCK_MAGIC, sizeof t->magic) != 0) return E_NOTFOUND;
     if (t->crc != block_trailer_crc(t))
-        return error_set(err, E_CORRUPT, "%s: its end is damaged", name);
+        return error_set(err, E_CORRUPT, "%s: the file's trailer is damaged", name);
     if (t->format != BLOCK_FORMAT)
         return error_set(err, E_UNSUPPORTED, "%s was compressed by a newer version of logship",
                          name);
@@ -103,7 +103,7 @@ static int table_load(struct block_file *f, uint64_t file_size, struct error *er
         if (rc) return rc;
         if (crc32c(0, f->entries, bytes) == t->table_crc && table_is_valid(f)) return 0;
     }
-    return error_set(err, E_CORRUPT, "%s: its table of blocks is damaged", f->name);
+    return error_set(err, E_CORRUPT, "%s: the file's block table is damaged", f->name);
 }
 
 int block_file_attach(int fd, const char *name, struct block_file **out, struct error *err)
@@ -323,7 +323,7 @@ int block_file_read(struct block_file *f, uint64_t offset, void *bytes, size_t n
             memcpy(to, b->bytes + at, part);
         }
         block_release(b);
-        if (!part) return block_damaged(f, number, "ends before the data that it should hold", err);
+        if (!part) return block_damaged(f, number, "is truncated", err);
         to += part;
         offset += part;
         n -= part;

@@ -172,7 +172,7 @@ int check_segment_boundary(const struct segment *newer, const struct record_base
                          "%s: begins after entry %" PRIu64
                          ", but the segment before it ends with %" PRIu64,
                          newer->name, base->index, end->index);
-    return error_set(err, E_CORRUPT, "%s: does not continue the chain of the segment before it",
+    return error_set(err, E_CORRUPT, "%s: does not continue the hash chain of the previous segment",
                      newer->name);
 }
 
@@ -218,7 +218,7 @@ int store_probe_run(struct store *s, const char *name, probe_fn *fn, const void 
 {
     int pipes[2], status = 0;
     if (s->no_fork) return fn(s, ctx, out, err);
-    if (pipe2(pipes, O_CLOEXEC)) return error_set(err, E_IO, "cannot make a pipe");
+    if (pipe2(pipes, O_CLOEXEC)) return error_set(err, E_IO, "cannot create a pipe");
     /* Otherwise ThreadSanitizer's _exit would print the child's copy of the buffer. */
     fflush(stdout);
     pid_t child = fork();

@@ -81,7 +81,8 @@ static void scrub_found(struct scrub *c, int rc, const struct error *err, const 
     if (findings_have(&c->report.last, err->text)) return;
     findings_add(&c->report.last, err->text);
     trace_error("scrub", "%s; %s", err->text,
-                rc == E_IO ? "the disk or its filesystem fails: see the kernel's log" : advice);
+                rc == E_IO ? "the disk or its filesystem is failing: see the kernel's log"
+                           : advice);
 }
 
 /* Selects the next old segment from c->at on, and marks its pages for a new check. Unless the segment is open, it is
@@ -162,7 +163,7 @@ static int scrub_blocks(const struct segment *seg, struct error *err)
     struct block_file *blocks = NULL;
     int rc = block_file_open(seg->path, seg->name, &blocks, err);
     if (!rc && !blocks && files_exists(seg->path))
-        rc = error_set(err, E_CORRUPT, "%s: its end is damaged", seg->name);
+        rc = error_set(err, E_CORRUPT, "%s: the file's trailer is damaged", seg->name);
     if (blocks) rc = block_file_check(blocks, err);
     block_file_close(blocks);
     return rc;

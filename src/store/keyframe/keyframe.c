@@ -75,7 +75,7 @@ static int keyframe_load(struct keyframe *k, const struct large_keyframe *verifi
     if (rc) return rc;
     if (head.n) k->head = mem_copy(head.p, head.n);
     if (keyframe_head_decode(k->head, head.n, &k->meta, &k->records_crc))
-        return error_set(err, E_CORRUPT, "%s: its head is damaged", k->path);
+        return error_set(err, E_CORRUPT, "%s: the file's header is damaged", k->path);
     return 0;
 }
 
@@ -175,7 +175,7 @@ int keyframe_next(struct keyframe *k, struct str *record, struct error *err)
     int rc;
     if (k->next > k->meta.record_count) {
         if (k->records_seen == k->records_crc) return E_NOTFOUND;
-        return error_set(err, E_CORRUPT, "%s: its records do not match the checksum in its head",
+        return error_set(err, E_CORRUPT, "%s: its records do not match the checksum in its header",
                          k->path);
     }
     if (k->image) return keyframe_read_record(&read);

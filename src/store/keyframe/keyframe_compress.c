@@ -68,7 +68,7 @@ static int conversion_expand(struct conversion *c, struct error *err)
     struct store_usage disk = store_usage(c->s);
     if (disk.disk_bytes && (disk.disk_free_bytes < c->size ||
                             store_space_is_low(disk.disk_free_bytes - c->size, disk.disk_bytes)))
-        return error_set(err, E_FULL, "%s: no space for an uncompressed copy of it", c->path);
+        return error_set(err, E_FULL, "%s: not enough disk space to decompress the file", c->path);
     int fd = open(c->temporary, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     int rc = fd < 0 ? files_errno(err, "create", c->temporary) : 0;
     for (uint64_t at = 0; !rc && at < c->size; at += part.n) {
@@ -94,7 +94,9 @@ static int conversion_compare(struct conversion *c, struct error *err)
         struct str is = {bytes, 0};
         rc = conversion_read(c, at, KEYFRAME_BLOCK_BYTES, &was, err);
         if (!rc) rc = keyframe_file_read(to, at, bytes, KEYFRAME_BLOCK_BYTES, &is.n, err);
-        if (!rc && !str_eq(was, is)) rc = error_set(err, E_INVALID, "%s would change", c->path);
+        if (!rc && !str_eq(was, is))
+            rc = error_set(err, E_INVALID, "%s: the compressed copy differs from the original",
+                           c->path);
     }
     while (!rc) rc = keyframe_next(to, &record, err);
     keyframe_close(to);
@@ -107,7 +109,7 @@ static int conversion_publish(struct conversion *c, int old, struct error *err)
     int rc = 0;
     pthread_mutex_lock(&c->s->lock);
     if (!store_file_is_at(old, c->path))
-        rc = error_set(err, E_BUSY, "%s was replaced meanwhile", c->path);
+        rc = error_set(err, E_BUSY, "%s was replaced concurrently", c->path);
     else if (rename(c->temporary, c->path))
         rc = files_errno(err, "rename to", c->path);
     pthread_mutex_unlock(&c->s->lock);

@@ -84,7 +84,7 @@ static int trailer_get(int fd, struct keyframe_trailer *out, const char *path, s
     if (n == sizeof *out && memcmp(out->magic, keyframe_magic, sizeof out->magic) == 0 &&
         out->crc == trailer_crc(out) && out->size == size - sizeof *out)
         return 0;
-    return error_set(err, E_CORRUPT, "%s: its end is damaged or missing", path);
+    return error_set(err, E_CORRUPT, "%s: the file's trailer is damaged or missing", path);
 }
 
 int keyframe_trailer_read(const char *path, struct keyframe_trailer *out, struct error *err)

@@ -30,7 +30,9 @@ int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error
         if (found) *out = (struct keyframe_place){t.revision, t.index, t.size};
     }
     mem_free(revisions);
-    return rc || found ? rc : error_set(err, E_NOTFOUND, "the log continues no keyframe");
+    return rc || found
+               ? rc
+               : error_set(err, E_NOTFOUND, "no keyframe is recent enough to replay the log from");
 }
 
 int keyframe_drop_before(struct store *s, uint64_t revision, struct error *err)
@@ -125,10 +127,12 @@ static int keyframe_check(struct store *s, uint64_t revision, bool by_log, uint6
     struct digest chain;
     if (rc == E_NOTFOUND) rc = 0;
     if (!rc && meta->revision != revision)
-        rc = error_set(err, E_CORRUPT, "%s: holds revision %" PRIu64, path, meta->revision);
+        rc = error_set(err, E_CORRUPT,
+                       "%s: contains revision %" PRIu64 ", which does not match its name", path,
+                       meta->revision);
     if (!rc && by_log && store_chain_at(s, meta->index, &chain, NULL) == 0 &&
         !digest_equal(&chain, &meta->chain))
-        rc = error_set(err, E_CORRUPT, "%s: was made from another log", path);
+        rc = error_set(err, E_CORRUPT, "%s: belongs to a different log", path);
     keyframe_close(k);
     return rc;
 }

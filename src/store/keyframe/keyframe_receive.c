@@ -19,7 +19,7 @@ int keyframe_receive(struct store *s, uint64_t size, struct keyframe_incoming **
 {
     assert(!s->read_only);
     if (size <= sizeof(struct keyframe_trailer) || size > INT64_MAX)
-        return error_set(err, E_INVALID, "a keyframe cannot have %" PRIu64 " bytes", size);
+        return error_set(err, E_INVALID, "invalid keyframe size of %" PRIu64 " bytes", size);
     struct keyframe_incoming *in = mem_new(struct keyframe_incoming);
     in->s = s;
     in->size = size;

@@ -20,7 +20,7 @@ int keyframe_rewrite(struct store *s, uint64_t revision, keyframe_rewrite_fn *fn
     int old = open(path, O_RDWR | O_CLOEXEC);
     if (old < 0) rc = files_errno(err, "open", path);
     if (!rc && store_usage(s).low)
-        rc = error_set(err, E_FULL, "%s: no space for a second copy of it", path);
+        rc = error_set(err, E_FULL, "%s: not enough disk space to rewrite the file", path);
     if (!rc) rc = keyframe_create(s, keyframe_meta(k), &w, err);
     while (!rc && !(rc = keyframe_next(k, &record, err))) rc = fn(ctx, record, w, err);
     keyframe_close(k);

@@ -219,7 +219,7 @@ struct disk *committer_start(struct store *s, struct inbox *home)
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->changed, NULL);
     if (pthread_create(&c->thread, NULL, committer_main, c))
-        trace_fatal("store", "cannot start the thread that commits");
+        trace_fatal("store", "cannot start the commit thread");
     return &c->disk;
 }
 

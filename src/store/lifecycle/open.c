@@ -4,6 +4,7 @@
 #include "store/marks.h"
 #include "store/state/state_internal.h"
 
+#include "base/printable.h"
 #include "base/trace.h"
 
 #include <errno.h>
@@ -123,11 +124,11 @@ static int store_create_files(struct store *s, struct error *err)
 static int store_prepare(struct store *s, bool create, struct error *err)
 {
     size_t n;
-    if (!s->read_only && store_has(s, "backup"))
-        return error_set(
-            err, E_CONFLICT,
-            "%s is a backup; 'logship restore --from %s --dir DIR' makes masters of it", s->dir,
-            s->dir);
+    if (!s->read_only && store_has(s, "backup")) {
+        mem_auto char *command = printable_command("logship restore --from %s --dir DIR", s->dir);
+        return error_set(err, E_CONFLICT, "%s is a backup; to create masters from it, run: %s",
+                         s->dir, command);
+    }
     int rc = store_count_segments(s, &n, err);
     if (rc) return rc;
     if (n == 0) {
@@ -262,8 +263,9 @@ static void store_add_advice(int rc, struct error *err)
     const char *advice = "";
     if (rc == E_CORRUPT) advice = " (`logship verify` shows all damage; " STORE_REPLACE_ADVICE ")";
     if (rc == E_IO)
-        advice = " (the disk or its filesystem fails: see the kernel's log, keep the directory and "
-                 "start this master again when it can be read; nothing in it was changed)";
+        advice =
+            " (the disk or its filesystem is failing: see the kernel's log, keep the directory, "
+            "and restart this master once it is readable; nothing in it was changed)";
     snprintf(err->text + n, sizeof err->text - n, "%s", advice);
 }
 

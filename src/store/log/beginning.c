@@ -77,7 +77,7 @@ static int check_unchanged(struct store *s, struct segment *seg, const struct re
     if (!rc && same && end) rc = reader_point(&r, r.last, &now, err);
     reader_detach(&r);
     if (rc || (same && (!end || digest_equal(&now.chain, &end->chain)))) return rc;
-    return error_set(err, E_BUSY, "%s was written to meanwhile", seg->name);
+    return error_set(err, E_BUSY, "%s was modified concurrently", seg->name);
 }
 
 static int begin_at(struct store *s, uint64_t first, const char *copy, struct error *err)
@@ -198,7 +198,7 @@ int store_check_drop_space(struct store *s, uint64_t index, uint64_t freed_bytes
     for (uint64_t i = index; is_tight && !rc && i <= r.last; i++)
         if (!(rc = reader_get(&r, i, &record, NULL, err))) rest += record_disk_size(&record);
     if (!rc && is_tight && !tail_fits(&r, disk, freed, rest))
-        rc = error_set(err, E_FULL, "the disk has no room for a copy of the rest of %s",
+        rc = error_set(err, E_FULL, "not enough disk space to copy the remaining entries of %s",
                        r.seg->name);
     reader_end(&r);
     return rc;

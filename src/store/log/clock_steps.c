@@ -33,7 +33,7 @@ static void clock_steps_add(struct store *s, uint64_t index)
     steps[n++] = index;
     for (size_t i = 0; i < n; i++) steps[i] = htole64(steps[i]);
     if (store_replace_file(s, "clock-steps", steps + drop, (n - drop) * sizeof *steps, &err))
-        trace_warn("store", "cannot note that the clock was set back: %s", err.text);
+        trace_warn("store", "cannot record that the clock was set back: %s", err.text);
 }
 
 /* Returns the timestamp of the last command entry, or INT64_MIN if none is found. */

@@ -127,7 +127,7 @@ int store_find_time(struct store *s, int64_t time_ms, uint64_t *out_index, struc
         end = begin;
     }
     if (rc) return rc;
-    if (!last) return error_set(err, E_NOTFOUND, "the log has no events as old as that");
+    if (!last) return error_set(err, E_NOTFOUND, "the log has no events that old");
     *out_index = last;
     return 0;
 }

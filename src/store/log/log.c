@@ -39,7 +39,7 @@ static int append_check(const struct store *s, const struct record *records, siz
     if (s->failed)
         return error_set(
             err, E_IO,
-            "the log cannot be written since an earlier write failed; restart this master");
+            "the log cannot be written because an earlier write failed; restart this master");
     uint64_t index = s->bounds.last_index, term = s->bounds.last_term;
     *bytes = 0;
     for (size_t i = 0; i < n; i++) {
@@ -85,7 +85,7 @@ static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct 
     segments_add(s, base.index + 1);
     int fd;
     if (env && mdb_env_get_fd(env, &fd) == 0 && ftruncate(fd, (off_t)used))
-        trace_debug("store", "%s: cannot be shortened", (*seg)->name);
+        trace_debug("store", "%s: cannot truncate the file", (*seg)->name);
     segment_require_check(s, *seg); /* The segment was empty when its pages were last checked. */
     segment_release(s, *seg);
     *seg = NULL;
@@ -248,7 +248,7 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err)
     if (s->failed)
         return error_set(
             err, E_IO,
-            "the log cannot be written since an earlier write failed; restart this master");
+            "the log cannot be written because an earlier write failed; restart this master");
     if (from_index == s->bounds.last_index + 1) return 0;
     if (from_index > s->bounds.last_index)
         return error_set(err, E_INVALID,
@@ -309,7 +309,7 @@ int store_reset(struct store *s, uint64_t index, uint64_t term, const struct dig
     if (s->failed)
         return error_set(
             err, E_IO,
-            "the log cannot be written since an earlier write failed; restart this master");
+            "the log cannot be written because an earlier write failed; restart this master");
     const struct record_base base = {.index = index, .term = term, .chain = *chain};
     s->last_time_known = false;
     int rc = segment_create(s, &base, ".reset", err);

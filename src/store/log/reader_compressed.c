@@ -9,7 +9,7 @@ int compressed_attach(struct reader *r, struct error *err)
     const struct block_summary *summary = block_file_summary(r->seg->blocks);
     if (record_base_decode(summary->note, sizeof summary->note, &r->base) ||
         block_file_label(r->seg->blocks, 1).key != r->base.index + 1)
-        return error_set(err, E_CORRUPT, "%s: its table of blocks is damaged", r->seg->name);
+        return error_set(err, E_CORRUPT, "%s: the file's block table is damaged", r->seg->name);
     r->compressed = true;
     r->last = summary->end_key - 1;
     r->limit = summary->uncompressed_bytes;

@@ -50,7 +50,7 @@ int record_decode(const void *bytes, size_t n, uint64_t index, struct record *ou
     if (h.length != n - sizeof h || h.crc != record_crc(&h, payload, n - sizeof h))
         *what = "checksum mismatch";
     else if (h.format != RECORD_FORMAT)
-        *what = "written by an unknown version of the format";
+        *what = "written in an unknown format version";
     else if (h.index != index)
         *what = "another entry is stored in its place";
     else

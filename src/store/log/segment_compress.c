@@ -102,8 +102,8 @@ static int compare_link(struct reader *old, const struct chain_link *l, struct r
                          old->seg->name, was.index);
     if (!record_fields_equal(&was, is) || !str_eq(was.payload, is->payload) ||
         !digest_equal(&previous, &l->previous))
-        return error_set(err, E_INVALID, "%s: entry %" PRIu64 " would change", old->seg->name,
-                         was.index);
+        return error_set(err, E_INVALID, "%s: entry %" PRIu64 " differs in the compressed copy",
+                         old->seg->name, was.index);
     *end = (struct record_base){.index = is->index, .term = is->term, .chain = l->chain};
     return 0;
 }
@@ -120,7 +120,8 @@ static int compare_compressed(struct reader *old, const char *path, struct recor
     if (!rc && seg.blocks) rc = reader_attach(&new, err);
     if (!rc && (!seg.blocks || new.last != old->last ||
                 memcmp(&new.base, &old->base, sizeof new.base) != 0))
-        rc = error_set(err, E_INVALID, "%s would not be the same log", seg.name);
+        rc = error_set(err, E_INVALID, "%s: the compressed copy differs from the original",
+                       seg.name);
     for (*end = old->base; !rc && end->index < old->last;) {
         rc = batch_read(&b, &new, end->index + 1, BATCH_BYTES, err);
         for (size_t i = 0; !rc && i < b.count; i++) rc = compare_link(old, &b.links[i], end, err);

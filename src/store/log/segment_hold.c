@@ -77,7 +77,7 @@ static int segment_open(struct store *s, struct segment *seg, struct error *err)
     if (!s->read_only) {
         int dead = 0;
         mdb_reader_check(seg->env, &dead);
-        if (dead) trace_info("store", "%s: %d dead readers removed", seg->name, dead);
+        if (dead) trace_info("store", "%s: removed %d stale LMDB readers", seg->name, dead);
     }
     return segment_opened(s, seg, err);
 }
@@ -279,7 +279,7 @@ int segment_seize(struct store *s, struct segment *seg, const struct record_base
     if (!rc) rc = reader_attach(&r, err);
     reader_detach(&r);
     if (!rc && (newest || seg->removed || r.last != end->index))
-        rc = error_set(err, E_BUSY, "%s was written to meanwhile", seg->name);
+        rc = error_set(err, E_BUSY, "%s was modified concurrently", seg->name);
     if (rc) {
         segment_yield(s, seg);
         return rc;
@@ -307,7 +307,7 @@ int segment_check_sealed(struct store *s, const struct segment *seg, struct erro
     pthread_mutex_lock(&s->lock);
     bool newest = seg == s->segments[s->count - 1];
     pthread_mutex_unlock(&s->lock);
-    return newest ? error_set(err, E_BUSY, "%s still grows", seg->name) : 0;
+    return newest ? error_set(err, E_BUSY, "%s is still being written", seg->name) : 0;
 }
 
 void segment_require_check(struct store *s, struct segment *seg)

@@ -215,7 +215,7 @@ static int walk_tree(struct page_walk *w, const struct tree *t, bool free_list)
     const struct tree *c = &w->count;
     if (c->entries != t->entries || c->leaves != t->leaves || c->branches != t->branches ||
         c->overflows != t->overflows || (t->root == UINT64_MAX && t->depth))
-        return walk_damage(w, t->root, "the tree has other pages or entries than its head says");
+        return walk_damage(w, t->root, "the tree's page or entry count does not match its header");
     return 0;
 }
 
@@ -247,10 +247,10 @@ static int walk_metas(struct page_walk *w, struct meta *newest)
     bool made = m[0].txn == 0 && m[1].txn == 0;
     uint64_t newer = m[0].txn > m[1].txn ? 0 : 1;
     if (!made && (m[newer].txn - m[1 - newer].txn != 1 || m[newer].txn % 2 != newer))
-        return walk_damage(w, newer, "the meta page does not follow the other one");
+        return walk_damage(w, newer, "the two meta pages are inconsistent");
     *newest = m[made ? 0 : newer];
     if (!tree_head_is_valid(&newest->main) || !tree_head_is_valid(&newest->free))
-        return walk_damage(w, 0, "the head of a tree is damaged");
+        return walk_damage(w, 0, "a tree header is damaged");
     return 0;
 }
 

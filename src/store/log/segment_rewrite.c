@@ -147,7 +147,9 @@ static int compare_all(struct rewriting *w, struct reader *r, const char *name, 
     }
     reader_detach(&new);
     mdb_env_close(seg.env);
-    return rc || same ? rc : error_set(err, E_INVALID, "%s would not be the same log", name);
+    return rc || same ? rc
+                      : error_set(err, E_INVALID,
+                                  "%s: the compressed copy differs from the original", name);
 }
 
 /* Returns whether a whole segment can be rewritten without making the disk low on space. The space for an uncompressed
@@ -173,7 +175,7 @@ static int rewriting_room(const struct rewriting *w, struct reader *r, struct er
         if (rc) return rc;
         rest += record_disk_size(&record);
     }
-    return error_set(err, E_FULL, "%s: no space for a second copy of it", r->seg->name);
+    return error_set(err, E_FULL, "%s: not enough disk space to rewrite the file", r->seg->name);
 }
 
 static int rewriting_run(struct rewriting *w, struct segment *seg, struct error *err)
@@ -200,7 +202,7 @@ static int segment_rename_over(struct store *s, const struct segment *seg, const
     struct stat st;
     mem_auto char *lock = mem_printf("%s-lock", seg->path);
     if (stat(seg->path, &st) || st.st_ino != seg->inode)
-        return error_set(err, E_BUSY, "%s was removed meanwhile", seg->name);
+        return error_set(err, E_BUSY, "%s was removed concurrently", seg->name);
     int rc = segment_check_sealed(s, seg, err);
     if (!rc) rc = files_remove(lock, err);
     return !rc && rename(path, seg->path) ? files_errno(err, "rename to", seg->path) : rc;

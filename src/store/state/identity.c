@@ -52,11 +52,11 @@ static int identity_read_format(const char *dir, struct store_identity *out, uin
     *format = file.format;
     uint64_t level = *format & ~(uint64_t)FORMAT_COMPRESSED;
     if (level < STORE_FORMAT_FIRST || level > LEVEL_NEWEST)
-        return error_set(err, E_UNSUPPORTED,
-                         "%s was written by a version of logship with another format, and nothing "
-                         "was changed: start the newer "
-                         "build again, or see \"Roll back\" in docs/operations/upgrade.md",
-                         dir);
+        return error_set(
+            err, E_UNSUPPORTED,
+            "%s was written by a version of logship with another format, and nothing was changed: "
+            "start the newer version again, or see \"Roll back\" in docs/operations/upgrade.md",
+            dir);
     *out = file.identity;
     return 0;
 }

@@ -81,7 +81,9 @@ int store_stale_disk_get(struct store *s, struct stale_disk_evidence *out, struc
     if (!rc) s->evidence_sequence = value.sequence;
     pthread_mutex_unlock(&s->evidence_lock);
     if (!rc) *out = value.evidence;
-    return rc == E_NOTFOUND ? error_set(err, rc, "this master has not met any peer yet") : rc;
+    return rc == E_NOTFOUND
+               ? error_set(err, rc, "this master has not connected to any other master yet")
+               : rc;
 }
 
 static int evidence_write(struct store *s, const unsigned char bytes[STALE_DISK_SIZE],

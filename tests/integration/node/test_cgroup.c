@@ -282,7 +282,7 @@ static void groups_exist_where_limits_cannot_be_set(void **state)
     struct error err = {0};
     put(root, "cpu/x", ""); /* no memory controller */
     assert_int_equal(cgroups_open(&c, root, &err), E_UNSUPPORTED);
-    assert_non_null(strstr(err.text, "CPU and memory cannot be limited here: "));
+    assert_non_null(strstr(err.text, "CPU and memory limits cannot be enforced on this machine: "));
     assert_true(c.no_limits);
     assert_int_equal(cgroup_make(&c, "/kubepods/pod1", &limits, &err), 0);
     mem_auto char *group = mem_printf("%s/cpu/kubepods/pod1", root),

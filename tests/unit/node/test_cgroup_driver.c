@@ -24,7 +24,7 @@ static const struct driver_case {
     {"\x0a\x02\x08\x01", 4, NULL, "systemd", "but --cgroup-driver says systemd"},
     {"", 0, NULL, NULL, "cgroupfs"},
     {"", 0, NULL, "systemd", "systemd"},
-    {"\x0a", 1, NULL, NULL, "cannot find out its cgroup driver"},
+    {"\x0a", 1, NULL, NULL, "cannot determine its cgroup driver"},
     {NULL, 0, CONFIG("{\"SystemdCgroup\":true}"), NULL, "systemd"},
     {NULL, 0, CONFIG("{\"SystemdCgroup\":false}"), "systemd", "but --cgroup-driver says systemd"},
     {NULL, 0, CONFIG("null"), NULL, "cgroupfs"},

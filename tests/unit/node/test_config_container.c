@@ -336,10 +336,11 @@ static void seccomp_profile_is_the_containers_or_the_pods(void **state)
     assert_string_equal(p->localhost_ref, "/profiles/a/b.json");
     assert_refused(*state, "{}", "{'securityContext':{'seccompProfile':{'type':'Localhost'}}}",
                    "localhostProfile must be set if seccompProfile type is Localhost.");
-    assert_refused(*state, "{}",
-                   "{'securityContext':{'seccompProfile':{'type':'Localhost','localhostProfile':"
-                   "'../x'}}}",
-                   "the seccomp profile \"../x\" must lie below the node's directory of profiles");
+    assert_refused(
+        *state, "{}",
+        "{'securityContext':{'seccompProfile':{'type':'Localhost','localhostProfile':"
+        "'../x'}}}",
+        "the seccomp profile \"../x\" must be inside the node's seccomp profile directory");
 }
 
 static void apparmor_is_refused_where_the_kernel_has_none(void **state)
@@ -400,7 +401,7 @@ static void what_the_interface_lacks_is_refused(void **state)
                    "volumeDevices: this node cannot pass volumes as block devices; mount them with "
                    "volumeMounts");
     assert_refused(*state, "{}", "{'command':['rm','/tmp/a\\u0000b']}",
-                   "a text in the container's spec has a NUL byte");
+                   "a string in the container's spec has a NUL byte");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

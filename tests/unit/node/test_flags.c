@@ -34,7 +34,7 @@ static void a_bad_flag_is_named_with_its_value(void **state)
     (void)state;
     const char *const bad_key[] = {"zone=a", "a b=c", NULL}, *const bad_value[] = {"a=b c", NULL};
     assert_string_equal(refusal((struct node_options){.cpu = "lots"}),
-                        "--cpu \"lots\" is not an amount; give one like 2 or 1500m");
+                        "--cpu \"lots\" is not a valid quantity; use a value such as 2 or 1500m");
     assert_non_null(strstr(refusal((struct node_options){.cpu = "-1"}), "--cpu \"-1\""));
     assert_non_null(strstr(refusal((struct node_options){.memory = "4 GB"}), "--memory \"4 GB\""));
     assert_non_null(strstr(refusal((struct node_options){.labels = bad_key}), "\"a b=c\""));

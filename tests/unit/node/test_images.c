@@ -270,7 +270,8 @@ static void other_runtimes_take_no_layout(void **state)
                                           .container = mp_read(container.data, container.len)};
     assert_int_equal(images_get(images, &request, &image, &pulled, &reason, &err), E_UNSUPPORTED);
     assert_string_equal(reason, "ErrImagePull");
-    assert_non_null(strstr(err.text, "cri-o takes no images from there: copy it with skopeo"));
+    assert_non_null(
+        strstr(err.text, "cri-o cannot import local images: copy the image with skopeo"));
     images_free(images);
     cri_free(cri);
     grpc_server_end(&s);

@@ -62,7 +62,7 @@ static void mistakes_are_named_without_the_password(void **state)
         {"configs: {'https://m': {}}", "without https://"},
         {"configs: {m: {auth: {username: u, 'password:hunter2': }}}", "username and password"},
         {"configs: {m: {auth: {username: u, password: 1234}}}", "quotes"},
-        {"configs: {m: {tls: {cert_file: c}}}", "belong together"},
+        {"configs: {m: {tls: {cert_file: c}}}", "must be set together"},
         {"configs: {}\n---\nmirrors: {}", "several YAML documents"},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {

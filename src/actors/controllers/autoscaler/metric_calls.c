@@ -147,7 +147,7 @@ bool scaler_has_answers(struct scaler *s, struct object *hpa, uint64_t cause)
         struct metric_answer *a = &s->answers[s->answer_count++];
         a->scaler = s;
         if (s->answers_missing == CALLS_OF_ONE)
-            error_set(&a->err, E_TOOBIG, "only %d metrics are asked for", CALLS_OF_ONE);
+            error_set(&a->err, E_TOOBIG, "only the first %d metrics are queried", CALLS_OF_ONE);
         else
             a->call = ask(s, it.value, &a->err);
         a->remote = a->call || a->err.code;

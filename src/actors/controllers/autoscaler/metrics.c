@@ -147,7 +147,8 @@ static int sum_values(const struct metric *m, const char *api, int64_t *sum, str
         if (!metric_value(mp_get(it.value, "value"), &value) ||
             __builtin_add_overflow(*sum, value, sum))
             return error_set(err, E_INVALID,
-                             "a value of the %s metrics API is no quantity, or too large", api);
+                             "a value of the %s metrics API is not a quantity, or is too large",
+                             api);
     }
     return 0;
 }

@@ -100,8 +100,7 @@ struct gateway_fault path_matches_check(struct gateway_controller *c, const stru
     static_assert(GATEWAY_MATCHES_MAX == 1024, "the text says so");
     each_match(c, route, find_excess, &matches);
     if (!matches) return (struct gateway_fault){0};
-    return (struct gateway_fault){
-        .text = "of the matches that HTTPRoutes have for one path of a hostname, the 1024 most "
-                "precise ones are tried; there are more for",
-        .subject = {matches->key, matches->key_len - 1}};
+    return (struct gateway_fault){.text = "only the 1024 most specific HTTPRoute matches for one "
+                                          "hostname and path are tried; there are more for",
+                                  .subject = {matches->key, matches->key_len - 1}};
 }

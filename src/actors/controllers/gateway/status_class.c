@@ -34,7 +34,7 @@ void gateway_class_status(const struct object *class, int64_t now_s, struct buf 
     struct gateway_fault fault = {0};
     if (doc_path(class->body, "spec.parametersRef").type != MP_END)
         fault = (struct gateway_fault){
-            "InvalidParameters", "this controller takes no parametersRef", {0}};
+            "InvalidParameters", "this controller does not support parametersRef", {0}};
     struct gateway_conditions conditions = {
         .object = class, .old = status_path(class->status, "conditions"), .now_s = now_s};
     record_list_auto struct record_list supported = {0};

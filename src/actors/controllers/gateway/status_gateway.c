@@ -87,8 +87,8 @@ static struct gateway_fault check_addresses(struct mp wanted, const struct str *
             return (struct gateway_fault){"UnsupportedAddress",
                                           "addresses must be of type IPAddress, not", type.s};
         if (value.n && !is_among(value, texts, count))
-            return (struct gateway_fault){"AddressNotUsable",
-                                          "no node that is a proxy has the address", value};
+            return (struct gateway_fault){"AddressNotUsable", "no ingress node has the address",
+                                          value};
     }
     return (struct gateway_fault){0};
 }
@@ -143,7 +143,7 @@ void gateway_status(struct gateway_controller *c, const struct object *gateway, 
     if (unsupported && !accepted.reason) accepted = programmed;
     if (!count && !unsupported)
         programmed = (struct gateway_fault){"AddressNotAssigned",
-                                            "no ready node is a proxy; kubectl label node NAME "
+                                            "no ready node is a proxy; run kubectl label node NAME "
                                             "node-restriction.kubernetes.io/ingress=true",
                                             {0}};
     struct gateway_conditions conditions = {

@@ -11,7 +11,7 @@ static void warn_annotations(struct recorder *r, const struct object *ingress)
     ingress_put_foreign_annotations(doc_path(ingress->body, "metadata.annotations"), &list);
     if (list.len)
         recorder_event(r, ingress, "Warning", "AnnotationsIgnored",
-                       "the nodes' proxies do not know these annotations: %s", list.data);
+                       "the nodes' proxies do not support these annotations: %s", list.data);
 }
 
 /* --- rules --- */
@@ -67,15 +67,16 @@ void ingress_warn_ignored(struct recorder *r, const struct object *ingress,
 {
     buf_auto struct buf resources = BUF_INIT;
     if (class && doc_path(class->body, "spec.parameters").type == MP_MAP)
-        recorder_event(r, ingress, "Warning", "ParametersIgnored",
-                       "the nodes' proxies take no spec.parameters of an IngressClass, such as %s",
-                       class->id->name);
+        recorder_event(
+            r, ingress, "Warning", "ParametersIgnored",
+            "the nodes' proxies do not support spec.parameters of an IngressClass, such as %s",
+            class->id->name);
     warn_annotations(r, ingress);
     warn_paths(r, ingress);
     each_backend(ingress, put_resource, &resources);
     if (resources.len)
         recorder_event(r, ingress, "Warning", "BackendNotUsable",
-                       "backends must be Services; requests for these get the answer 503: %s",
+                       "backends must be Services; requests for these get status 503: %s",
                        resources.data);
 }
 
@@ -131,7 +132,7 @@ static const char *secret_problem(const struct missing *m, struct str name)
     struct object *o = world_get(w, kind_secret, m->ingress->id->ns, name);
     if (!o) return "does not exist";
     bool good = !issuer || !issuer->has_certificate || issuer->has_certificate(issuer, o);
-    return good ? NULL : "has no certificate with its key";
+    return good ? NULL : "does not contain a certificate and its key";
 }
 
 static void put_certificates(struct missing *m)
@@ -153,8 +154,7 @@ void ingress_warn_missing(struct recorder *r, struct system *s, const struct obj
     put_certificates(&m);
     if (m.services.len)
         recorder_event(r, ingress, "Warning", "BackendNotUsable",
-                       "requests get the answer 503, because of these Services: %s",
-                       m.services.data);
+                       "requests get status 503, because of these Services: %s", m.services.data);
     if (m.certificates.len)
         recorder_event(r, ingress, "Warning", "CertificateNotUsable",
                        "HTTPS is not served with these Secrets of spec.tls: %s",

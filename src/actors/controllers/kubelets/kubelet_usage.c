@@ -70,8 +70,8 @@ static void poll_failed(struct kubelet_poll *p, const struct api_call *call)
     if (++p->failures % FAILURES_BETWEEN_EVENTS != FAILURES_TO_TELL || !node) return;
     recorder_event(
         p->controller->recorder, node, "Warning", "FailedGetUsage",
-        "The masters cannot read the use of CPU and memory from the kubelet at %s: %s. They "
-        "must reach that port, and the kubelet's clientCAFile must have the cluster's CA",
+        "The masters cannot read CPU and memory usage from the kubelet at %s: %s. They must reach "
+        "that port, and the kubelet's clientCAFile must have the cluster's CA",
         call->kubelet, call->err.text);
 }
 

@@ -218,15 +218,14 @@ static const char *choose(struct load_balancer *b, const struct object *service,
         return "spec.loadBalancerIP is not in the pool";
     if (text.n && needs.size != families[0] && (count < 2 || needs.size != families[1]))
         return "spec.loadBalancerIP and the cluster IP are of different IP families";
-    if (text.n && !is_free(b, service, needs))
-        return "another Service has the address that it asks for";
+    if (text.n && !is_free(b, service, needs)) return "another Service has the requested address";
     for (unsigned i = 0; i < count; i++) {
         if (needs.size == families[i])
             out->ips[out->count++] = needs;
         else if (choose_one(b, service, families[i], &out->ips[out->count]))
             out->count++;
     }
-    return out->count ? NULL : "no address of the pool is free, or none of the cluster IP's family";
+    return out->count ? NULL : "the pool has no free address in the cluster IP's family";
 }
 
 /* --- Services --- */

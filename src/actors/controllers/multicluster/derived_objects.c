@@ -100,7 +100,7 @@ void derived_service_reconcile(struct import_work *w)
     w->unready = "Pending";
     if (is_foreign || (!w->derived && !is_headless && !has_spare_addresses(w->item->queue))) {
         buf_printf(&w->message, "the Service %.*s cannot be created: %s", STR_ARGS(w->derived_name),
-                   is_foreign ? "delete the one that has its name"
+                   is_foreign ? "delete the existing Service with that name"
                               : "three quarters of the Service range are in use");
         work_item_poll_at(w->item, w->item->queue->now_ms + RECHECK_MS);
     } else if (!f.count) {
@@ -114,10 +114,11 @@ void derived_service_reconcile(struct import_work *w)
         multicluster_delete(w->item, w->derived);
     } else {
         if (w->derived) w->unready = NULL;
-        buf_printf(&w->message, "the Service %.*s %s", STR_ARGS(w->derived_name),
-                   w->derived
-                       ? "leads to the endpoints"
-                       : "is being created; if this lasts, check the namespace's quota and events");
+        buf_printf(
+            &w->message, "the Service %.*s %s", STR_ARGS(w->derived_name),
+            w->derived
+                ? "leads to the endpoints"
+                : "is being created; if this persists, check the namespace's quota and events");
         multicluster_write(w->item, kind_service, w->derived_name, w->derived,
                            derived_body(w, f, is_headless));
     }

@@ -95,7 +95,8 @@ void stateful_pod_create(struct stateful_set *s, int64_t ordinal)
     char name[STATEFUL_NAME];
     stateful_pod_name(s->object, ordinal, name);
     if (world_get(s->controller->reconciler.world, kind_pod, s->item->ns, str_of(name))) {
-        stateful_pod_failed(s, name, "a pod that is not the set's has this name");
+        stateful_pod_failed(s, name,
+                            "a pod with this name exists, but does not belong to the StatefulSet");
         return; /* The set is reconciled again when that pod is removed. */
     }
     if (!stateful_claims_prepare(s, ordinal)) return;

@@ -52,10 +52,10 @@ static const char *local_refusal(const struct object *claim, const struct object
               parameters = doc_path(class->body, "parameters");
     for (struct mp_iter it = mp_items(mp_get(spec, "accessModes")); mp_iter_next(&it);)
         if (!mp_is(it.value, "ReadWriteOnce") && !mp_is(it.value, "ReadWriteOncePod"))
-            return "a directory of one node has the access modes ReadWriteOnce and "
-                   "ReadWriteOncePod only";
+            return "a node-local directory supports only the access modes ReadWriteOnce and "
+                   "ReadWriteOncePod";
     if (mp_is(mp_get(spec, "volumeMode"), "Block"))
-        return "a directory is no block device: use volumeMode Filesystem";
+        return "a directory is not a block device: use volumeMode Filesystem";
     if (mp_get(spec, "selector").type == MP_MAP)
         return "claim.spec.selector is not supported: it selects volumes that exist";
     if (mp_get(spec, "dataSource").type == MP_MAP || mp_get(spec, "dataSourceRef").type == MP_MAP)
@@ -111,8 +111,9 @@ static void local_provision(const struct binder_work *w, const struct object *cl
     }
     const struct object *node = world_get(w->binder->reconciler.world, kind_node, NULL, chosen);
     if (node && node_runs_kubelet(node))
-        claim_provision_failed(w, "the chosen node runs a kubelet, which makes no directories: use "
-                                  "the class of a CSI driver, or a node with Logship's agent");
+        claim_provision_failed(
+            w, "the chosen node runs a kubelet, which cannot provision directories: use the class "
+               "of a CSI driver, or a node with Logship's agent");
     if (!node || node->deleted_s || !storage_class_allows(class, node)) {
         /* Removing the annotation makes the scheduler choose another node. */
         struct doc *body = body_with_annotation(w->object->body, SELECTED_NODE, (struct str){0});

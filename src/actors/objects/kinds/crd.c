@@ -53,7 +53,8 @@ static bool has_room_for_kind(const struct actor *a, struct decision *out)
 {
     unsigned known = kind_count() - kind_builtin_count();
     if (known < CRD_KINDS_MAX / 4 * 3 || kind_known(actor_name(a))) return true;
-    decision_forbidden(out, a, "too many different custom kinds were defined; restart the masters");
+    decision_forbidden(
+        out, a, "too many different custom resource types were defined; restart the masters");
     return false;
 }
 

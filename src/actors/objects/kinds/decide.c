@@ -26,9 +26,9 @@ static void decide_erase(const struct world *w, const struct actor *a, const str
 {
     struct erasure e;
     if (!erasure_read(c->body, &e))
-        decision_invalid(out, a, "this is no erasure");
+        decision_invalid(out, a, "the erasure request is malformed");
     else if (e.after != world_last_erasure(w))
-        decision_conflict(out, a, "another erasure was recorded meanwhile; try again");
+        decision_conflict(out, a, "another erasure was recorded concurrently; try again");
     else
         decision_event(out, a, EVENT_ERASED)->body = doc_ref(c->body);
 }

@@ -64,7 +64,7 @@ static void decide_unschedulable(const struct actor *a, const struct command *c,
 {
     const struct object *pod = a->object;
     if (pod->node || pod->deleted_s) {
-        decision_conflict(out, a, "pod %s needs no node", a->name);
+        decision_conflict(out, a, "pod %s is already scheduled or is being deleted", a->name);
         return;
     }
     struct mp old = status_condition(pod->status, "PodScheduled");

@@ -26,8 +26,8 @@ static int world_skip(struct world *w, uint64_t index, const struct entry_head *
     uint64_t last = head->first_revision - 1;
     if (revision < last)
         return error_set(err, E_GONE,
-                         "revision %llu is of a cluster that was lost: it was restored as it was "
-                         "at revision %llu, and continued after revision %llu",
+                         "revision %llu was lost: the cluster was restored to revision %llu, and "
+                         "continued after revision %llu",
                          (unsigned long long)revision, (unsigned long long)w->revision,
                          (unsigned long long)last);
     w->revision = last;

@@ -52,7 +52,7 @@ static void auth_add(struct auth *a, const struct token_line *l, unsigned number
     t->masters = auth_lists_masters(str_of(t->groups));
     if (l->says_more)
         trace_warn("api",
-                   "tokens: line %u has more than one group without quotes: only the first counts",
+                   "tokens: line %u has more than one group without quotes: only the first is used",
                    number);
 }
 

@@ -41,9 +41,7 @@ const char *websocket_token_move(struct http_exchange *x)
             return "the bearer token among the protocols must be in base64url without padding";
     }
     if (authorization.len == empty) return NULL;
-    if (!others.len)
-        return "a WebSocket with a bearer token needs another protocol beside it, which the answer "
-               "names";
+    if (!others.len) return "a WebSocket with a bearer token needs at least one other subprotocol";
     http_replace_header(x, "Sec-WebSocket-Protocol", buf_str(&others));
     http_replace_header(x, "Authorization", buf_str(&authorization));
     return NULL;

@@ -201,7 +201,7 @@ static int read_mapping(const struct section *mappings, const char *name,
                                          : "is required with a claim, but may be \"\"");
     }
     if (out->claim.n || has_prefix)
-        return section_refuse(&s, "expression", "excludes claim and prefix");
+        return section_refuse(&s, "expression", "cannot be combined with claim or prefix");
     return section_compile(&s, "expression", VARIABLE_CLAIMS, result, &out->expression);
 }
 
@@ -218,7 +218,7 @@ static const char *extra_key_mistake(struct str key)
     }
     bool reserved = str_is(domain, "k8s.io") || str_ends(domain, ".k8s.io") ||
                     str_is(domain, "kubernetes.io") || str_ends(domain, ".kubernetes.io");
-    return reserved ? "must not be in a domain of Kubernetes" : NULL;
+    return reserved ? "must not be in a domain reserved for Kubernetes" : NULL;
 }
 
 static int read_extra(const struct section *mappings, struct jwt_authenticator *out)
@@ -276,7 +276,7 @@ static int read_rule(const struct section *s, enum claim_variable variable, stru
                                .required_value = section_text(s, "requiredValue"),
                                .message = section_text(s, "message")};
     if (out->claim.n && (out->message.n || section_text(s, "expression").n))
-        return section_refuse(s, "claim", "excludes expression and message");
+        return section_refuse(s, "claim", "cannot be combined with expression or message");
     if (out->claim.n) return 0;
     if (out->required_value.n) return section_refuse(s, "requiredValue", "needs a claim");
     return section_compile(s, "expression", variable, RESULT_BOOL, &out->expression);

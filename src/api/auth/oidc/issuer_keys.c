@@ -135,7 +135,7 @@ static int fetch_read_discovery(struct issuer_keys *k, struct error *err)
     if (!str_is(issuer, k->issuer))
         return error_set(
             err, E_INVALID,
-            "the provider calls itself '%.*s', which must be the configured URL exactly",
+            "the provider reports the issuer '%.*s', which must match the configured URL exactly",
             STR_ARGS(issuer));
     k->discovered = true;
     fetch_read_endpoints(k, mp_read_buf(&packed));
@@ -149,7 +149,7 @@ static int fetch_read_keys(struct issuer_keys *k, struct error *err)
     if (!k->keys || !str_eq(buf_str(&k->response), buf_str(&k->published))) {
         int rc = keys_install(k, buf_str(&k->response), err);
         if (rc) return rc;
-        trace_info("oidc", "has read %zu signing keys of %s", jwks_count(k->keys), k->issuer);
+        trace_info("oidc", "loaded %zu signing keys of %s", jwks_count(k->keys), k->issuer);
     }
     return jwks_count(k->keys)
                ? 0

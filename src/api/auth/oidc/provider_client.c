@@ -21,7 +21,7 @@ static void provider_use_proxy(struct http_client *client, const char *address,
     if (!url) return;
     proxy->is_optional = true;
     if (http_proxy_parse(proxy, str_of(url), &err))
-        trace_warn("oidc", "HTTPS_PROXY is not used: %s", err.text);
+        trace_warn("oidc", "ignoring HTTPS_PROXY: %s", err.text);
     else
         http_client_set_dialer(client, &proxy->dialer);
 }

@@ -260,8 +260,8 @@ void web_login_serve(struct web_login *w, const struct web_login_provider *p, st
                     "no provider has this master's --web-ui-client-id among its audiences");
     else if (!url)
         reply_error(r, 503, NULL,
-                    "the master cannot reach the provider, or that offers no login page; see "
-                    "'logship status'");
+                    "the master cannot reach the provider, or the provider offers no login page; "
+                    "see 'logship status'");
     else if (p->client_secret && issuer_keys_secret_method(p->keys) == SECRET_NOT_ACCEPTED)
         reply_error(r, 503, NULL,
                     "the provider announces neither client_secret_basic nor client_secret_post; "

@@ -126,7 +126,7 @@ static void decision_explain_refusal(struct decision *d, bool whole)
     struct buf *text = &d->missing;
     if (d->more_missing) buf_printf(text, "%smore roles not found", text->len ? ", " : "");
     if (!whole)
-        buf_printf(text, "%sthe user has more roles or rules than one decision reads",
+        buf_printf(text, "%sthe user has too many roles or rules to evaluate them all",
                    text->len ? ", " : "");
     if (text->len) buf_printf(d->why, "RBAC: %s", text->data);
 }

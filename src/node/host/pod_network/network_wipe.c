@@ -142,7 +142,7 @@ static void family_rules_remove(const char *iptables, removal_fn *removal, const
     if (!input.len) return;
     struct exec_options options = {.input = input.data, .input_len = input.len};
     if (exec_run(EXEC(restore, "-w", "--noflush"), &options, NULL, &err) < 0)
-        trace_warn("node", "iptables rules of pods remain: %s", err.text);
+        trace_warn("node", "cannot remove the pods' iptables rules: %s", err.text);
 }
 
 static void rules_remove(removal_fn *removal, const struct map *owners)

@@ -52,7 +52,7 @@ void pod_device_remove(const char *node, const char *name)
     struct pod_device_owner owner;
     if (!pod_device_owner_read(node, name, &owner)) return;
     if (!owner.other && exec_run(EXEC("ip", "link", "del", name), NULL, NULL, &err) < 0)
-        trace_warn("node", "the device %s remains: %s", name, err.text);
+        trace_warn("node", "cannot remove the device %s: %s", name, err.text);
 }
 
 static int range_refuse(const struct pod_device_ranges *ranges, const char *dir, struct error *err)
@@ -78,7 +78,7 @@ int pod_device_make(const char *node, const struct pod_device_ranges *ranges, st
     pod_device_commands(ranges, alias, exists, &commands);
     const struct exec_options options = {.input = commands.data, .input_len = commands.len};
     int rc = exec_run(EXEC("ip", "-batch", "-"), &options, NULL, err);
-    if (rc < 0) return error_wrap(err, rc, "the node's device in the pod network, %s", name);
+    if (rc < 0) return error_wrap(err, rc, "cannot set up the pod network bridge %s", name);
     /* Pods that an older version attached to this bridge send ARP requests for all other pods, so they need proxy
      * ARP. */
     mem_auto char *proxy = mem_printf("/proc/sys/net/ipv4/conf/%s/proxy_arp", name);

@@ -47,7 +47,8 @@ static void announcement_begin(struct announcer *a, struct announcement *n)
         trace_info("network", "this node announces %s on %s", ip_text(n->ip, text), n->interface);
         return;
     }
-    trace_warn("network", "%s is not announced: %s", ip_text(n->ip, text), err.text);
+    trace_warn("network", "cannot announce the load balancer address %s: %s", ip_text(n->ip, text),
+               err.text);
     n->interface[0] = '\0';
 }
 

@@ -108,7 +108,7 @@ bool dns_child_reap(struct dns_child *c, bool waits, struct buf *cause, struct b
     }
     if (!ended) return false;
     if (WIFSIGNALED(status))
-        buf_printf(cause, "was ended by signal %d", WTERMSIG(status));
+        buf_printf(cause, "was killed by signal %d", WTERMSIG(status));
     else
         buf_printf(cause, "exited with status %d", WEXITSTATUS(status));
     child_put_output(c, output);

@@ -81,7 +81,7 @@ static void supervisor_restart_later(struct dns_supervisor *s, const char *cause
         delay_ms = delay_ms ? 2 * delay_ms : RESTART_MS;
     if (delay_ms > RESTART_MAX_MS) delay_ms = RESTART_MAX_MS;
     trace_error("dns", "the DNS process %s, and the next one starts in %u ms%s%.*s", cause,
-                delay_ms, output.n ? ". It wrote: " : "", (int)output.n, str_not_null(output.p));
+                delay_ms, output.n ? ". Its output: " : "", (int)output.n, str_not_null(output.p));
     counter_add_plain(COUNTER_DNS_RESTARTS, 1);
     s->failures++;
     if (++s->recent_failures >= FAILURES_REPORTED) supervisor_set_condition(s, cause);
@@ -197,13 +197,13 @@ static void report_publish(const struct dns_report *r)
     } messages[] = {
         {.flag = DNS_FIRST_SERVER_SILENT,
          .level = TRACE_WARN,
-         .text = "the first name server of this machine does not answer, so the others are asked "
-                 "first until it does"},
+         .text = "this machine's first name server does not answer; preferring the others until it "
+                 "recovers"},
         {.flag = DNS_QUERIES_LOOP,
          .level = TRACE_ERROR,
-         .text = "the name servers of this machine send our questions back to us, so names outside "
-                 "of the cluster are not resolved; /etc/resolv.conf or --resolv-conf must name "
-                 "other servers"},
+         .text = "the name servers of this machine forward queries back to the cluster DNS, so "
+                 "names outside of the cluster are not resolved; /etc/resolv.conf or --resolv-conf "
+                 "must name other servers"},
         {.flag = DNS_SEES_FILES,
          .level = TRACE_WARN,
          .text = "the DNS process keeps the machine's root directory, because chroot is not "

@@ -17,7 +17,7 @@ static int read_port(struct str *to, uint16_t *port, struct error *err)
     if (colon && !ip_parse(*to, &ip)) {
         struct str text = {colon + 1, (size_t)(to->p + to->n - colon - 1)};
         if (!str_to_u64(text, &number) || !number || number > UINT16_MAX)
-            return error_set(err, E_INVALID, "%.*s is no port", STR_ARGS(text));
+            return error_set(err, E_INVALID, "%.*s is not a valid port", STR_ARGS(text));
         to->n = (size_t)(colon - to->p);
         *port = (uint16_t)number;
     }
@@ -36,8 +36,8 @@ static struct view_service *find_service(struct view *v, struct str name, struct
     bool known = !rest.n || str_is(rest, "svc") || str_is(rest, "svc." DNS_DOMAIN);
     if (s && known) return s;
     error_set(err, E_NOTFOUND,
-              "this node knows no Service \"%.*s\" in the namespace \"%.*s\". Name it as "
-              "SERVICE.NAMESPACE:PORT, or give an address",
+              "this node knows no Service \"%.*s\" in the namespace \"%.*s\". Specify "
+              "SERVICE.NAMESPACE:PORT or an IP address",
               STR_ARGS(service), STR_ARGS(ns));
     return NULL;
 }
@@ -76,7 +76,7 @@ static const char *endpoint_state(const struct view_endpoint *e)
 {
     if (e->flags & ENDPOINT_READY) return "ready";
     if (!(e->flags & ENDPOINT_TERMINATING)) return "not ready";
-    return e->flags & ENDPOINT_SERVING ? "terminating, still serves" : "terminating";
+    return e->flags & ENDPOINT_SERVING ? "terminating, still serving" : "terminating";
 }
 
 static void put_endpoints(struct explaining *x, const struct view_service *s)
@@ -130,12 +130,12 @@ static enum explain_result put_frontend(struct explaining *x, const struct front
     enum frontend_path path = outside ? PATH_OUTSIDE : PATH_INSIDE;
     if (!is_admitted(p, c->kind, x->from)) {
         buf_puts(x->out,
-                 "  DROPPED: loadBalancerSourceRanges does not hold the client's address\n");
+                 "  DROPPED: loadBalancerSourceRanges does not include the client's address\n");
         return EXPLAIN_LOST;
     }
     if (p->answers[path] == ANSWER_REFUSE) {
-        buf_puts(x->out, "  REFUSED: no endpoint takes connections. Does a pod match the Service's "
-                         "selector, and is it ready?\n");
+        buf_puts(x->out, "  REFUSED: no endpoint accepts connections. Does a pod match the "
+                         "Service's selector, and is it ready?\n");
         return EXPLAIN_REFUSED;
     }
     if (p->answers[path] == ANSWER_DROP) {
@@ -173,8 +173,8 @@ static enum explain_result put_other(struct explaining *x, const struct frontend
                    ip_text(key->ip, text), s->ns, s->name, protocol_name(key->protocol), key->port);
         return EXPLAIN_REFUSED;
     }
-    buf_printf(x->out, "%s is no address of a Service at %s port %u; it is ",
-               ip_text(key->ip, text), protocol_name(key->protocol), key->port);
+    buf_printf(x->out, "%s is not a Service address for %s port %u; it is ", ip_text(key->ip, text),
+               protocol_name(key->protocol), key->port);
     put_place(x, key->ip, x->out);
     buf_putc(x->out, '\n');
     return path_is_open(x, &to, key->protocol) ? EXPLAIN_WORKS : EXPLAIN_LOST;
@@ -184,12 +184,14 @@ static int name_to_key(const struct view_service *s, uint8_t protocol, struct fr
                        struct error *err)
 {
     if (s->type == SERVICE_EXTERNAL_NAME)
-        return error_set(err, E_INVALID, "Service %s/%s is another name of %s: ask about that one",
-                         s->ns, s->name, s->spec.external_name);
+        return error_set(
+            err, E_INVALID,
+            "Service %s/%s is an ExternalName for %s: specify that destination instead", s->ns,
+            s->name, s->spec.external_name);
     if (s->type == SERVICE_HEADLESS)
         return error_set(err, E_INVALID,
-                         "Service %s/%s has no address of its own, its name leads to its pods: ask "
-                         "about the address of one",
+                         "Service %s/%s is headless, so its name resolves to its pods: specify the "
+                         "address of one pod",
                          s->ns, s->name);
     for (unsigned i = 0; !key->port && i < s->port_count; i++)
         if (s->ports[i].protocol == protocol) key->port = s->ports[i].port;

@@ -104,8 +104,8 @@ static void stream_take(struct feed_stream *s, const struct network_record *r)
         s->status = 0;
         http_call_cancel(s->call);
     } else if (r->type && view_put(s->feed->view, r, &err)) {
-        trace_warn("network", "%.*s/%.*s is not served as the masters want it: %s", STR_ARGS(r->ns),
-                   STR_ARGS(r->name), err.text);
+        trace_warn("network", "cannot apply the network configuration of %.*s/%.*s: %s",
+                   STR_ARGS(r->ns), STR_ARGS(r->name), err.text);
     }
 }
 
@@ -118,7 +118,7 @@ static bool stream_accepts(struct feed_stream *s, struct str headers)
     uint64_t revision = 0, known = view_revision(s->feed->view, s->part);
     if (!str_to_u64(http_headers_find(headers, "Logship-Revision"), &revision)) return false;
     if (revision >= known || s->forgets) return true;
-    buf_printf(&s->bytes, "it knows revision %" PRIu64 " of the cluster, and this node %" PRIu64,
+    buf_printf(&s->bytes, "the master is at revision %" PRIu64 ", behind this node at %" PRIu64,
                revision, known);
     return false;
 }
@@ -159,7 +159,7 @@ static void stream_on_body(struct http_call *call, const void *bytes, size_t n)
     buf_consume(&s->bytes, at);
     if (rc >= 0) return;
     s->whole = true; /* The view may be inconsistent, so request a full sync. */
-    trace_warn("network", "what a master tells of the network cannot be read: %s", err.text);
+    trace_warn("network", "cannot parse a network update from a master: %s", err.text);
     http_call_cancel(call);
 }
 
@@ -181,7 +181,7 @@ static void stream_report(const struct feed_stream *s, const struct error *err)
     if (s->failures % PROBLEM_TRIES) return;
     bool answered = s->status != 200 && s->bytes.len;
     struct str why = answered ? buf_str(&s->bytes) : str_of(err->text);
-    trace_warn("network", "no master tells of changes in the cluster's network: %.*s",
+    trace_warn("network", "cannot get network updates from any master: %.*s",
                why.n < PROBLEM_TEXT ? (int)why.n : PROBLEM_TEXT, why.p);
 }
 

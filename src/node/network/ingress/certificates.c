@@ -79,7 +79,7 @@ static int secret_read(struct node_api *api, const struct route_certificate *c, 
                 base64_decode(mp_str(mp_get(data, "tls.key")), &key);
     struct str crt = {certificate.data, certificate.len}, private_key = {key.data, key.len};
     rc = read ? pki_check_pair(crt, private_key, err)
-              : error_set(err, E_INVALID, "tls.crt and tls.key are not Base64");
+              : error_set(err, E_INVALID, "tls.crt or tls.key is not valid base64");
     if (rc) return rc;
     buf_append(pem, certificate.data, certificate.len);
     buf_putc(pem, '\n');
@@ -98,7 +98,7 @@ static void *secrets_read(void *arg)
     for (unsigned i; (i = atomic_fetch_add(&r->next, 1)) < r->count;) {
         struct secret *s = &r->secrets[i];
         if (!has_valid_name(s->wanted))
-            s->rc = error_set(&s->err, E_INVALID, "no Secret can have this name");
+            s->rc = error_set(&s->err, E_INVALID, "this is not a valid Secret name");
         else if (r->away)
             s->rc = error_set(&s->err, E_BUSY, "no master answers");
         else

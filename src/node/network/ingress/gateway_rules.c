@@ -78,9 +78,9 @@ static void put_matches(struct rule_writer *w)
                "  http-request return status 404 content-type text/plain string \"%s\\n\" if "
                "!{ var(txn.m) -m found }\n",
                c->count < GATEWAY_MATCHES_MAX
-                   ? "no rule of an HTTPRoute with this host and path fits the request"
-                   : "this path has more rules of HTTPRoutes than are tried, and none of the most "
-                     "precise ones fits the request");
+                   ? "no rule of an HTTPRoute with this host and path matches the request"
+                   : "this path has too many HTTPRoute rules to try them all, and none of the most "
+                     "specific ones matches the request");
 }
 
 /* --- backends --- */

@@ -171,7 +171,7 @@ static int proxy_start(const char *dir, struct error *err)
     mem_auto char *pid = mem_printf("%s/pid", dir);
     if (!program) return E_NOTFOUND;
     if (haproxy_run(EXEC(program, "-W", "-D", "-f", config, "-p", pid), dir, err))
-        return error_wrap(err, E_IO, "HAProxy does not start");
+        return error_wrap(err, E_IO, "HAProxy failed to start");
     /* The next call would start a second HAProxy if the pid were not written yet. This does not wait for a live
      * process, because an HAProxy that has already exited again should be replaced without delay. */
     for (int i = 0; i < TRIES && proxy_starts(dir); i++) poll(NULL, 0, WAIT_MS);
@@ -208,7 +208,7 @@ int haproxy_serve(struct haproxy *h, const struct routes *r, struct notices *not
     if (rc) return rc;
     certificates_remove_unused(&h->certificates, dir);
     if (!busy.len) return 0;
-    return error_set(err, E_BUSY, "other programs of this node use port%s", busy.data);
+    return error_set(err, E_BUSY, "other programs on this node use port%s", busy.data);
 }
 
 int haproxy_try(const struct haproxy *h, const struct routes *r, struct error *err)

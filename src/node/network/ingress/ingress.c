@@ -103,7 +103,7 @@ static void report(struct ingress *g)
     bool failed = g->routes && g->status;
     if (failed)
         notices_add(notices, NOTICE_NODE_FAILURE, NULL,
-                    "Ingresses are not served as they should be: %s", g->err.text);
+                    "cannot apply the Ingress configuration: %s", g->err.text);
     if (g->failed && !failed && g->routes) trace_info("network", "Ingresses are served again");
     g->failed = failed;
     reporter_set(g->reporter, REPORT_PROXY, notices);

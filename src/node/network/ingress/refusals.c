@@ -93,7 +93,8 @@ int refusals_search(struct map *refusals, struct haproxy *proxy, struct view *v,
     if (rc) suspects_include(&s, 0, s.count, true);
     mem_free(s.suspects);
     if (rc || refusals->count > known) return rc;
-    return error_set(err, E_NOTFOUND, "HAProxy refuses none of the objects");
+    return error_set(err, E_NOTFOUND,
+                     "HAProxy's failure is not caused by any Ingress or HTTPRoute");
 }
 
 void refusals_clear(struct map *refusals)

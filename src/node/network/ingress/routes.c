@@ -90,8 +90,8 @@ static void put_route(struct route_writer *w, struct str host, struct str path, 
     if (key.len > KEY_MAX) {
         struct view_object ingress = view_object_of(&w->ingress->entry);
         notices_add(&w->routes->notices, NOTICE_REFUSED, &ingress,
-                    "a path is left out: with its host it has %zu bytes, and a request may have "
-                    "%d; shorten %.80s...",
+                    "a path is ignored: with its host it has %zu bytes, and a request may have at "
+                    "most %d; shorten %.80s...",
                     key.len, KEY_MAX, key.data + exact);
         return;
     }
@@ -143,7 +143,7 @@ bool routes_skip_refused(struct routes *r, const struct map *refusals, const str
     if (!refusal) return false;
     struct view_object object = view_object_of(e);
     notices_add(&r->notices, NOTICE_REFUSED, &object,
-                "it is left out until it is changed, because HAProxy refuses it: %s",
+                "it is ignored until it is changed, because HAProxy refuses it: %s",
                 refusal->why.text);
     return true;
 }

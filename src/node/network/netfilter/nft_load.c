@@ -33,7 +33,7 @@ void nft_load_begin(struct nft_load *l, uv_loop_t *loop)
     int rc = uv_thread_create(&l->thread, load_run, l);
     if (!rc) return;
     l->joined = true;
-    l->rc = error_set(&l->err, E_IO, "no thread can be started: %s", uv_strerror(rc));
+    l->rc = error_set(&l->err, E_IO, "cannot start a thread: %s", uv_strerror(rc));
     uv_async_send(&l->ended);
 }
 

@@ -1,5 +1,6 @@
 #include "node/network/packet_check/dropping_program.h"
 
+#include "base/printable.h"
 #include "base/text_file.h"
 #include "node/host/pod_network/docker_rules.h"
 
@@ -201,21 +202,24 @@ static void put_command(const struct dropping_program *d, enum way way, bool to,
     char range[IP_RANGE_TEXT];
     const char *ip = pods.first.size == 4 ? "ip" : "ip6";
     ip_range_text(pods, range);
-    if (d->program == FIREWALL_FIREWALLD)
-        buf_printf(
+    if (d->program == FIREWALL_FIREWALLD) {
+        printable_put_command(
             out, "firewall-cmd --permanent --zone=trusted --add-source=%s && firewall-cmd --reload",
             range);
-    else if (d->program == FIREWALL_UFW)
-        buf_printf(out, "ufw %sallow %s %s", way == WAY_FORWARD ? "route " : "", to ? "to" : "from",
-                   range);
-    else if (d->program == FIREWALL_NFTABLES)
-        buf_printf(out, "nft insert rule %s %s %s %s accept", d->chain, ip, to ? "daddr" : "saddr",
-                   range);
-    else
-        buf_printf(out, "%stables%s -I %s %s %s -j ACCEPT", ip,
-                   d->program == FIREWALL_IPTABLES_LEGACY ? "-legacy" : "",
-                   d->program == FIREWALL_DOCKER ? "DOCKER-USER" : builtin_chains[way],
-                   to ? "-d" : "-s", range);
+    } else if (d->program == FIREWALL_UFW) {
+        buf_puts(out, way == WAY_FORWARD ? "ufw route" : "ufw");
+        printable_put_command(out, " allow %s %s", to ? "to" : "from", range);
+    } else if (d->program == FIREWALL_NFTABLES) {
+        buf_puts(out, "nft insert rule");
+        for (struct str rest = str_of(d->chain), word; str_split(&rest, ' ', &word);)
+            printable_put_command(out, " %.*s", STR_ARGS(word));
+        printable_put_command(out, " %s %s %s accept", ip, to ? "daddr" : "saddr", range);
+    } else {
+        printable_put_command(out, "%s%s -I %s %s %s -j ACCEPT", ip,
+                              d->program == FIREWALL_IPTABLES_LEGACY ? "tables-legacy" : "tables",
+                              d->program == FIREWALL_DOCKER ? "DOCKER-USER" : builtin_chains[way],
+                              to ? "-d" : "-s", range);
+    }
 }
 
 void dropping_program_put_commands(const struct dropping_program *d, enum way way,

@@ -71,9 +71,9 @@ struct packet_check {
 
 static void put_lost(const bool lost[WAYS], struct buf *out)
 {
-    if (lost[WAY_FORWARD]) buf_puts(out, "packets between pods and others");
+    if (lost[WAY_FORWARD]) buf_puts(out, "packets to and from pods");
     if (lost[WAY_FORWARD] && lost[WAY_INPUT]) buf_puts(out, " and ");
-    if (lost[WAY_INPUT]) buf_puts(out, "packets of pods to this node, such as DNS questions,");
+    if (lost[WAY_INPUT]) buf_puts(out, "packets from pods to this node, such as DNS queries,");
     buf_puts(out, " are dropped");
 }
 
@@ -114,7 +114,7 @@ static void packet_check_note(struct packet_check *p, struct buf problem)
     p->problem = problem;
     pthread_mutex_unlock(&p->lock);
     if (!same && problem.len) trace_warn("network", "%s", problem.data);
-    if (!same && !problem.len) trace_info("network", "packets of pods pass again");
+    if (!same && !problem.len) trace_info("network", "pod traffic is no longer dropped");
     buf_free(&old);
 }
 
@@ -301,7 +301,7 @@ struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
     if (range->first.size != 4) return NULL;
     int device = device_open(self, ip_range_last(*range), &err);
     if (device < 0) {
-        trace_info("network", "it is not tested whether pods' packets pass: %s", err.text);
+        trace_info("network", "cannot test whether pod traffic is dropped: %s", err.text);
         return NULL;
     }
     struct packet_check *p = mem_new(struct packet_check);

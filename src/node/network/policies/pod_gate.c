@@ -137,11 +137,9 @@ int pod_gate_up(struct pod_gate *g, const struct policies_pod *pod, unsigned tim
     pthread_mutex_unlock(&g->lock);
     if (answered) call_free(c);
     if (!answered)
-        return error_set(
-            err, E_TIMEOUT,
-            "the network policies for this pod are not in force yet, since the masters "
-            "have not told them; it waits");
-    return status ? error_set(err, status, "the agent stops") : 0;
+        return error_set(err, E_TIMEOUT,
+                         "waiting for the masters to send the network policies for this pod");
+    return status ? error_set(err, status, "the agent is stopping") : 0;
 }
 
 void pod_gate_down(struct pod_gate *g, struct ip ip)

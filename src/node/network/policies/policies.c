@@ -137,8 +137,7 @@ static void on_check(uv_timer_t *timer)
     if (!*p->table || p->load.working) return;
     if (p->has_failures && ++p->checks % CHECKS_PER_RETRY == 0) write_soon(p);
     if (!table_was_removed(p)) return;
-    trace_warn("network", "another program has removed the rules of network policies: writing them "
-                          "again");
+    trace_warn("network", "another program has removed the network policy rules: restoring them");
     policies_table_abandon(p);
     uv_timer_start(&p->write, on_write, 0, 0);
 }
@@ -286,6 +285,6 @@ void policies_remove(const char *device)
     if (nft_open(&nft, &err)) return;
     snprintf(prefix, sizeof prefix, "%s-policies-", device);
     if (nft_remove_tables(nft, prefix, &err))
-        trace_warn("network", "the rules of network policies are still there: %s", err.text);
+        trace_warn("network", "cannot remove the network policy rules: %s", err.text);
     nft_close(nft);
 }

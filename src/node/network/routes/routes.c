@@ -72,7 +72,7 @@ static void work_done(uv_work_t *work, int status)
         /* After a failure no route counts as installed, so all are tried again. */
         peer_routes_free(&r->wanted);
         if (strcmp(r->said.text, r->err.text) != 0)
-            trace_warn("network", "routes to other nodes' pods: %s", r->err.text);
+            trace_warn("network", "cannot update the routes to other nodes' pods: %s", r->err.text);
     }
     r->said = r->err;
     r->made = r->wanted;

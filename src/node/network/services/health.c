@@ -193,7 +193,7 @@ static void on_retry(uv_timer_t *timer)
     struct health_port *p;
     for (size_t i = 0; (p = map_next(&h->ports, &i));)
         if (!p->server && port_listen(h, p, NULL))
-            trace_info("network", "health checks of %s are answered here now", p->key);
+            trace_info("network", "serving the health check port of Service %s", p->key);
 }
 
 static struct health_port *port_open(struct health *h, const struct view_service *s)
@@ -207,7 +207,8 @@ static struct health_port *port_open(struct health *h, const struct view_service
     p->port = s->spec.health_port;
     map_put(&h->ports, p->key, strlen(p->key), p);
     if (!port_listen(h, p, &err))
-        trace_info("network", "health checks of %s are not answered here: %s", p->key, err.text);
+        trace_info("network", "cannot serve the health check port of Service %s: %s", p->key,
+                   err.text);
     return p;
 }
 

@@ -141,10 +141,10 @@ static void clients_leave(struct services *x)
     struct error err;
     uint64_t start = uv_hrtime();
     if ((f->udp_changed || x->udp_again) && stale_udp_forget(f, &err) < 0)
-        trace_warn("network", "UDP clients may stay with endpoints that have gone: %s", err.text);
+        trace_warn("network", "UDP clients may still be sent to removed endpoints: %s", err.text);
     if ((f->affinity_changed || x->affinity_again) &&
         stale_affinity_forget(f, x->nft, x->table, &err) < 0)
-        trace_warn("network", "clients may stay with endpoints that have gone: %s", err.text);
+        trace_warn("network", "clients may still be sent to removed endpoints: %s", err.text);
     x->udp_again = f->udp_changed;
     x->affinity_again = f->affinity_changed;
     f->udp_changed = f->affinity_changed = false;
@@ -176,7 +176,7 @@ static void write_again(struct services *x, const struct error *why)
 {
     struct error err;
     if (*x->table)
-        trace_warn("network", "the rules of services are not as expected, writing them anew: %s",
+        trace_warn("network", "the Service rules are not as expected, rewriting them: %s",
                    why->text);
     x->table[0] = '\0';
     if (table_begin(x, &err) < 0) write_failed(x, &err);
@@ -240,7 +240,7 @@ static void on_check(uv_timer_t *timer)
     if (!*x->table || x->load.working) return;
     if (++x->checks % CHECKS_PER_REPAIR == 0) cluster_ip_routes_repair(x->routes);
     if (nft_tables(x->nft, x->table, &names, NULL) < 0 || names.len) return;
-    trace_warn("network", "another program has removed the rules of services: writing them again");
+    trace_warn("network", "another program has removed the Service rules: restoring them");
     x->table[0] = '\0';
     uv_timer_start(&x->write, on_write, 0, 0);
 }
@@ -354,6 +354,6 @@ void services_remove(const char *device)
     if (nft_open(&nft, &err) < 0) return;
     table_prefix(device, prefix);
     if (nft_remove_tables(nft, prefix, &err) < 0)
-        trace_warn("network", "rules of services remain: %s", err.text);
+        trace_warn("network", "cannot remove the Service rules: %s", err.text);
     nft_close(nft);
 }

@@ -36,10 +36,10 @@ static void a_socket_that_is_made_again_registers_again(void **state)
 static void a_driver_that_cannot_be_used_is_told_why(void **state)
 {
     static const char *const cases[][2] = {
-        {"version=2.0.0", "error=it speaks no version 1 of CSI"},
-        {"name=a/b", "error=its name is no domain name"},
-        {"limit=-1", "error=its limit of volumes is negative"},
-        {"zone=a/b", "error=its topology has a segment that is no valid label"},
+        {"version=2.0.0", "error=it does not support CSI version 1"},
+        {"name=a/b", "error=its name is not a domain name"},
+        {"limit=-1", "error=its volume limit is negative"},
+        {"zone=a/b", "error=its topology has a segment that is not a valid label"},
         {"zone=west",
          "error=its topology has disks.example/zone=west, but the node's label says \"east\""},
     };
@@ -128,7 +128,7 @@ static void each_node_has_a_root_of_its_own_and_keeps_it(void **state)
     expect_root("/var/lib/b", NULL, "/var/lib/b/kubelet");
     expect_root("/var/lib/a", NULL, "/var/lib/kubelet");
     expect_root("/var/lib/b", "/var/lib/kubelet", "belongs to the node in /var/lib/a");
-    expect_root("/var/lib/b", "/var/lib/b", "another directory than --dir");
+    expect_root("/var/lib/b", "/var/lib/b", "must differ from --dir");
     expect_root("/var/lib/b", "/var/lib/other", "/var/lib/other");
     expect_root("/var/lib/b", NULL, "/var/lib/other");
     assert_int_equal(mkdir("/var/lib/other/csi-mounts", 0755), 0);

@@ -99,7 +99,7 @@ static void a_driver_may_be_missing_or_die_at_any_time(void **state)
     pod_open(&s, 0, DATA);
     fault(0, "NodePublishVolume", "die 0 1");
     begin("");
-    pod_says(&s, "NodePublishVolume got no usable answer: cannot connect");
+    pod_says(&s, "NodePublishVolume got no usable response: cannot connect");
     driver_start(0, "attaches=");
     eventually(csi_has_changes(node.csi, s.pod.uid));
     pod_runs(&s);
@@ -133,7 +133,8 @@ static void the_node_undoes_mounts_that_their_driver_has_forgotten(void **state)
         fault(0, "NodeUnpublishVolume", answers[i]);
         fault(0, "NodeUnstageVolume", answers[i]);
         pod_close(&s);
-        eventually(was_told(text("does not know its mount: cannot unmount %s", target((int)i))));
+        eventually(
+            was_told(text("does not recognize the mount: cannot unmount %s", target((int)i))));
         assert_true(csi_is_mounted(node.csi, str_of(uids[i])));
         close(busy);
         expect_clean();

@@ -278,7 +278,7 @@ static void queries_wait_for_the_next_process_and_failures_are_reported(void **s
         assert_int_equal(counter_of("restarts"), restarts + i);
     }
     assert_true(condition_says(s, "keeps failing"));
-    assert_true(condition_says(s, "was ended by signal 9"));
+    assert_true(condition_says(s, "was killed by signal 9"));
     RUN_UNTIL(s, !condition_says(s, "DNS"));
 }
 

@@ -234,7 +234,7 @@ static void haproxy_finds_the_service_of_a_request(void **state)
     certificates_free(&proxy.certificates);
     assert_int_equal(r->notices.count, 1);
     assert_non_null(strstr(r->notices.items[0].text, "Secret shop/../../kube-system/secrets/x "));
-    assert_non_null(strstr(r->notices.items[0].text, "no Secret can have this name"));
+    assert_non_null(strstr(r->notices.items[0].text, "this is not a valid Secret name"));
     assert_false(path_exists(old));
     char got[4] = "";
     for (int i = 0; i < 200 && strcmp(got, "b") != 0; i++)

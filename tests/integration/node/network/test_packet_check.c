@@ -165,7 +165,7 @@ static void a_closed_machine_is_noticed(void **state)
         .loop = &loop, .view = v, .resolv_conf = "", .addresses = {{4, {10, 244, 1, 1}}}};
     if (dns_supervisor_open(&dns, &options, &err)) fail_msg("%s", err.text);
     struct packet_check *p = packet_check_open(&loop, v, &self, dns);
-    if (p) wait_for(&loop, p, "dropped by packet rules of Docker", "DNS questions");
+    if (p) wait_for(&loop, p, "dropped by packet rules of Docker", "DNS queries");
     packet_check_close(p);
     for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT); /* the device goes */
     commands_run(
@@ -173,7 +173,7 @@ static void a_closed_machine_is_noticed(void **state)
         "insert rule ip filter FORWARD ip saddr 10.244.0.0/22 accept\n"
         "table inet mine { chain in { type filter hook input priority 1; policy drop; }\n}\n");
     p = packet_check_open(&loop, v, &self, dns);
-    if (p) wait_for(&loop, p, "DNS questions", "between pods");
+    if (p) wait_for(&loop, p, "DNS queries", "to and from pods");
     packet_check_close(p);
     for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT);
     /* A loss is reported even if no program can be named. As on a node with VXLAN, the first address is in use. */
@@ -183,7 +183,7 @@ static void a_closed_machine_is_noticed(void **state)
                  "flush ruleset\ntable inet mine { chain in { type filter hook input priority 1; "
                  "udp dport 53 drop; }\n}\n");
     p = packet_check_open(&loop, v, &self, dns);
-    if (p) wait_for(&loop, p, "DNS questions, are dropped for an unknown reason", "between pods");
+    if (p) wait_for(&loop, p, "DNS queries, are dropped for an unknown reason", "to and from pods");
     packet_check_close(p);
     for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT);
     setting_write("/proc/sys/net/ipv4/ip_forward", "0");

@@ -122,7 +122,7 @@ static void another_log_does_not_take_the_place(void **state)
     scratch_open(t);
     scratch_append(t, 1, LAST, 1, 50);
     assert_int_equal(store_rewrite(t->store, 700, spoil, NULL, &t->err), E_INVALID);
-    assert_says(t, "would not be the same log");
+    assert_says(t, "the compressed copy differs");
     assert_int_equal(expect_log(t, LAST), 0);
     assert_int_equal(scratch_count(t, "log", "mdb$\\|lock$\\|tmp"), /* no copy is left */
                      scratch_count(t, "log", "mdb$\\|lock"));

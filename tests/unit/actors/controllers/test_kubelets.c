@@ -249,7 +249,7 @@ static void a_kubelet_is_asked_while_it_is_ready_and_failures_are_told(void **st
     }
     assert_true(was_told(
         s, "k1", "FailedGetUsage",
-        "The masters cannot read the use of CPU and memory from the kubelet at 192.0.2.7:10250: "
+        "The masters cannot read CPU and memory usage from the kubelet at 192.0.2.7:10250: "
         "connection refused. They must reach that port, and the kubelet's clientCAFile must have "
         "the cluster's CA"));
     fixture_advance(s, 3000);

@@ -71,9 +71,8 @@ static void a_token_authenticates(void **state)
 /* As programs in browsers send it. "czNjcmV0" is s3cret. */
 static void a_token_among_the_protocols_of_a_websocket_authenticates(void **state)
 {
-#define OFFER "base64url.bearer.authorization.k8s.io."
-#define UNPAIRED                                                                                   \
-    "a WebSocket with a bearer token needs another protocol beside it, which the answer names"
+#define OFFER    "base64url.bearer.authorization.k8s.io."
+#define UNPAIRED "a WebSocket with a bearer token needs at least one other subprotocol"
     static const struct {
         const char *protocols;
         int status;

@@ -152,7 +152,7 @@ static void errors_say_what_the_node_says(void **state)
     node.status = 503;
     expect_error(c, "error trying to reach service: node \"n1\": no such pod");
     node.status = 404;
-    expect_error(c, "node \"n1\" runs an earlier version of Logship");
+    expect_error(c, "node \"n1\" runs an older version of Logship");
     int reserved = lose_node(c);
     expect_error(c, "connection refused");
     close(reserved);

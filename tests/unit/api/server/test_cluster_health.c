@@ -124,7 +124,7 @@ static void nodes_with_a_problem_are_named_and_many_are_counted(void **state)
     expect(&s, 1, "node n2 has never been ready. ");
     for (int i = 1; i < GATE_NODES_MAX; i++) s.nodes.first[i] = s.nodes.first[0];
     s.nodes.troubled = GATE_NODES_MAX + 7;
-    expect(&s, GATE_NODES_MAX + 1, "\n7 more nodes are not ready or short of something");
+    expect(&s, GATE_NODES_MAX + 1, "\n7 more nodes are not ready or under resource pressure");
 }
 
 int main(void)

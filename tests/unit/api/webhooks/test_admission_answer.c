@@ -41,7 +41,7 @@ static const struct example examples[] = {
     {ANSWER("v1", "{\"uid\":\"u\",\"allowed\":true,\"patchType\":\"Merge\"," PATCH "}"), "v1", true,
      "must be \"JSONPatch\""},
     {ANSWER("v1", "{\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\",\"patch\":\"?\"}"),
-     "v1", true, "no Base64"},
+     "v1", true, "not valid base64"},
 };
 
 static void answers_are_checked(void **state)

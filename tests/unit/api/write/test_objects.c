@@ -239,7 +239,7 @@ static void checks_are_listed_on_request(void **state)
     request(c, "GET", "/readyz", NULL);
     assert_string_equal(last_response->body.data,
                         "[+]ping ok\n[+]etcd ok\n[+]masters-agree ok\n[-]" BOOTSTRAP
-                        " failed: the first objects are being made\nreadyz check failed\n");
+                        " failed: the initial objects are being created\nreadyz check failed\n");
     request(c, "GET", "/readyz?verbose&exclude=" BOOTSTRAP, NULL);
     assert_string_equal(last_response->body.data,
                         "[+]ping ok\n[+]etcd ok\n[+]masters-agree ok\n[+]" BOOTSTRAP

@@ -35,7 +35,7 @@ static void fields_are_found_in_any_item_of_a_list(void **state)
     assert_told("ingresses.networking.k8s.io",
                 "{'spec':{'rules':[{'host':'a'},{'http':{'paths':[{'backend':{'service':{}}},"
                 "{'backend':{'resource':{'kind':'Bucket'}}}]}}]}}",
-                "backends that are no Services are kept, but not served: requests for them get an "
+                "backends that are not Services are kept, but not served: requests for them get an "
                 "error\n");
 }
 
@@ -44,7 +44,7 @@ static void fields_are_found_in_any_item_of_a_list(void **state)
 static void annotations_of_an_ingress_count_for_its_own_controller(void **state)
 {
     (void)state;
-    const char *told = "the nodes' proxies do not know these annotations: "
+    const char *told = "the nodes' proxies do not support these annotations: "
                        "nginx.ingress.kubernetes.io/rewrite-target (instead: an HTTPRoute with the "
                        "filter URLRewrite)\n";
     assert_told("ingresses.networking.k8s.io", "{'metadata':{'annotations':{'a':'b'," NGINX "}}}",

@@ -109,7 +109,7 @@ static void a_host_without_any_that_listens_is_refused(void **state)
     reach(s, "23.test", 5000);
     fixture_wait(&s->loop, &s->closed, "the end");
     assert_false(s->open);
-    if (!strstr(s->why.text, "none of its 2 addresses answers, the last: connection refused"))
+    if (!strstr(s->why.text, "none of its 2 addresses responds; last error: connection refused"))
         fail_msg("%s", s->why.text);
 }
 

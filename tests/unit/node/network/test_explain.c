@@ -86,7 +86,7 @@ static void services_and_their_endpoints(void **state)
     check(state, NULL, "idle.shop:80", EXPLAIN_REFUSED, "Does a pod match", "REFUSED");
     check(state, "10.244.1.9", "10.96.0.9:81", EXPLAIN_REFUSED, "is the cluster IP of", "port 81");
     check(state, NULL, "near.shop:80", EXPLAIN_LOST, "DROPPED", "Local");
-    check(state, "shop/client", "10.244.2.2:8080", EXPLAIN_WORKS, "no address of a Service",
+    check(state, "shop/client", "10.244.2.2:8080", EXPLAIN_WORKS, "not a Service address",
           "pod shop/far");
 }
 
@@ -122,7 +122,7 @@ static void questions_without_an_answer(void **state)
     } cases[] = {
         {NULL, "none.shop:80", "knows no Service \"none\" in the namespace \"shop\""},
         {NULL, "web:80", "in the namespace \"default\""},
-        {NULL, "web.shop:http", "http is no port"},
+        {NULL, "web.shop:http", "http is not a valid port"},
         {NULL, "web.shop.example.com", "knows no Service"},
         {NULL, "10.96.0.9", "add a port"},
         {"shop/nobody", "web.shop", "shop/nobody is neither an address nor a pod"},

@@ -117,9 +117,9 @@ static void values_beyond_json_are_refused_with_their_position(void **state)
         {"? [a]\n: b\n", "a key must be a scalar"},
         {"a: *x\n", "unknown alias"},
         {"a: &x [*x]\n", "unknown alias"},
-        {"a: !!binary aGk=\n", "JSON has no form for this tag"},
-        {"a: !mine b\n", "JSON has no form for this tag"},
-        {"a: .inf\n", "JSON has no form for this number"},
+        {"a: !!binary aGk=\n", "this tag cannot be represented in JSON"},
+        {"a: !mine b\n", "this tag cannot be represented in JSON"},
+        {"a: .inf\n", "this number cannot be represented in JSON"},
         {"<<: 1\n", "<< must name a map or a list of maps"},
         {"a: b\n---\nc: d\n", "only one document is allowed"},
         {"a: \x01\n", "control characters"},
@@ -146,7 +146,7 @@ static void invisible_faults_are_explained(void **state)
         {"a:\n\xe3\x80\x80"
          "b: c\n",
          "line 2 has a full-width space: use plain spaces"},
-        {"```yaml\na: b\n```\n", "line 1 is a mark around code (```), and not a part of it"},
+        {"```yaml\na: b\n```\n", "line 1 is a Markdown code fence (```)"},
         {"a: b\nc: \x01\n", "line 2 has control characters (0x01): remove them"},
         /* not their fault: a tab and a no-break space where they are allowed */
         {"a: {\n\tb: c,\n\td: [}\n", "line 3, column 6: "},

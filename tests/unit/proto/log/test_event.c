@@ -1,4 +1,4 @@
-/* Entries: round trips, damaged bytes, and entries of older and newer builds. */
+/* Entries: round trips, damaged bytes, and entries of older and newer versions. */
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/log/event.h"
@@ -260,7 +260,7 @@ static void errors_tell_newer_entries_from_damaged_ones(void **state)
         int code;
         const char *says;
     } cases[] = {
-        {"[99,5,1,[],[]]", E_UNSUPPORTED, "newer build"},
+        {"[99,5,1,[],[]]", E_UNSUPPORTED, "newer version"},
         {"[1,5,1,[],[[\"w\",null,0,[[99,1,\"pods\",\"d\",\"p\"]]]]]", E_UNSUPPORTED, "event 99"},
         {"[1,5,1,[],[[\"w\",null,0,[[6,2,\"pods\",\"d\",\"p\"]]]]]", E_UNSUPPORTED, "version 2"},
         {"[1,5,1,[],[[\"w\",null,0,[[6,1,\"nope\",\"d\",\"p\"]]]]]", E_CORRUPT, "kind 'nope'"},

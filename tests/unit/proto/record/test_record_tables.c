@@ -124,10 +124,8 @@ static void the_reader_names_the_first_problem_and_reads_the_rest(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {"{}", "the record is no array"},
-        {"[1]", "name is missing"},
-        {"[65536,\"a\"]", "port has the wrong type"},
-        {"[-1,2]", "port has the wrong type"},
+        {"{}", "the record is not an array"},           {"[1]", "name is missing"},
+        {"[65536,\"a\"]", "port has the wrong type"},   {"[-1,2]", "port has the wrong type"},
         {"[1,\"a\",null]", "later has the wrong type"},
     };
     buf_auto struct buf b = BUF_INIT;

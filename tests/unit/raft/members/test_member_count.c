@@ -36,7 +36,7 @@ static void a_single_master_with_data_does_not_start_as_one_of_three(void **stat
     cluster_start(&c);
     cluster_commit(&c, 5, 5000);
     master_crash(&c.masters[0]);
-    refuses(&c.masters[0], 3, "of a cluster with 1 master, but --peer is given 3 times");
+    refuses(&c.masters[0], 3, "to a cluster with 1 master, but --peer is given 3 times");
     goes_on_with(&c.masters[0], 1);
     cluster_commit(&c, 5, 5000);
     cluster_converge(&c, 5000);

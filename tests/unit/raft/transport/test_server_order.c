@@ -31,7 +31,7 @@ static void the_first_difference_is_named(void **state)
     theirs[0].address = "z:1";
     d = hello_configuration(theirs, 3);
     assert_int_equal(server_order_explain(own, 3, &d, &err), E_DENIED);
-    assert_non_null(strstr(err.text, "other addresses"));
+    assert_non_null(strstr(err.text, "different master addresses"));
 }
 
 /* Any order of up to seven masters is found; more are not searched. */
@@ -58,7 +58,7 @@ static void every_order_is_found(void **state)
         char wanted[64];
         snprintf(wanted, sizeof wanted, "number %u is %s, here it is %s", first + 1,
                  theirs[first].address, own[first].address);
-        assert_non_null(strstr(err.text, count > 7 ? "other addresses" : wanted));
+        assert_non_null(strstr(err.text, count > 7 ? "different master addresses" : wanted));
     }
 }
 

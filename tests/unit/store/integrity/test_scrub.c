@@ -143,7 +143,7 @@ static void pages_are_checked_once_and_then_by_rounds(void **state)
     struct scrub *c = scrub_new(t->store);
     const struct scrub_findings *f = scrub_round(c);
     assert_int_equal(f->count, 1);
-    assert_non_null(strstr(f->text[0], "other pages or entries than its head says"));
+    assert_non_null(strstr(f->text[0], "page or entry count does not match its header"));
     scrub_free(c);
 
     /* The meta pages are checked each time the file is opened, since LMDB's opening is not guarded. */
@@ -152,7 +152,7 @@ static void pages_are_checked_once_and_then_by_rounds(void **state)
     scratch_expect(t, 1, MANY, 1);
     age_meta_page(path);
     assert_int_equal(store_cursor_open(t->store, 1, &cursor, &t->err), E_CORRUPT);
-    assert_says(t, "the meta page does not follow the other one");
+    assert_says(t, "the two meta pages are inconsistent");
 }
 
 static void a_damaged_record_is_found_and_the_round_goes_on(void **state)

@@ -236,7 +236,7 @@ static void a_keyframe_of_another_log_is_noticed(void **state)
     assert_ok(t, store_truncate(t->store, 40, &t->err));
     scratch_append(t, 40, 100, 2, 50);
     assert_int_equal(store_verify(t->store, no_report, line, &t->err), E_CORRUPT);
-    assert_non_null(strstr(line, "was made from another log"));
+    assert_non_null(strstr(line, "belongs to a different log"));
 }
 
 static void pruning_keeps_the_newest_and_one_per_stretch(void **state)

@@ -71,7 +71,7 @@ static void damage_in_the_newest_segment_is_an_error_at_open(void **state)
     assert_int_equal(store_open(&t->store, &t->options, &t->err), E_CORRUPT);
     assert_says(t, "log/000000000000");
     assert_says(t, ".mdb: entry 1500: checksum mismatch");
-    assert_says(t, "under a new id");
+    assert_says(t, "that has a new ID");
     struct findings found = {0};
     t->options.check_only = true;
     scratch_open(t);
@@ -227,7 +227,7 @@ static void a_segment_of_another_log_is_noticed(void **state)
     scratch_close(t);
     assert_int_equal(rename(kept, first), 0);
     assert_int_equal(store_open(&t->store, &t->options, &t->err), E_CORRUPT);
-    assert_says(t, "does not continue the chain");
+    assert_says(t, "does not continue the hash chain");
 }
 
 /* Reads in this process, where LMDB must not get a damaged page. */

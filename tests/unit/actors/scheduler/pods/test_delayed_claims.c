@@ -80,10 +80,11 @@ static void no_directory_is_made_on_a_kubelet(void **state)
     fixture_edit(p.fixture, kind_pvc, "data", "metadata.annotations",
                  "{'volume.kubernetes.io/selected-node':'n1'}");
     sched_advance(&p, 300);
-    assert_true(was_told(p.fixture, "data", "ProvisioningFailed",
-                         "Failed to provision volume with StorageClass \"local\": the chosen node "
-                         "runs a kubelet, which makes no directories: use the class of a CSI "
-                         "driver, or a node with Logship's agent"));
+    assert_true(
+        was_told(p.fixture, "data", "ProvisioningFailed",
+                 "Failed to provision volume with StorageClass \"local\": the chosen node "
+                 "runs a kubelet, which cannot provision directories: use the class of a CSI "
+                 "driver, or a node with Logship's agent"));
     sched_create_node(&p, "n2", ROOM, "'labels':{'kubernetes.io/hostname':'n2'}", NULL);
     sched_advance(&p, 3000);
     assert_string_equal(sched_node_of(&p, "a"), "n2");

@@ -373,7 +373,8 @@ static void a_decision_reads_a_limited_number_of_rules(void **state)
     put_role(table, "huge", 1000 * 1000);
     bind(table, "a", "1", "huge", "User", "ann");
     assert_false(ann_gets(table, "x", &why));
-    assert_string_equal(why.data, "RBAC: the user has more roles or rules than one decision reads");
+    assert_string_equal(why.data,
+                        "RBAC: the user has too many roles or rules to evaluate them all");
     put_role(table, "small", 0);
     bind(table, "a", "2", "small", "User", "ann");
     assert_true(ann_gets(table, "x", &why)); /* what is too large does not hide the rest */
