@@ -217,7 +217,7 @@ class Mishaps(SitesTest):
         a.start("master")
         eventually(lambda: response_of(b, "/readyz").status, equals=200)
         self.assertIn("only 1 of the 2 masters", a.call("POST", "/logship/sites?switch=west")[1]["message"])
-        advised(b, "START_FOLLOWER", c.address).follow("logship site remove")
+        advised(b, "START_STANDBY", c.address).follow("logship site remove")
         c.start("master")
         advised(c, "FOLLOW_AGAIN", "was removed")
         self.assert_refused(c.admin("promote", "--yes", check=False), "was removed")

@@ -184,9 +184,8 @@ static const char *const texts[ADVICE_COUNT] = {
         "Nodes and clients may use either. Find out which copy has the changes that you need, and "
         "stop the masters of the other, but keep their data",
     /* test_sites.Mishaps.test_followers_that_are_down_removed_and_cut_off */
-    [ADVICE_START_FOLLOWER] =
-        "Start it, or repair the network between the sites. If it is gone for "
-        "good, run 'logship site remove {}'",
+    [ADVICE_START_STANDBY] = "Start it, or repair the network between the sites. If it is gone for "
+                             "good, run 'logship site remove {}'",
     /* test_sites.Mishaps.test_followers_that_are_down_removed_and_cut_off */
     [ADVICE_FOLLOW_AGAIN] = "Run 'logship token create --standby' at the leading site, and then "
                             "the printed command on the standby master",

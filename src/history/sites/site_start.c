@@ -39,8 +39,8 @@ static int start_identify(struct store *s, const struct site_file *f,
 }
 
 /* Versions without sites must refuse a standby master's directory, which they would take for that of a voter. */
-static int start_follower(struct store *s, const char *dir, struct host *host, bool keeps_lost,
-                          struct site_start *start, struct error *err)
+static int start_standby(struct store *s, const char *dir, struct host *host, bool keeps_lost,
+                         struct site_start *start, struct error *err)
 {
     struct site_file *f = &start->file;
     int rc = store_identity_raise_format(s, feature_level(FEATURE_SITES), err);
@@ -68,7 +68,7 @@ int site_start(struct store *s, const char *dir, struct store_identity *identity
     if (rc && rc != E_NOTFOUND) return rc;
     rc = start_identify(s, f, identity, err);
     if (rc) return error_wrap(err, rc, "%s belongs to another cluster or master", dir);
-    if (f->follows) rc = start_follower(s, dir, host, keeps_lost, out, err);
+    if (f->follows) rc = start_standby(s, dir, host, keeps_lost, out, err);
     if (!rc && out->has_founded) identity->server_id = f->id;
     return rc;
 }

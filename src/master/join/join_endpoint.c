@@ -44,7 +44,7 @@ struct join_job {
     struct join_plan plan;
     struct object *token, *holder;
     /* For a standby master, its entry in the list of sites, the sites Secret if there is one, and its next body. */
-    struct site_master follower;
+    struct site_master standby;
     char first_site[SITE_NAME_MAX];
     struct object *sites;
     struct doc *sites_body;
@@ -304,8 +304,8 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
         join_decide(&j->asked, &state, &j->plan, &j->err);
     if (j->err.code || !j->asked.follows) return;
     j->sites = object_ref(sites_secret_find(w));
-    sites_plan_follower(core->sites, &j->follower, j->first_site[0] ? j->first_site : NULL,
-                        &j->sites_body, &j->err);
+    sites_plan_standby(core->sites, &j->standby, j->first_site[0] ? j->first_site : NULL,
+                       &j->sites_body, &j->err);
 }
 
 static void join_decided(struct gate_query *q, int status)
@@ -353,18 +353,18 @@ static bool is_listed_token(const struct keyring *k, struct str token)
     return listed;
 }
 
-static int join_read_follower(struct join_job *j, struct mp follower, struct error *err)
+static int join_read_standby(struct join_job *j, struct mp standby, struct error *err)
 {
-    struct site_master *m = &j->follower;
-    struct str site = mp_str(mp_get(follower, "site")),
-               first = mp_str(mp_get(follower, "leadingSite"));
-    j->asked.follows = follower.type == MP_MAP;
+    struct site_master *m = &j->standby;
+    struct str site = mp_str(mp_get(standby, "site")),
+               first = mp_str(mp_get(standby, "leadingSite"));
+    j->asked.follows = standby.type == MP_MAP;
     if (!j->asked.follows) return 0;
     if (site_name_check(site, err) || (first.n && site_name_check(first, err))) return E_INVALID;
     snprintf(m->site, sizeof m->site, "%.*s", STR_ARGS(site));
     snprintf(j->first_site, sizeof j->first_site, "%.*s", STR_ARGS(first));
-    snprintf(m->api, sizeof m->api, "%.*s", STR_ARGS(mp_str(mp_get(follower, "api"))));
-    snprintf(m->node, sizeof m->node, "%.*s", STR_ARGS(mp_str(mp_get(follower, "node"))));
+    snprintf(m->api, sizeof m->api, "%.*s", STR_ARGS(mp_str(mp_get(standby, "api"))));
+    snprintf(m->node, sizeof m->node, "%.*s", STR_ARGS(mp_str(mp_get(standby, "node"))));
     snprintf(m->peer, sizeof m->peer, "%.*s", STR_ARGS(j->asked.peer));
     return 0;
 }
@@ -390,7 +390,7 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     j->asked.index = (uint64_t)mp_i64(mp_get(body, "index"), 0);
     j->asked.term = (uint64_t)mp_i64(mp_get(body, "term"), 0);
     if (j->asked.peer.n < PEER_ADDRESS_MAX)
-        return join_read_follower(j, mp_get(body, "follower"), err);
+        return join_read_standby(j, mp_get(body, "follower"), err);
     return error_set(err, E_INVALID, "the address is too long");
 }
 

@@ -212,14 +212,14 @@ int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err)
         return error_set(err, E_BUSY, "the backup schedule is still encrypted with an old key");
     if (kind == KEYS_SEAL && settings_need_old_key(k))
         return error_set(err, E_BUSY, "the cluster's settings are still encrypted with an old key");
-    const char *follower =
-        sites_find_outdated_follower(k->core->sites, world_changed(k->core->world, kind_secret));
-    if (follower) {
-        mem_auto char *removal = printable_command("logship site remove %s", follower);
+    const char *standby =
+        sites_find_outdated_standby(k->core->sites, world_changed(k->core->world, kind_secret));
+    if (standby) {
+        mem_auto char *removal = printable_command("logship site remove %s", standby);
         return error_set(err, E_BUSY,
                          "standby master %s does not have the new key and the latest Secrets yet. "
                          "If it is gone for good, run '%s'",
-                         follower, removal);
+                         standby, removal);
     }
     return key_edit_make(k, kind, &(struct key_edit){.step = STEP_RETIRE}, err);
 }

@@ -162,19 +162,19 @@ static int draft_first_view(struct sites *s, const char *first_site, struct site
     return 0;
 }
 
-int sites_plan_follower(struct sites *s, const struct site_master *follower, const char *first_site,
-                        struct doc **out, struct error *err)
+int sites_plan_standby(struct sites *s, const struct site_master *standby, const char *first_site,
+                       struct doc **out, struct error *err)
 {
     mem_auto struct site_view *v = mem_new(struct site_view);
     int rc = s->file.view.origin || s->stored ? draft_view(s, v, err)
                                               : draft_first_view(s, first_site, v, err);
     if (rc) return rc;
     const char *leading = site_view_branch(v)->site;
-    const struct site_master *old = site_view_find_master(v, follower->api);
+    const struct site_master *old = site_view_find_master(v, standby->api);
     if (first_site && strcmp(first_site, leading) != 0)
         return error_set(err, E_CONFLICT, "the leading site is called %s: omit --leading-site",
                          leading);
-    if (strcmp(follower->site, leading) == 0)
+    if (strcmp(standby->site, leading) == 0)
         return error_set(err, E_CONFLICT,
                          "site %s is the leading site. Choose another --site, or add a master to "
                          "it with 'logship join'",
@@ -184,10 +184,10 @@ int sites_plan_follower(struct sites *s, const struct site_master *follower, con
                          "%s is a master of the leading site. Remove it first with 'logship reset' "
                          "or 'logship master remove'",
                          old->api);
-    if (!old && site_view_count_masters(v, follower->site) == MEMBER_SLOTS)
+    if (!old && site_view_count_masters(v, standby->site) == MEMBER_SLOTS)
         return error_set(err, E_CONFLICT, "a site has at most %d masters", MEMBER_SLOTS);
-    if (site_view_put_master(v, follower, err))
-        return error_wrap(err, E_CONFLICT, "%s cannot become a standby master", follower->api);
+    if (site_view_put_master(v, standby, err))
+        return error_wrap(err, E_CONFLICT, "%s cannot become a standby master", standby->api);
     *out = site_view_body(v);
     return 0;
 }

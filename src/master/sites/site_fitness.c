@@ -104,17 +104,17 @@ static void put_blocked_port(const struct site_report *const *all, unsigned coun
 
 void site_fitness_put_problems(struct sites *s, struct buf *lines)
 {
-    const struct site_report *followers[SITE_MASTERS_MAX + 1];
+    const struct site_report *standbys[SITE_MASTERS_MAX + 1];
     struct site_report own;
     unsigned count = 0;
     sites_describe(s, &own);
-    if (s->core->follows) followers[count++] = &own;
+    if (s->core->follows) standbys[count++] = &own;
     for (const struct site_peer *p = s->peers; p < s->peers + s->peer_count; p++)
-        if (site_peer_is_live(s, p) && p->report.follows) followers[count++] = &p->report;
+        if (site_peer_is_live(s, p) && p->report.follows) standbys[count++] = &p->report;
     for (unsigned i = 0; i < count; i++) {
         struct error why = {0};
-        if (site_fitness_check(followers[i]->at.api, followers[i], &why))
+        if (site_fitness_check(standbys[i]->at.api, standbys[i], &why))
             advice_put_problem(lines, NULL, "standby master %s", why.text);
-        put_blocked_port(followers, count, followers[i], lines);
+        put_blocked_port(standbys, count, standbys[i], lines);
     }
 }

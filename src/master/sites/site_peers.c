@@ -289,14 +289,14 @@ istr sites_hear_evidence(struct sites *s, struct str packed)
 
 bool sites_all_follow(const struct sites *s)
 {
-    bool has_follower = false;
+    bool has_standby = false;
     for (unsigned i = 0; s && !s->file.follows && i < s->peer_count; i++) {
         const struct site_peer *p = &s->peers[i];
         if (!site_master_follows(&s->file.view, &p->at)) continue;
         if (!site_peer_is_live(s, p) || !site_peer_shares_branch(s, p)) return false;
-        has_follower = true;
+        has_standby = true;
     }
-    return has_follower;
+    return has_standby;
 }
 
 /* --- Calls --- */

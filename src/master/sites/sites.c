@@ -145,7 +145,7 @@ static void adopt_stored_view(struct sites *s)
 
 /* --- Events --- */
 
-static bool has_asked_followers(const struct sites *s)
+static bool has_asked_standbys(const struct sites *s)
 {
     for (unsigned i = 0; i < s->peer_count; i++) {
         const struct site_peer *p = &s->peers[i];
@@ -167,7 +167,7 @@ struct sites *sites_new(struct core *core, const struct site_hooks *hooks)
     list_init(&s->serving.waiting);
     list_init(&s->copy.readers);
     site_peers_refresh(s);
-    if (!core->follows && !s->options->start.has_founded && !has_asked_followers(s))
+    if (!core->follows && !s->options->start.has_founded && !has_asked_standbys(s))
         s->asks_first_until_ms = core_now_ms(core) + ASK_FIRST_MS;
     core->gate.gate.follows = core->follows;
     core->gate.gate.max_lag_ms = s->options->max_lag_ms ? s->options->max_lag_ms : MAX_LAG_MS;
@@ -220,7 +220,7 @@ void sites_turn(struct sites *s)
     if (!s || (!s->file.view.origin && !s->is_closed)) return;
     uint64_t now_ms = core_now_ms(s->core);
     if (s->is_closed && !s->is_leaving) follow_handover(s);
-    if (s->asks_first_until_ms && (now_ms >= s->asks_first_until_ms || has_asked_followers(s))) {
+    if (s->asks_first_until_ms && (now_ms >= s->asks_first_until_ms || has_asked_standbys(s))) {
         s->asks_first_until_ms = 0;
         s->hooks->writes_changed(s->core);
     }

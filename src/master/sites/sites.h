@@ -107,7 +107,7 @@ bool sites_master_votes(struct sites *s, const struct site_master *m);
 bool sites_master_is_out_of_touch(struct sites *s, const struct site_master *m);
 /* Returns the API address of a standby master that is down or lacks this master's active keys or `revision`, or NULL.
  * Old keys do not count, because the voters retire them one after the other. */
-const char *sites_find_outdated_follower(const struct sites *s, uint64_t revision);
+const char *sites_find_outdated_standby(const struct sites *s, uint64_t revision);
 
 /* On a standby master, returns the current report of the voter that knows most about the leading site. Otherwise, or if
  * no voter reports the health of that site, it returns NULL. */
@@ -144,8 +144,8 @@ void sites_serve(struct sites *s, struct site_request *r);
 
 /* Returns the body of the sites Secret with one more standby master, which the caller then writes. `first_site` names
  * the leading site if it has no name yet, and may be NULL. */
-int sites_plan_follower(struct sites *s, const struct site_master *follower, const char *first_site,
-                        struct doc **out, struct error *err);
+int sites_plan_standby(struct sites *s, const struct site_master *standby, const char *first_site,
+                       struct doc **out, struct error *err);
 
 enum site_verb {
     /* On the leader, hands the cluster over to the site `subject`. */

@@ -210,7 +210,7 @@ static void put_reported(const char *name, const struct site_report *r, struct b
 static void put_silent(const struct standing *m, const char *name, struct buf *lines)
 {
     buf_auto struct buf detail = BUF_INIT;
-    const struct advice repair = {.id = m->report.follows ? ADVICE_START_FOLLOWER
+    const struct advice repair = {.id = m->report.follows ? ADVICE_START_STANDBY
                                                           : ADVICE_REACH_MASTER,
                                   .subject = m->at->api};
     time_put_age((int64_t)(m->silent_ms / 1000), &detail);
@@ -235,8 +235,8 @@ static void put_other_branch(const struct sites *s, const struct standing *m, co
             name);
 }
 
-static void put_follower_problems(struct sites *s, const struct standing *m, const char *name,
-                                  struct buf *lines)
+static void put_standby_problems(struct sites *s, const struct standing *m, const char *name,
+                                 struct buf *lines)
 {
     buf_auto struct buf age = BUF_INIT;
     if (!m->is_self) put_reported(name, &m->report, lines);
@@ -269,7 +269,7 @@ static void put_master_problems(struct sites *s, struct standing *m, struct buf 
         return;
     }
     size_t start = lines->len;
-    if (m->report.follows) put_follower_problems(s, m, name, lines);
+    if (m->report.follows) put_standby_problems(s, m, name, lines);
     if (!m->shares_branch)
         put_other_branch(s, m, name, lines);
     else if (!m->is_self && lines->len == start &&
@@ -350,7 +350,7 @@ void sites_put_problems(struct sites *s, struct buf *lines)
     }
 }
 
-const char *sites_find_outdated_follower(const struct sites *s, uint64_t revision)
+const char *sites_find_outdated_standby(const struct sites *s, uint64_t revision)
 {
     struct site_report own;
     if (s && s->peer_count) sites_describe((struct sites *)s, &own);

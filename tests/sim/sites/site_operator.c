@@ -49,7 +49,7 @@ static void registration_arrives(void *arg)
     struct error err = {0};
     core->sites->hooks->fold_deferred(core);
     const struct object *old = sites_secret_find(core->world);
-    if (sites_plan_follower(core->sites, &r->follower, old ? NULL : "east", &body, &err)) {
+    if (sites_plan_standby(core->sites, &r->follower, old ? NULL : "east", &body, &err)) {
         sim_log(r->leader->m->sim, "%s cannot follow: %s", r->follower.api, err.text);
         /* A machine of the leading site cannot follow, so the operator leaves it switched off. */
         if (r->m && err.code == E_CONFLICT && old) machine_of(r->m)->waits_to_follow = false;
