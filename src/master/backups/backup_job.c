@@ -97,7 +97,7 @@ static void job_run_schedule(struct backup_job *job, struct core *core, struct b
     struct backup_status *status = &core->members.own.backups;
     const struct backup_info state = backup_describe_core(core);
     char time[TIME_TEXT];
-    /* A cluster gets its origin with its first follower. Any later change of the branch restarts the master. */
+    /* A cluster gets its origin with its first standby master. A later change of the branch restarts the master. */
     if (job->origin != sites_view(core->sites)->origin) job_stop_run(job);
     if (!job->run) job_start_run(job, core, &state);
     if (!job->run) return;

@@ -129,7 +129,8 @@ static struct str error_lines(struct window *w, const struct symptom *s)
     struct str logs = str_of(w->describer->q->container_logs), item, pod;
     while (!log.len && str_split(&logs, ',', &item) && str_split(&item, ':', &pod))
         for (const struct symptom *o = s; o && !log.len; o = o->others)
-            if (o->pod && str_eq(object_name(o->pod), pod)) base64_decode(item, &log);
+            if (o->pod && str_eq(object_name(o->pod), pod) && !base64_decode(item, &log))
+                break; /* The logs are optional evidence, so a malformed one is skipped. */
     for (struct str rest = buf_str(&log), line; str_split(&rest, '\n', &line);)
         if (!rest.n || text_has(line, ERROR_WORDS)) buf_printf(&errors, "%.*s\n", STR_ARGS(line));
     return str_of(arena_text(w->arena, buf_str(&errors)));

@@ -108,9 +108,9 @@ static const char *certificate_flaw(struct window *w, const struct object *secre
     struct mp data = mp_get(object_contents(w, secret), "data");
     if (!secret) return "it does not exist";
     if (data.type != MP_MAP) return NULL; /* The data was erased, or cannot be decrypted here. */
-    base64_decode(mp_str(mp_get(data, "tls.crt")), certificate);
-    base64_decode(mp_str(mp_get(data, "tls.key")), &key);
-    if (pki_check_pair(buf_str(certificate), buf_str(&key), NULL))
+    if (!base64_decode(mp_str(mp_get(data, "tls.crt")), certificate) ||
+        !base64_decode(mp_str(mp_get(data, "tls.key")), &key) ||
+        pki_check_pair(buf_str(certificate), buf_str(&key), NULL))
         return "it has no certificate with its key";
     if (pki_expires(buf_str(certificate)) * SECOND_MS < ms) return "its certificate has expired";
     for (struct mp_iter it = mp_items(hosts); mp_iter_next(&it);)

@@ -42,8 +42,8 @@ void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revis
             value_put_text(object_field(o, "data"), out);
         } else if (with_secrets) {
             value_each(it, object_contents(w, o), "data") {
-                base64_decode(mp_str(it.value), out);
-                buf_putc(out, '\n');
+                /* A value that cannot be decoded names no other object. */
+                if (base64_decode(mp_str(it.value), out)) buf_putc(out, '\n');
             }
         }
     }

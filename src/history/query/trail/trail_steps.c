@@ -356,8 +356,7 @@ static void take_request(struct trail_steps *t, const struct past_event *e, stru
         r->approved = user_action_of(t, e, caller, e->txn.user);
     buf_auto struct buf pem = BUF_INIT;
     struct tls_peer holder = {0};
-    base64_decode(mp_str(doc_path(e->event.status, "certificate")), &pem);
-    if (!pem.len) return;
+    if (!base64_decode(mp_str(doc_path(e->event.status, "certificate")), &pem) || !pem.len) return;
     if (!tls_peer_of_pem(buf_str(&pem), &holder, NULL))
         take_certificate(t, r, &holder, mp_str(mp_get(caller, "user")));
     tls_peer_clear(&holder);
