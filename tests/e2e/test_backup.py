@@ -281,7 +281,7 @@ class BadInput(Story):
                      folder / "new")
         self.assertEqual(c.call("GET", "/logship/backup", headers={"Impersonate-User": "jane"})[0], 403)
         c.logship("down", "--dir", c.dir)
-        self.refuses(c, "is of cluster .* belongs to cluster", "restore", "--from", foreign, "--dir", c.dir)
+        self.refuses(c, "is from cluster .* belongs to cluster", "restore", "--from", foreign, "--dir", c.dir)
         self.refuses(c, "neither a backup nor", "restore", "--from", folder, "--dir", c.dir)
 
         log = next((good / "log").iterdir())

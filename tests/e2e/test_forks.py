@@ -123,7 +123,7 @@ class Forks(unittest.TestCase):
         self.assertRegex(told, r"Played \d+ requests and 3 placements")
         self.assertIn("\nNo difference.\n", told)
         self.assertIn("Requests that were refused at that time are missing", told)
-        self.assertNotIn("without any change", told)
+        self.assertNotIn("under the original rules", told)
 
     def test_a_replay_that_is_killed_leaves_no_copy(self):
         with tempfile.TemporaryDirectory() as tmp:
@@ -198,7 +198,8 @@ class Forks(unittest.TestCase):
                   headers={"Content-Type": "application/merge-patch+json"})
         eventually(lambda: len(running(fork)) == 7 and pods.items() <= running(fork).items())
 
-        for name, bad, why in (("cut", content[:-9], "damaged or cut short"), ("other", b"kind: Pod\n", "no capsule")):
+        for name, bad, why in (("cut", content[:-9], "damaged or cut short"),
+                               ("other", b"kind: Pod\n", "not a capsule")):
             (self.folder / name).write_bytes(bad)
             self.refuses(why, "fork", "--from", self.folder / name, "--dir", self.folder / "new")
         self.assertEqual(list(self.folder.glob("new*")), [])

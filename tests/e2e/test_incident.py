@@ -140,7 +140,7 @@ class Incident(ClusterTest):
         outage = self.items("outages", "svc/web", "-n", "payments", "--since", self.calm)[0]
         self.assertGreater(outage["seconds"], 1)
         out = self.past("outages", "svc/web", "-n", "payments", "--since", self.calm)
-        self.assertRegex(out, r"Pod web-\S+ was told to end by the replicaset controller\n +"
+        self.assertRegex(out, r"Pod web-\S+ was marked for deletion by the replicaset controller\n +"
                               r"\d s before: Deployment web was changed by kubernetes-admin as erin: "
                               r"spec\.replicas 2 -> 0\n")
 

@@ -23,7 +23,7 @@ class LongStart(unittest.TestCase):
             shutil.rmtree(c.dir / f"m{k}/keyframes")
         c.up()
         for k in (1, 2, 3):
-            eventually(lambda: "written at the start, from the log after revision 0" in c.process_log(f"m{k}"))
+            eventually(lambda: "at startup, by replaying the log after revision 0" in c.process_log(f"m{k}"))
         self.assertGreaterEqual(c.wait_for_agreement()["revision"], before["revision"])
         c.kubectl("delete", "deployment", "web")  # the garbage collector finds owners by their uids
         eventually(lambda: not c.get("/api/v1/namespaces/default/pods")["items"], seconds=60)

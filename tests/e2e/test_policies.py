@@ -93,7 +93,7 @@ class Policies(ClusterTest):
         eventually(lambda: "update configmaps" in self.past("why", "cm/m"))
         refusal, creation = self.past("why", "cm/m").splitlines()
         self.assertTrue(refusal.endswith("by kubernetes-admin was refused by policy no-debug"), refusal)
-        self.assertTrue(creation.endswith("changed on its way by policy team"), creation)
+        self.assertTrue(creation.endswith("modified during admission by policy team"), creation)
         self.assertIn("(changed by policy team)", self.past("changes", "cm/m"))
 
     def test_warnings_reach_the_client(self):

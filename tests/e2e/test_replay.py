@@ -107,7 +107,7 @@ class Replay(ClusterTest):
                          ["create", "configmap", "new"], ["label", "rs", "workload", "a=b"]):
                 refused = self.run_kubectl(kubectl, address, *args, check=False)
                 self.assertEqual(refused.returncode, 1, args)
-                self.assertIn(f"this is the past, revision {revision}: it can only be read",
+                self.assertIn(f"historical state at revision {revision}, which is read-only",
                               refused.stderr)
 
     def watch_from(self, path, revision, master):
@@ -175,9 +175,9 @@ class Replay(ClusterTest):
         check = ("--anchor", heads, "--public-key", pub)
         for master in ("m1", "m2", "m3"):
             out = c.logship("verify", *access, "--context", master, *check).stdout
-            self.assertIn(f"has the signed past up to revision {last['revision']} of {last['time']}", out)
+            self.assertIn(f"matches the signed history up to revision {last['revision']} of {last['time']}", out)
         c.logship("backup", "--dir", c.dir, "--to", c.dir / "copy")
-        self.assertIn("copy has the signed past", c.logship("verify", "--dir", c.dir / "copy", *check).stdout)
+        self.assertIn("copy matches the signed history", c.logship("verify", "--dir", c.dir / "copy", *check).stdout)
 
         # Another past: the heads do not fit, whoever made it.
         path = f"/logship/head?entry={last['entry'] - 5}"
@@ -203,7 +203,7 @@ class Replay(ClusterTest):
         c.kubectl(*f"{cure[2]}=jane".split())
         heads.write_text(eventually(lambda: c.logship("verify", *access, "--sign", key).stdout))
         out = c.logship("verify", *access, "--anchor", heads, "--public-key", pub).stdout
-        self.assertIn("has the signed past up to", out)
+        self.assertIn("matches the signed history up to", out)
 
     def test_an_export_is_checked_without_logship(self):
         c = self.cluster

@@ -61,7 +61,7 @@ class Restore(unittest.TestCase):
         west.kill()
         self.spare.address = west.address
         restored = self.spare.set_up(*restore, self.location, *passphrase)
-        self.assertRegex(restored.stderr, f"a follower runs at {east.address}:6443.*logship promote")
+        self.assertRegex(restored.stderr, f"a standby master runs at {east.address}:6443.*logship site promote")
         self.assertIn("at-west", names_at(self.spare))
         self.assertEqual(self.spare.get("/logship/address")["setting"]["names"], ["west.example"])
         site = east.get("/logship/status")["sites"]["self"]

@@ -205,7 +205,7 @@ class Setups(unittest.TestCase):
         self.assertIn("as 192.0.2.100:6443 reports", refused.stderr)
         self.lan.hosts.run("n2", "ip", "route", "add", "unreachable", "192.0.2.100")
         restored = copy.set_up("init", "--no-node", "--restore", backup)
-        self.assertRegex(restored.stderr, "192.0.2.100:6443.* could not be asked")
+        self.assertRegex(restored.stderr, "192.0.2.100:6443.* did not report its status")
         printed = restored.stdout
         self.assertIn("logship address set 192.0.2.100:6443", printed)
         self.assertNotIn("192.0.2.100", copy.kubeconfig.read_text())

@@ -36,19 +36,19 @@ static void capsule_tell(const struct capsule *c, const unsigned counts[STAND_IN
     time_format_s(c->head.from_ms / 1000, from);
     time_format_s(c->head.until_ms / 1000, until);
     capsule_put_hidden(&c->head, &hidden);
-    printf(
-        "wrote %s (%zu KiB): the namespace %s from %s to %s, with %" PRIu64 " changes\n"
-        "Masked: %u values, %u people, %u groups, %u programs, %u addresses, %u texts of --mask. "
-        "Secrets are left out.\n%s%s%s"
-        "Names, labels, keys and images stay: docs/reference/capsule-masking.md has the rules.\n"
-        "open:  %s\n",
-        path, (bytes + 1023) / 1024, c->head.ns, from, until, c->revision - c->state->revision,
-        counts[STAND_IN_VALUE], counts[STAND_IN_PERSON], counts[STAND_IN_GROUP],
-        counts[STAND_IN_PROGRAM], counts[STAND_IN_ADDRESS], counts[STAND_IN_WORD],
-        hidden.len ? hidden.data : "",
-        c->head.cut ? "It begins later than was asked for: the older past is not kept.\n" : "",
-        keeps ? "The values of --keep are in the file, with any passwords among them.\n" : "",
-        command);
+    printf("wrote %s (%zu KiB): the namespace %s from %s to %s, with %" PRIu64
+           " changes\nMasked: %u values, %u people, %u groups, %u programs, %u addresses, %u "
+           "--mask values. Secrets are left out.\n%s%s%sNames, labels, keys and images stay: "
+           "docs/reference/capsule-masking.md has the rules.\nopen:  %s\n",
+           path, (bytes + 1023) / 1024, c->head.ns, from, until, c->revision - c->state->revision,
+           counts[STAND_IN_VALUE], counts[STAND_IN_PERSON], counts[STAND_IN_GROUP],
+           counts[STAND_IN_PROGRAM], counts[STAND_IN_ADDRESS], counts[STAND_IN_WORD],
+           hidden.len ? hidden.data : "",
+           c->head.cut
+               ? "The period begins later than requested, because older history is not kept.\n"
+               : "",
+           keeps ? "The values of --keep are in the file, with any passwords among them.\n" : "",
+           command);
 }
 
 static int capsule_make(const struct fork_request *w, const char *path,

@@ -39,9 +39,9 @@ static int compare_with_beginning(const char *dir, struct placements *p, struct 
     int rc = cluster_dir_open(&d, dir, NULL, err);
     if (rc) return rc;
     if (!d.settings.forked)
-        return error_set(err, E_INVALID,
-                         "%s is no sandbox of 'logship fork'; --with compares any two clusters",
-                         dir);
+        return error_set(
+            err, E_INVALID,
+            "%s is not a sandbox from 'logship fork'; --with compares any two clusters", dir);
     mem_auto char *begin = mem_printf("%llu", d.settings.forked);
     return compare_read(dir, begin, 0, p, err);
 }

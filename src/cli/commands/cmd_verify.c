@@ -83,10 +83,10 @@ static int verify_run(struct invocation *c, const struct verify_args *w, struct 
 
 static const char *verify_mistake(const struct verify_args *w, const char *server)
 {
-    if (!w->anchor != !w->public_key) return "--anchor and --public-key belong together";
+    if (!w->anchor != !w->public_key) return "--anchor and --public-key must be used together";
     if (!w->dir && !w->sign && !w->anchor)
         return "give --dir; a running master can only --sign, or be compared with an --anchor";
-    if (w->dir && server) return "--dir and --server exclude each other";
+    if (w->dir && server) return "--dir and --server cannot be used together";
     if (w->master && !w->dir) return "--master needs --dir";
     if (w->export && (!w->dir || !w->sign)) return "--export needs --dir and --sign";
     if ((w->since || w->until) && !w->export) return "--since and --until need --export";

@@ -21,9 +21,9 @@ void capsule_put_hidden(const struct capsule_head *head, struct buf *out)
     if (!head->hidden_objects && !head->hidden_changes) return;
     buf_printf(out,
                "%" PRIu64 " objects and %" PRIu64
-               " changes are hidden for lack of the right to list them%s.\n",
+               " changes are hidden for lack of permission to list them%s.\n",
                head->hidden_objects, head->hidden_changes,
-               head->made_up_nodes ? "; of nodes only the names are true" : "");
+               head->made_up_nodes ? "; the nodes are placeholders with the real names" : "");
 }
 
 /* Appends the caveats that the reader needs in order to interpret the results, one per line. */
@@ -32,8 +32,11 @@ static void put_notes(const struct trial_report *r, struct buf *out)
     const struct trial_result *t = r->result;
     buf_append(out, t->idle_rules.data, t->idle_rules.len);
     if (!r->changes)
-        buf_puts(out, "Nothing was changed: -f FILE and --scoring-strategy say what to try.\n");
-    if (r->cut) buf_puts(out, "It begins later than was asked for: the older past is not there.\n");
+        buf_puts(out, "No rule was changed; use -f FILE or --scoring-strategy to test one.\n");
+    if (r->cut)
+        buf_puts(
+            out,
+            "The period begins later than requested, because older history is not available.\n");
     if (r->capsule) capsule_put_hidden(r->capsule, out);
     if (r->capsule && r->places)
         buf_puts(
@@ -46,19 +49,18 @@ static void put_notes(const struct trial_report *r, struct buf *out)
             " more objects would not have been created, as their owner or namespace was refused.\n",
             t->left_out);
     if (t->unclear_requests)
+        buf_printf(out,
+                   "%" PRIu64 " requests are inconclusive: they were erased, or are rejected even "
+                              "under the original rules.\n",
+                   t->unclear_requests);
+    if (t->unclear_bindings)
         buf_printf(
             out,
             "%" PRIu64
-            " requests say nothing: they were erased, or are refused now without any change.\n",
-            t->unclear_requests);
-    if (t->unclear_bindings)
-        buf_printf(out,
-                   "%" PRIu64
-                   " pods go to another node now without any change; that alone is not listed.\n",
-                   t->unclear_bindings);
+            " pods go to another node even under the original rules; these moves are not listed.\n",
+            t->unclear_bindings);
     buf_puts(out, "Requests that were refused at that time are missing: the log has only accepted "
-                  "ones, so a looser rule shows "
-                  "no difference. Webhooks were not asked.\n");
+                  "ones, so a looser rule shows no difference. Webhooks were not called.\n");
 }
 
 static const char *responsible(const struct trial_finding *f)

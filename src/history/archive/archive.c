@@ -146,7 +146,7 @@ int archive_probe(struct archive *a, const char *cluster, struct error *err)
     if (rc) return rc;
     rc = location_get(a->location, name, &read, err);
     if (!rc && !str_is(buf_str(&read), name))
-        rc = error_set(err, E_IO, "a file that was stored there comes back changed");
+        rc = error_set(err, E_IO, "a test file had different content when it was read back");
     int removed = location_remove(a->location, name, rc ? NULL : err);
     if (!rc && removed == E_DENIED)
         return error_wrap(err, removed,

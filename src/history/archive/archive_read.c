@@ -154,7 +154,7 @@ static int read_log_file(struct archive_reading *r, const struct log_span *span,
     if (!rc) rc = log_file_parse(span, &file, err);
     if (!rc) rc = read_records(r, file.records, span->first, err);
     if (!rc && !r->progress.reached_limit && !digest_equal(&r->chain, &file.chain))
-        rc = error_set(err, E_CORRUPT, "the entries from %" PRIu64 " on are of another history",
+        rc = error_set(err, E_CORRUPT, "the entries from %" PRIu64 " on belong to a different log",
                        span->first);
     buf_free(&file.content);
     return rc;

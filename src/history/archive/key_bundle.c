@@ -40,7 +40,7 @@ int key_bundle_collect(const char *const *words, struct buf *out, struct error *
             record_list_add(&options, FIELD_TEXT(NULL, words[0]));
             record_list_add(&options, FIELD_TEXT(NULL, words[1]));
         } else if (text_file_read_bytes(words[1], BUNDLED_FILE_MAX, &content, err)) {
-            return error_wrap(err, E_NOTFOUND, "a backup needs the file of %s", words[0]);
+            return error_wrap(err, E_NOTFOUND, "cannot back up the file named by %s", words[0]);
         } else {
             record_list_add_pair(&files, str_of(words[0]),
                                  FIELD_BYTES(NULL, content.data, content.len));

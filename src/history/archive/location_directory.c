@@ -57,7 +57,7 @@ int directory_get(const char *root, const char *name, struct buf *out, struct er
     mem_auto char *path = mem_printf("%s/%s", root, name);
     buf_clear(out);
     int rc = text_file_read_bytes(path, LOCATION_FILE_MAX, out, err);
-    if (rc == E_TOOBIG) return error_wrap(err, E_CORRUPT, "this is no file of a backup");
+    if (rc == E_TOOBIG) return error_wrap(err, E_CORRUPT, "this is not a backup file");
     if (rc == E_NOTFOUND) return directory_check_root(root, err) ? E_IO : rc;
     /* A call that got no reply says nothing about the file. */
     if (!rc || (rc == E_IO && errno == BROKER_UNREACHABLE)) return rc;

@@ -90,8 +90,9 @@ int schedule_from_secret(struct object *secret, const struct seal_keys *keys,
     *out = (struct backup_schedule){0};
     if (private_secret_open(&schedule_secret, keys, secret, &plain) >= 0)
         return schedule_read(buf_str(&plain), out, err);
-    return error_set(err, E_CORRUPT,
-                     "the Secret with the backup schedule was edited, or is of another cluster");
+    return error_set(
+        err, E_CORRUPT,
+        "the Secret with the backup schedule was edited, or belongs to another cluster");
 }
 
 struct doc *schedule_reencrypt(struct object *secret, const struct seal_keys *keys)

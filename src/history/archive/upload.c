@@ -78,7 +78,7 @@ static int upload_read_back(struct upload *u, const struct shared_part *part, st
     buf_auto struct buf stored = BUF_INIT;
     int rc = archive_get(u->archive, SHARED_FOLDER, part->file, &stored, err);
     if (rc || str_eq(buf_str(&stored), content)) return rc;
-    return error_set(err, E_CORRUPT, "%s comes back changed", part->file);
+    return error_set(err, E_CORRUPT, "%s had different content when it was read back", part->file);
 }
 
 /* A damaged or missing part is stored under its old name, which repairs the earlier backups too. */
@@ -218,7 +218,7 @@ int upload_log_resume(struct archive *a, struct store *s, struct archived_backup
     if (!rc) rc = store_chain_at(s, b->end.index, &own, err);
     if (rc == E_NOTFOUND) return error_wrap(err, E_BUSY, "the backup is ahead of this master");
     if (!rc && !digest_equal(&own, &copied))
-        rc = error_set(err, E_GONE, "the backup is of another history than this master's");
+        rc = error_set(err, E_GONE, "the backup's log has diverged from this master's log");
     if (!rc) *out = (struct log_copy){b->name, b->end};
     return rc;
 }

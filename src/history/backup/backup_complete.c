@@ -15,14 +15,14 @@ static int complete_check_log(struct backup_writer *w, struct error *err)
 {
     if (!w->begun || w->input.len || w->keyframe)
         return error_set(err, E_CORRUPT, "the backup was cut short");
-    if (!w->masters) return error_set(err, E_CORRUPT, "there is nothing in this log");
+    if (!w->masters) return error_set(err, E_CORRUPT, "the log is empty");
     struct log_bounds bounds = store_bounds(w->store);
     if (bounds.last_index != w->info.index)
         return error_set(err, E_CORRUPT,
                          "the backup was cut short after entry %" PRIu64 " of %" PRIu64,
                          bounds.last_index, w->info.index);
     if (bounds.last_term == w->info.term && digest_equal(&bounds.chain, &w->info.chain)) return 0;
-    return error_set(err, E_CORRUPT, "the entries are not those of the master's log");
+    return error_set(err, E_CORRUPT, "the entries do not match the master's log");
 }
 
 /* Folds the log up to this revision or to its end, and saves keyframes on the way. */
@@ -52,7 +52,7 @@ static int complete_check_expected(struct backup_writer *w, struct error *err)
     if (rc || (digest_equal(&chain, &w->expected->chain) &&
                digest_equal(&replay_world(w->replay)->digest, &w->expected->state)))
         return rc;
-    return error_set(err, E_CORRUPT, "its log does not lead to the state that the master had");
+    return error_set(err, E_CORRUPT, "replaying its log does not reproduce the master's state");
 }
 
 static int complete_fold(struct backup_writer *w, bool checks_expected, struct error *err)
@@ -89,10 +89,10 @@ int backup_writer_complete(struct backup_writer *w, struct error *err)
     const struct world *world = replay_world(w->replay);
     if (!digest_equal(&w->info.state, &unknown) &&
         (!digest_equal(&w->info.state, &world->digest) || w->info.revision != world->revision))
-        return error_set(err, E_CORRUPT,
-                         "the log leads to another state than the one that the master has at "
-                         "revision %" PRIu64,
-                         w->info.revision);
+        return error_set(
+            err, E_CORRUPT,
+            "replaying the log does not reproduce the master's state at revision %" PRIu64,
+            w->info.revision);
     w->info.state = world->digest;
     w->info.revision = world->revision;
     w->info.time_ms = world->time_ms;

@@ -88,7 +88,8 @@ int folder_discard(const char *path, struct error *err)
     if (store_is_in_use(path))
         return error_set(err, E_LOCKED, "another process is writing %s", path);
     if (!folder_is_of_a_store(path) && rmdir(path))
-        return error_set(err, E_EXISTS, "%s is in the way: it belongs to no backup", path);
+        return error_set(err, E_EXISTS,
+                         "%s is in the way, and is not part of a backup; move or remove it", path);
     int rc = folder_each(path, remove_one, NULL, err);
     for (size_t i = 0; !rc && i < SUBFOLDERS; i++) {
         mem_auto char *sub = mem_printf("%s/%s", path, subfolders[i]);

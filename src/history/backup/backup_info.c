@@ -46,7 +46,8 @@ int backup_info_read(struct str json, struct backup_info *out, struct error *err
         return error_set(err, E_INVALID, "this does not describe a backup");
     int rc = record_read(&info_layout, mp_read_buf(&packed), &t, NULL);
     if (t.format > FORMAT)
-        return error_set(err, E_UNSUPPORTED, "this backup was written by a newer build of logship");
+        return error_set(err, E_UNSUPPORTED,
+                         "this backup was written by a newer version of Logship");
     if (rc || !head_read_cluster(t.cluster, t.info.cluster) ||
         !head_read_hex(t.state, &t.info.state, sizeof t.info.state) ||
         !head_read_hex(t.chain, &t.info.chain, sizeof t.info.chain) ||

@@ -30,7 +30,10 @@ static int reader_pick_keyframe(struct backup_reader *r, uint64_t since, struct 
         struct keyframe *k;
         int rc = keyframe_open(r->store, at_most, &k, err);
         if (rc && (r->keyframe || whole)) break;
-        if (rc) return error_wrap(err, rc, "the log begins late, and no state before it is whole");
+        if (rc)
+            return error_wrap(
+                err, rc,
+                "the start of the log was compacted, and no intact keyframe (snapshot) covers it");
         const struct keyframe_meta meta = *keyframe_meta(k);
         bool usable = meta.index + 1 >= first && meta.index <= r->info.index;
         if (usable) keyframe_close(r->keyframe);
@@ -83,7 +86,8 @@ static int reader_chunk(struct backup_reader *r, struct buf *out, struct error *
     mem_auto char *bytes = mem_alloc(PIECE_BYTES);
     struct wire w = {.type = WIRE_CHUNK};
     int rc = keyframe_file_read(r->keyframe, r->offset, bytes, PIECE_BYTES, &w.chunk.bytes.n, err);
-    if (!rc && !w.chunk.bytes.n) rc = error_set(err, E_CORRUPT, "a keyframe ends before its size");
+    if (!rc && !w.chunk.bytes.n)
+        rc = error_set(err, E_CORRUPT, "a keyframe (snapshot) is truncated");
     if (rc) return rc;
     w.chunk.bytes.p = bytes;
     w.chunk.stream = r->size;

@@ -64,7 +64,8 @@ static int source_check_backup(const struct backup_source *s, struct error *err)
     if (bounds.last_index == s->info.index && bounds.last_term == s->info.term &&
         digest_equal(&bounds.chain, &s->info.chain))
         return 0;
-    return error_set(err, E_CORRUPT, "%s was changed after it was made: its log is another one",
+    return error_set(err, E_CORRUPT,
+                     "%s was changed after it was made: its log does not match its description",
                      s->dir);
 }
 
@@ -120,7 +121,7 @@ int backup_source_open(struct backup_source *out, const char *dir, struct error 
         if (!is_data_directory(path)) continue;
         rc = source_open_one(&one, path, err);
         if (rc)
-            fprintf(stderr, "logship: passes over %s: %s\n", path, err ? err->text : "");
+            fprintf(stderr, "logship: skipping %s: %s\n", path, err ? err->text : "");
         else
             source_compare(&best, &one);
         if (!rc) whole |= master_bit(k);

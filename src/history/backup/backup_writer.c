@@ -73,7 +73,7 @@ static int writer_list(struct backup_writer *w, const struct member_list *l, uin
     raft_free(bytes);
     w->configuration_index = index;
     if (l->last_id > w->info.last_master) w->info.last_master = l->last_id;
-    return w->masters ? 0 : error_set(err, E_CORRUPT, "a list without masters in the log");
+    return w->masters ? 0 : error_set(err, E_CORRUPT, "the log contains an empty list of masters");
 }
 
 int backup_writer_keep_one_master(struct backup_writer *w, struct error *err)
@@ -140,7 +140,7 @@ static int writer_chunk(struct backup_writer *w, const struct wire *f, struct er
         rc = keyframe_receive(w->store, w->keyframe_size, &w->keyframe, err);
     }
     if (!rc && (!w->keyframe || f->chunk.offset != w->keyframe_bytes))
-        rc = error_set(err, E_CORRUPT, "the state came in pieces that do not fit together");
+        rc = error_set(err, E_CORRUPT, "the received chunks of the snapshot are inconsistent");
     if (!rc)
         rc = keyframe_receive_write(w->keyframe, f->chunk.offset, f->chunk.bytes.p,
                                     f->chunk.bytes.n, err);
@@ -189,7 +189,8 @@ static int writer_check_space(struct backup_writer *w, uint64_t bytes, struct er
     if (w->scratch) return scratch_dir_check_space(w->scratch, bytes, err);
     if (!store_usage(w->store).low) return 0;
     return error_set(err, E_FULL,
-                     "%s: no space left, but for what masters need on this disk to go on", w->path);
+                     "%s: no space left, apart from the reserve that masters need on this disk",
+                     w->path);
 }
 
 static int writer_frame(struct backup_writer *w, struct str frame, struct error *err)
@@ -201,7 +202,7 @@ static int writer_frame(struct backup_writer *w, struct str frame, struct error 
     if (rc) return rc;
     if (f.type == WIRE_CHUNK) return writer_chunk(w, &f, err);
     if (f.type == WIRE_RECORDS) return writer_records(w, &f, err);
-    return error_set(err, E_INVALID, "this is no backup");
+    return error_set(err, E_INVALID, "this is not a backup");
 }
 
 int backup_writer_write(struct backup_writer *w, const void *bytes, size_t n, struct error *err)
@@ -213,7 +214,7 @@ int backup_writer_write(struct backup_writer *w, const void *bytes, size_t n, st
     while (!rc && w->input.len - at >= sizeof length) {
         memcpy(&length, w->input.data + at, sizeof length);
         length = le32toh(length);
-        if (length > BACKUP_FRAME_MAX) return error_set(err, E_INVALID, "this is no backup");
+        if (length > BACKUP_FRAME_MAX) return error_set(err, E_INVALID, "this is not a backup");
         if (w->input.len - at - sizeof length < length) break;
         rc = writer_frame(w, (struct str){w->input.data + at + sizeof length, length}, err);
         at += sizeof length + length;

@@ -20,7 +20,8 @@ static int rehearsal_check_quorum(struct store *s, const struct keyframe_meta *m
     bool can_lead =
         conf.n == 1 && conf.servers[0].role == RAFT_VOTER && evidence.slot_entry_applied;
     raft_configuration_close(&conf);
-    return can_lead ? 0 : error_set(err, E_CORRUPT, "the restored master could not lead");
+    return can_lead ? 0
+                    : error_set(err, E_CORRUPT, "the restored master could not become the leader");
 }
 
 static int rehearsal_load(struct rehearsal *r, struct store *s, struct error *err)
@@ -38,7 +39,9 @@ static int rehearsal_load(struct rehearsal *r, struct store *s, struct error *er
     if (!rc &&
         (r->world->index != log.last_index || !digest_equal(&keyframe_meta(k)->chain, &log.chain) ||
          !digest_equal(&r->world->digest, &r->restored.state)))
-        rc = error_set(err, E_CORRUPT, "the restored master would start with another state");
+        rc = error_set(
+            err, E_CORRUPT,
+            "the restored master would start with a state that differs from the backup's");
     keyframe_close(k);
     return rc;
 }

@@ -64,7 +64,8 @@ static int restore_choose_ids(struct restore *r, struct error *err)
     out->info = r->first->info;
     out->masters = r->first->masters;
     if (r->options.masters && r->options.masters != out->masters)
-        return error_set(err, E_CONFLICT, "this is of a cluster with %u masters, not with %u",
+        return error_set(err, E_CONFLICT,
+                         "the data is from a cluster with %u masters, but this cluster has %u",
                          out->masters, r->options.masters);
     if (last_master < out->info.last_master) last_master = out->info.last_master;
     /* The log may end with a handover to masters that are in no member list yet. */

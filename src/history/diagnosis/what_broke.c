@@ -272,7 +272,8 @@ static int add_unseen(struct report *r, struct selection *c, struct record_list 
 static int check_names(struct past_question *q, const struct past_filter *f)
 {
     if (!f->kind != !f->name.n)
-        return error_set(&q->err, E_INVALID, "name one object with resource and name, or none");
+        return error_set(&q->err, E_INVALID,
+                         "the parameters 'resource' and 'name' must be given together");
     if (f->kind && f->kind->namespaced && !f->kind->custom && !f->ns.n)
         return error_set(&q->err, E_INVALID, "name the namespace of the object");
     return 0;

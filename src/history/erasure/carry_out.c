@@ -80,8 +80,9 @@ static int rewrite_entry(void *ctx, const struct record *r, const struct digest 
         struct digest got = digest_of(next.data, next.len);
         if (!digest_equal(&got, &c->entry.digest))
             return error_set(err, E_CORRUPT,
-                             "entry %" PRIu64 " is not the one of which revision %" PRIu64
-                             " erases values",
+                             "entry %" PRIu64
+                             " does not match the entry that the erasure at revision %" PRIu64
+                             " refers to",
                              r->index, c->by->revision);
         buf_clear(out);
         buf_append(out, next.data, next.len);
@@ -149,7 +150,8 @@ static int carry_out(struct store *s, const uint64_t *revisions, size_t count, b
     if (!rc && in_log) rc = changes_gather(&all, erasures, known, err);
     if (!rc && in_log) rc = erase_in_log(s, &all, err);
     if (!rc) rc = erase_values_in_keyframes(s, erasures, known, err);
-    if (!rc && in_log) trace_info("erasure", "%zu carried out, in %zu entries", known, all.count);
+    if (!rc && in_log)
+        trace_info("erasure", "completed %zu erasures in %zu log entries", known, all.count);
     for (size_t i = 0; i < known; i++) recorded_free(&erasures[i]);
     mem_free(erasures);
     mem_free(all.items);

@@ -147,7 +147,7 @@ static int report_records(const struct erasure_check *c, bool is_copy, store_rep
         mem_auto char *line = mem_printf(
             "entry %" PRIu64 ": values are missing, but the log holds no erasure of them%s",
             r->index,
-            cut       ? ": it was cut before, when the cluster was restored"
+            cut       ? ": the cluster was restored to a point before the erasure"
             : is_copy ? ", as they were being erased when this copy was made"
                       : "");
         report(ctx, !cut && !is_copy, line);

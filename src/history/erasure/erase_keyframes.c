@@ -237,7 +237,8 @@ static int put_object(struct keyframe_change *c, const struct object_reference *
     status_replace(&o->status, status);
     object_seal(o);
     if (!digest_equal(&before, &o->digest))
-        rc = error_set(err, E_INVALID, "the keyframe would get another state");
+        rc = error_set(err, E_INVALID,
+                       "the erasure would change the state in a keyframe (snapshot)");
     if (!rc) rc = put_document(c, o->body, &names->body, err);
     if (!rc) rc = put_document(c, status_doc(o->status), &names->status, err);
     object_encode(o, &encoded);

@@ -277,8 +277,8 @@ static int apply_to_entry(struct erasure_walk *w, struct mp versions, struct str
     if (!*w->plan->keeps_shared) return 0;
     return error_set(
         err, E_CONFLICT,
-        "it shares a document with objects that were erased before, and %s would keep "
-        "that: it has an earlier build, or has not been heard. Upgrade or start it first",
+        "it shares stored content with objects that were erased before, and %s would keep that "
+        "content, because it runs an older version or is unreachable. Upgrade or start it first",
         w->plan->keeps_shared);
 }
 
@@ -359,7 +359,8 @@ static int wait_for(struct past_log *log, uint64_t revision, struct error *err)
         rc = past_log_refresh(log, err);
     }
     if (rc || log->last_revision >= revision) return rc;
-    return error_set(err, E_TIMEOUT, "this master's disk is behind; try again");
+    return error_set(err, E_TIMEOUT,
+                     "this master has not yet written the latest changes to disk; try again");
 }
 
 static int plan_until(struct erasure_walk *w, struct error *err)
@@ -379,18 +380,18 @@ static int plan_nothing(const struct erasure_walk *w, struct error *err)
     const struct erasure_plan *p = w->plan;
     int n = (int)p->name.n;
     if (!w->existed && kept_past_set_error(w->log->store, err))
-        return error_wrap(err, E_NOTFOUND, "nothing of %s %.*s is in the log", p->kind->key, n,
+        return error_wrap(err, E_NOTFOUND, "the log has no changes to %s %.*s", p->kind->key, n,
                           p->name.p);
     if (!w->existed)
         return error_set(err, E_NOTFOUND,
                          "there has never been %s %.*s here: check the name and -n", p->kind->key,
                          n, p->name.p);
     if (!w->present)
-        return error_set(err, E_CONFLICT, "nothing is left to be erased of %s %.*s", p->kind->key,
-                         n, p->name.p);
+        return error_set(err, E_CONFLICT, "nothing is left to erase for %s %.*s", p->kind->key, n,
+                         p->name.p);
     return error_set(err, E_CONFLICT,
-                     "%s %.*s has no old values%s that could be erased: what it holds now is not "
-                     "past yet. Change or delete it first",
+                     "%s %.*s has no old values%s that could be erased: current values cannot be "
+                     "erased. Change or delete it first",
                      p->kind->key, n, p->name.p, p->until || p->fields.count ? " there" : "");
 }
 

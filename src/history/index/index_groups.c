@@ -95,7 +95,7 @@ uint64_t index_groups_find(struct index_groups *g, const struct index_place *p, 
     int rc = find_in_file(path, seed_of(p, GROUP_LEVEL, group), hash, &parts, &err);
     if (rc) parts = UINT64_MAX;
     if (rc && rc != E_NOTFOUND) {
-        trace_warn("past", "a part of the log's index is made again: %s", err.text);
+        trace_warn("past", "rebuilding part of the history index: %s", err.text);
         files_remove(path, NULL);
     }
     *k = (struct known){hash, group, parts, true};

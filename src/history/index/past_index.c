@@ -238,7 +238,7 @@ static void write_part(struct past_index *x, struct past_log *log, struct index_
     if (!rc)
         rc =
             index_file_write(path, index_part_seed(&place, part->number), p->items, p->count, &err);
-    if (rc) trace_warn("past", "the index of the log is not written: %s", err.text);
+    if (rc) trace_warn("past", "cannot write the history index: %s", err.text);
     x->given_up = rc != 0;
     part->has_file = !rc;
     p->sorted = p->blocks = 0; /* Writing the file reordered the postings. */
@@ -306,7 +306,7 @@ static bool write_group(struct past_index *x, struct past_log *log)
         uint64_t group = x->parts[i].number / GROUP_PARTS, parts = group_parts(x, log, i, &next);
         if (!parts || index_groups_has(&place, group)) continue;
         if (!index_groups_write(x->groups, &place, group, &parts, &err)) return true;
-        trace_warn("past", "a part of the log's index is not written yet: %s", err.text);
+        trace_warn("past", "cannot write part of the history index yet: %s", err.text);
         for (; i < next; i++) /* A part whose file is damaged will be rebuilt. */
             x->parts[i].has_file = parts >> x->parts[i].number % GROUP_PARTS & 1;
         return false;
@@ -381,7 +381,7 @@ static bool find_in_file(struct past_index *x, struct past_log *log, struct inde
         f->valid = !index_reader_find(&x->reader, path, index_part_seed(&place, part->number), hash,
                                       &f->blocks, &err);
         if (!f->valid) {
-            trace_warn("past", "a part of the log's index is made again: %s", err.text);
+            trace_warn("past", "rebuilding part of the history index: %s", err.text);
             files_remove(path, NULL);
             part->has_file = false;
             return false;

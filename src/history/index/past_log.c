@@ -122,10 +122,11 @@ int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
     uint64_t index;
     if (from <= log->base_revision) range.from = from = log->base_revision + 1;
     if (from > range.to) return 0;
-    if (log->left && atomic_load(log->left)) return error_set(err, E_CLOSED, "the client has left");
+    if (log->left && atomic_load(log->left))
+        return error_set(err, E_CLOSED, "the client has disconnected");
     if (log->end_ms && clock_now_ms() > log->end_ms)
         return error_set(err, E_TOOBIG,
-                         "the answer takes too long: ask for a single object, for a shorter time "
+                         "the query takes too long: ask for a single object, for a shorter period "
                          "with since and until, or for fewer changes with limit");
     int rc = store_find_revision(log->store, from, &index, err);
     if (!rc) rc = store_cursor_open(log->store, index, &cursor, err);
@@ -139,7 +140,7 @@ int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
     }
     store_cursor_close(cursor);
     if (store_bounds(log->store).first_index > log->first_index)
-        return error_set(err, E_GONE, "the oldest past was dropped meanwhile; ask again");
+        return error_set(err, E_GONE, "the oldest history was dropped during the query; try again");
     return rc == E_NOTFOUND ? 0 : rc;
 }
 

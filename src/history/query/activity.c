@@ -118,7 +118,7 @@ static int read_question(struct activity *a, struct past_log *log)
     if (rc) return rc;
     if (from && from < a->filter.until) a->filter.until = from;
     if (step.n && (!str_to_u64(step, &a->step_ms) || !a->step_ms))
-        return error_set(&q->err, E_INVALID, "step is a number of milliseconds, from 1 on");
+        return error_set(&q->err, E_INVALID, "step must be a positive number of milliseconds");
     return 0;
 }
 

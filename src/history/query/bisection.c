@@ -81,7 +81,7 @@ static int judge(struct bisection *b, struct object *o, struct turn *t)
     int rc = o && !b->form.version ? past_form_open(&b->form, b->q, &b->states, o) : 0;
     if (!rc && o && is_erased_for(b->predicate, o))
         return error_set(&b->q->err, E_INVALID,
-                         "values of the object were erased in revision %llu: begin later",
+                         "values of the object were erased in revision %llu; choose a later start",
                          (unsigned long long)o->revision);
     if (!rc && o) rc = past_form_put(&b->form, o, &document, &b->q->err);
     if (document.len) predicate_add(b->predicate, mp_read_buf(&document), &verdict);
@@ -151,7 +151,8 @@ static int read_range(struct bisection *b, struct past_log *log, bool of_object)
 {
     struct past_question *q = b->q;
     if (!str_of(q->params.since).n)
-        return error_set(&q->err, E_INVALID, "since names the moment at which all was good");
+        return error_set(&q->err, E_INVALID,
+                         "since is required: it is a time at which the condition still held");
     int rc = past_moment_filter(q, log, q->params.since, &b->filter);
     b->good.revision = b->filter.until;
     if (!rc)

@@ -262,7 +262,8 @@ static int take_kept(struct blaming *b, struct str record, const struct uid *uid
     struct kept_step s = {.blaming = b};
     struct kept_change c;
     struct error *err = &b->q->err;
-    if (!kept_change_open(record, &c)) return error_set(err, E_CORRUPT, "a kept change is damaged");
+    if (!kept_change_open(record, &c))
+        return error_set(err, E_CORRUPT, "a change in the retained history is damaged");
     int rc = kept_version_read(c.before, &s.before, err);
     if (!rc) rc = kept_version_read(c.after, &s.after, err);
     if (!rc && s.after && uid_equal(&s.after->id->uid, uid))

@@ -32,7 +32,7 @@ static int read_page(struct page *p, struct past_log *log)
     int rc = past_filter_read(q, log, &p->filter);
     if (rc) return rc;
     if (order && *order && strcmp(order, "newest") != 0 && strcmp(order, "oldest") != 0)
-        return error_set(&q->err, E_INVALID, "order is 'newest' or 'oldest'");
+        return error_set(&q->err, E_INVALID, "order must be 'newest' or 'oldest'");
     p->oldest_first = order && strcmp(order, "oldest") == 0;
     p->limit = LIMIT_DEFAULT;
     rc = past_page_read(q, &p->limit, &from);

@@ -29,7 +29,7 @@ void describer_put_sentence(struct describer *t, const struct past_event *e,
                             struct buf *text)
 {
     const struct described_change c = {e, before, after, past_impersonator(&t->callers, &e->txn)};
-    const char *joint = "; it was changed on its way by ";
+    const char *joint = "; it was modified during admission by ";
     sentence_put(&c, text);
     struct mp caller = e->txn.caller.revision ? caller_find(&t->callers, &e->txn) : (struct mp){0};
     for (struct mp_iter it = mp_items(mp_get(caller, "changedBy")); mp_iter_next(&it); joint = ", ")

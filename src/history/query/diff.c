@@ -87,8 +87,8 @@ static void add_event(struct diff *d, struct past_event *e)
 static int refuse_size(struct diff *d)
 {
     return error_set(&d->q->err, E_TOOBIG,
-                     "too much was changed in that time: ask for a namespace, a resource, or a "
-                     "shorter time");
+                     "there are too many changes in that period: ask for a namespace, a resource, "
+                     "or a shorter period");
 }
 
 static int collect(struct diff *d)

@@ -20,7 +20,8 @@ int exceptions_check(struct str list, struct error *err)
     for (struct str one; list.n && str_split(&list, ',', &one);)
         if (++count > EXCEPTIONS_MAX || !exception_read(one, &e))
             return error_set(err, E_INVALID,
-                             "except has up to %d of RESOURCE/NAMESPACE/USER, with commas between",
+                             "except must be a comma-separated list of at most %d "
+                             "RESOURCE/NAMESPACE/USER entries",
                              EXCEPTIONS_MAX);
     return 0;
 }

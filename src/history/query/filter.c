@@ -78,7 +78,7 @@ static int read_flag(struct past_question *q, const char *name, const char *text
     if (!text) return 0;
     *out = strcmp(text, "true") == 0;
     if (*out || strcmp(text, "false") == 0) return 0;
-    return error_set(&q->err, E_INVALID, "%s is 'true' or 'false'", name);
+    return error_set(&q->err, E_INVALID, "%s must be 'true' or 'false'", name);
 }
 
 static int read_words(struct past_question *q, struct past_filter *f)
@@ -87,7 +87,7 @@ static int read_words(struct past_question *q, struct past_filter *f)
     f->search = str_of(q->params.search);
     f->except = str_of(q->params.except);
     if (f->search.n > SEARCH_MAX)
-        return error_set(&q->err, E_INVALID, "search has at most %d characters", SEARCH_MAX);
+        return error_set(&q->err, E_INVALID, "search must have at most %d characters", SEARCH_MAX);
     return exceptions_check(f->except, &q->err);
 }
 
@@ -149,9 +149,9 @@ int past_page_read(struct past_question *q, uint64_t *limit, uint64_t *next)
 {
     const char *most = q->params.limit, *from = q->params.next;
     if (most && *most && (!str_to_u64(str_of(most), limit) || !*limit || *limit > PAST_LIMIT_MAX))
-        return error_set(&q->err, E_INVALID, "limit is a number from 1 to %d", PAST_LIMIT_MAX);
+        return error_set(&q->err, E_INVALID, "limit must be a number from 1 to %d", PAST_LIMIT_MAX);
     if (from && *from && !str_to_u64(str_of(from), next))
-        return error_set(&q->err, E_INVALID, "continue is what the page before gave");
+        return error_set(&q->err, E_INVALID, "continue must be the token from the previous page");
     return 0;
 }
 

@@ -123,7 +123,7 @@ static int put_record(const struct kept_page *p, struct str record, struct recor
     struct writing w = {.page = p, .q = q, .out = items};
     struct kept_change c;
     if (!kept_change_open(record, &c))
-        return error_set(&q->err, E_CORRUPT, "a kept change is damaged");
+        return error_set(&q->err, E_CORRUPT, "a change in the retained history is damaged");
     int rc = kept_version_read(c.before, &w.change.before, &q->err);
     if (!rc) rc = kept_version_read(c.after, &w.change.after, &q->err);
     if (!rc) rc = kept_change_find(&c, NULL, write_event, &w, &q->err);

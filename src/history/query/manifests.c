@@ -116,7 +116,8 @@ int past_object_filter(struct past_question *q, struct past_log *log, const char
                        struct past_filter *out)
 {
     if (!str_of(q->params.resource).n || !str_of(q->params.name).n)
-        return error_set(&q->err, E_INVALID, "name an object: resource, name, and its namespace");
+        return error_set(&q->err, E_INVALID,
+                         "name an object with the parameters resource, name and namespace");
     int rc = past_moment_filter(q, log, moment, out);
     if (rc) return rc;
     if (!out->kind->namespaced) out->ns = (struct str){0};

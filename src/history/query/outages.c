@@ -226,7 +226,8 @@ static int read_page(struct past_question *q, struct past_log *log, struct outag
     struct past_filter f;
     uint64_t next = 0;
     if (!str_of(q->params.name).n || !str_of(q->params.ns).n)
-        return error_set(&q->err, E_INVALID, "name a Service: namespace and name");
+        return error_set(&q->err, E_INVALID,
+                         "name a Service with the parameters namespace and name");
     int rc = past_filter_read(q, log, &f);
     if (!rc) rc = past_filter_check_kept(q, &f);
     if (!rc) rc = past_page_read(q, &o->limit, &next);

@@ -30,7 +30,8 @@ static int period_find_end(struct period *p, const char *until, int64_t now_ms, 
     if (rc && rc != E_NOTFOUND) return rc;
     if (rc || p->last < p->log.base_revision) {
         rc = kept_past_set_error(p->log.store, err);
-        return rc ? rc : error_set(err, E_INVALID, "'%.80s' is before the cluster began", until);
+        return rc ? rc
+                  : error_set(err, E_INVALID, "'%.80s' is before the cluster was created", until);
     }
     if (p->last > p->log.last_revision && !p->until_ms)
         return error_set(err, E_INVALID,
@@ -129,8 +130,9 @@ int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *f
     struct period_reader r = {log.left, {.store = log.store}, wants, fn, ctx};
     int rc = past_log_read(&log, p->before + 1, p->last, period_wants, period_event, &r, err);
     if (!rc && log.left_out.len)
-        rc = error_set(err, E_CORRUPT, "the log is damaged in that time: %.*s; use another master",
-                       (int)strcspn(log.left_out.data, "\n"), log.left_out.data);
+        rc =
+            error_set(err, E_CORRUPT, "the log is damaged in that period: %.*s; use another master",
+                      (int)strcspn(log.left_out.data, "\n"), log.left_out.data);
     caller_finder_clear(&r.callers);
     buf_free(&log.left_out);
     return rc;

@@ -278,7 +278,8 @@ void sentence_put(const struct described_change *c, struct buf *out)
         break;
     case EVENT_DELETING:
     case EVENT_REMOVED:
-        buf_puts(out, e->type == EVENT_REMOVED ? " was removed by " : " was told to end by ");
+        buf_puts(out,
+                 e->type == EVENT_REMOVED ? " was removed by " : " was marked for deletion by ");
         put_actor(c, out);
         break;
     case EVENT_UNSCHEDULABLE:
@@ -292,7 +293,7 @@ void sentence_put(const struct described_change *c, struct buf *out)
         put_actor(c, out);
         break;
     case EVENT_PAST_DROPPED:
-        buf_puts(out, " stayed as it was: the oldest past of the cluster was dropped");
+        buf_puts(out, " is unchanged; the cluster's oldest history was dropped");
         break;
     default:
         put_status(c, out);

@@ -131,7 +131,8 @@ int past_why(struct past_question *q, struct past_log *log)
     struct past_events at = {0};
     struct chain c = {.describer = describer_new(q, log)};
     if (!str_of(q->params.resource).n || !str_of(q->params.name).n)
-        return error_set(&q->err, E_INVALID, "name an object: resource, name, and its namespace");
+        return error_set(&q->err, E_INVALID,
+                         "name an object with the parameters resource, name and namespace");
     q->params.until = q->params.at;
     int rc = past_filter_read(q, log, &f);
     q->params.until = NULL;

@@ -50,7 +50,8 @@ static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint
     *out = replay_finish(r);
     (*out)->index = committed; /* The last entries may have no events. */
     trace_info("keyframe",
-               "revision %" PRIu64 " written at the start, from the log after revision %" PRIu64,
+               "wrote the snapshot of revision %" PRIu64
+               " at startup, by replaying the log after revision %" PRIu64,
                (*out)->revision, masters->revision);
     return 0;
 }

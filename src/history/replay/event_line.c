@@ -291,7 +291,7 @@ const struct kind *kind_find_by_name(const char *word, struct error *err)
     /* This process may not know the custom resource, so its full name is accepted. */
     if (kind_may_be_named(str_of(word))) return kind_by_key(str_of(word));
     error_set(err, E_INVALID,
-              "there is no kind called '%.80s'; custom kinds have names like "
+              "there is no kind called '%.80s'; custom resources have names like "
               "crontabs.stable.example.com",
               word);
     return NULL;
@@ -319,7 +319,7 @@ int event_filter_set_request(struct event_filter *f, const char *id, struct erro
                              : snprintf(text, sizeof text, "%s", id);
     if (n != UID_TEXT - 1 || !uid_parse(str_of(text), &uid))
         return error_set(err, E_INVALID,
-                         "'%s' is no id of a request, such as clients get in the header Audit-Id",
+                         "'%s' is not a request ID; clients receive one in the Audit-Id header",
                          id);
     f->by_request = true;
     memcpy(f->request.bytes, uid.bytes, sizeof f->request.bytes);

@@ -90,7 +90,10 @@ int kept_past_next_caller(struct kept_past *p, uint64_t *revision, struct mp *ca
     p->taken = true;
     *revision = (uint64_t)mp_i64(record_part(p, 1), 0);
     *caller = record_part(p, 2);
-    return caller->type == MP_MAP ? 0 : error_set(err, E_CORRUPT, "a kept caller is damaged");
+    return caller->type == MP_MAP
+               ? 0
+               : error_set(err, E_CORRUPT,
+                           "a record of a client in the retained history is damaged");
 }
 
 int kept_past_next(struct kept_past *p, struct kept_change *out, struct error *err)
@@ -101,7 +104,7 @@ int kept_past_next(struct kept_past *p, struct kept_change *out, struct error *e
         if (mp_is(record_part(p, 0), BASE_RECORD_CALLER)) continue;
         return kept_change_open(p->record, out)
                    ? 0
-                   : error_set(err, E_CORRUPT, "a kept change is damaged");
+                   : error_set(err, E_CORRUPT, "a change in the retained history is damaged");
     }
     return rc;
 }
@@ -122,14 +125,14 @@ void kept_past_put_sentence(const struct kept_past *p, struct buf *out)
     char time[TIME_TEXT];
     unsigned told = 0;
     time_format_ms(p->time_ms, time);
-    buf_printf(out, "the past up to revision %" PRIu64 " of %s ", p->revision, time);
+    buf_printf(out, "the history up to revision %" PRIu64 " of %s ", p->revision, time);
     if (p->drop.decided)
         buf_printf(out, BY_OPTION "%s)", p->drop.policy);
     else
         buf_puts(out, "is not kept in this log");
     for (unsigned i = 0; i < p->drop.rule_count; i++) {
         if (p->drop.rules[i].since_ms > p->time_ms) continue;
-        buf_puts(out, told++ ? " and " : ", but for single changes ");
+        buf_puts(out, told++ ? " and " : ", except for individual changes ");
         put_rule(&p->drop.rules[i], out);
     }
 }
@@ -140,7 +143,7 @@ int kept_past_set_error(struct store *s, struct error *err)
     buf_auto struct buf text = BUF_INIT;
     if (store_bounds(s).first_index <= 1) return 0;
     if (kept_past_open(&p, s, NULL))
-        return error_set(err, E_GONE, "the past before this log is not kept");
+        return error_set(err, E_GONE, "the history before this log is not kept");
     kept_past_put_sentence(&p, &text);
     kept_past_close(&p);
     return error_set(err, E_GONE, "%s", text.data);

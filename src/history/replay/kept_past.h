@@ -35,8 +35,8 @@ int kept_past_next_caller(struct kept_past *p, uint64_t *revision, struct mp *ca
                           struct error *err);
 int kept_past_next(struct kept_past *p, struct kept_change *out, struct error *err);
 
-/* Appends a sentence such as "the past up to revision 812 of TIME is not kept (--keep-past 30d,people=5y), but for
- * ...". */
+/* Appends a sentence such as "the history up to revision 812 of TIME is not kept (--keep-past 30d,people=5y), except
+ * for ...". */
 void kept_past_put_sentence(const struct kept_past *p, struct buf *out);
 /* Sets and returns E_GONE, with the sentence from kept_past_put_sentence. Returns 0 if the log is complete. */
 int kept_past_set_error(struct store *s, struct error *err);

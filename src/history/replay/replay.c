@@ -9,7 +9,7 @@
 int replay_check_canceled(const atomic_bool *left, struct error *err)
 {
     bool over = left && atomic_load_explicit(left, memory_order_relaxed);
-    return over ? error_set(err, E_CLOSED, "nobody waits for this replay any more") : 0;
+    return over ? error_set(err, E_CLOSED, "the replay was canceled") : 0;
 }
 
 static int replay_from_keyframe(struct replay *r, uint64_t revision, struct error *err)
@@ -136,7 +136,7 @@ int replay_step(struct replay *r, uint64_t seen, struct error *err)
     if (!rc) rc = world_fold(r->world, record.index, record.payload, err);
     bool empty = !rc && r->world->revision < record.first_revision;
     if (!empty || seen <= before || seen >= r->world->revision) return rc;
-    return error_set(err, E_GONE, "revision %llu is of a cluster that was lost",
+    return error_set(err, E_GONE, "revision %llu was lost when the cluster was restored",
                      (unsigned long long)seen);
 }
 

@@ -157,7 +157,8 @@ struct gate *replay_gate_new(struct world *w, struct world *live)
                             .status = replay_gate_status,
                             .read_only = g->why,
                             .live = live};
-    snprintf(g->why, sizeof g->why, "this is the past, revision %" PRIu64 ": it can only be read",
+    snprintf(g->why, sizeof g->why,
+             "this server shows the historical state at revision %" PRIu64 ", which is read-only",
              w->revision);
     return &g->gate;
 }

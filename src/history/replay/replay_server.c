@@ -32,7 +32,8 @@ static bool is_loopback(const char *address)
 int replay_serving_check(const struct replay_serving *w, struct error *err)
 {
     bool some = w->ca || w->cert || w->key, all = w->ca && w->cert && w->key;
-    if (some && !all) return error_set(err, E_INVALID, "--ca, --cert and --key only work together");
+    if (some && !all)
+        return error_set(err, E_INVALID, "--ca, --cert and --key must be used together");
     if (!all && (w->tokens || w->account_key))
         return error_set(err, E_INVALID,
                          "clients can only log in over TLS: give --ca, --cert and --key too");

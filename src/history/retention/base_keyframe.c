@@ -24,8 +24,8 @@ static int put_state(struct kept_writer *k, struct world *w)
 {
     if (w->revision != k->drop.revision || !digest_equal(&w->digest, &k->drop.state))
         return error_set(k->err, E_CORRUPT,
-                         "the log leads to another state at revision %" PRIu64
-                         " than the leader had",
+                         "replaying the log up to revision %" PRIu64
+                         " does not reproduce the leader's state",
                          k->drop.revision);
     return replay_save_state(w, k->out, k->err);
 }

@@ -46,7 +46,7 @@ static int check_base(struct store *s, uint64_t revision, uint64_t index, int lo
     if (rc || base.drop.decided) return rc;
     return error_set(err, lost,
                      "the keyframe before entry %" PRIu64
-                     " is missing, and with it the past up to revision %" PRIu64
+                     " is missing, and with it the history up to revision %" PRIu64
                      " that other masters keep",
                      first, revision);
 }
@@ -119,7 +119,8 @@ static int check_decision(struct store *s, const struct kept_past *base, struct 
     store_cursor_close(c);
     if (rc || search.found || head.first_revision + head.event_count <= decided) return rc;
     return error_set(err, E_CORRUPT,
-                     "the log begins after revision %" PRIu64 ", but has not decided on that state",
+                     "the log begins after revision %" PRIu64
+                     ", but has no record that the history before it was dropped",
                      base->revision);
 }
 

@@ -146,7 +146,7 @@ int kept_writer_begin(struct kept_writer *k)
     for (unsigned i = 0; i < k->drop.rule_count; i++) {
         const char *what = k->drop.rules[i].what;
         if (strcmp(what, KEPT_PEOPLE) != 0 && !(k->kinds[i] = kind_by_key(str_of(what))))
-            return error_set(k->err, E_UNSUPPORTED, "this build does not know the kind %s", what);
+            return error_set(k->err, E_UNSUPPORTED, "this version does not know the kind %s", what);
     }
     int rc = kept_past_open(&old, k->store, k->err);
     if (rc && rc != E_NOTFOUND) return rc;

@@ -49,7 +49,7 @@ static int replace_if_smaller(struct store *s, struct world *w, uint64_t index, 
     if (!rc) rc = replay_write_keyframe(w, s, &meta, err);
     keyframe_masters_free(&masters);
     if (rc) return rc;
-    trace_info("keyframe", "revision %" PRIu64 " written in the place of a larger one",
+    trace_info("keyframe", "wrote the snapshot of revision %" PRIu64 " to replace a larger one",
                w->revision);
     return keep_from(s, w->revision, err);
 }

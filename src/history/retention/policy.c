@@ -19,7 +19,7 @@ static int read_age(struct str text, int64_t *out_ms, struct error *err)
     int64_t seconds = 0;
     bool forever = str_is(text, "forever");
     if (!forever && (!moment_parse_age(text, &seconds) || !seconds))
-        return error_set(err, E_INVALID, "'%.*s' is no age, like 12h, 30d, 5y or forever",
+        return error_set(err, E_INVALID, "'%.*s' is not an age such as 12h, 30d, 5y or forever",
                          STR_ARGS(text));
     *out_ms = forever ? KEEP_FOREVER : seconds * 1000;
     return 0;
@@ -30,7 +30,7 @@ static int read_size(struct str text, uint64_t *out, struct error *err)
 {
     int64_t bytes = 0;
     if (!quantity_value(text, &bytes) || bytes < BYTES_MIN)
-        return error_set(err, E_INVALID, "'%.*s' is no size of 1Mi or more, like 20Gi",
+        return error_set(err, E_INVALID, "'%.*s' is not a size of at least 1Mi, such as 20Gi",
                          STR_ARGS(text));
     *out = (uint64_t)bytes;
     return 0;
@@ -80,9 +80,9 @@ static int place_rule(const struct keep_policy *p, struct keep_rule *r, struct e
     r->expires = shorter && (r->kind == kind_event || r->kind == kind_lease);
     if (r->expires || !shorter || (p->bytes && p->age_ms == KEEP_FOREVER)) return 0;
     return error_set(err, E_INVALID,
-                     "%s would go earlier than the rest, which only events and leases can, since "
-                     "earlier states are made of "
-                     "all other changes. Give a shorter age for the rest, as in 30d,%s=1y",
+                     "%s would expire before the rest of the history. Only events and leases may, "
+                     "because all other changes are needed to rebuild earlier states. Give a "
+                     "shorter age for the rest, as in 30d,%s=1y",
                      r->kind ? r->kind->key : "changes by people",
                      r->kind ? r->kind->key : KEPT_PEOPLE);
 }

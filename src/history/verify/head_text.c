@@ -53,13 +53,13 @@ int head_read(struct str json, struct chain_head *out, struct error *err)
     buf_auto struct buf packed = BUF_INIT;
     struct head_text t = {0};
     if (json.n > HEAD_MAX || json_parse(json.p, json.n, &packed, NULL))
-        return error_set(err, E_INVALID, "this is no head of a log");
+        return error_set(err, E_INVALID, "this is not a valid log head");
     int rc = record_read(&head_layout, mp_read_buf(&packed), &t, NULL);
     if (t.format > FORMAT)
-        return error_set(err, E_UNSUPPORTED, "a newer build of logship wrote this head of a log");
+        return error_set(err, E_UNSUPPORTED, "a newer version of Logship wrote this log head");
     if (rc || !head_read_cluster(t.cluster, t.head.cluster) ||
         !head_read_hex(t.chain, &t.head.chain, sizeof t.head.chain))
-        return error_set(err, E_INVALID, "this is no head of a log");
+        return error_set(err, E_INVALID, "this is not a valid log head");
     *out = t.head;
     return 0;
 }
@@ -82,9 +82,10 @@ int anchor_read(struct str line, const struct signature_key *key, struct chain_h
     const char *at = line.n > HEAD_MAX || !line.n
                          ? NULL
                          : memmem(line.p, line.n, signature_member, strlen(signature_member));
-    if (!at || !str_ends(line, "\"}")) return error_set(err, E_INVALID, "this is no signed head");
+    if (!at || !str_ends(line, "\"}"))
+        return error_set(err, E_INVALID, "this is not a signed head");
     const char *signature = at + strlen(signature_member), *end = line.p + line.n - 2;
-    if (signature > end) return error_set(err, E_INVALID, "this is no signed head");
+    if (signature > end) return error_set(err, E_INVALID, "this is not a signed head");
     buf_append(&text, line.p, (size_t)(at - line.p));
     buf_putc(&text, '}');
     if (!signature_check(key, buf_str(&text), (struct str){signature, (size_t)(end - signature)}))

@@ -165,7 +165,7 @@ static int read_comparison(struct predicate *p, struct str text, struct error *e
     p->is_number = quantity_milli(p->value, &p->milli);
     bool ordered = p->accepts != EQUAL && p->accepts != (LESS | GREATER);
     if ((ordered || p->subject == OF_COUNT) && !p->is_number)
-        return error_set(err, E_INVALID, "'%.*s' is no number", STR_ARGS(text));
+        return error_set(err, E_INVALID, "'%.*s' is not a number", STR_ARGS(text));
     return 0;
 }
 
@@ -209,7 +209,7 @@ static int read_subject(struct arena *memory, struct predicate *p, struct str su
     if (memchr(subject.p, '.', subject.n) || memchr(subject.p, '[', subject.n))
         return read_field(memory, p, subject, err);
     return error_set(err, E_INVALID,
-                     "'%.60s' is no condition. Write one such as 'ready >= 4' (or available, "
+                     "'%.60s' is not a condition. Write one such as 'ready >= 4' (or available, "
                      "updated, replicas, restarts, endpoints, count), '.spec.replicas != 0', "
                      "condition=Available, exists or delete",
                      subject.p);
@@ -230,7 +230,7 @@ int predicate_parse(struct arena *memory, struct str text, const struct predicat
     struct predicate *p = arena_new_of(memory, struct predicate);
     int rc = 0;
     if (text.n > TEXT_MAX || (text.n && memchr(text.p, '\0', text.n)))
-        return error_set(err, E_INVALID, "a condition is a text of at most %d bytes", TEXT_MAX);
+        return error_set(err, E_INVALID, "a condition must have at most %d bytes", TEXT_MAX);
     text = trimmed(text);
     text.p = arena_text(memory, text.n ? text : STR(""));
     if (str_is(text, "exists") || str_is(text, "create")) {

@@ -30,5 +30,5 @@ int bundled_seal_keys_check(struct mp bundles, struct world *state, struct error
     if (rc || key_check_secrets(state, seal_can_decrypt, &seal.keys) != EVIDENCE_CANNOT_DECRYPT)
         return rc;
     return error_set(err, E_CORRUPT,
-                     "the leader's --seal-key file, which it holds, does not decrypt the Secrets");
+                     "its copy of the leader's --seal-key file does not decrypt the Secrets");
 }

@@ -61,7 +61,8 @@ static int copier_step(struct copier *c, struct error *err)
     }
     if (!rc) rc = copier_copy(c, err);
     if (rc != E_GONE) return rc ? error_wrap(err, rc, "cannot copy the log") : 0;
-    trace_warn("backup", "the log cannot continue %s, so a new backup is taken: %s",
+    trace_warn("backup",
+               "the log cannot be appended to the backup %s, so a new backup is taken: %s",
                current.name.text, err->text);
     pthread_mutex_lock(&run->lock);
     run->dead_end = current.name;

@@ -41,7 +41,7 @@ int backups_await(struct session *s, uint64_t revision, struct error *err)
     for (struct polling p = polling_start(POLLING_FOREVER, 100); polling_next(&p);) {
         session_answer_auto struct session_answer answer = {0};
         int rc = backups_get_status(s, &answer, err);
-        if (rc) return error_wrap(err, rc, "the backup goes on, but its result is unknown");
+        if (rc) return error_wrap(err, rc, "the backup continues, but its result is unknown");
         const struct mp status = mp_read_buf(&answer.packed), backups = mp_get(status, "backups");
         const struct str problem = backups_find_problem(status);
         if ((uint64_t)mp_i64(mp_get(backups, "verifiedRevision"), 0) >= revision) return 0;

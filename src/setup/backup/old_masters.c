@@ -136,13 +136,13 @@ void old_masters_put_warnings(const struct old_masters *o, struct buf *out)
     }
     if (standbys.len)
         buf_printf(out,
-                   "warning: a follower runs at %s, and may have later changes. To keep those, run "
-                   "'logship promote' there instead, with the restored masters stopped. Otherwise "
-                   "reset it, and let it follow the restored cluster\n",
+                   "warning: a standby master runs at %s, and may have later changes. To keep "
+                   "those, run 'logship site promote' there instead, with the restored masters "
+                   "stopped. Otherwise reset it, and let it follow the restored cluster\n",
                    standbys.data);
     if (unknown.len)
         buf_printf(out,
-                   "warning: %s could not be asked. Make sure that no master leads there, or it "
-                   "will go on as a second cluster\n",
+                   "warning: %s did not report its status. Make sure that no leader runs there, or "
+                   "it will continue as a second cluster\n",
                    unknown.data);
 }

@@ -43,7 +43,7 @@ static int restore_check_cluster(const struct cluster_dir *d, const struct backu
 {
     const struct fingerprint key = cluster_key_fingerprint(d->path, d->settings.id);
     if (strcmp(d->settings.id, from->info.cluster) != 0)
-        return error_set(err, E_CONFLICT, "%s is of cluster %s, but %s belongs to cluster %s",
+        return error_set(err, E_CONFLICT, "%s is from cluster %s, but %s belongs to cluster %s",
                          from->dir, from->info.cluster, d->path, d->settings.id);
     if (fingerprint_is_set(&from->info.seal_key) && !fingerprint_equal(&key, &from->info.seal_key))
         return error_set(err, E_CONFLICT,
@@ -107,20 +107,19 @@ static void restore_say(const char *source, const struct backup_source *from,
 {
     char time[TIME_TEXT];
     time_format_ms(r->info.time_ms, time);
-    printf("restored cluster %s from %s\n"
-           "  it has all changes up to revision %" PRIu64 " of %s, and goes on after %" PRIu64 "\n",
+    printf("restored cluster %s from %s\n  it has all changes up to revision %" PRIu64
+           " of %s, and continues after revision %" PRIu64 "\n",
            r->info.cluster, source, r->info.revision, time, r->revision);
     restore_print_notes(r);
     if (from->is_backup) return;
     if (from->masters * 2 > r->masters)
-        printf("  if the files of these %u masters are of one moment, no acknowledged change is "
-               "lost\n",
+        printf("  if the files of these %u masters were saved at the same time, no acknowledged "
+               "change is lost\n",
                from->masters);
     else
-        printf(
-            "  the files of %u of %u masters were there: later changes may be lost, acknowledged\n"
-            "  ones too\n",
-            from->masters, r->masters);
+        printf("  the files of %u of %u masters were found: later changes may be lost, even\n  "
+               "acknowledged ones\n",
+               from->masters, r->masters);
 }
 
 static void restore_say_next(const struct restore_args *w, const struct restore_result *r,
@@ -145,7 +144,7 @@ static int restore_explain_damage(const struct restore_args *w, struct error *er
     struct error why = *err;
     mem_auto char *file = mem_printf("%s/%s", w->from, BACKUP_FILE);
     if (files_exists(file))
-        return error_set(err, E_CORRUPT, "this backup is damaged, so take another one: %.300s",
+        return error_set(err, E_CORRUPT, "this backup is damaged, so use another one: %.300s",
                          why.text);
     return error_set(err, E_CORRUPT,
                      "%.200s. Files that were copied while their master ran may not fit together: "
@@ -170,8 +169,8 @@ static void restore_warn_of_old_masters(const struct restore_args *w,
         buf_printf(
             &warnings,
             "warning: %s. Stop the masters of all sites before you start the restored ones, which "
-            "would otherwise be a second cluster. If only followers are left, 'logship promote' "
-            "loses less than a restore. To try a backup, use 'logship backup rehearse'\n",
+            "would otherwise be a second cluster. If only standby masters are left, 'logship site "
+            "promote' loses less than a restore. To try a backup, use 'logship backup rehearse'\n",
             why.text);
     else
         old_masters_put_warnings(&old, &warnings);
@@ -202,8 +201,8 @@ static int restore_run(const struct restore_args *w, struct error *err)
                     : backup_source_open(&from, w->from, err);
     if (rc == E_LOCKED)
         return error_wrap(err, rc,
-                          "'logship backup' copies a running cluster; this needs files "
-                          "that nobody writes");
+                          "'logship backup' copies a running cluster; a restore needs the files of "
+                          "a stopped master");
     if (rc == E_CORRUPT) return restore_explain_damage(w, err);
     if (rc) return rc;
     if (local) rc = restore_check_cluster(&d, &from, err);

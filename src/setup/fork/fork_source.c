@@ -144,8 +144,9 @@ int fork_source_period(const struct fork_source *s, struct period *out, struct e
     if (out->cut) out->from_ms = head->from_ms;
     if (out->until_ms > head->until_ms) out->until_ms = head->until_ms;
     if (out->from_ms > out->until_ms)
-        return error_set(err, E_INVALID,
-                         "the capsule ends before that time begins; --replay 1 plays all of it");
+        return error_set(
+            err, E_INVALID,
+            "the capsule ends before that period begins; --replay 1 replays all of it");
     if (s->since && strcmp(s->since, "1") == 0) out->cut = head->cut;
     return 0;
 }

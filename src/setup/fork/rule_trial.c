@@ -63,8 +63,9 @@ static int replay_try(const struct rule_trial *a, const struct capsule_head *cap
         str_is(str_of(a->strategy), "MostAllocated") ? MOST_ALLOCATED : LEAST_ALLOCATED;
     bool knows_nodes = !capsule || !capsule->made_up_nodes, changes = a->strategy || rules->count;
     if (a->strategy && !knows_nodes)
-        return error_set(err, E_DENIED,
-                         "--scoring-strategy needs the nodes, and so the right to list them");
+        return error_set(
+            err, E_DENIED,
+            "--scoring-strategy needs the nodes, and therefore permission to list them");
     const struct trial_options options = {
         .rules = rules,
         .places = knows_nodes && (a->strategy || !changes || trial_rules_affect_placement(rules)),

@@ -185,7 +185,7 @@ static struct suspect judge_own_field(void *ctx, const struct changed_field *f)
     if (is_metadata || s->pod) return NO_EVIDENCE;
     if (is_acknowledged(j->analysis, f->change) && !is_workload && !f->only_adds)
         return evidence_of(EVIDENCE_INDIRECT,
-                           "its controller answered this change with the failure");
+                           "its controller reported the failure right after this change");
     if (!is_recent || !is_workload || !text_has(f->path, JOB_TIMING_FIELDS))
         return evidence_of(EVIDENCE_WEAK, "it changed the object itself");
     bool is_deadline = text_has(s->message, "deadline") && text_has(f->path, "Deadline");

@@ -44,7 +44,7 @@ static struct suspect judge_peers(void *ctx, const struct changed_field *f)
                             object_wanted_pods(c->after) * 2 <= object_wanted_pods(c->before);
     (void)ctx;
     return evidence_of(counts ? EVIDENCE_RECEIVED : EVIDENCE_NONE,
-                       "the pods look for their peers, and it took them away");
+                       "the pods look for their peers, and this change made them unreachable");
 }
 
 /* Adds the Services that only the container's log names, and checks the connections to them. */

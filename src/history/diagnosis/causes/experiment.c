@@ -247,6 +247,7 @@ bool experiment_run(struct analysis *a, uint64_t good)
     if (e.count == SUSPECTS_MAX)
         a->verdict.explanation = "there were too many changes to try them all";
     else if (symptom_is_of_pods(s))
-        a->verdict.explanation = "no recent change is shown to have done it; see the message";
+        a->verdict.explanation =
+            "no recent change could be confirmed as the cause; see the message";
     return false;
 }

@@ -263,7 +263,7 @@ void analyze(struct analysis *a)
         analyze_unseen(a);
     else if (s->reason == SYMPTOM_CERTIFICATE)
         a->verdict.explanation =
-            "no change did it; the certificate reached the end of its validity";
+            "no change caused it; the certificate reached the end of its validity";
     else if (s->reason == SYMPTOM_PERMISSIONS)
         a->verdict.explanation = "no recent change took this permission away";
     else

@@ -429,8 +429,9 @@ void compare_pods(struct analysis *a, struct pod_run good)
     if (good.worked && !used && !a->verdict.explanation && s->pod->node)
         a->verdict.explanation = window_printf(
             w, "%s look %soutside the cluster",
-            a->verdict.count ? "the evidence against each suspect is weak; if none did it,"
-                             : "nothing that these pods receive has changed;",
+            a->verdict.count
+                ? "the evidence against each suspected change is weak; if none is the cause,"
+                : "nothing that these pods receive has changed;",
             good.pod->node != s->pod->node ? "at their node, or " : "");
     comparison_free(&p);
 }

@@ -105,12 +105,12 @@ static void decide(struct analysis *a)
     bool enough = best && v->suspects[0].evidence >= a->needed && !a->symptom->doubtful;
     if (enough && together) v->likely = best;
     if (enough && !together) {
-        v->explanation = "any of several changes may have done it";
+        v->explanation = "any of several changes may be the cause";
         v->explained_by.count = 0;
     }
     if (a->symptom->doubtful) v->explanation = "it is too early to tell whether this is a failure";
     if (!v->explanation && v->count)
-        v->explanation = "nothing shows that one of the suspects did it";
+        v->explanation = "nothing shows that one of the suspected changes is the cause";
     if (!v->explanation)
         v->explanation = "nothing that it depends on has changed; look outside the cluster";
     if (!v->root) v->root = a->symptom;

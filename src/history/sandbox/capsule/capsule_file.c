@@ -60,7 +60,7 @@ static int next_state_record(void *ctx, struct str *record, struct error *err)
     struct mp_iter *it = ctx;
     if (!mp_iter_next(it)) return E_NOTFOUND;
     if (it->value.type != MP_BIN)
-        return error_set(err, E_CORRUPT, "its state is no list of records");
+        return error_set(err, E_CORRUPT, "its state is not a list of records");
     *record = it->value.s;
     return 0;
 }
@@ -128,7 +128,7 @@ static int read_log(struct capsule *c, struct mp log, struct error *err)
         int rc = it.value.type == MP_BIN ? entry_read(it.value.s, check_event, c, NULL) : E_CORRUPT;
         if (rc == E_UNSUPPORTED) return rc;
         if (rc || c->revision == before)
-            return error_set(err, E_CORRUPT, "entry %u of its log is wrong", c->log.count + 1);
+            return error_set(err, E_CORRUPT, "entry %u of its log is invalid", c->log.count + 1);
         record_list_add(&c->log, FIELD_VALUE(NULL, it.value));
     }
     return 0;
@@ -139,17 +139,18 @@ static int read_form(struct str packed, struct capsule **out, struct error *err)
     struct capsule_form form = {0};
     struct uid id;
     char cluster[UID_TEXT];
-    if (!mp_valid(packed.p, packed.n)) return error_set(err, E_CORRUPT, "it is no msgpack");
+    if (!mp_valid(packed.p, packed.n))
+        return error_set(err, E_CORRUPT, "it is not valid MessagePack");
     int rc = record_read(&capsule_layout, mp_whole(packed.p, packed.n), &form, err);
     if (form.format > CAPSULE_FORMAT) return E_UNSUPPORTED;
     if (rc) return rc;
     if (!uid_parse(form.cluster, &id) || !form.revision || form.revision > INT64_MAX / 2 ||
         !*form.head.ns || !is_time_ms(form.head.from_ms) || !is_time_ms(form.head.until_ms) ||
         form.state.type != MP_ARRAY || form.log.type != MP_ARRAY)
-        return error_set(err, E_CORRUPT, "its description is wrong");
+        return error_set(err, E_CORRUPT, "its description is invalid");
     /* The namespace is printed, so it must be printable. */
     for (const char *p = form.head.ns; *p; p++)
-        if (*p <= ' ' || *p > '~') return error_set(err, E_CORRUPT, "its namespace is wrong");
+        if (*p <= ' ' || *p > '~') return error_set(err, E_CORRUPT, "its namespace is invalid");
     uid_text(&id, cluster);
     struct capsule *c = capsule_new(&form.head, cluster, form.revision);
     rc = read_state(c, &form, err);
@@ -166,7 +167,7 @@ int capsule_read(struct str file, struct capsule **out, struct error *err)
     const size_t magic = sizeof MAGIC - 1;
     struct digest digest = {0};
     if (!str_starts(file, MAGIC))
-        return error_set(err, E_INVALID, "this is no capsule; 'logship capsule' makes one");
+        return error_set(err, E_INVALID, "this is not a capsule; 'logship capsule' makes one");
     bool whole = file.n > magic + sizeof digest;
     size_t n = whole ? file.n - sizeof digest : 0;
     if (whole) digest = digest_of(file.p, n);
@@ -176,6 +177,7 @@ int capsule_read(struct str file, struct capsule **out, struct error *err)
             "this capsule is damaged or cut short: its checksum is wrong. Get it again");
     int rc = read_form((struct str){file.p + magic, n - magic}, out, err);
     if (rc == E_UNSUPPORTED)
-        return error_set(err, rc, "a newer build of logship wrote this capsule; open it with that");
+        return error_set(
+            err, rc, "a newer version of Logship wrote this capsule; open it with that version");
     return rc ? error_wrap(err, E_CORRUPT, "this capsule is damaged") : 0;
 }

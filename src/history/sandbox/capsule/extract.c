@@ -365,10 +365,11 @@ int extract_period(const struct extract_options *options, const struct period *p
     rc = period_read(period, extract_wants, extract_event, x, err);
     struct capsule *c = extract_finish(x);
     if (rc == E_TOOBIG)
-        error_set(err, rc, "that would be more than %d MiB: ask for a shorter time",
+        error_set(err, rc, "that would be more than %d MiB: ask for a shorter period",
                   CAPSULE_BYTES_MAX >> 20);
     if (!rc && !c)
-        rc = error_set(err, E_NOTFOUND, "there was no namespace '%.80s' in that time", options->ns);
+        rc = error_set(err, E_NOTFOUND, "there was no namespace '%.80s' in that period",
+                       options->ns);
     if (rc)
         capsule_free(c);
     else

@@ -95,7 +95,8 @@ static int rule_keep(struct trial_rules *r, const struct kind *kind, struct mp d
     struct object_parts parts;
     struct str name = mp_str(mp_path(doc, "metadata.name"));
     if (r->count == TRIAL_RULES_MAX)
-        return error_set(err, E_TOOBIG, "at most %d objects can be tried", TRIAL_RULES_MAX);
+        return error_set(err, E_TOOBIG, "at most %d objects can be tested at once",
+                         TRIAL_RULES_MAX);
     if (rule_find(r, kind, ns, name))
         return error_set(err, E_INVALID, "%s/%.*s is given twice", kind->key, STR_ARGS(name));
     int rc = object_split(kind, doc, &parts, err);
@@ -128,12 +129,11 @@ int trial_rules_add(struct trial_rules *r, struct mp manifest, const char *ns, s
         return error_set(err, E_INVALID, "there is no kind %.*s in %.*s", STR_ARGS(name),
                          STR_ARGS(api));
     if (!rule_kind_of(kind))
-        return error_set(
-            err, E_INVALID,
-            "a %.*s cannot be tried on the past. These can: ResourceQuota, LimitRange, "
-            "Namespace, Node, PriorityClass, RuntimeClass, and admission policies with "
-            "their bindings and parameters. Webhooks are never called",
-            STR_ARGS(name));
+        return error_set(err, E_INVALID,
+                         "a %.*s cannot be tested against history. These can: ResourceQuota, "
+                         "LimitRange, Namespace, Node, PriorityClass, RuntimeClass, and admission "
+                         "policies with their bindings and parameters. Webhooks are never called",
+                         STR_ARGS(name));
     space = !namespaced ? (struct str){0} : space.n ? space : str_of(ns);
     if (space.n) mp_put_str(&value, space);
     edit_put(&placed, manifest, "metadata.namespace", buf_str(&value));
@@ -254,16 +254,16 @@ void trial_rules_put_ineffective(const struct trial_rules *r, struct world *w, s
         const struct trial_rule *one = &r->items[i];
         const char *bindings = rule_kind_of(one->kind)->bindings, *kind = one->kind->resource;
         if (!one->met && one->merges)
-            buf_printf(out, "%s/%s had no effect: there was none of that name.\n", kind, one->name);
+            buf_printf(out, "%s/%s had no effect: no object had that name.\n", kind, one->name);
         else if (!one->met)
-            buf_printf(out, "%s/%s had no effect: its namespace, %s, is not in what was played.\n",
+            buf_printf(out, "%s/%s had no effect: its namespace, %s, is not part of the replay.\n",
                        kind, one->name, one->ns);
         else if (bindings && !rule_is_bound(one, bindings, w))
             buf_printf(out, "%s/%s had no effect: no binding names it.\n", kind, one->name);
         else if (rule_lacks_policy(one, w))
             buf_printf(out, "%s/%s had no effect: its policy does not exist.\n", kind, one->name);
         else if (one->guessed && world_count(w, kind_namespace) > 1)
-            buf_printf(out, "%s/%s names no namespace, and was tried in %s.\n", kind, one->name,
+            buf_printf(out, "%s/%s names no namespace, and was tested in %s.\n", kind, one->name,
                        one->ns);
     }
 }

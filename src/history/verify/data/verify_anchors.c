@@ -41,10 +41,10 @@ static void put_head(const struct chain_head *h, struct buf *out)
 
 static void tell_changed(const char *name, const struct anchors_result *r, struct buf *line)
 {
-    buf_printf(line, "  DAMAGED %s was changed: its past up to ", name);
+    buf_printf(line, "  DAMAGED %s was changed: its history up to ", name);
     put_head(r->changed, line);
-    buf_puts(line, " is not the signed one");
-    if (r->held) buf_puts(line, ", which it still has up to ");
+    buf_puts(line, " does not match the signed head");
+    if (r->held) buf_puts(line, "; it still matches up to ");
     if (r->held) put_head(r->held, line);
     buf_putc(line, '\n');
 }
@@ -52,12 +52,11 @@ static void tell_changed(const char *name, const struct anchors_result *r, struc
 static void tell_missing(const char *name, const struct anchors_result *r,
                          const struct chain_head *end, bool behind, struct buf *line)
 {
-    buf_printf(line,
-               behind ? "  %s is behind: it ends with "
-                      : "  DAMAGED %s has lost its end: it ends with ",
-               name);
+    buf_printf(
+        line, behind ? "  %s is behind: it ends with " : "  DAMAGED %s is truncated: it ends with ",
+        name);
     put_head(end, line);
-    buf_puts(line, ", and the last signed head is of ");
+    buf_puts(line, ", and the last signed head is at ");
     put_head(r->missing, line);
     buf_putc(line, '\n');
 }
@@ -70,8 +69,9 @@ static bool tell_result(const char *name, const struct anchors_result *r,
 {
     buf_auto struct buf line = BUF_INIT;
     if (r->foreign)
-        buf_printf(&line, "  DAMAGED %s is of cluster %s, but a signed head of cluster %s\n", name,
-                   end->cluster, r->foreign->cluster);
+        buf_printf(&line,
+                   "  DAMAGED %s belongs to cluster %s, but a signed head belongs to cluster %s\n",
+                   name, end->cluster, r->foreign->cluster);
     if (r->changed) tell_changed(name, r, &line);
     if (r->missing) tell_missing(name, r, end, behind, &line);
     if (r->unknown)
@@ -81,11 +81,11 @@ static bool tell_result(const char *name, const struct anchors_result *r,
                    name, r->unknown, r->count);
     if (r->dropped)
         buf_printf(&line,
-                   "  %s: %zu of %zu signed heads are of a past that is not kept (--keep-past)%s\n",
+                   "  %s: %zu of %zu signed heads cover history that is not kept (--keep-past)%s\n",
                    name, r->dropped, r->count,
                    r->dropped == r->count ? ", so none was compared: sign more often" : "");
     if (r->held && !r->changed) {
-        buf_printf(&line, "  %s has the signed past up to ", name);
+        buf_printf(&line, "  %s matches the signed history up to ", name);
         put_head(r->held, &line);
         buf_puts(&line, damaged ? ", apart from the damage above\n" : "\n");
     }
@@ -131,5 +131,5 @@ int verify_report_server(const char *server, const struct chain_head *end,
     put_head(end, &line);
     fprintf(to, "%s\n  cluster %s, up to %s\n", server, end->cluster, line.data);
     if (!r->count || tell_result("the log", r, end, false, false, to)) return 0;
-    return error_set(err, E_CORRUPT, "the log is not the signed one");
+    return error_set(err, E_CORRUPT, "the log does not match the signed head");
 }

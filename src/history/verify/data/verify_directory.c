@@ -54,7 +54,7 @@ static int verify_keyframes(struct store *s, struct error *err)
         if (!rc && !digest_equal(&state, &stated))
             return error_set(err, E_CORRUPT,
                              "keyframe of revision %" PRIu64
-                             ": the log before it leads to another state",
+                             ": replaying the log before it produces a different state",
                              revision);
         if (!rc) rc = verify_keyframe(s, revision - 1, &revision, &stated, err);
     }

@@ -79,7 +79,7 @@ static bool compare_logs(struct comparison *c, struct verified *v, struct verifi
     verify_put_entries(v->store, d.first, d.restored ? v->head.entry : d.last, &range);
     if (d.restored)
         tell(c, false,
-             "%s is from before the cluster was restored, which gave up its entries from %" PRIu64
+             "%s is from before the cluster was restored, which discarded its entries from %" PRIu64
              " on%s",
              v->name, d.first, range.len ? range.data : "");
     else

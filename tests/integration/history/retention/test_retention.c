@@ -33,15 +33,15 @@ static struct keep_policy policy_of(const char *text)
 
 static void the_option_is_read_or_refused_with_its_cause(void **state)
 {
-    static const char *const wrong[][2] = {{"30", "is no age"},
-                                           {"0s", "is no age"},
-                                           {"size=500m", "is no size"},
+    static const char *const wrong[][2] = {{"30", "is not an age"},
+                                           {"0s", "is not an age"},
+                                           {"size=500m", "is not a size"},
                                            {"30d,1y", "given twice"},
                                            {"1d,cm=2d,configmaps=3d", "given twice"},
                                            {"1d,nothing=2d", "no kind"},
-                                           {"30d,pods=1d", "only events and leases"},
-                                           {"people=1y", "would go earlier"},
-                                           {",2Gi", "is no age"}};
+                                           {"30d,pods=1d", "Only events and leases"},
+                                           {"people=1y", "would expire before"},
+                                           {",2Gi", "is not an age"}};
     struct scratch *t = *state;
     struct keep_policy p = policy_of("30d,20Gi,people=5y,ev=1d,leases=1y");
     assert_true(p.age_ms == 30LL * 86400 * 1000 && p.bytes == 20ULL << 30 && p.rule_count == 3);
@@ -182,7 +182,8 @@ static void an_age_drops_what_is_older_and_then_rests(void **state)
     assert_int_equal(drop(&s, "40s", 0), 60);
     assert_int_equal(replay_open(&r, t->store, 59, &t->err), E_GONE);
     assert_says(
-        t, "the past up to revision 60 of 1970-01-01T00:01:00.000Z is not kept (--keep-past 40s)");
+        t,
+        "the history up to revision 60 of 1970-01-01T00:01:00.000Z is not kept (--keep-past 40s)");
     struct caller_finder callers = {.store = t->store};
     const struct txn later = {.caller.revision =
                                   1}; /* as all of carol's changes name their caller */

@@ -102,7 +102,7 @@ static void a_state_that_the_master_does_not_have_is_refused(void **state)
     assert_int_equal(
         fixture_backup(path, (struct str){stream.data, stream.len}, 1 << 20, &info, &t->err),
         E_CORRUPT);
-    assert_says(t, "another state");
+    assert_says(t, "does not reproduce the master's state");
     no_backup(path);
 }
 

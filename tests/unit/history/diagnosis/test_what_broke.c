@@ -148,7 +148,7 @@ static void equal_suspects_are_listed_and_not_accused(void **state)
     struct fixture s = two_edits(state);
     expect_verdict(&s, "crash", NULL);
     mem_auto char *json = ask(&s, diagnosis_what_broke, (struct past_params){.ns = "shop"});
-    expect(json, "any of several changes may have done it", true);
+    expect(json, "any of several changes may be the cause", true);
 }
 
 static const char *container_logs;

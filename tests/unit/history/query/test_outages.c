@@ -181,7 +181,8 @@ static void the_causes_lead_to_a_person(void **state)
                                .cause = scaled});
     change_endpoints(&s, down, "{}", ended);
     mem_auto char *json = ask_outages(&s, NULL);
-    expect(json, "\"text\":\"Pod web-0 was told to end by the replicaset controller\"", true);
+    expect(json, "\"text\":\"Pod web-0 was marked for deletion by the replicaset controller\"",
+           true);
     expect(json, "Deployment web was changed by erin: spec.replicas nothing -", true);
     expect(json, "alice", false);
 }

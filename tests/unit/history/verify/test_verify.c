@@ -202,7 +202,7 @@ static void a_master_from_before_a_restore_is_no_damage(void **state)
     check(*state, 3, &v);
     assert_int_equal(v.found, 0);
     assert_text(&v,
-                "  m1 is from before the cluster was restored, which gave up its entries from 31 "
+                "  m1 is from before the cluster was restored, which discarded its entries from 31 "
                 "on: revisions 30 to 40, ");
     verdict_free(&v);
 }
@@ -334,18 +334,19 @@ static void signed_heads_show_what_was_changed(void **state)
     master_make(t, 1, REVISIONS);
     sign_heads(t, entries, 3);
     master_forge(t, 2, CLUSTER, keep);
-    expect_signed(t, true, "  m2 has the signed past up to revision 40 of ");
+    expect_signed(t, true, "  m2 matches the signed history up to revision 40 of ");
     master_forge(t, 2, CLUSTER, rename_12_to_14);
     expect_signed(t, false,
-                  "DAMAGED m2 was changed: its past up to revision 29 of "
-                  "1970-01-01T00:16:40.029Z is not the signed one, which it still has up "
+                  "DAMAGED m2 was changed: its history up to revision 29 of "
+                  "1970-01-01T00:16:40.029Z does not match the signed head; it still matches up "
                   "to revision 9 of 1970-01-01T00:16:40.009Z");
     master_forge(t, 2, CLUSTER, cut_the_last);
     expect_signed(t, false,
-                  "DAMAGED m2 has lost its end: it ends with revision 39 of "
-                  "1970-01-01T00:16:40.039Z, and the last signed head is of revision 40 ");
+                  "DAMAGED m2 is truncated: it ends with revision 39 of "
+                  "1970-01-01T00:16:40.039Z, and the last signed head is at revision 40 ");
     master_forge(t, 2, "5f0e2c0a-0000-4000-8000-000000000002", keep);
-    expect_signed(t, false, "DAMAGED m2 is of cluster 5f0e2c0a-0000-4000-8000-000000000002, but");
+    expect_signed(t, false,
+                  "DAMAGED m2 belongs to cluster 5f0e2c0a-0000-4000-8000-000000000002, but");
 }
 
 /* The chain of a damaged log can be whole: its values are kept beside the entries. */
@@ -364,10 +365,11 @@ static void damaged_entries_are_not_the_signed_past(void **state)
     verify_anchors(&a, v.masters, 2, v.to);
     fflush(v.to);
     assert_text(&v, "all have the same log, apart from the damage above\n");
-    assert_text(&v, "m1 has the signed past up to revision 9 of 1970-01-01T00:16:40.009Z\n");
-    assert_text(&v,
-                "m2 has the signed past up to revision 9 of 1970-01-01T00:16:40.009Z, apart from "
-                "the damage above\n");
+    assert_text(&v, "m1 matches the signed history up to revision 9 of 1970-01-01T00:16:40.009Z\n");
+    assert_text(
+        &v,
+        "m2 matches the signed history up to revision 9 of 1970-01-01T00:16:40.009Z, apart from "
+        "the damage above\n");
     mem_free(a.heads);
     verdict_free(&v);
 }

@@ -67,20 +67,20 @@ static void conditions_are_judged(void **state)
         {"jsonpath={.status.loadBalancer}", WEB, "false: no such field"},
         {"create", WEB, "true: it exists"},
         {"delete", "[]", "true: no such object"},
-        {"ready >= four", WEB, "'four' is no number"},
+        {"ready >= four", WEB, "'four' is not a number"},
         {"ready >=", WEB, "the value to compare with is missing"},
         {"ready => 4", WEB, "compare with ==, !=, <, <=, > or >=, before '> 4'"},
         {"ready 4", WEB, "compare with ==, !=, <, <=, > or >=, before '4'"},
         {"restarts", WEB, "compare it with a number, as in 'restarts >= 1'"},
         {"condition=", WEB, "write condition=TYPE or condition=TYPE=False"},
-        {"ready >= 4 and ready < 9", WEB, "'4 and ready < 9' is no number"},
+        {"ready >= 4 and ready < 9", WEB, "'4 and ready < 9' is not a number"},
     };
     buf_auto struct buf out = BUF_INIT;
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         if (strcmp(judge(cases[i].condition, cases[i].objects, &out), cases[i].expected) != 0)
             fail_msg("%s: %s", cases[i].condition, out.data);
-    assert_non_null(strstr(judge("redy >= 4", WEB, &out), "'redy >= 4' is no condition"));
+    assert_non_null(strstr(judge("redy >= 4", WEB, &out), "'redy >= 4' is not a condition"));
     assert_non_null(strstr(judge(".a[ == 1", WEB, &out), "the field '.a["));
 }
 

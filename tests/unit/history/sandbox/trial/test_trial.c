@@ -77,11 +77,11 @@ static void what_a_quota_refuses_uses_none_of_it(void **state)
            "refused bob create b; refused bob create d; ");
     expect(&s, RULES(QUOTA("'requests.cpu':'6'")), NULL, "");
     expect(&s, RULES("{'apiVersion':'v1','kind':'ResourceQuota','metadata':{'name':'q'}}"), NULL,
-           "resourcequotas/q names no namespace, and was tried in default.\n");
+           "resourcequotas/q names no namespace, and was tested in default.\n");
     expect(
         &s,
         RULES("{'apiVersion':'v1','kind':'ResourceQuota','metadata':{'name':'q','namespace':'x'}}"),
-        NULL, "resourcequotas/q had no effect: its namespace, x, is not in what was played.\n");
+        NULL, "resourcequotas/q had no effect: its namespace, x, is not part of the replay.\n");
     fixture_close(s.f);
 }
 
@@ -242,7 +242,7 @@ static void labels_and_taints_are_merged_in(void **state)
     expect(&s, RULES(MANIFEST("v1", "Node", "n1", "'status':{'allocatable':{'cpu':'4'}}")), NULL,
            "nowhere bob bind b; ");
     expect(&s, RULES(MANIFEST("v1", "Node", "n9", "'spec':{}")), NULL,
-           "nodes/n9 had no effect: there was none of that name.\n");
+           "nodes/n9 had no effect: no object had that name.\n");
     fixture_close(s.f);
 }
 
@@ -268,7 +268,7 @@ static void wrong_manifests_are_refused(void **state)
     static const char *const cases[][2] = {
         {"{'kind':'ResourceQuota'}", "needs apiVersion, kind and metadata.name"},
         {MANIFEST("v1", "Quota", "q", "'spec':{}"), "there is no kind Quota in v1"},
-        {MANIFEST("v1", "Pod", "p", "'spec':{}"), "a Pod cannot be tried"},
+        {MANIFEST("v1", "Pod", "p", "'spec':{}"), "a Pod cannot be tested"},
         {MANIFEST(ADMISSION, "ValidatingWebhookConfiguration", "w", "'webhooks':[]"),
          "Webhooks are never called"},
         {MANIFEST("v1", "ResourceQuota", "q", "'spec':{'hart':{}}"), "unknown field spec.hart"},
