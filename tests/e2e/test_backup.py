@@ -144,7 +144,7 @@ class LostMaster(Story):
         for reader in readers:
             self.assertIn("Created", reader.stdout.readline())
         c.kill(["m1"])
-        c.call_with_retry("DELETE", f"{MAPS}/seen", master=2)
+        c.call_with_retry("DELETE", f"{MAPS}/seen")
         for reader in readers:
             self.assertIn("Removed", reader.stdout.readline())
         self.backup(c, self.folder() / "a", *config, "--as", "ann", "--as-group", "system:masters")

@@ -103,6 +103,9 @@ int cmd_replay(struct invocation *c, struct error *err)
     int rc = CLI_PARSE(c, about, rows);
     if (!rc && w.serve.address) rc = replay_serving_check(&w.serve, err);
     if (rc) return rc == E_INVALID ? cli_usage(c, "%s", err->text) : rc;
-    note_utc("replay", "at", w.at);
+    const char *spelling = "at";
+    for (int i = 1; i < c->argc; i++)
+        if (str_starts(str_of(c->argv[i]), "--until")) spelling = "until";
+    note_utc("replay", spelling, w.at);
     return replay_run(&w, err);
 }
