@@ -144,8 +144,8 @@ class KeepPast(unittest.TestCase):
         self.assertEqual(c.get(f"/logship/at/{last - 1}{MAPS}/settings")["data"]["v"], "second-value")
         for where in (("--dir", c.dir), ("--kubeconfig", c.kubeconfig)):
             told = c.logship("verify", *where, "--anchor", heads, "--public-key", f"{key}.pub").stdout
-            self.assertIn("1 of 2 signed heads are of a past that is not kept", told)
-            self.assertIn("has the signed past up to revision", told)
+            self.assertIn("1 of 2 signed heads cover history that is not kept", told)
+            self.assertIn("matches the signed history up to revision", told)
 
         # A backup and a new master have the same, and an erasure reaches all of it.
         c.logship("backup", "--dir", c.dir, "--to", self.folder / "backup")
@@ -230,7 +230,7 @@ class KeepPast(unittest.TestCase):
         c.kill("m1")
         base.unlink()
         c.up("--keep-past", "")
-        eventually(lambda: "is missing, and with it the past" in str(c.status()["concerns"]))
+        eventually(lambda: "is missing, and with it the history" in str(c.status()["concerns"]))
         self.assertNotEqual(c.logship("verify", "--dir", c.dir, check=False).returncode, 0)
         self.restart("1s", "m1")
         eventually(lambda: self.base("m1") == c.status()["revision"] - 1
@@ -510,7 +510,7 @@ class KeepPast(unittest.TestCase):
 
         done = c.logship("up", "--dir", c.dir, "--keep-past", "30d,pods=1d", check=False)
         self.assertEqual(done.returncode, 2)
-        self.assertIn("only events and leases can", done.stderr)
+        self.assertIn("Only events and leases may", done.stderr)
 
 
 if __name__ == "__main__":

@@ -147,7 +147,7 @@ class Webhooks(ClusterTest):
         eventually(lambda: "update configmaps" in self.past("why", "cm/m"))
         refusal, creation = self.past("why", "cm/m").splitlines()
         self.assertTrue(refusal.endswith("by kubernetes-admin was refused by webhook no.example.com"), refusal)
-        self.assertTrue(creation.endswith("changed on its way by webhook label.example.com"), creation)
+        self.assertTrue(creation.endswith("modified during admission by webhook label.example.com"), creation)
         self.assertIn("(changed by webhook label.example.com)", self.past("changes", "cm/m"))
         eventually(lambda: "refused by webhook no.example.com" in self.past("why", "cm/never"))
         self.post(replica_set("web", 1))

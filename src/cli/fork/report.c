@@ -51,7 +51,7 @@ static void put_notes(const struct trial_report *r, struct buf *out)
     if (t->unclear_requests)
         buf_printf(out,
                    "%" PRIu64 " requests are inconclusive: they were erased, or are rejected even "
-                              "under the original rules.\n",
+                   "under the original rules.\n",
                    t->unclear_requests);
     if (t->unclear_bindings)
         buf_printf(

@@ -35,7 +35,7 @@ static int parse_moment(const char *text, enum moment_side side, int64_t now_ms,
     if (!moment_cut_zone(&rest, name))
         return error_set(err, E_INVALID, "'%.80s' names no time zone", text);
     int rc = *name ? time_zone_load(str_of(name), &zone, err) : 0;
-    if (rc) return error_wrap(err, E_INVALID, "'%.80s' is not a valid time", text);
+    if (rc) return error_wrap(err, E_INVALID, "'%.80s' is not a point in time", text);
     rc = moment_parse(rest, zone, now_ms, out, err);
     time_zone_free(zone);
     if (!rc && side == MOMENT_END && !out->is_revision && out->first_ms > now_ms + AHEAD_MS)
