@@ -88,7 +88,7 @@ class TwoSites(SitesTest):
         self.assertIn(f"site east at https://{a.address}:6443", refusal["message"])
 
         self.assertIn("Use a master of the leading site", b.call("POST", f"{PODS}/any/exec?command=sh")[1]["message"])
-        eventually(lambda: "a follower cannot add this to the cluster's log" in b.log("master"))
+        eventually(lambda: "a standby master cannot add this to the cluster's log" in b.log("master"))
 
         # Permissions are those of the cluster, and no permission lets a client touch the list of sites.
         account = a.call("POST", "/api/v1/namespaces/default/serviceaccounts/default/token", {"spec": {}})[1]
@@ -284,7 +284,7 @@ class Mishaps(SitesTest):
         time.sleep(1)
         os.kill(node.pid("node"), signal.SIGCONT)
         run_pod(a, "restored")
-        self.assertNotIn("not of the site that last led", node.log("node"))
+        self.assertNotIn("not at the last known leading site", node.log("node"))
 
     def test_a_restored_cluster_leaves_the_followers_alone(self):
         (a,), (b,), (copy,) = self.site("a", 1), self.site("b", 1), self.site("copy", 1)

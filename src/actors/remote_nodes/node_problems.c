@@ -104,7 +104,7 @@ struct node_problems *node_problems_new(struct world *w)
     struct node_problems *t = mem_new(struct node_problems);
     t->world = w;
     t->subscriber = (struct subscriber){
-        .name = "node-troubles", .changed = problems_changed, .restored = problems_restored};
+        .name = "node-problems", .changed = problems_changed, .restored = problems_restored};
     world_subscribe(w, &t->subscriber);
     problems_restored(&t->subscriber);
     return t;

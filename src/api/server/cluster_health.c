@@ -137,7 +137,7 @@ static void put_condition(const char *node, const struct gate_condition *c, stru
         advice_put(ADVICE(ADVICE_LOOK_AT_NODE, .subject = node), &problem);
     }
     if (c->message[0])
-        buf_printf(&problem, "%s: %s", c->is_unknown ? "" : ", with the message", c->message);
+        buf_printf(&problem, "%s: %s", c->is_unknown ? "" : ", which says", c->message);
     advice_put_problem(lines, c->is_unknown ? ADVICE(ADVICE_START_AGENT, .subject = node) : NULL,
                        "%s", problem.data);
 }

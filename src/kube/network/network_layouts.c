@@ -18,7 +18,7 @@ const struct record_layout network_slice_layout = LAYOUT_ARRAY(
     network_slice, MEMBER(network_slice, service, "service"),
     MEMBER(network_slice, ip_size, "address size"), MEMBER(network_slice, ports, "ports"),
     MEMBER(network_slice, node_names, "nodes"), MEMBER_BINARY(network_slice, packed, "endpoints"),
-    MEMBER(network_slice, entry_list, "facts"),
+    MEMBER(network_slice, entry_list, "details"),
     MEMBER(network_slice, cluster, "cluster", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(network_slice, is_fallback, "fallback", .empty = RECORD_EMPTY_OMITTED));
 

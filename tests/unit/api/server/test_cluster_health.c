@@ -72,16 +72,17 @@ static void without_a_leader_nothing_can_be_changed(void **state)
     expect(&s, 1, "there is no leader, so nothing can be changed. The masters elect a leader");
     s.members[1].up = s.members[2].up = false;
     expect(&s, 3,
-           "changed: 1 of 3 masters answers, and 2 must. Either the others are gone, or this "
+           "changed: 1 of 3 masters answers, and a quorum needs 2. Either the others are gone, or "
+           "this "
            "master is cut off");
     snprintf(s.members[1].why_down, sizeof s.members[1].why_down, "connection refused");
-    expect(&s, 3, "and 2 must. Without a majority no master can join");
+    expect(&s, 3, "and a quorum needs 2. Without a majority no master can join");
     expect(&s, 3, "'logship init --restore /data/m1'");
     s.data_dir = "/my data";
     expect(&s, 3, "--restore '/my data'");
     expect(&s, 3, "its log says why it exited\n"); /* a replacement needs a majority */
     s.revision = 0;                                /* it has nothing to restore from */
-    expect(&s, 3, "and 2 must\n");
+    expect(&s, 3, "and a quorum needs 2\n");
 }
 
 static void masters_that_do_not_vote_make_no_majority(void **state)
@@ -91,7 +92,7 @@ static void masters_that_do_not_vote_make_no_majority(void **state)
     s.leader[0] = '\0';
     s.members[1].up = false;
     s.members[2].is_learner = true;
-    expect(&s, 2, "1 of 2 masters answers, and 2 must");
+    expect(&s, 2, "1 of 2 masters answers, and a quorum needs 2");
 }
 
 static void each_master_tells_what_is_wrong_with_it(void **state)
