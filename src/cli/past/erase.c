@@ -48,8 +48,8 @@ static void erase_show(const struct erase_args *w, struct mp answer)
     print_line(stdout, "%s", line.data);
 }
 
-/* Lists the masters and followers that have not completed the erasure, in `up` or `down` depending on whether they are
- * connected. Returns false if the status cannot be read. */
+/* Lists the masters and standby masters that have not completed the erasure, in `up` or `down` depending on whether
+ * they are connected. Returns false if the status cannot be read. */
 static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, struct buf *down)
 {
     session_answer_auto struct session_answer answer = {0};

@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-/* A restored copy keeps the cluster's ID, but its revisions jump much further than any follower can be behind. */
+/* A restored copy keeps the cluster's ID, but its revisions jump much further than any standby master can be behind. */
 static const int64_t REVISIONS_APART_MAX = (int64_t)1 << 32;
 
 bool site_has_responded(const struct site *s)

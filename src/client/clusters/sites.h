@@ -1,6 +1,6 @@
 /* The kubeconfig contexts that `--clusters` names, and what became of the query in each. A context is called a site
- * here, because several may serve the same cluster: its masters, or followers that copy its log. This module decides
- * which sites belong together and what the combined result lacks. It does no I/O. */
+ * here, because several may serve the same cluster: its masters, or standby masters that copy its log. This module
+ * decides which sites belong together and what the combined result lacks. It does no I/O. */
 #pragma once
 
 #include "base/digest.h"
@@ -12,7 +12,8 @@ struct time_zone;
 enum {
     /* The masters of a cluster tolerate this offset between their clocks, so no more is assumed between clusters. */
     SITES_CLOCK_BOUND_MS = 2000,
-    SITES_LAG_MAX_MS = 5000, /* A follower that is further behind makes the result incomplete. */
+    SITES_LAG_MAX_MS =
+        5000, /* A standby master that is further behind makes the result incomplete. */
     SITES_EXIT_INCOMPLETE = 3,
 };
 
@@ -31,7 +32,7 @@ struct site_report {
     struct error error;
     char cluster_id[40]; /* The ID is empty if it is unknown. */
     int64_t revision;    /* The last revision that the site has. */
-    int64_t lag_ms;      /* How far a follower is behind, or 0. */
+    int64_t lag_ms;      /* How far a standby master is behind, or 0. */
     int64_t
         offset_ms; /* How far the site's clock is ahead of this machine's, to within a second. */
 };

@@ -73,7 +73,7 @@ static int read_types(struct snapshot *s, bool is_workload, struct error *err)
         if (rc == E_UNSUPPORTED && strchr(t->key, '.')) continue;
         if (rc == E_DENIED)
             skip_type(s, t->key, "you may not list them");
-        else if (rc == E_INVALID) /* For example, a follower shows no old Secrets. */
+        else if (rc == E_INVALID) /* For example, a standby master shows no old Secrets. */
             skip_type(s, t->key, err->text);
         else if (rc && rc != E_NOTFOUND)
             return rc;
