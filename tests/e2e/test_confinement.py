@@ -189,7 +189,7 @@ class Installation(OneHost):
             with self.started_with("--dir /srv/own/data") as has_started:
                 self.assertFalse(has_started)
             self.assertIn("a symbolic link that the master could have created",
-                      self.sh("cat /var/lib/logship/master.log"))
+                          self.sh("cat /var/lib/logship/master.log"))
             self.assertEqual(self.sh("find /srv/roots ! -user root"), "")
 
     def test_a_program_and_no_user_installed_by_hand(self):

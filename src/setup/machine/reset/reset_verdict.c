@@ -54,7 +54,7 @@ static enum reset_verdict verdict_last(const struct membership_view *v, struct b
     return RESET_LAST;
 }
 
-/* Other standby masters are no excuse, because they may be further behind, and this one may be needed for their majority. */
+/* Other standby masters do not make a reset safe: they may be further behind, or need this one for their majority. */
 static enum reset_verdict verdict_of_follower(const struct site_answers *s, struct buf *why)
 {
     if (!s->leading && !s->restored && (s->has_copy || s->keeps_lost)) {
