@@ -14,6 +14,14 @@ enum {
     RETRY_MS = 100,
 };
 
+/* A removed master does not list its own address, so an empty one means the kubeconfig's master. */
+static int open_at(const struct access_options *access, struct str api, struct session **out,
+                   struct error *err)
+{
+    return api.n ? managed_open(access, api, SITES_AGENT, out, err)
+                 : session_open(access, SITES_AGENT, out, err);
+}
+
 static int describe_with(struct session *s, bool once, struct session_answer *out,
                          struct error *err)
 {
@@ -40,7 +48,7 @@ int sites_describe_at(const struct access_options *access, struct str api,
                       struct session_answer *out, struct error *err)
 {
     session_auto struct session *s = NULL;
-    int rc = managed_open(access, api, SITES_AGENT, &s, err);
+    int rc = open_at(access, api, &s, err);
     return rc ? rc : describe_with(s, true, out, err);
 }
 
@@ -52,7 +60,7 @@ int sites_change_at(const struct access_options *access, struct str api, const c
     const struct session_call call = {
         .method = "POST", .path = path, .total_ms = CHANGE_MS, .warnings = &warnings, .once = true};
     session_auto struct session *s = NULL;
-    int rc = managed_open(access, api, SITES_AGENT, &s, err);
+    int rc = open_at(access, api, &s, err);
     if (rc) return rc;
     rc = managed_ask(s, &call, out, err);
     return rc && (!out->status || out->status == 503) ? E_UNKNOWN : rc;
