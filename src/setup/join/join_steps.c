@@ -15,7 +15,7 @@ int join_read_token(const char *word, const char *verb, struct join_token *out, 
     mem_auto char *command = mem_printf(" %s ", verb);
     int rc = strcmp(word, "-") == 0 ? text_file_read("/dev/stdin", &text, err) : 0;
     struct str given = text_trim(strcmp(word, "-") == 0 ? buf_str(&text) : str_of(word));
-    /* The command has several spellings, such as `logship site follow` and `logship site follow`. */
+    /* The command has several spellings, such as `logship site follow` and `logship follow`. */
     const char *found =
         str_starts(given, "logship ") ? memmem(given.p, given.n, command, strlen(command)) : NULL;
     size_t skipped = found ? (size_t)(found - given.p) + strlen(command) : 0;
