@@ -13,8 +13,6 @@
 #include <stdio.h>
 
 enum { LIMIT = 1000 };
-/* A condensed list is read in parts, and status updates may fill many of them. */
-enum { CONDENSED_PART = 500, CONDENSED_PARTS_MAX = 40 };
 
 static const char changes_about[] =
     "Show who changed what, newest first, with one line per field and its old and new values.\n"
@@ -53,33 +51,6 @@ static bool is_condensed(const struct changes_args *w)
     return w->people && !w->details && !w->past.json && !w->past.yaml;
 }
 
-/* Works like past_cli_list, but omits status updates, and counts all changes of a release as one toward the limit. */
-static int list_condensed(struct changes_args *w, const char *target, struct buf *out,
-                          struct error *err)
-{
-    struct condensed_changes list = {.limit = w->limit, .groups = !w->past.target.name};
-    buf_auto struct buf part = BUF_INIT, next = BUF_INIT;
-    int rc = 0;
-    for (uint64_t parts = 0; !rc && !list.cut && (!parts || next.len); parts++) {
-        if (w->limit && parts >= CONDENSED_PARTS_MAX + w->limit / CONDENSED_PART) break;
-        buf_clear(&part);
-        w->past.resume = next.len ? next.data : NULL;
-        rc = past_cli_list(&w->past, target, CONDENSED_PART, &part, err);
-        w->past.resume = NULL;
-        struct str more = mp_str(mp_get(mp_read_buf(&part), "continue"));
-        buf_clear(&next);
-        buf_append(&next, more.p, more.n);
-        condensed_changes_add(&list, items_of(&part));
-    }
-    record_write(out, RECORD(FIELD_COPY("notKept", mp_read_buf(&part)),
-                             FIELD_IF(list.cut || next.len, FIELD_TEXT("continue", &next)),
-                             FIELD_LIST("items", &list.items)));
-    w->shown = list.entries;
-    w->status_updates = list.status_updates;
-    condensed_changes_free(&list);
-    return rc;
-}
-
 static int ask(struct changes_args *w, const char *user, struct buf *out, struct error *err)
 {
     buf_auto struct buf target = BUF_INIT;
@@ -90,9 +61,14 @@ static int ask(struct changes_args *w, const char *user, struct buf *out, struct
     if (w->no_consequences) session_put_param(&target, "consequences", "false");
     if (w->people) session_put_param(&target, "people", "true");
     if (rc) return rc;
-    if (is_condensed(w)) return list_condensed(w, target.data, out, err);
     w->shown = w->limit;
-    return past_cli_list(&w->past, target.data, w->limit, out, err);
+    if (!is_condensed(w)) return past_cli_list(&w->past, target.data, w->limit, out, err);
+    struct condensed_changes list = {.limit = w->limit, .groups = !w->past.target.name};
+    rc = past_cli_list_condensed(&w->past, target.data, &list, out, err);
+    w->shown = list.entries;
+    w->status_updates = list.status_updates;
+    condensed_changes_free(&list);
+    return rc;
 }
 
 /* If --user matches nothing, retries with the controller account of that name, so that controllers can be given by the

@@ -3,26 +3,11 @@
 #include "base/mem.h"
 #include "client/clusters/choose.h"
 #include "proto/codec/json.h"
-#include "proto/scalar/moment.h"
 #include "terminal/grid.h"
-#include "terminal/local_time.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"
 
 #include <inttypes.h>
-
-enum { CONNECT_TIMEOUT_MS = 5000 };
-
-int clusters_open(struct past_cli *p, struct site_list *out, struct error *err)
-{
-    const char *until = p->at ? p->at : p->until;
-    struct moment end = {.last_ms = p->now_ms};
-    int rc = until ? parse_local_moment(p->zone, p->now_ms, until, &end, err) : 0;
-    if (!p->connect_timeout.ms) p->connect_timeout.ms = CONNECT_TIMEOUT_MS;
-    out->now_ms = p->now_ms;
-    out->until_ms = end.last_ms;
-    return rc ? rc : sites_choose(p, out, err);
-}
 
 static void print_notes(const struct past_cli *p, struct site_list *l)
 {
@@ -105,7 +90,7 @@ int clusters_print_sections(struct past_cli *p, site_work_fn *work, void *ctx, s
 
     struct site_list sites = {0};
     if (!p->clusters) return work(ctx, NULL, err);
-    int rc = clusters_open(p, &sites, err);
+    int rc = sites_choose(p, &sites, err);
     if (!rc) {
         sites_query(p, &sites, work, ctx);
         if (p->json || p->yaml)
@@ -162,7 +147,7 @@ int clusters_print_merged(struct past_cli *p, site_work_fn *work, void *ctx,
 {
     struct site_list sites = {0};
     if (!p->clusters) return work(ctx, NULL, err);
-    int rc = clusters_open(p, &sites, err);
+    int rc = sites_choose(p, &sites, err);
     if (!rc) {
         sites_query(p, &sites, work, ctx);
         print_merged(p, ctx, &sites, o, show);
@@ -198,7 +183,7 @@ static size_t choose_watched(struct site_list *l)
 int clusters_watch(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err)
 {
     struct site_list sites = {0};
-    int rc = clusters_open(p, &sites, err);
+    int rc = sites_choose(p, &sites, err);
     if (!rc) {
         sites_query(p, &sites, only_connect, NULL);
         print_notes(p, &sites);

@@ -16,7 +16,5 @@ int clusters_print_merged(struct past_cli *p, site_work_fn *work, void *ctx,
 /* Runs the work for one site of each cluster until it is stopped. */
 int clusters_watch(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err);
 
-/* These two functions are for a subcommand that combines the results itself. The first chooses
- * the sites. The second prints the messages and notes of the sites, and returns sites_exit_status. */
-int clusters_open(struct past_cli *p, struct site_list *out, struct error *err);
+/* Prints the messages and notes of the sites, for a subcommand that combines the results itself. */
 MUST_CHECK int clusters_report(const struct past_cli *p, struct site_list *l, struct error *err);

@@ -2,8 +2,9 @@
 #include "base/clock.h"
 #include "cli/past/clusters.h"
 #include "cli/past/past.h"
+#include "cli/past/text/notice.h"
 #include "cli/past/text/symptoms_text.h"
-#include "cli/past/watch.h"
+#include "client/incidents/watch.h"
 #include "client/past/past_list.h"
 #include "client/past/pod_logs.h"
 #include "terminal/pager.h"
@@ -74,7 +75,10 @@ static int what_broke_work(void *ctx, const struct site *s, struct error *err)
 
 int cmd_past_what_broke(struct invocation *c, struct error *err)
 {
-    struct what_broke_args w = {.watch.settle.ms = INCIDENT_SETTLE_MS};
+    struct what_broke_args w = {.watch = {.settle.ms = INCIDENT_SETTLE_MS,
+                                          .put_text = notice_put_text,
+                                          .put_json = notice_put_json,
+                                          .mention_limits = mention_limits}};
     const struct option_row rows[] = {
         {.name = "since",
          OPTION_IN(w.past.since),

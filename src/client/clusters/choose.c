@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 #include "base/text_file.h"
+#include "proto/scalar/moment.h"
+#include "terminal/local_time.h"
 #include "terminal/print.h"
 
 #include <fnmatch.h>
@@ -95,7 +97,12 @@ int sites_choose(const struct past_cli *p, struct site_list *out, struct error *
 
     unsigned file_count = 0;
     struct kubeconfig *files = kubeconfig_new();
-    int rc = access_add_files(&p->access, files, &file_count, err);
+    const char *until = p->at ? p->at : p->until;
+    struct moment end = {.last_ms = p->now_ms};
+    int rc = until ? parse_local_moment(p->zone, p->now_ms, until, &end, err) : 0;
+    out->now_ms = p->now_ms;
+    out->until_ms = end.last_ms;
+    if (!rc) rc = access_add_files(&p->access, files, &file_count, err);
     for (struct str rest = str_of(p->clusters), word; !rc && str_split(&rest, ',', &word);) {
         mem_auto char *entry = mem_strndup(word.p, word.n);
         rc = add_entry(p, files, entry, out, err);

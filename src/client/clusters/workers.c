@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 enum { PIPE_OUTPUT, PIPE_MESSAGES, PIPE_REPORTS, PIPES };
-enum { WORKER_TICK_MS = 100, READ_BYTES = 64 * 1024 };
+enum { CONNECT_TIMEOUT_MS = 5000, WORKER_TICK_MS = 100, READ_BYTES = 64 * 1024 };
 
 struct worker_pool {
     struct past_cli *past;
@@ -262,6 +262,7 @@ static size_t run_pool(struct worker_pool *pool)
         signal(SIGINT, on_pool_signal);
         signal(SIGTERM, on_pool_signal);
     }
+    if (!pool->past->connect_timeout.ms) pool->past->connect_timeout.ms = CONNECT_TIMEOUT_MS;
     uint64_t deadline_ms = clock_now_ms() + pool->past->connect_timeout.ms;
     for (bool has_stopped = false; pool->running;) {
         poll(pipes, count * PIPES, WORKER_TICK_MS);

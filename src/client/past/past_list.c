@@ -6,6 +6,8 @@
 #include <stdio.h>
 
 enum { PART = 500 };
+/* A condensed list is read in parts, and status updates may fill many of them. */
+enum { CONDENSED_PARTS_MAX = 40 };
 
 /* These counters cover only one page each, so they are summed over all pages. */
 static const char *const counted[] = {"hidden", "hiddenSecrets", "searched"};
@@ -53,6 +55,28 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
                         sum_field(&first, sums, 1), sum_field(&first, sums, 2),
                         OMIT_EMPTY(FIELD_TEXT("continue", &next)), FIELD_LIST("items", &items)));
     return 0;
+}
+
+int past_cli_list_condensed(struct past_cli *p, const char *target, struct condensed_changes *list,
+                            struct buf *out, struct error *err)
+{
+    buf_auto struct buf part = BUF_INIT, next = BUF_INIT;
+    int rc = 0;
+    for (uint64_t parts = 0; !rc && !list->cut && (!parts || next.len); parts++) {
+        if (list->limit && parts >= CONDENSED_PARTS_MAX + list->limit / PART) break;
+        buf_clear(&part);
+        p->resume = next.len ? next.data : NULL;
+        rc = past_cli_list(p, target, PART, &part, err);
+        p->resume = NULL;
+        struct str more = mp_str(mp_get(mp_read_buf(&part), "continue"));
+        buf_clear(&next);
+        buf_append(&next, more.p, more.n);
+        condensed_changes_add(list, mp_get(mp_read_buf(&part), "items"));
+    }
+    record_write(out, RECORD(FIELD_COPY("notKept", mp_read_buf(&part)),
+                             FIELD_IF(list->cut || next.len, FIELD_TEXT("continue", &next)),
+                             FIELD_LIST("items", &list->items)));
+    return rc;
 }
 
 int past_cli_error_never_existed(const struct past_cli *p, const struct past_target *t,

@@ -1,12 +1,17 @@
 /* Fetches paginated lists for `logship past`, and checks whether an object ever existed. */
 #pragma once
 
+#include "client/past/condensed.h"
 #include "client/past/past_cli.h"
 
 /* Fetches pages of the list at `target` until it has `limit` items, or all items if `limit` is 0. `target` may already
  * have a query string. Appends the items to `out` as one document, whose "continue" field is set if there are more. */
 MUST_CHECK int past_cli_list(struct past_cli *p, const char *target, unsigned long long limit,
                              struct buf *out, struct error *err);
+/* Works like past_cli_list, but omits status updates, and counts all changes of a release as one toward the limit. */
+MUST_CHECK int past_cli_list_condensed(struct past_cli *p, const char *target,
+                                       struct condensed_changes *list, struct buf *out,
+                                       struct error *err);
 /* Returns E_NOTFOUND if the log has no trace of the named object. Call it when a query about that object found
  * nothing. */
 MUST_CHECK int past_cli_check_existed(struct past_cli *p, const struct past_target *t,

@@ -1,6 +1,7 @@
 /* `what-broke --watch` runs until it is stopped, and reports each incident once: on stdout, and to a webhook. */
 #pragma once
 
+#include "client/incidents/tracker.h"
 #include "client/past/past_cli.h"
 
 enum { INCIDENT_SETTLE_MS = 15 * 1000 };
@@ -9,6 +10,12 @@ struct incident_watch_options {
     bool enabled, sends_ends, sends_logs;
     struct option_duration settle;
     const char *url, *url_file, *ca_file, *state_file;
+    /* The command supplies the formats of a notice, and the message about a diagnosis that is incomplete. */
+    void (*put_text)(const struct time_zone *zone, const struct incident_notice *n, bool colors,
+                     struct buf *out);
+    void (*put_json)(const struct time_zone *zone, const struct incident_notice *n, bool for_chat,
+                     struct buf *out);
+    void (*mention_limits)(const struct time_zone *zone, struct mp answer, const char *things);
 };
 
 /* Returns E_INVALID if the options contradict each other or those in `p`. */

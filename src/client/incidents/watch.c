@@ -1,10 +1,8 @@
-#include "cli/past/watch.h"
+#include "client/incidents/watch.h"
 
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/past/text/notice.h"
-#include "cli/past/text/symptoms_text.h"
 #include "client/incidents/delivery.h"
 #include "client/incidents/pace.h"
 #include "client/past/pod_logs.h"
@@ -72,13 +70,13 @@ static void report_notice(void *ctx, const struct incident_notice *n)
     pod_logs_add(w->past->session, w->pace.asked_ms, &answer);
     with_logs.symptoms = mp_get(mp_read_buf(&answer), "items");
     if (w->past->json)
-        notice_put_json(w->past->zone, &with_logs, false, &shown);
+        w->options->put_json(w->past->zone, &with_logs, false, &shown);
     else
-        notice_put_text(w->past->zone, &with_logs, output_has_colors(), &shown);
+        w->options->put_text(w->past->zone, &with_logs, output_has_colors(), &shown);
     puts(shown.data);
     fflush(stdout);
     if (!w->has_webhook || (n->ended && !w->options->sends_ends)) return;
-    notice_put_json(w->past->zone, w->options->sends_logs ? &with_logs : &named, true, &json);
+    w->options->put_json(w->past->zone, w->options->sends_logs ? &with_logs : &named, true, &json);
     delivery_queue(&w->state, buf_str(&json));
 }
 
@@ -92,7 +90,8 @@ static void report_answer(struct incident_watch *w, struct mp answer)
         print_line(stderr, "Watching %s%s for incidents%s.",
                    w->ns ? "the namespace " : "all namespaces", w->ns ? w->ns : "",
                    w->has_webhook ? ", which are also sent to the webhook" : "");
-    if (is_limited && !w->has_warned_of_limits) mention_limits(w->past->zone, answer, "symptoms");
+    if (is_limited && !w->has_warned_of_limits)
+        w->options->mention_limits(w->past->zone, answer, "symptoms");
     w->has_warned_of_limits |= is_limited;
     w->has_started = true;
     stop_is_deferred = 1;
