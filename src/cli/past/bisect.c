@@ -165,10 +165,12 @@ static void put_further_step(const struct culprit *c, struct buf *out)
     struct str ns = mp_str(mp_get(c->change, "namespace"));
     if (!who_is_cluster(mp_str(mp_get(first, "who"))) || mp_get(first, "caller").type != MP_END)
         return;
-    buf_printf(out,
-               "It did not begin with a person's request. To look for connected changes: %s past "
-               "what-broke %s%.*s\n",
-               cli_program, ns.n ? "-n " : "-A", STR_ARGS(ns));
+    buf_puts(out, "No user's request started this. To look for related changes: ");
+    if (ns.n)
+        printable_put_command(out, "%s past what-broke -n %.*s", cli_program, STR_ARGS(ns));
+    else
+        printable_put_command(out, "%s past what-broke -A", cli_program);
+    buf_putc(out, '\n');
 }
 
 static void put_grid(struct grid *g, struct buf *out)

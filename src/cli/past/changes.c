@@ -41,11 +41,6 @@ struct changes_args {
         status_updates; /* The number of entries that are shown, and of status updates that are not. */
 };
 
-static struct mp items_of(const struct buf *packed)
-{
-    return mp_get(mp_read_buf(packed), "items");
-}
-
 static bool is_condensed(const struct changes_args *w)
 {
     return w->people && !w->details && !w->past.json && !w->past.yaml;
@@ -77,7 +72,8 @@ static int ask_by_shown_name(struct changes_args *w, struct buf *packed, struct 
 {
     buf_auto struct buf account = BUF_INIT;
     int rc = ask(w, w->user, packed, err);
-    if (rc || !w->user || strchr(w->user, ':') || items_of(packed).count || w->status_updates)
+    if (rc || !w->user || strchr(w->user, ':') || mp_get(mp_read_buf(packed), "items").count ||
+        w->status_updates)
         return rc;
     who_put_controller(w->user, &account);
     buf_clear(packed);
@@ -134,50 +130,28 @@ static void mention_details(const struct changes_args *w, struct mp items)
         fputs("Each release is shown as one line: --details shows every change.\n", stderr);
 }
 
-static int changes_run(struct changes_args *w, struct error *err)
-{
-    buf_auto struct buf packed = BUF_INIT;
-    int rc = ask_by_shown_name(w, &packed, err);
-    if (rc) return rc;
-    struct str whole = {packed.data, packed.len};
-    struct mp list = mp_read_buf(&packed);
-    bool printed = past_cli_print_document(&w->past, whole);
-    if (!printed && mp_get(list, "items").count)
-        changes_show(w, list);
-    else if (!printed && (!w->past.target.name ||
-                          !(rc = past_cli_check_existed(&w->past, &w->past.target, err))))
-        say_nothing_found(w, list);
-    if (mp_get(list, "continue").type == MP_STR)
-        fprintf(stderr, "Only the %s %" PRIu64 " shown: --limit 0 shows all.\n",
-                w->reverse ? "oldest" : "newest", w->shown);
-    if (!printed && is_condensed(w)) mention_details(w, mp_get(list, "items"));
-    if (!printed) mention_consequences(mp_get(list, "items"));
-    return rc;
-}
-
-static int changes_of_site(void *ctx, const struct site *s, struct error *err)
+/* Prints the result, or passes it on for merging if there is a site. */
+static int changes_work(void *ctx, const struct site *s, struct error *err)
 {
     struct changes_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
-    (void)s;
     int rc = ask_by_shown_name(w, &packed, err);
-    bool is_empty = !items_of(&packed).count;
-    if (!rc && is_empty && w->past.target.name)
-        rc = past_cli_check_existed(&w->past, &w->past.target, err);
     if (rc) return rc;
-    if (is_empty) say_nothing_found(w, mp_read_buf(&packed));
-    if (is_condensed(w)) mention_details(w, items_of(&packed));
-    site_reply(&packed);
+    struct mp list = mp_read_buf(&packed), items = mp_get(list, "items");
+    bool printed = !s && past_cli_print_document(&w->past, buf_str(&packed));
+    if (!printed && !items.count) {
+        rc = w->past.target.name ? past_cli_check_existed(&w->past, &w->past.target, err) : 0;
+        if (rc) return rc;
+        say_nothing_found(w, list);
+    }
+    if (s) site_reply(&packed);
+    if (!s && !printed && items.count) changes_show(w, list);
+    if (!s && mp_get(list, "continue").type == MP_STR)
+        fprintf(stderr, "Only the %s %" PRIu64 " shown: --limit 0 shows all.\n",
+                w->reverse ? "oldest" : "newest", w->shown);
+    if (is_condensed(w)) mention_details(w, items);
+    if (!s && !printed) mention_consequences(items);
     return 0;
-}
-
-static int changes_of_clusters(struct changes_args *w, struct error *err)
-{
-
-    const struct merge_options merge = {.oldest_first = w->reverse,
-                                        .limit = w->limit,
-                                        .groups_releases = is_condensed(w) && !w->past.target.name};
-    return clusters_print_merged(&w->past, changes_of_site, w, &merge, changes_show, err);
 }
 
 static int changes_main(struct invocation *c, const char *about, struct changes_args *w,
@@ -216,7 +190,10 @@ static int changes_main(struct invocation *c, const char *about, struct changes_
     int rc = PAST_PARSE(c, &w->past, about, rows, NULL);
     if (w->past.ns) w->past.all = false;
     if (!rc) rc = past_read_target(c, &w->past.target);
-    if (!rc) rc = w->past.clusters ? changes_of_clusters(w, err) : changes_run(w, err);
+    const struct merge_options merge = {.oldest_first = w->reverse,
+                                        .limit = w->limit,
+                                        .groups_releases = is_condensed(w) && !w->past.target.name};
+    if (!rc) rc = clusters_print_merged(&w->past, changes_work, w, &merge, changes_show, err);
     past_cli_close(&w->past);
     return rc;
 }

@@ -1,5 +1,6 @@
 /* `logship past outages` shows when Services had no endpoints or too few, what happened, and why. */
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/cluster_column.h"
@@ -140,8 +141,9 @@ static void outages_show(void *ctx, struct mp list)
  * in a few seconds. */
 static void mention_older(struct str before)
 {
-    if (before.n)
-        fprintf(stderr, "There were more before: --until %.*s shows them.\n", STR_ARGS(before));
+    if (!before.n) return;
+    mem_auto char *option = printable_command("--until %.*s", STR_ARGS(before));
+    fprintf(stderr, "There are older outages: %s shows them.\n", option);
 }
 
 /* Prints the result, or passes it on for merging if there is a site. */

@@ -1,6 +1,8 @@
 /* `logship past search` finds the objects and fields that contain a text, or once contained it. */
 #include "history/query/search/search.h"
 
+#include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/occurrences_text.h"
@@ -75,11 +77,12 @@ static int search_work(void *ctx, const struct site *s, struct error *err)
     if (!past_cli_print_document(&w->past, buf_str(&packed))) search_show(w, answer);
     past_cli_warn_hidden(answer, "hidden", "Not searched: versions of objects");
     past_cli_warn_hidden(answer, "hiddenSecrets", "Not searched: old values of Secrets");
-    if (next.type == MP_STR)
-        fprintf(stderr,
-                "The search is not complete: the same command%s with --continue %.*s goes on, and "
-                "--limit 0 shows all.\n",
-                s ? " for this cluster alone" : "", STR_ARGS(next.s));
+    if (next.type != MP_STR) return 0;
+    mem_auto char *option = printable_command("--continue %.*s", STR_ARGS(next.s));
+    fprintf(stderr,
+            "The search is not complete: repeat the command%s with %s to resume it, or with "
+            "--limit 0 to show all matches.\n",
+            s ? " for this cluster alone" : "", option);
     return 0;
 }
 

@@ -1,4 +1,6 @@
 /* `logship past why` explains the chain of causes that led to an object's state. */
+#include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
@@ -13,13 +15,6 @@ static const char about[] =
     "    kubectl past why pod/web-0\n"
     "    kubectl past why pod/web-0 --at 00:05";
 
-static void why_show(const struct past_cli *p, struct mp chain)
-{
-    struct grid g = {0};
-    chain_put(&g, chain, p->zone);
-    output_show_grid(&g);
-}
-
 static int why_work(void *ctx, const struct site *s, struct error *err)
 {
     struct past_cli *p = ctx;
@@ -32,10 +27,12 @@ static int why_work(void *ctx, const struct site *s, struct error *err)
     rc = past_cli_ask(p, target.data, &answer, err);
     if (rc == E_NOTFOUND && !p->at) return past_cli_error_never_existed(p, t, (struct mp){0}, err);
     if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
-    why_show(p, mp_get(mp_read_buf(&answer.packed), "chain"));
-    if (strcmp(t->key, "services") == 0)
-        fprintf(stderr, "When it had no endpoints, and why: %s past outages svc/%s\n", cli_program,
-                t->name);
+    struct grid g = {0};
+    chain_put(&g, mp_get(mp_read_buf(&answer.packed), "chain"), p->zone);
+    output_show_grid(&g);
+    mem_auto char *outages = printable_command("%s past outages svc/%s", cli_program, t->name);
+    if (!strcmp(t->key, "services"))
+        fprintf(stderr, "To see when it had no endpoints, and why: %s\n", outages);
     return 0;
 }
 

@@ -30,8 +30,7 @@ static void put_object_key(struct mp item, struct buf *key)
     struct str ns = mp_str(mp_get(item, "namespace"));
     put_object_name(item, &name);
     printable_put_argument(buf_str(&name), key);
-    if (ns.n) buf_puts(key, " -n ");
-    if (ns.n) printable_put_argument(ns, key);
+    if (ns.n) printable_put_command(key, " -n %.*s", STR_ARGS(ns));
 }
 
 static void add_stretch(struct found_object *o, struct mp item)
@@ -127,9 +126,7 @@ static void put_stretch(struct grid *g, const struct time_zone *zone, const stru
 static void put_field_option(struct str field, struct buf *options)
 {
     buf_auto struct buf option = BUF_INIT;
-    buf_puts(&option, " --field ");
-    printable_put_argument(field, &option);
-    buf_putc(&option, ' ');
+    printable_put_command(&option, " --field %.*s ", STR_ARGS(field));
     if (options->len && strstr(options->data, option.data)) return;
     if (options->len) options->len--;
     buf_append(options, option.data, option.len);
