@@ -18,7 +18,7 @@ static int take_object(const char *file, struct mp object, manifest_fn *fn, void
     if (object.type != MP_MAP || !mp_str(mp_get(object, "kind")).n ||
         !mp_str(mp_get(object, "apiVersion")).n)
         return error_set(err, E_INVALID,
-                         "%s: a document has no apiVersion or kind, so it is no manifest", file);
+                         "%s: a document has no apiVersion or kind, so it is not a manifest", file);
     int rc = list ? 0 : fn(ctx, file, object, err);
     for (struct mp_iter it = mp_items(items); list && !rc && mp_iter_next(&it);)
         rc = take_object(file, it.value, fn, ctx, err);
@@ -90,7 +90,8 @@ int manifests_read(const char *path, bool recursive, manifest_fn *fn, void *ctx,
 {
     struct stat st = {0};
     if (strstr(path, "://"))
-        return error_set(err, E_UNSUPPORTED, "%s: fetch it first, and give the file", path);
+        return error_set(err, E_UNSUPPORTED, "%s: URLs are not supported; download the file first",
+                         path);
     if (strcmp(path, "-") != 0 && stat(path, &st)) return files_errno(err, "open", path);
     return S_ISDIR(st.st_mode) ? read_folder(path, recursive, fn, ctx, err)
                                : read_file(path, fn, ctx, err);

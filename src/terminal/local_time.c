@@ -148,6 +148,6 @@ void note_utc(const char *verb, const char *option, const char *moment)
                 put_moment(zone, now_ms, moment, &local, NULL) == 0;
     time_zone_free(zone);
     if (read && strcmp(utc.data, local.data) != 0)
-        fprintf(stderr, "logship %s: --%s %s is read as UTC. For the time of your clock write %s\n",
-                verb, option, moment, local.data);
+        fprintf(stderr, "logship %s: --%s %s is read as UTC. For your local time, write %s\n", verb,
+                option, moment, local.data);
 }

@@ -15,7 +15,7 @@ struct time_zone *local_zone(void);
  * database. */
 bool zone_of_variable(const char *value, struct time_zone **out);
 
-/* Appends a time such as "2026-12-20T04:12:00+01:00", with the suffix "Z" for UTC. Options such as --as-of accept this
+/* Appends a time such as "2026-12-20T04:12:00+01:00", with the suffix "Z" for UTC. Options such as --at accept this
  * format. */
 void put_local_time(const struct time_zone *zone, int64_t unix_s, struct buf *out);
 /* Appends the abbreviation that the user's time zone has at that time, such as "EST", or else its offset. */

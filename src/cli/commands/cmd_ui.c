@@ -52,7 +52,7 @@ int cmd_ui(struct invocation *c, struct error *err)
                                  .session = c->session, .port = (unsigned)port, .view = view},
                              err);
     if (rc) return rc;
-    printf("%s\nshows %s until Ctrl-C. Whoever has the address acts as you.\n",
+    printf("%s\nServing the web UI for %s until Ctrl-C. Anyone with this URL acts as you.\n",
            ui_server_link(server), session_server(c->session));
     fflush(stdout);
     ui_server_run(server, !quiet);

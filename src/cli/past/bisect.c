@@ -57,9 +57,10 @@ static int read_question(struct bisect_args *w, char **words, int count, struct 
     struct str rest = buf_str(&w->text), first = take_word(&rest);
     struct str second = w->wait_for ? take_word(&rest) : (struct str){0};
     if (!first.n || (w->wait_for ? take_word(&rest).n : !rest.n))
-        return error_set(err, E_INVALID,
-                         "name one object or type and one condition, as in 'deploy/web ready >= 4' "
-                         "or deploy/web --for condition=Available; or a command behind --");
+        return error_set(
+            err, E_INVALID,
+            "specify one object or type and one condition, as in 'deploy/web ready >= 4' "
+            "or deploy/web --for condition=Available; or a command after --");
     mem_auto char *type = mem_strndup(first.p, first.n),
                   *name = mem_strndup(second.n ? second.p : "", second.n);
     if (str_starts(rest, "--for=") || str_starts(rest, "--for "))
@@ -147,8 +148,9 @@ static void put_earlier_turns(const struct past_cli *p, struct mp answer, struct
     enum { SHOWN = 6 };
     struct mp turns = mp_get(answer, "turns");
     if (turns.count < 2) return;
-    buf_printf(out, "\nIt had turned %" PRId64 " times before; --bad REVISION tells why:\n",
-               mp_i64(mp_get(answer, "turnCount"), 1) - 1);
+    buf_printf(
+        out, "\nThe result had changed %" PRId64 " times before; use --bad REVISION to see why:\n",
+        mp_i64(mp_get(answer, "turnCount"), 1) - 1);
     for (uint32_t n = 2; n <= turns.count && n < SHOWN + 2; n++) {
         struct mp turn = mp_at(turns, turns.count - n);
         buf_printf(out, "  %s from ", mp_bool(mp_get(turn, "holds"), false) ? "true " : "false");
@@ -192,13 +194,13 @@ static void bisect_show(const struct bisect_args *w, struct mp answer, struct mp
     put_state(p, turn, &text);
     buf_puts(&text, ".\n");
     if (c->change.type == MP_END) {
-        buf_puts(&text, "That is a change of 1 object that you may not read.\n");
+        buf_puts(&text, "That revision changed an object that you may not read.\n");
     } else {
         buf_puts(&text, "\nThe change:\n");
         changes_put_header(&change, &style);
         changes_put(&change, mp_get(mp_read_buf(&c->changes.packed), "items"), &style);
         put_grid(&change, &text);
-        buf_puts(&text, "\nHow it came about, the newest cause first:\n");
+        buf_puts(&text, "\nIts causes, newest first:\n");
         chain_put(&chain, c->chain, p->zone);
         put_grid(&chain, &text);
         put_further_step(c, &text);
@@ -214,7 +216,7 @@ static int refuse_no_turn(struct bisect_args *w, struct mp answer, struct error 
     int rc = w->q.target.name ? past_cli_check_existed(&w->past, &w->q.target, err) : 0;
     if (rc) return rc;
     put_subject(w, &text);
-    buf_printf(&text, " is %s at both moments: at ", holds ? "true" : "false");
+    buf_printf(&text, " is %s at both times: at ", holds ? "true" : "false");
     put_state(&w->past, mp_get(answer, "good"), &text);
     buf_puts(&text, " and at ");
     put_state(&w->past, mp_get(answer, "bad"), &text);
@@ -223,7 +225,7 @@ static int refuse_no_turn(struct bisect_args *w, struct mp answer, struct error 
         buf_printf(&text, ". It was %s in between: try --bad %" PRId64, holds ? "false" : "true",
                    mp_i64(mp_get(mp_at(turns, turns.count - 2), "revision"), 0));
     else
-        buf_printf(&text, ". Name another --%s", holds ? "bad" : "good");
+        buf_printf(&text, ". Choose a different time for --%s", holds ? "bad" : "good");
     return error_set(err, E_INVALID, "%s", text.data);
 }
 
@@ -236,7 +238,8 @@ static int tell_turn(struct bisect_args *w, struct mp answer, struct error *err)
         return refuse_no_turn(w, answer, err);
     if (mp_get(turn, "after").type != MP_END)
         return error_set(err, E_INVALID,
-                         "the command could not tell for the states in between: it is one of the "
+                         "the command skipped the remaining revisions (exit code 125), so the "
+                         "cause is one of the "
                          "changes that 'past changes -A --since %" PRId64 " --until %" PRId64
                          "' lists",
                          mp_i64(mp_get(turn, "after"), 0) + 1, mp_i64(mp_get(turn, "revision"), 0));

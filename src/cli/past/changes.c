@@ -102,7 +102,7 @@ static void say_nothing_found(const struct changes_args *w, struct mp list)
     const char *user = w->user ? w->user : w->people ? "people" : NULL;
     print_line(stderr, "No changes%s%s found%s%s%s.", user ? " by " : "", user ? user : "",
                ns ? " in the namespace " : "", ns ? ns : "",
-               mp_get(list, "notKept").type == MP_STR ? ", in the past that is kept" : "");
+               mp_get(list, "notKept").type == MP_STR ? " in the retained history" : "");
 }
 
 /* Suggests --no-consequences if many changes were caused by others. A single edit of a Deployment causes dozens. */
@@ -113,10 +113,10 @@ static void mention_consequences(struct mp items)
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
         caused += mp_get(it.value, "cause").type != MP_END;
     if (caused >= MANY)
-        fprintf(stderr,
-                "%u of these %u changes only followed from others: --no-consequences leaves them "
-                "out.\n",
-                caused, items.count);
+        fprintf(
+            stderr,
+            "%u of these %u changes were caused by other changes: --no-consequences hides them.\n",
+            caused, items.count);
 }
 
 static void mention_details(const struct changes_args *w, struct mp items)

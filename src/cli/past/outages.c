@@ -82,7 +82,8 @@ static void put_causes(struct outage_table *t, struct mp outage)
     if (mp_is(verdict, "unknown")) put_below(t, GRID_DIM, STR("  cause unknown"));
     put_changes(t, outage, "likely", "likely cause");
     if (!mp_is(verdict, "likely"))
-        put_changes(t, outage, verdict.type == MP_STR ? "possible" : "before", "only connected");
+        put_changes(t, outage, verdict.type == MP_STR ? "possible" : "before",
+                    "related, but not shown to be the cause");
 }
 
 static void put_outage(struct outage_table *t, struct mp outage)
@@ -176,12 +177,14 @@ static int outages_work(void *ctx, const struct site *s, struct error *err)
                                                 : "No Service lost endpoints.\n",
               stderr);
     else if (mp_get(root, "notKept").type == MP_STR)
-        fputs("Its endpoints did not go in the past that is kept; what was before is not known.\n",
+        fputs("The Service lost no endpoints in the retained history; older history has been "
+              "deleted.\n",
               stderr);
     else if (!(rc = past_cli_check_existed(p, service, err)))
         fputs(mp_bool(mp_get(root, "endpoints"), true)
-                  ? "It had endpoints all the time.\n"
-                  : "It never had endpoints: it has no selector, or is of the type ExternalName.\n",
+                  ? "The Service had endpoints all the time.\n"
+                  : "The Service never had endpoints: it has no selector, or is of the type "
+                    "ExternalName.\n",
               stderr);
     mention_older(mp_str(mp_get(root, "continue")));
     mention_limits(p->zone, root, "outages");

@@ -57,7 +57,7 @@ static void search_show(const struct search_args *w, struct mp answer)
     if (!mp_get(answer, "items").count) {
         fprintf(stderr, "Not found in %" PRId64 " versions of objects%s%s%s.\n",
                 mp_i64(mp_get(answer, "searched"), 0), ns ? " in the namespace " : "", ns ? ns : "",
-                mp_get(answer, "notKept").type == MP_STR ? ", in the past that is kept" : "");
+                mp_get(answer, "notKept").type == MP_STR ? " in the retained history" : "");
         return;
     }
     occurrences_put(mp_get(answer, "items"), w->past.zone, cli_program, output_has_colors(), &text);
@@ -101,7 +101,7 @@ int cmd_past_search(struct invocation *c, struct error *err)
          .help = "N  stop after approximately N matches (default: 1000; 0: no limit)"},
         {.name = "continue",
          OPTION_IN(w.past.resume),
-         .help = "PLACE  resume a search from the position that it printed when it stopped"},
+         .help = "POSITION  resume a search from the position that it printed when it stopped"},
     };
     int rc = PAST_PARSE(c, &w.past, about, rows, NULL);
     if (!w.past.ns) w.past.all = true;

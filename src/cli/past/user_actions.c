@@ -62,7 +62,7 @@ static void show_user_actions(const struct user_actions_args *w, struct mp answe
 static void say_what_is_left_out(const struct user_actions_args *w, struct mp answer,
                                  bool is_merged)
 {
-    past_cli_warn_hidden(answer, "hidden", "Not shown, since they are about objects");
+    past_cli_warn_hidden(answer, "hidden", "Not shown: entries about objects");
     if (mp_get(answer, "continue").type == MP_STR && !is_merged)
         fprintf(stderr, "Only the newest %llu shown: --limit 0 shows all.\n", w->limit);
 }
@@ -92,7 +92,7 @@ static int access_work(void *ctx, const struct site *s, struct error *err)
     if (!printed && !any)
         fprintf(stderr, "No access is recorded%s%s%s.\n", ns ? " in the namespace " : "",
                 ns ? ns : "",
-                mp_get(answer, "notKept").type == MP_STR ? ", in the past that is kept" : "");
+                mp_get(answer, "notKept").type == MP_STR ? " in the retained history" : "");
     bool secrets = key && strcmp(key, "secrets") == 0;
     say_what_is_left_out(w, answer, s != NULL);
     past_cli_warn_unrecorded(&w->past, (secrets || !key ? AUDIT_SECRET_READS : 0) |
@@ -112,14 +112,14 @@ static void say_steps_left_out(struct mp answer)
 {
     int64_t left_out = mp_i64(mp_get(answer, "stepsLeftOut"), 0),
             skipped = mp_i64(mp_get(answer, "stepsSkippedFrom"), 0);
-    past_cli_warn_hidden(answer, "hiddenSteps", "Steps that are not shown, since they use objects");
+    past_cli_warn_hidden(answer, "hiddenSteps", "Not shown: steps that use objects");
     if (left_out)
         fprintf(stderr, "Steps that were not followed, since there are too many: %" PRId64 ".\n",
                 left_out);
     if (skipped)
         fprintf(stderr,
-                "The log is long, so credentials that were obtained between revision %" PRId64
-                " and --since were not looked for.\n",
+                "The history is too long to search completely, so credentials that were obtained "
+                "between revision %" PRId64 " and --since were not looked for.\n",
                 skipped);
 }
 
@@ -136,12 +136,11 @@ static int trail_work(void *ctx, const struct site *s, struct error *err)
     if (!printed && (any || mp_get(answer, "steps").count > 1))
         show_user_actions(w, answer, trail_put);
     if (!printed && !any)
-        print_line(
-            stderr, "Nothing found that %s did%s.", w->user,
-            mp_get(answer, "notKept").type == MP_STR
-                ? ", as far as the log reaches. 'past audit --user' also has the changes that "
-                  "are kept longer"
-                : "");
+        print_line(stderr, "No activity found for %s%s.", w->user,
+                   mp_get(answer, "notKept").type == MP_STR
+                       ? " in the retained log. 'past audit --user' also shows older changes that "
+                         "are retained separately"
+                       : "");
     say_steps_left_out(answer);
     say_what_is_left_out(w, answer, false);
     past_cli_warn_unrecorded(&w->past, AUDIT_TOKENS | AUDIT_SHELLS | AUDIT_PORT_FORWARDS |

@@ -36,7 +36,7 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
                    "what-broke TYPE/NAME\n",
                    mp_i64(mp_get(answer, "hidden"), 0) ? " in what you may read" : "", cli_program);
     output_show(buf_str(&text));
-    mention_limits(p->zone, answer, "troubles");
+    mention_limits(p->zone, answer, "symptoms");
     grid_free(&g);
 }
 

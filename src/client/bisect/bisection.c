@@ -84,7 +84,8 @@ static int judge_by_command(const struct bisect_question *q, struct mp moment, s
     int code = 0, rc = bisect_run_command(q->past, q->command, moment, &code, err);
     if (!rc && code > EXIT_SKIP)
         return error_set(err, E_INVALID,
-                         "the command ended with code %d. 0 is good, 1 to 124 bad, 125 cannot tell",
+                         "the command exited with code %d. It must exit with 0 for good, 1 to 124 "
+                         "for bad, or 125 to skip a revision",
                          code);
     t->holds = code == 0;
     t->skipped = code == EXIT_SKIP;
@@ -103,7 +104,8 @@ static int try_moment(const struct bisecting *b, struct mp moment, struct trial 
     buf_auto struct buf found = BUF_INIT;
     struct verdict verdict = {0};
     if (!revision_of(moment))
-        return error_set(err, E_INVALID, "the cluster did not exist then: name a later moment");
+        return error_set(err, E_INVALID,
+                         "the cluster did not exist at that time: choose a later time");
     int rc = b->q->command ? judge_by_command(b->q, moment, t, &found, err)
                            : judge_objects(b, revision_of(moment), &verdict, err);
     if (!b->q->command) t->holds = predicate_holds(b->predicate, &verdict, &found);
@@ -149,8 +151,10 @@ static int find_turn(const struct bisecting *b, struct mp range, struct buf *out
     int rc = try_moment(b, mp_get(range, "good"), &good, err);
     if (!rc) rc = try_moment(b, mp_get(range, "bad"), &bad, err);
     if (!rc && (good.skipped || bad.skipped))
-        rc = error_set(err, E_INVALID, "the command cannot tell for --%s: name another moment",
-                       good.skipped ? "good" : "bad");
+        rc = error_set(
+            err, E_INVALID,
+            "the command skipped the state at --%s (exit code 125): choose a different time",
+            good.skipped ? "good" : "bad");
     bool turns = !rc && good.holds != bad.holds;
     turn.holds = bad.holds;
     if (turns) buf_append(&turn.moment, bad.moment.data, bad.moment.len);
@@ -184,8 +188,10 @@ int bisect_find(const struct bisect_question *q, struct buf *out, struct error *
     if (!rc) rc = ask_master(q, q->good, q->bad, &answer, err);
     if (!rc && lists) rc = catalog_load(&types, q->past->session, "", err);
     if (!rc && lists && !(b.type = catalog_find_by_name(&types, q->target.key)))
-        rc = error_set(err, E_INVALID, "the cluster has no %s any more: name one of them",
-                       q->target.key);
+        rc =
+            error_set(err, E_INVALID,
+                      "the resource type %s no longer exists: specify a single object as TYPE/NAME",
+                      q->target.key);
     if (!rc && q->target.name)
         buf_append(out, answer.packed.data, answer.packed.len);
     else if (!rc)

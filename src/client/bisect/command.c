@@ -128,10 +128,10 @@ static int spawn_and_wait(char *const *argv, char *const *env, int *exit_code, s
     posix_spawnattr_destroy(&attributes);
     if (failure)
         return error_set(err, E_IO, "cannot run '%s': %s%s", argv[0], strerror(failure),
-                         strchr(argv[0], ' ') ? ". A line for the shell goes behind sh -c" : "");
+                         strchr(argv[0], ' ') ? ". To run a shell command line, use sh -c" : "");
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
     if (!WIFEXITED(status))
-        return error_set(err, E_IO, "the command was ended by signal %d", WTERMSIG(status));
+        return error_set(err, E_IO, "the command was killed by signal %d", WTERMSIG(status));
     *exit_code = WEXITSTATUS(status);
     return 0;
 }

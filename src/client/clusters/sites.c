@@ -148,7 +148,7 @@ static void put_site_notes(const struct site_list *l, const struct site *s,
     else if (s->source == s && s->report.state == SITE_NOT_FOUND)
         buf_printf(out, "%s: %.*s\n", s->name, STR_ARGS(site_reason(s)));
     if (!site_has_responded(s) || !is_behind(l, s)) return;
-    buf_printf(out, "%s is a follower that knows the history only up to ", s->name);
+    buf_printf(out, "%s is a standby master that has the history only up to ", s->name);
     put_local_time(zone, known_until_ms(l, s) / 1000, out);
     buf_printf(out, ", %" PRId64 " s ago", s->report.lag_ms / 1000);
     if (s->source && s->source != s) buf_printf(out, "; %s has later changes", s->source->name);

@@ -17,7 +17,8 @@ void delivery_queue(struct incident_state *s, struct str json)
 {
     while (s->unsent.len > UNSENT_BYTES_MAX) {
         buf_consume(&s->unsent, delivery_oldest(s).n + 1);
-        print_line(stderr, "Warning: too many messages wait for the webhook; dropping the oldest");
+        print_line(stderr,
+                   "Warning: too many messages are queued for the webhook; dropping the oldest");
     }
     buf_append(&s->unsent, json.p, json.n);
     buf_putc(&s->unsent, '\n');

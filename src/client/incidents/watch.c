@@ -221,7 +221,7 @@ int incident_watch_check_options(const struct incident_watch_options *o, const s
         return error_set(err, E_INVALID, "--settle, --state and the webhook options need --watch");
     if (!o->enabled) return 0;
     if (p->since || p->until)
-        return error_set(err, E_INVALID, "--watch cannot have --since or --until");
+        return error_set(err, E_INVALID, "--watch cannot be combined with --since or --until");
     if (p->yaml)
         return error_set(err, E_INVALID, "--watch prints text, or JSON lines with -o json");
     if (o->url && o->url_file)

@@ -3,7 +3,7 @@
 #include "client/polling.h"
 #include "terminal/print.h"
 
-/* Lists the masters and followers that have not completed the erasure, in `up` or `down` depending on whether they are
+/* Lists the masters and standby masters that have not completed the erasure, in `up` or `down` depending on whether they are
  * connected. Returns false if the status cannot be read. */
 static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, struct buf *down)
 {
@@ -24,7 +24,7 @@ static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, s
         struct buf *list = mp_bool(mp_get(it.value, "answers"), false) ? up : down;
         if (mp_is(mp_get(it.value, "role"), "follower") &&
             mp_i64(mp_get(it.value, "erased"), 0) < revision)
-            buf_printf(list, "%sfollower %.*s", list->len ? ", " : "",
+            buf_printf(list, "%sstandby master %.*s", list->len ? ", " : "",
                        STR_ARGS(mp_str(mp_get(it.value, "apiAddress"))));
     }
     return true;
@@ -41,11 +41,13 @@ void erase_wait(struct past_cli *p, int64_t revision)
         if (!known || !up.len) break;
     }
     if (!known)
-        fputs("The masters are erasing them from their files now.\n", stderr);
+        fputs("The masters are erasing the values from their files; their progress could not be "
+              "read.\n",
+              stderr);
     else if (up.len)
         fprintf(stderr,
-                "%s: still at it. /logship/status says when it is done, and the master's log "
-                "what is in the way.\n",
+                "%s: the erasure is still running. /logship/status shows when it is done, and the "
+                "master's log shows what delays it.\n",
                 up.data);
     if (known && down.len)
         fprintf(stderr,

@@ -53,8 +53,8 @@ int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *er
         t->key = mem_strdup(type ? type->key : kind->key);
     else if (!rc)
         rc = error_set(err, E_INVALID,
-                       "there is no kind called '%s'; if its definition was deleted, write it in "
-                       "full, as crontabs.stable.example.com",
+                       "there is no kind called '%s'; if its CRD was deleted, use the full name, "
+                       "such as crontabs.stable.example.com",
                        t->type);
     catalog_free(&now);
     return rc;
@@ -129,8 +129,8 @@ int past_cli_refusal(const struct past_cli *p, const struct session_answer *a, s
     if (session_lacks_path(a))
         return error_set(
             err, E_UNSUPPORTED,
-            "%s answers no questions about the past: it is a replay, an older master, or "
-            "no Logship. 'logship log --dir' reads the log of a directory or a backup",
+            "%s does not support history queries: it is a replay server, an older version, or not "
+            "a Logship master. 'logship log --dir' reads the log of a directory or a backup",
             session_server(p->session));
     int rc = session_refusal(p->session, a, history_permission_hint(a), err);
     buf_auto struct buf text = BUF_INIT;

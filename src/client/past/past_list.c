@@ -86,7 +86,7 @@ int past_cli_error_never_existed(const struct past_cli *p, const struct past_tar
     if (mp_get(answer, "notKept").type == MP_STR)
         return error_set(
             err, E_NOTFOUND,
-            "%s/%s%s%s has no changes in the past that is kept; what was before is not known",
+            "%s/%s%s%s has no changes in the retained history; older history has been deleted",
             t->type, t->name, ns ? " in the namespace " : "", ns ? ns : "");
     return error_set(err, E_NOTFOUND, "there has never been %s/%s%s%s: check the name%s", t->type,
                      t->name, ns ? " in the namespace " : "", ns ? ns : "", ns ? " and -n" : "");

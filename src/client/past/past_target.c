@@ -6,9 +6,9 @@ int past_target_parse(char *const *words, int count, struct past_target *out, st
 {
     const char *slash = count ? strchr(words[0], '/') : NULL;
     if (count > 2 || (slash && count > 1))
-        return error_set(err, E_INVALID, "name one object, as TYPE/NAME or TYPE NAME");
+        return error_set(err, E_INVALID, "specify one object, as TYPE/NAME or TYPE NAME");
     if (slash && (slash == words[0] || !slash[1] || strchr(slash + 1, '/')))
-        return error_set(err, E_INVALID, "'%s' is no TYPE/NAME", words[0]);
+        return error_set(err, E_INVALID, "'%s' does not have the form TYPE/NAME", words[0]);
     for (int i = 0; i < count; i++) /* An empty argument may be an unset shell variable. */
         if (!*words[i]) return error_set(err, E_INVALID, "a TYPE or NAME is empty");
     *out = (struct past_target){0};

@@ -39,8 +39,8 @@ void past_cli_warn_unrecorded(struct past_cli *p, unsigned words)
         fprintf(stderr, "Only masters with --audit %s record this.\n", lacking.data);
     else if (lacked)
         fprintf(stderr,
-                "This may not be all: --audit of %s lacks %s. Masters record only what they "
-                "serve themselves, and earlier builds have no such words.\n",
+                "The result may be incomplete: --audit of %s lacks %s. Each master records only "
+                "the requests that it serves, and older versions cannot record this activity.\n",
                 names.data, lacking.data);
 }
 

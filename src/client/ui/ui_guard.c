@@ -36,7 +36,7 @@ static bool knows_secret(struct str authorization, const char *secret)
 const char *ui_guard_page(const struct ui_caller *c)
 {
     if (!is_loopback(c->host))
-        return "This server is only for 127.0.0.1 and localhost: the Host header names another.";
+        return "This server accepts only 127.0.0.1 and localhost in the Host header.";
     return is_same_site(c) ? NULL : "Other web sites may not use this server.";
 }
 
@@ -44,10 +44,9 @@ const char *ui_guard_api(const struct ui_caller *c, const char *secret)
 {
     const char *why = ui_guard_page(c);
     if (why) return why;
-    return knows_secret(c->authorization, secret)
-               ? NULL
-               : "Open the whole address that 'logship ui' has printed: it ends in the secret that "
-                 "lets this page in.";
+    return knows_secret(c->authorization, secret) ? NULL
+                                                  : "Open the full URL that 'logship ui' printed, "
+                                                    "including the access token at its end.";
 }
 
 /* Returns whether the path has the form /api/v1/namespaces/NAMESPACE/pods/NAME/exec. */
@@ -64,8 +63,8 @@ static bool is_shell(struct str path)
 const char *ui_guard_upgrade(const struct ui_caller *c, struct str path, bool websocket)
 {
     if (!websocket || !is_shell(path))
-        return "Only the shell of a pod may change the protocol here.";
-    return c->origin.p && is_same_site(c) ? NULL : "Only the page itself may open a shell.";
+        return "Protocol upgrades are allowed only for a shell in a pod.";
+    return c->origin.p && is_same_site(c) ? NULL : "Only the web UI may open a shell.";
 }
 
 /* Returns whether the path has the form /api/VERSION or /apis/GROUP/VERSION, followed by

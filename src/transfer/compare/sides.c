@@ -101,8 +101,9 @@ static int select_pairs(struct comparison *c, struct error *err)
         return error_set(err, E_NOTFOUND, "neither cluster has %s/%s: check the name and -n",
                          t->type, t->name);
     if (!has_any && !t->type)
-        return error_set(err, E_NOTFOUND,
-                         "neither cluster has objects there that you may list: check -n");
+        return error_set(
+            err, E_NOTFOUND,
+            "neither cluster has objects in this namespace that you may list: check -n");
     if (c->has_dependencies) dependencies_select(&c->pairs);
     for (size_t i = 0; i < c->pairs.count; i++)
         if (is_skipped(c, c->pairs.items[i])) c->pairs.items[i]->is_selected = false;

@@ -135,7 +135,7 @@ int drift_find(struct past_cli *p, const struct option_list *files, bool recursi
         if (!rc) rc = manifests_read(files->items[i], recursive, take_object, &w, err);
         if (!rc && w.seen == before)
             rc = error_set(err, E_INVALID, "%s has no manifests%s", files->items[i],
-                           recursive ? "" : "; with -R, folders below are read too");
+                           recursive ? "" : "; use -R to include subdirectories");
     }
     record_write(out, RECORD(FIELD_TEXT("kind", "DriftList"), FIELD_LIST("items", &w.items)));
     catalog_free(&w.types);

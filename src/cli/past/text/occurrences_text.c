@@ -147,7 +147,7 @@ static void put_command(const struct found_object *o, const char *program, struc
             put_field_option(mp_str(mp_get(s->first, "eraseField")), &fields);
     }
     if (stays)
-        buf_printf(out, "  # %s: names, texts of conditions and definitions cannot be erased\n",
+        buf_printf(out, "  # %s: names, condition messages and CRDs cannot be erased\n",
                    o->key.data);
     if (!erasable) return;
     buf_printf(out, "  %s past erase %s", program, o->key.data);
@@ -167,7 +167,7 @@ void occurrences_put(struct mp items, const struct time_zone *zone, const char *
     for (const struct found_object *o = objects; o; o = o->next)
         for (const struct stretch *s = o->stretches; s; s = s->next) put_stretch(&g, zone, s);
     grid_write(&g, colours, out);
-    buf_puts(out, "\nTo erase it for good (--dry-run shows first what would go):\n");
+    buf_puts(out, "\nTo erase it permanently (add --dry-run for a preview):\n");
     for (const struct found_object *o = objects; o; o = o->next) put_command(o, program, out);
     grid_free(&g);
     free_objects(objects);

@@ -279,12 +279,12 @@ void mention_limits(const struct time_zone *zone, struct mp answer, const char *
         fprintf(stderr, "Not shown: %s of objects that you may not see: %" PRId64 ".\n", things,
                 hidden);
     if (more)
-        fprintf(stderr, "Not shown: more %s: %" PRId64 ". Name an object, or a shorter time.\n",
+        fprintf(stderr, "Not shown: more %s: %" PRId64 ". Specify an object or a shorter period.\n",
                 things, more);
     if (mp_bool(mp_get(answer, "incomplete"), false))
-        fputs("Not every object was looked at. Name a namespace, or a shorter time.\n", stderr);
+        fputs("Not every object was checked. Specify a namespace or a shorter period.\n", stderr);
     if (cut.type != MP_MAP) return;
     put_local_text(zone, mp_str(mp_get(cut, "time")), &time);
-    fprintf(stderr, "Causes were searched back to %s; --until %" PRId64 " goes on from there.\n",
+    fprintf(stderr, "Causes were searched back to %s; --until %" PRId64 " searches further back.\n",
             time.len ? time.data : "", mp_i64(mp_get(cut, "revision"), 0));
 }

@@ -144,9 +144,9 @@ static void put_user_actions(struct mp answer, const struct user_actions_style *
         count++;
     }
     if (count) {
-        buf_puts(out, certain ? "\nDone by " : "\nNot shown to be by ");
+        buf_puts(out, certain ? "\nDone by " : "\nPossibly done by ");
         printable_put(mp_str(mp_get(answer, "user")), out);
-        buf_puts(out, certain ? ":\n" : ", since somebody else may hold the credential:\n");
+        buf_puts(out, certain ? ":\n" : ", but somebody else may hold the same credential:\n");
         grid_write(&g, style->colours, out);
     }
     grid_free(&g);
