@@ -3,6 +3,7 @@ import contextlib
 import http.server
 import json
 import os
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -16,7 +17,7 @@ from cluster import LOGSHIP, Cluster
 class IncidentWatch:
     TOKEN = "s3cr3t-token"
 
-    def __init__(self, test: unittest.TestCase, cluster: Cluster, namespace: str) -> None:
+    def __init__(self, test: unittest.TestCase, cluster: Cluster, namespace: str, proxy: str = "") -> None:
         self.printed: list[dict[str, Any]] = []
         self.accepted: list[dict[str, Any]] = []
         self.rejected: list[dict[str, Any]] = []
@@ -35,7 +36,6 @@ class IncidentWatch:
                 pass
 
         server = http.server.HTTPServer(("127.0.0.1", 0), Receiver)
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
         home = tempfile.TemporaryDirectory()
         for cleanup in home.cleanup, server.server_close, server.shutdown:
             test.addCleanup(cleanup)
@@ -43,6 +43,18 @@ class IncidentWatch:
                         "-n", namespace, "--kubeconfig", cluster.kubeconfig]
         self.environment = {**os.environ, "STATE_DIRECTORY": home.name,
                             "LOGSHIP_WEBHOOK_URL": f"http://127.0.0.1:{server.server_port}/hook?token={self.TOKEN}"}
+        if proxy:  # Loopback addresses bypass a proxy, so the receiver gets a name that only the proxy can reach.
+            cert, key = f"{home.name}/cert", f"{home.name}/key"
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=hook", "-addext",
+                            "subjectAltName=DNS:hook.invalid", "-out", cert, "-keyout", key], check=True,
+                           capture_output=True)
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(cert, key)
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+            self.command += ["--webhook-ca", cert]
+            self.environment.update(HTTPS_PROXY=proxy, NO_PROXY="", no_proxy="", LOGSHIP_WEBHOOK_URL=(
+                f"https://hook.invalid:{server.server_port}/hook?token={self.TOKEN}"))
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
 
     @contextlib.contextmanager
     def running(self, status: int) -> Iterator[None]:

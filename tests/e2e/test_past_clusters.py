@@ -13,8 +13,12 @@ import subprocess
 import threading
 import time
 import unittest
+import urllib.request
 
 from cluster import LOGSHIP, PATIENT_QUERIES, Cluster, config_map, eventually, kubectl_current
+from connect_proxy import ConnectProxy
+from incident_watch import IncidentWatch
+from mcp_client import call_tools
 
 MERGE = {"Content-Type": "application/merge-patch+json"}
 
@@ -174,9 +178,9 @@ class Clusters(unittest.TestCase):
         done = self.past("changes", "cm/flags", clusters="east,east-[dn]*,west")
         self.assertEqual(sorted(line.split()[0] for line in done.stdout.splitlines()), ["CLUSTER", "east", "west"])
         self.assertIn("east-dead is covered by east,", done.stderr)
-        self.assertNotIn("follower", done.stderr)
+        self.assertNotIn("standby", done.stderr)
         done = self.past("changes", "cm/flags", clusters="east-dead,east-far", status=3)
-        self.assertRegex(done.stderr, r"east-far is a follower that knows the history only up to \S+, 600 s ago")
+        self.assertRegex(done.stderr, r"east-far is a standby master that has the history only up to \S+, 600 s ago")
         done = self.past("why", "cm/flags", clusters="east-far,east")
         self.assertIn("== east (the same cluster as east-far) ==", done.stdout)
         done = self.past("changes", "cm/flags", clusters="east-fast,west")
@@ -198,15 +202,16 @@ class Clusters(unittest.TestCase):
         for words, status, cause in (
                 (["undo", "--since", "5m"], 2, "--context NAME"), (["erase", "cm/a"], 2, "permanent"),
                 (["restore", "cm/a"], 2, "writes objects"), (["bisect", "cm/a exists"], 2, "revisions"),
-                (["changes", "--since", "17"], 1, "revision 17 is a different point"),
-                (["get", "cm", "--as-of", "17"], 1, "revision 17"), (["diff", "--as-of", "17"], 2, "revision 17"),
-                (["changes", "--token", "t"], 1, "omit --context"),
-                (["search", "text", "--continue", "1"], 1, "--context"),
-                (["get", "cm", "--as-of", "1s", "--client-key", "k"], 1, "omit --context"),
-                (["get", "cm", "--as-of", "1s", "--password=p"], 1, "to every cluster"),
+                (["changes", "--since", "17"], 2, "revision 17 is a different point"),
+                (["get", "cm", "--as-of", "17"], 2, "revision 17"), (["diff", "--as-of", "17"], 2, "revision 17"),
+                (["changes", "--token", "t"], 2, "omit --context"),
+                (["search", "text", "--continue", "1"], 2, "--context"),
+                (["get", "cm", "--as-of", "1s", "--client-key", "k"], 2, "omit --context"),
+                (["get", "cm", "--as-of", "1s", "--password=p"], 2, "to every cluster"),
                 (["drift", "-f", "/dev/stdin"], 2, "in a file"),
-                (["drift", "-f", "-"], 2, "in a file"), (["diff", "--until", "5m"], 2, "use --as-of"),
-                (["diff", "deploy/none"], 2, "neither cluster has"), (["why"], 1, "name an object")):
+                (["drift", "-f", "-"], 2, "in a file"), (["diff", "--until", "5m"], 2, "use --at"),
+                (["diff", "deploy/none"], 2, "neither cluster has"), (["why"], 2, "missing argument"),
+                (["blame", "cm"], 2, "specify one object"), (["changes", "-o", "xml"], 2, "output format")):
             self.assertIn(cause, self.past(*words, status=status, stdin="").stderr, words)
         self.assertIn("no context 'north'", self.past("changes", clusters="east,north", status=1).stderr)
         self.assertIn("needs two clusters", self.past("diff", clusters="east", status=2).stderr)
@@ -257,6 +262,55 @@ class Clusters(unittest.TestCase):
                 watch.terminate()
         self.assertEqual((notice["event"], notice["cluster"], watch.returncode), ("started", "west", 0))
         self.assertFalse(state.with_suffix(".east-near").exists())
+        self.create_deep_object(self.west, "leaf")
+        proxied = IncidentWatch(self, self.west, self.ns, proxy=ConnectProxy(self.addCleanup).url)
+        with proxied.running(200):
+            eventually(lambda: proxied.accepted)
+
+    def create_deep_object(self, cluster, leaf):
+        """Creates an object of 64 levels, the most that the API accepts. Responses wrap it in further levels."""
+        schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+        for each in self.both:
+            each.call("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+                "metadata": {"name": "trees.example.com"},
+                "spec": {"group": "example.com", "scope": "Namespaced", "names": {"kind": "Tree", "plural": "trees"},
+                         "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]}})
+        tree = {"apiVersion": "example.com/v1", "kind": "Tree", "metadata": {"name": "t"},
+                "spec": json.loads('{"a":' * 63 + json.dumps(leaf) + "}" * 63)}
+        eventually(lambda: cluster.call("POST", f"/apis/example.com/v1/namespaces/{self.ns}/trees", tree)[0],
+                   equals=201)
+
+    def test_a_deep_object_hides_nothing(self):
+        self.create_deep_object(self.east, "oak-leaf")
+        self.create_deep_object(self.west, "elm-leaf")
+        for words in ["changes"], ["diff", "--since", "1h"], ["blame", "tree/t"], ["get", "trees", "--at", now()]:
+            self.assertIn("elm-leaf", self.past(*words, "-o", "yaml", "--connect-timeout", "30s").stdout, words)
+            alone = self.east.logship("past", *words, "-o", "json", "-n", self.ns, "--kubeconfig", self.east.kubeconfig)
+            self.assertIn("oak-leaf", alone.stdout, words)
+        self.assertRegex(self.past("diff", "tree/t", status=1).stdout, "(?s)oak-leaf.*elm-leaf")
+        self.assertIn("oak-leaf", json.dumps(call_tools(self.east, [("changes", {"namespace": self.ns})])))
+
+    def test_other_programs_get_a_live_master(self):
+        """kubectl, the command of a bisection and the browser fail over, use the proxy, and impersonate."""
+        good = now()
+        self.create(self.east, config_map("flags"))
+        proxy, config = ConnectProxy(self.addCleanup), json.loads(self.kubeconfig.read_text())
+        config["clusters"][0]["cluster"]["proxy-url"] = proxy.url
+        file = self.east.dir / "proxied.conf"
+        file.write_text(json.dumps(config))
+        access = ["--kubeconfig", file, "--context", "east-dead", "--as", "ann", "--as-group", "system:masters"]
+        for words in ["get", "cm", "--at", now()], ["bisect", "--good", good, "--", "kubectl", "get", "cm/flags"]:
+            proxy.tunnels = 0
+            done = subprocess.run([LOGSHIP, "past", "-n", self.ns, *access, *words], env=self.environment, text=True,
+                                  capture_output=True, timeout=120)
+            self.assertIn("flags", done.stdout, done.stderr)
+            self.assertGreater(proxy.tunnels, 1, words)
+        proxy.tunnels = 0
+        address, token = self.east.serve_page(self, *access).split("/logship/ui/#token=")
+        request = urllib.request.Request(f"{address}/apis/authentication.k8s.io/v1/selfsubjectreviews", b"{}",
+                                         {"Authorization": f"Bearer {token}", "Content-Type": "application/json"})
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+            self.assertEqual((json.load(response)["status"]["userInfo"]["username"], proxy.tunnels), ("ann", 1))
 
     def differences(self, *words, **options):
         """Returns the value and the author on each side, by object and field."""

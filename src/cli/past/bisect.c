@@ -6,6 +6,7 @@
 #include "client/bisect/bisection.h"
 #include "client/catalog.h"
 #include "client/past/past_list.h"
+#include "history/versions/predicate.h"
 #include "proto/record/record.h"
 #include "terminal/local_time.h"
 #include "terminal/pager.h"
@@ -71,6 +72,10 @@ static int read_question(struct bisect_args *w, char **words, int count, struct 
     int rc = past_target_parse((char *[]){type, name}, *name ? 2 : 1, &w->q.target, err);
     if (!rc && w->q.target.name && (w->q.selector || w->every || w->past.all))
         return error_set(err, E_INVALID, "-l, --all and -A are for a type, not for one object");
+    const struct predicate *checked;
+    struct arena *memory = arena_new();
+    if (!rc) rc = predicate_parse(memory, buf_str(&w->condition), &checked, err);
+    arena_free(memory);
     return rc;
 }
 
