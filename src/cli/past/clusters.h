@@ -7,14 +7,15 @@
 
 /* Prints the output of each cluster under its name, or in one document. Without --clusters, it just runs the work, with
  * NULL as the site. */
-int clusters_print_sections(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err);
+MUST_CHECK int clusters_print_sections(struct past_cli *p, site_work_fn *work, void *ctx,
+                                       struct error *err);
 /* Merges the lists that the work passes to site_reply, and calls `show` to print the items unless the user asked for a
  * document. Without --clusters, it also just runs the work. */
-int clusters_print_merged(struct past_cli *p, site_work_fn *work, void *ctx,
-                          const struct merge_options *o, void (*show)(void *ctx, struct mp list),
-                          struct error *err);
+MUST_CHECK int clusters_print_merged(struct past_cli *p, site_work_fn *work, void *ctx,
+                                     const struct merge_options *o,
+                                     void (*show)(void *ctx, struct mp list), struct error *err);
 /* Runs the work for one site of each cluster until it is stopped. */
-int clusters_watch(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err);
+MUST_CHECK int clusters_watch(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err);
 
 /* Prints the messages and notes of the sites, for a subcommand that combines the results itself. */
 MUST_CHECK int clusters_report(const struct past_cli *p, struct site_list *l, struct error *err);

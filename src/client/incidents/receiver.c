@@ -36,7 +36,7 @@ int receiver_trust(struct notice_receiver *r, const char *ca_file, struct error 
     buf_auto struct buf ca = BUF_INIT;
     if (!r->url.secure)
         return ca_file ? error_set(err, E_INVALID, "--webhook-ca needs an https URL") : 0;
-    /* A receiver in the local network may be out of the proxy's reach, so it is contacted directly if the proxy fails. */
+    /* The proxy is optional, because it may not reach a receiver in the local network. */
     const char *proxy = http_proxy_from_environment(r->url.address);
     r->has_proxy = proxy && !http_proxy_parse(&r->proxy, str_of(proxy), NULL);
     r->proxy.is_optional = true;

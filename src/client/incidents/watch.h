@@ -19,8 +19,8 @@ struct incident_watch_options {
 };
 
 /* Returns E_INVALID if the options contradict each other or those in `p`. */
-int incident_watch_check_options(const struct incident_watch_options *o, const struct past_cli *p,
-                                 struct error *err);
+MUST_CHECK int incident_watch_check_options(const struct incident_watch_options *o,
+                                            const struct past_cli *p, struct error *err);
 /* Repeats the query `target` until SIGINT or SIGTERM. `ns` is its namespace, or NULL for all. Returns an error only if
  * the watch cannot start or stdout is closed. */
 MUST_CHECK int incident_watch_run(struct past_cli *p, const char *ns, const char *target,

@@ -3,7 +3,7 @@
 #include "client/polling.h"
 #include "terminal/print.h"
 
-/* Lists the masters and standby masters that have not completed the erasure, in `up` or `down` depending on whether they are
+/* Lists the masters of all sites that have not completed the erasure, in `up` or `down` depending on whether they are
  * connected. Returns false if the status cannot be read. */
 static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, struct buf *down)
 {
