@@ -68,15 +68,15 @@ static int ask_plan(struct undo_args *w, const char *since, const char *until,
     buf_auto struct buf target = BUF_INIT;
     buf_puts(&target, "/logship/past/undo");
     if (w->chosen.len) {
-        past_cli_param(&target, "revisions", w->chosen.data);
-        past_cli_param(&target, "namespace",
-                       w->own_ns ? w->own_ns : session_namespace(w->past.session));
+        session_put_param(&target, "revisions", w->chosen.data);
+        session_put_param(&target, "namespace",
+                          w->own_ns ? w->own_ns : session_namespace(w->past.session));
         return past_cli_ask(&w->past, target.data, out, err);
     }
     past_cli_target_params(&w->past, &w->target, &target);
-    past_cli_param(&target, "user", w->names.data);
-    past_cli_param(&target, "notUser", w->spared_names.data);
-    past_cli_param(&target, "request", w->request);
+    session_put_param(&target, "user", w->names.data);
+    session_put_param(&target, "notUser", w->spared_names.data);
+    session_put_param(&target, "request", w->request);
     int rc = past_cli_moment_param(&w->past, &target, "since", since, err);
     if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", until, err);
     return rc ? rc : past_cli_ask(&w->past, target.data, out, err);

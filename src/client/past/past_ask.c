@@ -74,11 +74,6 @@ void past_cli_target_params(const struct past_cli *p, const struct past_target *
     session_put_param(target, "namespace", past_cli_namespace(p, t));
 }
 
-void past_cli_param(struct buf *target, const char *name, const char *value)
-{
-    session_put_param(target, name, value);
-}
-
 int past_cli_moment_param(const struct past_cli *p, struct buf *target, const char *name,
                           const char *moment, struct error *err)
 {

@@ -57,8 +57,6 @@ MUST_CHECK int past_cli_put_query(struct past_cli *p, const char *query, struct 
  * for cluster-scoped types. */
 const char *past_cli_namespace(const struct past_cli *p, const struct past_target *t);
 
-/* Appends a query parameter to the request path in `target`. Does nothing if `value` is NULL. */
-void past_cli_param(struct buf *target, const char *name, const char *value);
 /* Appends a query parameter for a point in time that the user entered, converted to a revision or to UTC. Does nothing
  * if `moment` is NULL. */
 MUST_CHECK int past_cli_moment_param(const struct past_cli *p, struct buf *target, const char *name,

@@ -132,9 +132,9 @@ static int read_history(struct past_cli *p, const struct object_pair *pair, int 
 {
     buf_auto struct buf target = BUF_INIT;
     buf_puts(&target, "/logship/past/changes");
-    past_cli_param(&target, "resource", pair->resource);
-    past_cli_param(&target, "namespace", pair->is_namespaced ? pair->ns[side] : NULL);
-    past_cli_param(&target, "name", pair->name[side]);
+    session_put_param(&target, "resource", pair->resource);
+    session_put_param(&target, "namespace", pair->is_namespaced ? pair->ns[side] : NULL);
+    session_put_param(&target, "name", pair->name[side]);
     int rc = past_cli_moment_param(p, &target, "until", as_of, err);
     if (!rc) rc = past_cli_list(p, target.data, FIRST_CHANGES, list, err);
     if (rc || explains_rows(pair, side, mp_read_buf(list))) return rc;

@@ -40,8 +40,8 @@ int listing_each(struct past_cli *past, const char *prefix, const struct api_typ
         buf_auto struct buf path = BUF_INIT;
         buf_puts(&path, prefix);
         type_path(t, ns, NULL, &path);
-        past_cli_param(&path, "limit", "500");
-        if (next.len) past_cli_param(&path, "continue", next.data);
+        session_put_param(&path, "limit", "500");
+        if (next.len) session_put_param(&path, "continue", next.data);
         int rc = past_cli_ask(past, path.data, &answer, err);
         if (rc) return rc;
         struct mp list = mp_read_buf(&answer.packed);

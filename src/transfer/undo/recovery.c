@@ -71,7 +71,7 @@ static int add_symptoms(struct undo_recovery *r, struct past_cli *p, const struc
     buf_auto struct buf target = BUF_INIT;
     buf_printf(&target, "/logship/past/what-broke?since=%" PRIu64 "&until=%" PRIu64 "&limit=100",
                before, before);
-    past_cli_param(&target, "namespace", ns);
+    session_put_param(&target, "namespace", ns);
     int rc = past_cli_ask(p, target.data, &answer, NULL);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "items"));
          !rc && mp_iter_next(&it);) {
@@ -183,9 +183,9 @@ static void check_symptoms(struct awaited_object *awaited, struct past_cli *p, b
     buf_auto struct buf target = BUF_INIT;
     struct error err = {0};
     buf_puts(&target, "/logship/past/what-broke?since=1s");
-    past_cli_param(&target, "resource", awaited->resource);
-    past_cli_param(&target, "name", awaited->name);
-    past_cli_param(&target, "namespace", *awaited->ns ? awaited->ns : NULL);
+    session_put_param(&target, "resource", awaited->resource);
+    session_put_param(&target, "name", awaited->name);
+    session_put_param(&target, "namespace", *awaited->ns ? awaited->ns : NULL);
     if (past_cli_ask(p, target.data, &answer, &err) && answer.status != 404 && answer.status != 403)
         buf_printf(&awaited->problem, "%sit could not be checked: %s",
                    awaited->problem.len ? "; " : "", err.text);

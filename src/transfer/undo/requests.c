@@ -66,7 +66,7 @@ uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s)
         buf_auto struct buf path = BUF_INIT;
         type_path(s->items[i].type, s->items[i].ns, NULL, &path);
         /* Only the list's resourceVersion is needed, so this selects no object. */
-        past_cli_param(&path, "fieldSelector", "metadata.name=-");
+        session_put_param(&path, "fieldSelector", "metadata.name=-");
         if (!past_cli_ask(p, path.data, &answer, NULL))
             str_to_u64(mp_str(mp_path(mp_read_buf(&answer.packed), "metadata.resourceVersion")),
                        &revision);
@@ -144,7 +144,7 @@ static int change_or_delete(struct undoing *u, struct undo_step *step, struct er
         if (rc) return rc;
         if (deletes) put_delete_options(mp_read_buf(&live.packed), &body);
         type_path(step->type, step->ns, step->name, &path);
-        if (u->dry_run) past_cli_param(&path, "dryRun", "All");
+        if (u->dry_run) session_put_param(&path, "dryRun", "All");
         rc = restore_send(&u->run, deletes ? "DELETE" : "PUT", path.data, mp_read_buf(&body),
                           "application/json", &answer, err);
         if (!rc && answer.status < 300 && !deletes && !u->dry_run)

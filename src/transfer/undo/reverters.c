@@ -43,7 +43,7 @@ static struct mp find_application(struct inspection *i, struct str tracked)
     while (str_split(&tracked, '_', &name)) continue;
     buf_puts(&path, "/apis/argoproj.io/v1alpha1/applications");
     buf_printf(&selector, "metadata.name=%.*s", STR_ARGS(name));
-    past_cli_param(&path, "fieldSelector", selector.data);
+    session_put_param(&path, "fieldSelector", selector.data);
     return mp_at(list_once(i, &path), 0);
 }
 
