@@ -1,8 +1,8 @@
 #include "bench/bench_log.h"
 
 #include "base/mem.h"
-#include "bench/bench.h"
 #include "bench/bench_stream.h"
+#include "bench/builtin/builtin.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
 

@@ -1,6 +1,6 @@
 #include "bench/bench_stream.h"
 
-#include "bench/bench.h"
+#include "bench/builtin/builtin.h"
 #include "net/http_client/http_client.h"
 
 struct http_client *bench_connect(struct uv_loop_s *loop, const struct bench_target *t)

@@ -6,7 +6,7 @@
 #include "base/printable.h"
 #include "bench/arrivals/arrival_objects.h"
 #include "bench/arrivals/pacer.h"
-#include "bench/replay/replay_cleanup.h"
+#include "bench/run/leftovers.h"
 #include "bench/run/pod_tracker.h"
 #include "proto/object/condition.h"
 

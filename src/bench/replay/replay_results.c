@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "bench/bench_compare.h"
+#include "bench/measure/comparison.h"
 #include "bench/report/report_page.h"
 #include "proto/codec/json.h"
 

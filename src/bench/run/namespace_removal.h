@@ -1,7 +1,7 @@
 /* Removes the namespaces of a benchmark from a cluster that has no namespace controller. */
 #pragma once
 
-#include "bench/run/api_jobs.h"
+#include "client/concurrent/api_jobs.h"
 
 /* The namespace controllers of Kubernetes and Logship remove an empty namespace after 5 s. If nothing has happened
  * after this time, the cluster is assumed to have none. */

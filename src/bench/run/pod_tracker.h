@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/map.h"
-#include "bench/run/api_jobs.h"
 #include "bench/workload/workload_plan.h"
+#include "client/concurrent/api_jobs.h"
 
 struct tracked_namespace {
     const char *name;

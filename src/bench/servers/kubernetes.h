@@ -2,7 +2,7 @@
  * component has a client-side rate limit, and only the controllers that create pods and endpoints run. */
 #pragma once
 
-#include "bench/bench.h"
+#include "bench/builtin/builtin.h"
 
 enum kubernetes_program {
     KUBE_ETCD,

@@ -2,8 +2,8 @@
 
 #include "base/files.h"
 #include "base/mem.h"
-#include "bench/bench_directory.h"
 #include "bench/servers/children.h"
+#include "bench/servers/directory.h"
 #include "node/host/paths.h"
 #include "setup/local/cluster_start.h"
 #include "setup/local/cluster_status.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/arena.h"
-#include "bench/bench.h"
+#include "bench/builtin/builtin.h"
 #include "bench/servers/kubernetes.h"
 #include "client/credentials.h"
 #include "client/session.h"

@@ -1,7 +1,7 @@
 #include "bench/suite/suite.h"
 
 #include "base/mem.h"
-#include "bench/bench_compare.h"
+#include "bench/measure/comparison.h"
 #include "bench/servers/children.h"
 #include "terminal/print.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "bench/bench_compare.h"
+#include "bench/measure/comparison.h"
 
 enum { NAME_COLUMN_MAX = 70 };
 

@@ -2,8 +2,8 @@
 
 #include "base/files.h"
 #include "base/text_file.h"
-#include "bench/bench_directory.h"
 #include "bench/servers/children.h"
+#include "bench/servers/directory.h"
 
 #include <sys/utsname.h>
 #include <unistd.h>

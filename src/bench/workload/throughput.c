@@ -1,7 +1,7 @@
 #include "bench/workload/throughput.h"
 
 #include "base/mem.h"
-#include "bench/bench_times.h"
+#include "bench/measure/latencies.h"
 
 enum { BACKLOG_LEAST = 128 };
 

@@ -1,10 +1,10 @@
 /* `logship bench` measures the speed of a cluster with three masters, in which every write is synced to disk on a
  * quorum. */
 #include "base/mem.h"
-#include "bench/bench.h"
-#include "bench/bench_compare.h"
-#include "bench/bench_nodes.h"
-#include "bench/bench_pods.h"
+#include "bench/builtin/builtin.h"
+#include "bench/builtin/pod_templates.h"
+#include "bench/measure/comparison.h"
+#include "bench/servers/node_shape.h"
 #include "cli/commands/commands.h"
 #include "setup/local/ports.h"
 #include "setup/master/master_args.h"

@@ -1,8 +1,8 @@
 /* Failures during a benchmark: what is to fail, and which pods are placed again. */
 #include "base/mem.h"
-#include "bench/bench_failures.h"
-#include "bench/bench_moves.h"
-#include "bench/bench_pods.h"
+#include "bench/builtin/failures.h"
+#include "bench/builtin/moves.h"
+#include "bench/builtin/pod_templates.h"
 #include "proto/codec/json.h"
 
 #include <setjmp.h>

@@ -1,9 +1,9 @@
 /* What users can vary in a benchmark: shapes of nodes, templates of pods, and what is compared. */
 #include "base/files.h"
-#include "bench/bench_compare.h"
-#include "bench/bench_nodes.h"
-#include "bench/bench_pods.h"
-#include "bench/bench_rollout_pods.h"
+#include "bench/builtin/pod_templates.h"
+#include "bench/builtin/rollout_pods.h"
+#include "bench/measure/comparison.h"
+#include "bench/servers/node_shape.h"
 #include "proto/codec/json.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* Deletes the objects of replays from a cluster that outlives them. */
 #pragma once
 
-#include "bench/run/api_jobs.h"
+#include "client/concurrent/api_jobs.h"
 
 #define REPLAY_LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 

@@ -1,9 +1,9 @@
 /* Benchmarks a rolling update. It creates a Deployment, changes its template once all pods are available, and watches
  * until all pods have been replaced. */
-#include "bench/bench.h"
-#include "bench/bench_pods.h"
-#include "bench/bench_rollout_pods.h"
 #include "bench/bench_stream.h"
+#include "bench/builtin/builtin.h"
+#include "bench/builtin/pod_templates.h"
+#include "bench/builtin/rollout_pods.h"
 
 #include "base/mem.h"
 #include "net/http_client/http_client.h"

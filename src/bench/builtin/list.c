@@ -1,5 +1,5 @@
 /* Measures how fast a list of all pods is streamed, and how much memory that takes on the master. */
-#include "bench/bench.h"
+#include "bench/builtin/builtin.h"
 
 #include "base/buf.h"
 #include "base/mem.h"

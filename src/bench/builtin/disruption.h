@@ -2,8 +2,8 @@
  * recreated. */
 #pragma once
 
-#include "bench/bench.h"
-#include "bench/bench_pods.h"
+#include "bench/builtin/builtin.h"
+#include "bench/builtin/pod_templates.h"
 
 struct uv_loop_s;
 

@@ -1,4 +1,4 @@
-#include "bench/replay/replay_cleanup.h"
+#include "bench/run/leftovers.h"
 
 #include "base/clock.h"
 #include "base/mem.h"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/list.h"
-#include "bench/bench.h"
+#include "bench/builtin/builtin.h"
 #include "bench/servers/children.h"
 #include "proto/record/record.h"
 

@@ -1,4 +1,4 @@
-#include "bench/bench_failures.h"
+#include "bench/builtin/failures.h"
 
 #include "base/mem.h"
 #include "base/str.h"

@@ -1,12 +1,12 @@
 /* The loss of a node is simulated in two steps. First, a pod with the annotation sim.logship/node-lost-ms is bound to
  * the node, which makes the node go silent. Second, the node gets the taint node.kubernetes.io/out-of-service, which
  * administrators put on dead machines, so that nothing waits for the node's grace period. */
-#include "bench/bench_disruption.h"
+#include "bench/builtin/disruption.h"
 
 #include "base/mem.h"
-#include "bench/bench_moves.h"
-#include "bench/bench_nodes.h"
 #include "bench/bench_stream.h"
+#include "bench/builtin/moves.h"
+#include "bench/servers/node_shape.h"
 #include "net/http_client/http_client.h"
 
 #include <inttypes.h>

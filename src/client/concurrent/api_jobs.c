@@ -1,4 +1,4 @@
-#include "bench/run/api_jobs.h"
+#include "client/concurrent/api_jobs.h"
 
 #include "bench/bench_stream.h"
 #include "net/http_client/http_client.h"

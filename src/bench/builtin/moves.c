@@ -1,4 +1,4 @@
-#include "bench/bench_moves.h"
+#include "bench/builtin/moves.h"
 
 #include "base/mem.h"
 #include "proto/codec/json.h"

@@ -1,4 +1,4 @@
-#include "bench/bench_local.h"
+#include "bench/placement/fixtures.h"
 
 #include "base/clock.h"
 #include "base/mem.h"

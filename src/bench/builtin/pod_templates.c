@@ -1,4 +1,4 @@
-#include "bench/bench_pods.h"
+#include "bench/builtin/pod_templates.h"
 
 #include "base/mem.h"
 #include "client/manifests.h"

@@ -1,6 +1,6 @@
 /* Measures the speed of the scheduler's placement loop alone, without Raft, the log or the network. */
-#include "bench/bench.h"
-#include "bench/bench_local.h"
+#include "bench/builtin/builtin.h"
+#include "bench/placement/fixtures.h"
 
 static double place_many(const struct bench_request *b, const char *const *bodies, unsigned count)
 {

@@ -1,7 +1,7 @@
 /* Opens many watches on one namespace and checks that each receives all events in the same order. It measures the
  * latency of the events and the cost of a watch. */
-#include "bench/bench.h"
 #include "bench/bench_stream.h"
+#include "bench/builtin/builtin.h"
 
 #include "base/buf.h"
 #include "base/mem.h"

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "actors/scheduler/ranking/scoring_strategy.h"
-#include "bench/bench_cost.h"
-#include "bench/bench_failures.h"
 #include "bench/bench_log.h"
-#include "bench/bench_times.h"
+#include "bench/builtin/failures.h"
+#include "bench/measure/cost.h"
+#include "bench/measure/latencies.h"
 #include "bench/report/bench_report.h"
 #include "client/access.h"
 #include "setup/local/cluster_dir.h"

@@ -1,4 +1,4 @@
-#include "bench/bench_rollout_pods.h"
+#include "bench/builtin/rollout_pods.h"
 
 #include "base/clock.h"
 #include "base/mem.h"

@@ -1,4 +1,4 @@
-#include "bench/bench_directory.h"
+#include "bench/servers/directory.h"
 
 #include "base/files.h"
 #include "base/mem.h"

@@ -1,8 +1,8 @@
 /* Measures the speed of the placement loop for pods with inter-pod rules. Each Deployment has its own labels, and its
  * pods have anti-affinity to each other or are spread evenly. */
 #include "base/mem.h"
-#include "bench/bench.h"
-#include "bench/bench_local.h"
+#include "bench/builtin/builtin.h"
+#include "bench/placement/fixtures.h"
 
 enum { ZONES = 3 };
 

@@ -1,4 +1,4 @@
-#include "bench/bench_times.h"
+#include "bench/measure/latencies.h"
 
 #include <stdlib.h>
 

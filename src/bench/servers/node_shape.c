@@ -1,4 +1,4 @@
-#include "bench/bench_nodes.h"
+#include "bench/servers/node_shape.h"
 
 #include "base/mem.h"
 #include "base/str.h"

@@ -1,10 +1,10 @@
 /* Creates pods through the API, and uses a watch to measure when they are bound. */
-#include "bench/bench.h"
 #include "bench/bench_calls.h"
-#include "bench/bench_disruption.h"
-#include "bench/bench_moves.h"
-#include "bench/bench_pods.h"
 #include "bench/bench_stream.h"
+#include "bench/builtin/builtin.h"
+#include "bench/builtin/disruption.h"
+#include "bench/builtin/moves.h"
+#include "bench/builtin/pod_templates.h"
 
 #include "base/buf.h"
 #include "base/map.h"

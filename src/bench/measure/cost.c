@@ -1,4 +1,4 @@
-#include "bench/bench_cost.h"
+#include "bench/measure/cost.h"
 
 #include "base/buf.h"
 #include "base/clock.h"

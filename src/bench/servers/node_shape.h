@@ -1,7 +1,7 @@
 /* Starts and names the simulated nodes of a cluster that the benchmark has created. */
 #pragma once
 
-#include "bench/bench.h"
+#include "bench/builtin/builtin.h"
 
 /* A group of identical nodes. For example, "500:cpu=64,memory=256Gi,pods=250,disk=ssd" describes 500 nodes. Every key
  * other than cpu, memory and pods becomes a label. */

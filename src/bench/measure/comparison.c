@@ -1,8 +1,8 @@
-#include "bench/bench_compare.h"
+#include "bench/measure/comparison.h"
 
 #include "base/files.h"
 #include "base/mem.h"
-#include "bench/bench_times.h"
+#include "bench/measure/latencies.h"
 #include "proto/codec/json.h"
 #include "terminal/options.h"
 
