@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/mem.h"
+#include "net/http_client/http2_client.h"
 
 #include <assert.h>
 
@@ -84,6 +85,14 @@ struct http_client *session_new_http_client(struct session *s, struct uv_loop_s 
     if (m->access.tls_server_name) http_client_set_tls_name(client, m->access.tls_server_name);
     s->has_other_clients |= loop != &s->loop;
     return client;
+}
+
+struct http2_client *session_new_http2_client(struct session *s, struct uv_loop_s *loop)
+{
+    const struct session_master *m = &s->masters[s->current];
+    s->has_other_clients = true;
+    return http2_client_new(loop, m->url.address, s->credentials.tls, m->access.tls_server_name,
+                            m->has_proxy ? &m->proxy.dialer : NULL);
 }
 
 static void session_disconnect(struct session *s)

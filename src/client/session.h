@@ -130,6 +130,7 @@ void session_answer_free(struct session_answer *a);
 struct uv_loop_s;
 /* Returns a new client for the server in use, with the session's TLS settings and proxy. The session must outlive it. */
 struct http_client *session_new_http_client(struct session *s, struct uv_loop_s *loop);
+struct http2_client *session_new_http2_client(struct session *s, struct uv_loop_s *loop);
 /* Returns the header lines with the credentials and the impersonation. */
 struct str session_credential_headers(const struct session *s);
 const struct server_url *session_url(const struct session *s);

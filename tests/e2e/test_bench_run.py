@@ -1,12 +1,14 @@
 """`logship bench run` on a running cluster that has a node and a namespace of its own. No rate is checked here."""
 import json
 import pathlib
+import socket
 import subprocess
 import tempfile
 import unittest
 from typing import Any
 
 from cluster import LOGSHIP, Cluster
+from connect_proxy import ConnectProxy
 
 SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "bench/workloads"
 COLLECTIONS = ("/api/v1/namespaces", "/api/v1/nodes", "/api/v1/persistentvolumes", "/api/v1/pods",
@@ -99,6 +101,32 @@ class BenchRun(unittest.TestCase):
         self.assertIn("has not created /api/v1/namespaces/kube-system", results["Replacing"]["error"])
         self.assertEqual(results["Steps"]["not_applied"], ["featureGates SomeGate=true"])
         self.assertEqual([each["pods"] for each in results["Steps"]["measurements"]], [2, 4])
+
+    def test_a_kubeconfig_with_a_proxy_and_a_lost_master(self) -> None:
+        proxy, pki = ConnectProxy(self.addCleanup), self.cluster.dir / "pki"
+        kubeconfig, report = self.cluster.dir / "proxied", self.cluster.dir / "report.html"
+        lost = self.enterContext(socket.socket())
+        lost.bind(("127.0.0.1", 0))
+        ports = {"lost": lost.getsockname()[1], "running": self.cluster.connect().port}
+        kubeconfig.write_text(json.dumps({
+            "current-context": "lost",
+            "contexts": [{"name": name, "context": {"cluster": name, "user": "admin"}} for name in ports],
+            "users": [{"name": "admin", "user": {"client-certificate": f"{pki}/admin.crt",
+                                                 "client-key": f"{pki}/admin.key"}}],
+            "clusters": [{"name": name, "cluster": {"server": f"https://127.0.0.1:{port}", "proxy-url": proxy.url,
+                                                    "certificate-authority": f"{pki}/ca.crt"}}
+                         for name, port in ports.items()]}))
+        command = "bench", "schedule", "--kubeconfig", kubeconfig, "--pods", "4", "--http2", "--as", "ann"
+        done = self.cluster.logship(*command, "--as-group", "system:masters", "--report", report, "-o", "json")
+        self.assertEqual(json.loads(done.stdout)["protocol"], "HTTP/2")
+        self.assertGreaterEqual(proxy.tunnels, 3)
+        self.assertIn("logship bench schedule --kubeconfig", report.read_text())
+        self.assertEqual(self.cluster.get("/api/v1/pods")["items"], [])
+        self.assertIn("forbidden", self.cluster.logship(*command, check=False).stderr)
+
+    def test_mistakes_on_the_command_line(self) -> None:
+        for words in "place -o yaml", "schedule --pods 0", "schedule --as ann", "list --http2", "replay", "plaec", "":
+            self.assertEqual(self.cluster.logship("bench", *words.split(), check=False).returncode, 2, words)
 
 
 if __name__ == "__main__":

@@ -3,180 +3,115 @@
  * administrators put on dead machines, so that nothing waits for the node's grace period. */
 #include "bench/builtin/disruption.h"
 
-#include "base/mem.h"
-#include "bench/bench_stream.h"
-#include "bench/builtin/moves.h"
-#include "bench/servers/node_shape.h"
-#include "net/http_client/http_client.h"
-
 #include <inttypes.h>
-#include <stdlib.h>
-#include <uv.h>
 
-enum { TICK_MS = 10, CLIENTS = 32 };
+enum { REPLACEMENT_CONNECTIONS = 31 };
 
-struct disruption {
-    const struct bench_request *b;
-    const struct failures *plan;
-    const struct pod_templates *templates;
-    /* All node requests use the first connection, so that a node's return cannot overtake its loss. The other
-     * connections take turns creating pods, because on a single connection those requests would wait for each other. */
-    struct http_client *clients[CLIENTS];
-    struct buf json, patch; /* The header lines for JSON requests and for merge patches. */
-    uv_timer_t timer;
-    uint64_t *nodes; /* The indexes of the nodes to lose, in order. */
-    uint64_t start_ms, lost, back, made, failing;
-    struct moves moves;
-    void (*changed)(void *ctx);
-    void *ctx;
-    struct error *err;
-};
-
-struct disruption_call {
-    struct disruption *d;
-    const char *what;
-    int status;
-};
-
-static void call_status(struct http_call *c, int status, struct str content_type)
+/* Returns the time in milliseconds at which the next node is lost, or returns if `is_return` is set. */
+static uint64_t node_event_ms(const struct disruption *d, bool is_return)
 {
-    (void)content_type;
-    ((struct disruption_call *)http_call_data(c))->status = status;
+    const struct failures *plan = &d->run->request->failures;
+    uint64_t k = is_return ? d->back : d->lost;
+    if (k == plan->nodes) return UINT64_MAX;
+    return k * 1000 / plan->nodes_per_s + (is_return ? plan->lost_ms : 0);
 }
 
-static void call_done(struct http_call *c, const struct error *err)
+static bool node_return_is_next(const struct disruption *d)
 {
-    struct disruption_call *call = http_call_data(c);
-    struct disruption *d = call->d;
-    if ((err->code || call->status >= 300) && !d->err->code)
-        error_set(d->err, E_INVALID, "%s failed: HTTP status %d%s%s", call->what, call->status,
-                  err->code ? ", " : "", err->code ? err->text : "");
-    mem_free(call);
-    d->changed(d->ctx);
+    return node_event_ms(d, true) < node_event_ms(d, false);
 }
 
-static void disruption_call(struct disruption *d, unsigned client, const char *what,
-                            const char *method, const char *path, const struct buf *headers,
-                            const struct buf *body)
+static bool node_event_is_due(struct api_job *job)
 {
-    static const struct http_call_events events = {call_status, NULL, call_done};
-    struct disruption_call *call = mem_new(struct disruption_call);
-    *call = (struct disruption_call){d, what, 0};
-    http_call(d->clients[client], method, path, headers->data, body->data, body->len, 60000,
-              &events, call);
+    const struct disruption *d = job->owner;
+    return (uv_hrtime() - job->start_ns) / 1000000 >= node_event_ms(d, node_return_is_next(d));
 }
 
-/* --- nodes --- */
-
-static void set_taint(struct disruption *d, const char *node, bool lost)
+static void set_taints(struct api_task *t, const char *node, struct record_field taints)
 {
-    buf_auto struct buf body = BUF_INIT;
-    mem_auto char *path = mem_printf("/api/v1/nodes/%s", node);
-    buf_printf(
-        &body, "{\"spec\":{\"taints\":%s}}",
-        lost ? "[{\"key\":\"node.kubernetes.io/out-of-service\",\"value\":\"bench\",\"effect\":"
-               "\"NoExecute\"}]"
-             : "null");
-    disruption_call(d, 0, lost ? "the taint of a lost node" : "the return of a node", "PATCH", path,
-                    &d->patch, &body);
+    api_request(t, "PATCH", 0, RECORD(FIELD_MAP("spec", taints)), "/api/v1/nodes/%s", node);
 }
 
-static void lose_node(struct disruption *d, uint64_t number)
+static void node_event_next(struct api_task *t)
 {
-    mem_auto char *node = bench_node_name(d->b, number);
-    buf_auto struct buf pod = BUF_INIT;
-    buf_printf(
-        &pod,
-        "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"lose-%s\","
-        "\"annotations\":"
-        "{\"sim.logship/node-lost-ms\":\"%" PRIu64 "\"}},\"spec\":{\"nodeName\":\"%s\","
-        "\"tolerations\":[{\"operator\":\"Exists\"}],\"containers\":[{\"name\":\"main\",\"image\":"
-        "\"none\"}]}}",
-        node, d->plan->lost_ms, node);
-    moves_lose_node(&d->moves, node, uv_hrtime());
-    disruption_call(d, 0, "the loss of a node", "POST", "/api/v1/namespaces/default/pods", &d->json,
-                    &pod);
-    set_taint(d, node, true);
-}
-
-static void disruption_tick(uv_timer_t *timer)
-{
-    struct disruption *d = timer->data;
-    const struct failures *plan = d->plan;
-    uint64_t passed_ms = uv_now(timer->loop) - d->start_ms;
-    while (d->lost < plan->nodes && passed_ms >= d->lost * 1000 / plan->nodes_per_s)
-        lose_node(d, d->nodes[d->lost++]);
-    while (d->back < d->lost && passed_ms >= d->back * 1000 / plan->nodes_per_s + plan->lost_ms) {
-        mem_auto char *node = bench_node_name(d->b, d->nodes[d->back++]);
-        set_taint(d, node, false);
+    struct disruption *d = t->job->owner;
+    const struct bench_request *b = d->run->request;
+    if (t->stage == 1 && t->name.len)
+        set_taints(
+            t, t->name.data,
+            FIELD_ARRAY("taints",
+                        RECORD(FIELD_TEXT("key", "node.kubernetes.io/out-of-service"),
+                               FIELD_TEXT("value", "bench"), FIELD_TEXT("effect", "NoExecute"))));
+    if (t->stage) return;
+    bool returns = node_return_is_next(d);
+    mem_auto char *node = initial_node_name(&b->nodes, d->nodes[returns ? d->back++ : d->lost++]);
+    if (returns) {
+        set_taints(t, node, FIELD_NULL("taints"));
+        return;
     }
-    if (d->back == plan->nodes) uv_timer_stop(timer);
+    buf_puts(&t->name, node);
+    moves_lose_node(&d->moves, node, uv_hrtime());
+    api_request(t, "POST", 0, FIELD_NONE, BUILTIN_PODS);
+    buf_printf(&t->body,
+               "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"lose-%s\","
+               "\"annotations\":{\"sim.logship/node-lost-ms\":\"%" PRIu64 "\"}},"
+               "\"spec\":{\"nodeName\":\"%s\",\"tolerations\":[{\"operator\":\"Exists\"}],"
+               "\"containers\":[{\"name\":\"main\",\"image\":\"none\"}]}}",
+               node, b->failures.lost_ms, node);
+}
+
+/* A lost pod without a controller is recreated here, under a name such as "bench-17-again-3". */
+static void replacement_next(struct api_task *t)
+{
+    const struct disruption *d = t->job->owner;
+    uint64_t k = d->replaced[t->index];
+    if (t->stage) return;
+    buf_printf(&t->name, BENCH_POD_NAME "%" PRIu64 BENCH_AGAIN "%" PRIu64, k, t->index + 1);
+    api_request(t, "POST", 0, FIELD_NONE, BUILTIN_PODS);
+    pod_templates_pod(&d->run->request->templates, k, t->name.data, NULL, &t->body);
+}
+
+void disruption_observe(struct disruption *d, struct mp pod, bool deleted)
+{
+    const char *lost = moves_observe(&d->moves, pod, deleted, uv_hrtime());
+    if (!lost || !str_starts(str_of(lost), BENCH_POD_NAME) || d->moves.originals) return;
+    mem_grow(d->replaced, d->pod_job.count, d->replaced_cap, 64);
+    d->replaced[d->pod_job.count++] = strtoull(lost + strlen(BENCH_POD_NAME), NULL, 10);
+}
+
+void disruption_init(struct disruption *d, struct builtin_run *run)
+{
+    const struct bench_request *b = run->request;
+    unsigned after_ms;
+    d->run = run;
+    d->nodes = failures_nodes(&b->failures, run->nodes);
+    d->node_job = (struct api_job){.next = node_event_next,
+                                   .may_start = node_event_is_due,
+                                   .owner = d,
+                                   .count = 2 * b->failures.nodes};
+    d->pod_job =
+        (struct api_job){.next = replacement_next, .owner = d, .parallel = REPLACEMENT_CONNECTIONS};
+    if (strcmp(b->workload, "api") != 0) d->moves.originals = b->pods;
+    for (uint64_t k = 0; k < b->pods; k++)
+        d->failing += failures_hit_pod(&b->failures, k, &after_ms);
 }
 
 void disruption_begin(struct disruption *d)
 {
-    uv_update_time(d->timer.loop);
-    d->start_ms = uv_now(d->timer.loop);
-    if (d->plan->nodes) uv_timer_start(&d->timer, disruption_tick, 0, TICK_MS);
-}
-
-/* --- pods --- */
-
-/* Recreates a lost pod that has no controller, so the benchmark acts as one. `name` has the form "bench-17" or
- * "bench-17-again-3". */
-static void make_again(struct disruption *d, struct str name)
-{
-    uint64_t k = strtoull(name.p + strlen(BENCH_POD_NAME), NULL, 10);
-    mem_auto char *next =
-        mem_printf(BENCH_POD_NAME "%" PRIu64 BENCH_AGAIN "%" PRIu64, k, ++d->made);
-    buf_auto struct buf pod = BUF_INIT;
-    pod_templates_pod(d->templates, k, next, NULL, &pod);
-    disruption_call(d, 1 + (unsigned)(d->made % (CLIENTS - 1)), "the replacement of a pod", "POST",
-                    "/api/v1/namespaces/default/pods", &d->json, &pod);
-}
-
-void disruption_line(struct disruption *d, struct str line)
-{
-    struct str again;
-    if (moves_line(&d->moves, line, uv_hrtime(), &again, d->err)) return;
-    if (again.n && !d->moves.originals) make_again(d, again);
+    api_job_start(&d->run->api, &d->node_job);
+    api_job_start(&d->run->api, &d->pod_job);
 }
 
 bool disruption_is_over(const struct disruption *d)
 {
     const struct moves *m = &d->moves;
-    return d->back == d->plan->nodes && m->settled == d->failing && m->placed == m->lost;
+    return d->node_job.finished == d->node_job.count && m->settled == d->failing &&
+           m->placed == m->lost;
 }
 
-struct disruption *disruption_new(const struct bench_request *b, const struct bench_target *t,
-                                  const struct pod_templates *templates, struct uv_loop_s *loop,
-                                  void (*changed)(void *ctx), void *ctx, struct error *err)
+void disruption_free(struct disruption *d)
 {
-    struct disruption *d = mem_new(struct disruption);
-    unsigned after_ms;
-    *d = (struct disruption){.b = b,
-                             .plan = &b->failures,
-                             .templates = templates,
-                             .nodes = failures_nodes(&b->failures, b->nodes),
-                             .changed = changed,
-                             .ctx = ctx,
-                             .err = err};
-    for (unsigned i = 0; i < CLIENTS; i++) d->clients[i] = bench_connect(loop, t);
-    if (strcmp(b->workload, "api") != 0) d->moves.originals = b->pods;
-    for (uint64_t k = 0; k < b->pods; k++) d->failing += failures_hit_pod(d->plan, k, &after_ms);
-    buf_printf(&d->json, "%sContent-Type: application/json\r\n", t->credentials);
-    buf_printf(&d->patch, "%sContent-Type: application/merge-patch+json\r\n", t->credentials);
-    uv_timer_init(loop, &d->timer);
-    d->timer.data = d;
-    return d;
-}
-
-void disruption_results(struct disruption *d, struct failure_results *out)
-{
-    struct moves *m = &d->moves;
-    *out = (struct failure_results){.nodes = d->lost,
-                                    .displaced = m->displaced,
-                                    .failed = m->failed,
-                                    .placed = m->placed,
-                                    .after = bench_times_of(m->placed_ms, m->placed)};
+    moves_free(&d->moves);
+    mem_free(d->nodes);
+    mem_free(d->replaced);
 }

@@ -3,20 +3,24 @@
 #pragma once
 
 #include "bench/builtin/builtin.h"
-#include "bench/builtin/pod_templates.h"
+#include "bench/builtin/moves.h"
 
-struct uv_loop_s;
+struct disruption {
+    struct builtin_run *run;
+    /* The node job runs one task at a time, so that a node's return cannot overtake its loss. */
+    struct api_job node_job, pod_job;
+    uint64_t *nodes;     /* The indexes of the nodes to lose, in order. */
+    uint64_t lost, back; /* How many of them have been lost, and have returned. */
+    uint64_t failing;    /* The number of pods that are meant to fail. */
+    uint64_t *replaced;  /* For each task of the pod job, the number of the pod that it replaces. */
+    size_t replaced_cap;
+    struct moves moves;
+};
 
-struct disruption;
-/* `changed` is called whenever disruption_is_over may have become true, and after an error, which is stored in *err.
- * All arguments must outlive the disruption. */
-struct disruption *disruption_new(const struct bench_request *b, const struct bench_target *t,
-                                  const struct pod_templates *templates, struct uv_loop_s *loop,
-                                  void (*changed)(void *ctx), void *ctx, struct error *err);
+void disruption_init(struct disruption *d, struct builtin_run *run);
 /* Starts the schedule of node failures. The first node is lost immediately. */
 void disruption_begin(struct disruption *d);
-/* Processes one line from the watch on the benchmark's pods. */
-void disruption_line(struct disruption *d, struct str line);
+void disruption_observe(struct disruption *d, struct mp pod, bool deleted);
 /* Returns whether all planned failures have happened, all lost nodes are back, and all replacement pods are bound. */
 bool disruption_is_over(const struct disruption *d);
-void disruption_results(struct disruption *d, struct failure_results *out);
+void disruption_free(struct disruption *d);

@@ -15,7 +15,7 @@ static int parse_pods(const char *text, double *out, struct error *err)
     bool number = end != text;
     end += *end == '%';
     if (!number || *end || !(percent >= 0 && percent <= 100))
-        return error_set(err, E_INVALID, "--fail-pods %s: write a share of the pods, such as 2.5%%",
+        return error_set(err, E_INVALID, "--fail-pods %s: expected a percentage, such as 2.5%%",
                          text);
     *out = percent / 100;
     return 0;
@@ -39,8 +39,8 @@ static int parse_nodes(const char *text, struct failures *out, struct error *err
     if (good) return 0;
     return error_set(
         err, E_INVALID,
-        "--lose-nodes %s: write COUNT:rate=2,ms=5000, where rate is nodes a second, and "
-        "ms the time until each is back",
+        "--lose-nodes %s: write COUNT:rate=2,ms=5000, where rate is nodes per second, and "
+        "ms is how long each node stays down",
         text);
 }
 

@@ -1,7 +1,6 @@
 #include "bench/builtin/moves.h"
 
 #include "base/mem.h"
-#include "proto/codec/json.h"
 
 struct moving_pod {
     bool again, fails, bound, failed, lost;
@@ -63,15 +62,9 @@ static void pod_lost(struct moves *m, struct moving_pod *pod, bool by_itself, st
     m->since_ns[m->lost++] = node ? node->since_ns : now_ns;
 }
 
-int moves_line(struct moves *m, struct str line, uint64_t now_ns, struct str *again,
-               struct error *err)
+const char *moves_observe(struct moves *m, struct mp object, bool deleted, uint64_t now_ns)
 {
-    buf_auto struct buf packed = BUF_INIT;
-    *again = (struct str){0};
-    int rc = json_parse(line.p, line.n, &packed, err);
-    if (rc) return rc;
-    struct mp event = mp_read_buf(&packed), object = mp_get(event, "object"),
-              metadata = mp_get(object, "metadata"), status = mp_get(object, "status");
+    struct mp metadata = mp_get(object, "metadata"), status = mp_get(object, "status");
     struct str host = mp_str(mp_path(object, "spec.nodeName"));
     struct moving_pod *pod = find_pod(m, mp_str(mp_get(metadata, "name")), metadata);
     if (!pod->bound && host.n) pod_bound(m, pod, now_ns);
@@ -81,12 +74,10 @@ int moves_line(struct moves *m, struct str line, uint64_t now_ns, struct str *ag
         m->settled += pod->fails;
     }
     bool by_itself = mp_is(mp_get(status, "phase"), "Failed"),
-         ends = by_itself || mp_is(mp_get(event, "type"), "DELETED") ||
-                mp_get(metadata, "deletionTimestamp").type != MP_END;
-    if (pod->lost || !ends) return 0;
+         ends = by_itself || deleted || mp_get(metadata, "deletionTimestamp").type != MP_END;
+    if (pod->lost || !ends) return NULL;
     pod_lost(m, pod, by_itself, host, now_ns);
-    *again = str_of(pod->name);
-    return 0;
+    return pod->name;
 }
 
 static void free_all(struct map *m)

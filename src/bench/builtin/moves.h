@@ -1,13 +1,12 @@
-/* Tracks which pods had to be replaced after a failure and how long that took, from the lines of a watch. This code
+/* Tracks which pods had to be replaced after a failure and how long that took, from the events of a watch. This code
  * does no I/O.
  *
  * The pods are interchangeable, so it does not matter which pod replaces which. The first replacement to be bound is
  * matched with the first pod that was lost, and so on. */
 #pragma once
 
-#include "base/error.h"
 #include "base/map.h"
-#include "base/str.h"
+#include "proto/codec/mp.h"
 
 /* Marks the name of a pod that the benchmark created as a replacement. */
 #define BENCH_AGAIN "-again-"
@@ -32,7 +31,6 @@ struct moves {
 
 /* Records that the node is lost as of `now_ns`. */
 void moves_lose_node(struct moves *m, const char *name, uint64_t now_ns);
-/* Processes one watch event. If the event shows that a pod was lost and must be replaced, *again is set to its name. */
-int moves_line(struct moves *m, struct str line, uint64_t now_ns, struct str *again,
-               struct error *err);
+/* Processes one watch event. Returns the name of the pod if it was lost and must be replaced, and otherwise NULL. */
+const char *moves_observe(struct moves *m, struct mp object, bool deleted, uint64_t now_ns);
 void moves_free(struct moves *m);

@@ -40,7 +40,7 @@ int pod_templates_read(const struct option_list *files, struct pod_templates *ou
         if (out->count == before)
             return error_set(
                 err, E_INVALID,
-                "--template %s: there is no Pod in it, nor anything with a pod template",
+                "--template %s: the file contains no Pod and no object with a pod template",
                 files->items[i]);
     }
     if (!out->count) templates_add(out, str_of(small_pod), false);

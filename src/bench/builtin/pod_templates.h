@@ -20,9 +20,6 @@ MUST_CHECK int pod_templates_read(const struct option_list *files, struct pod_te
                                   struct error *err);
 void pod_templates_free(struct pod_templates *t);
 
-/* The prefix of every pod's name, including the pods of a workload. */
-#define BENCH_POD_NAME "bench-"
-
 /* Appends the JSON of the k-th pod, which is normally named bench-K. It has the labels app=bench and template=NUMBER,
  * which inter-pod rules can select. `fails_after` is NULL, or a number of milliseconds such as "500" after which the
  * pod's simulated containers fail. The failure is permanent unless the template sets its own restartPolicy. */

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "bench/report/bench_report.h"
-#include "proto/codec/json.h"
 #include "proto/object/condition.h"
 
 struct counted_pod {
@@ -47,18 +46,13 @@ static void record_new_pod(struct bench_recorder *recorder, struct counted_pod *
     pod->bound = bound;
 }
 
-int rollout_pods_line(struct rollout_pods *c, struct str line, struct error *err)
+int rollout_pods_observe(struct rollout_pods *c, struct mp object, bool deleted, struct error *err)
 {
-    buf_auto struct buf packed = BUF_INIT;
-    int rc = json_parse(line.p, line.n, &packed, err);
-    if (rc) return rc;
-    struct mp event = mp_read_buf(&packed), object = mp_get(event, "object"),
-              metadata = mp_get(object, "metadata");
+    struct mp metadata = mp_get(object, "metadata");
     struct str name = mp_str(mp_get(metadata, "name"));
-    if (mp_is(mp_get(event, "type"), "ERROR") || !name.n)
-        return error_set(err, E_CORRUPT, "the watch of the pods failed: %.*s", STR_ARGS(line));
+    if (!name.n) return error_set(err, E_CORRUPT, "the watch delivered a pod without a name");
     struct counted_pod *pod = find_or_add(c, name);
-    if (mp_is(mp_get(event, "type"), "DELETED")) {
+    if (deleted) {
         map_del(&c->pods, pod->name, pod->name_len);
         mem_free(pod);
         return 0;

@@ -1,9 +1,9 @@
-/* Counts the pods of a rollout by state, from the lines of a watch. */
+/* Counts the pods of a rollout by state, from the events of a watch. */
 #pragma once
 
 #include "base/error.h"
 #include "base/map.h"
-#include "base/str.h"
+#include "proto/codec/mp.h"
 
 struct bench_recorder;
 
@@ -18,5 +18,5 @@ struct rollout_pods {
 };
 /* Updates the counts from one watch event. The watch must deliver every version of each pod in order, so that the
  * counts are correct at each revision. Pods of the new template have the label template=1. */
-int rollout_pods_line(struct rollout_pods *c, struct str line, struct error *err);
+int rollout_pods_observe(struct rollout_pods *c, struct mp object, bool deleted, struct error *err);
 void rollout_pods_free(struct rollout_pods *c);

@@ -1,30 +1,11 @@
-/* Implements `logship bench ... --against OTHER`. It runs a benchmark several times, alternating between this build and
- * the other side, so that fluctuations in the machine's speed affect both equally. */
+/* Summarizes the results of several rounds, and compares those of two sides. */
 #pragma once
 
 #include "base/buf.h"
-#include "bench/report/bench_report.h"
+#include "base/error.h"
 #include "proto/codec/mp.h"
 
 #include <stdbool.h>
-
-struct comparison {
-    char **argv; /* The command line, starting with "bench". */
-    int argc;
-    /* The path of another logship binary, or of a kubeconfig. With a kubeconfig, this build's client measures that
-     * cluster. */
-    const char *other;
-    unsigned long long rounds;
-    /* The benchmark needs no cluster, so the other binary runs the benchmark itself. */
-    bool in_process;
-    bool json;
-    struct bench_report *report; /* Collects the reports of all rounds. It may be NULL. */
-};
-/* Runs all rounds, prints the comparison, and returns the exit status. */
-int bench_compare(const struct comparison *c);
-
-/* Returns the value of an integer or a double, or 0 for any other type. */
-double bench_number(struct mp v);
 
 struct summary {
     bool known; /* False if no round reported this result. */
@@ -38,3 +19,5 @@ struct summary summary_of(const struct mp *results, size_t rounds, struct str na
  * I/O. */
 void comparison_table(const struct mp *here, const struct mp *there, size_t rounds, bool json,
                       struct buf *out);
+/* Prints the table for results in JSON. `results` has the rounds of the first side, and then those of the second. */
+int comparison_print(const struct buf *results, size_t rounds, bool json, struct error *err);

@@ -112,8 +112,8 @@ void pod_cost_show(const struct pod_cost *c)
 {
     if (!c->leader_rss_mb) return;
     printf("%-28s %.1f MB\n", "leader, resident", c->leader_rss_mb);
-    printf("%-28s leader %.0f us, others together %.0f us\n", "processor time a pod",
-           c->leader_cpu_us, c->others_cpu_us);
-    printf("%-28s leader %.1f KB, others together %.1f KB\n", "memory a pod", c->leader_kb,
+    printf("%-28s leader %.0f us, others together %.0f us\n", "CPU time per pod", c->leader_cpu_us,
+           c->others_cpu_us);
+    printf("%-28s leader %.1f KB, others together %.1f KB\n", "memory per pod", c->leader_kb,
            c->others_kb);
 }

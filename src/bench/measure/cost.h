@@ -9,6 +9,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* The masters count as idle once no pod has changed for this many seconds. */
+enum { BENCH_REST_S = 10 };
+
 double process_cpu_s(pid_t pid);
 double process_rss_mb(pid_t pid);
 /* Returns the peak resident memory since the last process_peak_reset. */

@@ -1,8 +1,8 @@
 /* Measures the speed of preemption alone. Every node is full, so new pods must evict others. */
 #include "actors/scheduler/preemption/preemption.h"
 #include "base/mem.h"
-#include "bench/builtin/builtin.h"
 #include "bench/placement/fixtures.h"
+#include "bench/placement/placement.h"
 
 enum { PODS_PER_NODE = 100, SIZES = 4 };
 

@@ -1,8 +1,8 @@
 /* Measures the speed of the placement loop for pods with inter-pod rules. Each Deployment has its own labels, and its
  * pods have anti-affinity to each other or are spread evenly. */
 #include "base/mem.h"
-#include "bench/builtin/builtin.h"
 #include "bench/placement/fixtures.h"
+#include "bench/placement/placement.h"
 
 enum { ZONES = 3 };
 
@@ -29,7 +29,7 @@ static void put_spread(struct buf *json, const char *about, bool preferred)
     buf_puts(json, "],");
 }
 
-static struct doc *pod_of(const struct bench_request *b, unsigned long long deployment)
+static struct doc *pod_with_rules(const struct placement_request *b, unsigned long long deployment)
 {
     buf_auto struct buf json = BUF_INIT;
     mem_auto char *about = mem_printf(
@@ -44,7 +44,7 @@ static struct doc *pod_of(const struct bench_request *b, unsigned long long depl
     return bench_doc(json.data);
 }
 
-double bench_rules(const struct bench_request *b)
+double bench_rules(const struct placement_request *b)
 {
     struct placer p;
     placer_init(&p);
@@ -56,7 +56,7 @@ double bench_rules(const struct bench_request *b)
     }
     uint64_t deployments = (b->pods + b->replicas - 1) / b->replicas, placed = 0;
     struct doc **docs = mem_alloc(deployments * sizeof(struct doc *));
-    for (uint64_t i = 0; i < deployments; i++) docs[i] = pod_of(b, i);
+    for (uint64_t i = 0; i < deployments; i++) docs[i] = pod_with_rules(b, i);
     double start = bench_thread_s();
     for (; placed < b->pods; placed++) {
         const struct pod_view *view = placer_view(&p, NULL, docs[placed / b->replicas]);

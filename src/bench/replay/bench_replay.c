@@ -9,6 +9,7 @@
 #include "bench/run/leftovers.h"
 #include "bench/run/pod_tracker.h"
 #include "proto/object/condition.h"
+#include "terminal/print.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -226,7 +227,7 @@ static void replay_heartbeat_next(struct api_task *t)
                        FIELD_MAP("spec", FIELD_TEXT("holderIdentity", node->name),
                                  FIELD_INT("leaseDurationSeconds", 4 * REPLAY_HEARTBEAT_S),
                                  FIELD_TIME_US("renewTime", clock_wall_us()))),
-                REPLAY_LEASES "%s%s", t->stage ? "" : "/", t->stage ? "" : node->name);
+                NODE_LEASES "%s%s", t->stage ? "" : "/", t->stage ? "" : node->name);
 }
 
 /* --- the run --- */
@@ -238,7 +239,7 @@ static void replay_start_measurement(struct replay_run *r)
     if (r->recorder) return;
     for (size_t i = 0; i < a->pod_count; i++)
         pods += !a->pods[i].skipped && a->pods[i].given_node == ARRIVAL_NO_NODE;
-    r->cpu_before_s = control_plane_cpu_s(&r->api.target->control_plane);
+    r->cpu_before_s = control_plane_cpu_s(&r->cluster->control_plane);
     r->recorder =
         bench_recorder_start(r->replay->report, r->replay->name, r->cluster->choice->title, pods);
     r->start_us = clock_now_us();
@@ -291,7 +292,7 @@ static void replay_finish_measurement(struct replay_run *r)
 {
     struct replay_results *out = r->results;
     replay_start_measurement(r); /* A period may have no arrivals at all. */
-    double cpu_s = control_plane_cpu_s(&r->api.target->control_plane) - r->cpu_before_s;
+    double cpu_s = control_plane_cpu_s(&r->cluster->control_plane) - r->cpu_before_s;
     out->finished = true;
     out->seconds = replay_elapsed_s(r);
     if (out->scheduled) out->cpu_us = cpu_s * 1e6 / (double)out->scheduled;
@@ -318,7 +319,7 @@ static void replay_send_all(struct replay_run *r)
     if (!r->cluster->temporary) api_job_start(&r->api, &heartbeats);
     api_job_start(&r->api, &events);
     while (!api_turn(&r->api) && !replay_check_progress(r)) continue;
-    pod_tracker_stop(&r->tracker);
+    api_stop_watches(&r->api);
     api_stop_jobs(&r->api);
     if (!r->api.err.code)
         replay_finish_measurement(r);
@@ -338,7 +339,7 @@ static void replay_run_open(struct replay_run *r)
         arrival_name(str_of(a->nodes[i].name), r->nodes[i].name);
         map_put(&r->nodes_by_name, r->nodes[i].name, strlen(r->nodes[i].name), &r->nodes[i]);
     }
-    api_open(&r->api, &r->cluster->target);
+    api_open(&r->api, test_cluster_api_options(r->cluster));
     r->tracker = (struct pod_tracker){.api = &r->api, .events = &events, .ctx = r};
 }
 
@@ -354,10 +355,28 @@ static void replay_run_close(struct replay_run *r)
     pacer_free(r->pacer);
 }
 
-int bench_replay_run(const struct bench_replay *replay, const struct test_cluster *cluster,
-                     struct replay_results *out, struct error *err)
+/* Deletes everything that has the label of a replay, including what an aborted one has left. */
+static int replay_cleanup(struct api_client *api, unsigned connections, bool await_namespaces)
 {
-    struct replay_run r = {.replay = replay, .results = out, .cluster = cluster};
+    static const char *const collections[] = {"/api/v1/pods", "/api/v1/nodes", NODE_LEASES,
+                                              "/apis/scheduling.k8s.io/v1/priorityclasses",
+                                              "/api/v1/namespaces"};
+    int rc = 0;
+    for (size_t i = 0; !rc && i < COUNT_OF(collections); i++)
+        rc = leftovers_remove(api, collections[i], ARRIVAL_LABEL, connections, await_namespaces);
+    return rc;
+}
+
+struct replay_rounds {
+    const struct bench_replay *replay;
+    struct replay_results *results;
+};
+
+static int replay_run_round(void *ctx, struct test_cluster *cluster, size_t slot, struct error *err)
+{
+    const struct replay_rounds *all = ctx;
+    const struct bench_replay *replay = all->replay;
+    struct replay_run r = {.replay = replay, .results = &all->results[slot], .cluster = cluster};
     bool temporary = cluster->temporary;
     replay_run_open(&r);
     bool clean = temporary || !replay_cleanup(&r.api, replay->connections, true);
@@ -377,4 +396,25 @@ int bench_replay_run(const struct bench_replay *replay, const struct test_cluste
     }
     replay_run_close(&r);
     return err->code;
+}
+
+int bench_replay_measure(const struct bench_replay *replay, struct cluster_choice sides[2],
+                         size_t rounds, struct error *err)
+{
+    size_t side_count = rounds ? 2 : 1, runs = rounds ? 2 * rounds : 1;
+    mem_auto struct replay_results *results = mem_zalloc(runs * sizeof *results);
+    for (struct str rest = buf_str(&replay->arrivals->notes), line;
+         str_split(&rest, '\n', &line) && line.n;)
+        print_line(stderr, "note: %.*s", STR_ARGS(line));
+    int rc = test_clusters_alternate(sides, side_count, runs / side_count, replay_run_round,
+                                     &(struct replay_rounds){replay, results}, err);
+    if (results[runs - 1].finished) {
+        if (rounds)
+            replay_show_comparison(replay, results, rounds, replay->json);
+        else
+            replay_show(replay, results, replay->json);
+        replay_report_recorded(replay);
+    }
+    for (size_t i = 0; i < runs; i++) buf_free(&results[i].unplaced);
+    return rc;
 }

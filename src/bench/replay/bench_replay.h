@@ -3,6 +3,8 @@
 #pragma once
 
 #include "bench/arrivals/placement_quality.h"
+#include "bench/measure/latencies.h"
+#include "bench/report/bench_report.h"
 #include "bench/servers/test_cluster.h"
 
 struct bench_replay {
@@ -10,6 +12,7 @@ struct bench_replay {
     const char *name; /* The file or directory that the arrivals came from. */
     double speed;     /* Seconds of the trace per second, or 0 for as fast as possible. */
     unsigned connections;
+    bool json;
     /* What really happened, or NULL if the trace does not say. */
     const struct placement_quality *recorded;
     struct bench_report *report;
@@ -29,9 +32,9 @@ struct replay_results {
     struct buf unplaced;
 };
 
-/* Runs the replay once, and then deletes its objects unless the cluster is temporary. */
-int bench_replay_run(const struct bench_replay *replay, const struct test_cluster *cluster,
-                     struct replay_results *out, struct error *err);
+/* Runs the replay once on sides[0], or for `rounds` on both sides unless that is 0, and prints the results. */
+int bench_replay_measure(const struct bench_replay *replay, struct cluster_choice sides[2],
+                         size_t rounds, struct error *err);
 
 /* --- replay_results.c --- */
 

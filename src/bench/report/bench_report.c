@@ -4,9 +4,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
-#include "base/text_file.h"
 #include "bench/report/report_page.h"
-#include "proto/codec/json.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -35,7 +33,7 @@ static int report_check_writable(const char *path, struct error *err)
     return 0;
 }
 
-int bench_report_open(const char *path, int argc, char *const *argv, struct bench_report **out,
+int bench_report_open(const char *path, const char *command, struct bench_report **out,
                       struct error *err)
 {
     *out = NULL;
@@ -43,34 +41,13 @@ int bench_report_open(const char *path, int argc, char *const *argv, struct benc
     if (rc || !path) return rc;
     struct bench_report *report = *out = mem_new(struct bench_report);
     report->path = mem_strdup(path);
-    buf_puts(&report->command, "logship");
-    for (int i = 0; i < argc; i++) {
-        buf_putc(&report->command, ' ');
-        printable_put_word(str_of(argv[i]), &report->command);
-    }
+    buf_puts(&report->command, command);
     return 0;
 }
 
 void bench_report_add(struct bench_report *report, struct record_field run)
 {
     if (report) record_list_add(&report->runs, run);
-}
-
-int bench_report_merge(struct bench_report *report, const char *path, const char *side,
-                       struct error *err)
-{
-    buf_auto struct buf page = BUF_INIT, runs = BUF_INIT;
-    int rc = report ? text_file_read(path, &page, err) : 0;
-    if (rc || !report) return rc;
-    struct str json = report_page_data(buf_str(&page));
-    if (!json.n || json_parse(json.p, json.n, &runs, NULL))
-        return error_set(err, E_INVALID, "%s is not a report of 'logship bench'", path);
-    for (struct mp_iter it = mp_items(mp_read_buf(&runs)); mp_iter_next(&it);) {
-        struct str own = mp_str(mp_get(it.value, "side"));
-        bench_report_add(
-            report, FIELD_EDIT(NULL, it.value, FIELD_TEXT("side", own.n ? own : str_of(side))));
-    }
-    return 0;
 }
 
 /* Writes in place instead of renaming, so that the path may be a symbolic link or a device. */

@@ -1,6 +1,6 @@
 /* Records benchmark runs, shows their progress, and writes the HTML file of `--report FILE`.
  *
- *     bench_report_open(path, argc, argv, &report, &err);          // once, before any run
+ *     bench_report_open(path, command, &report, &err);             // once, before any run
  *     struct bench_recorder *r = bench_recorder_start(report, "SchedulingBasic/500Nodes", NULL, pods);
  *     bench_recorder_created(r);                                   // for each pod
  *     bench_recorder_bound(r, waited_s);                           // for each pod
@@ -16,15 +16,12 @@
 
 struct bench_report;
 
-/* Checks that `path` can be written, without changing an existing file. The command line, starting with "bench", is
- * shown in the report. If `path` is NULL, *out is NULL. */
-int bench_report_open(const char *path, int argc, char *const *argv, struct bench_report **out,
+/* Checks that `path` can be written, without changing an existing file. The report shows the command line.
+ * If `path` is NULL, *out is NULL. */
+int bench_report_open(const char *path, const char *command, struct bench_report **out,
                       struct error *err);
 /* Adds a run in the format that report_page.h describes. Most callers use a recorder instead. */
 void bench_report_add(struct bench_report *report, struct record_field run);
-/* Adds the runs of a report that another process wrote. Runs that name no side get `side`. */
-int bench_report_merge(struct bench_report *report, const char *path, const char *side,
-                       struct error *err);
 /* Writes the file if there is at least one run, and frees the report. */
 int bench_report_close(struct bench_report *report, struct error *err);
 

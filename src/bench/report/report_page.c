@@ -244,16 +244,6 @@ void report_page(struct str command, struct mp runs, struct buf *out)
     buf_puts(out, "</script>\n</html>\n");
 }
 
-struct str report_page_data(struct str page)
-{
-    const char *start =
-        page.n ? memmem(page.p, page.n, report_data_start, strlen(report_data_start)) : NULL;
-    if (!start) return (struct str){0};
-    start += strlen(report_data_start);
-    const char *end = memchr(start, '<', page.n - (size_t)(start - page.p));
-    return (struct str){start, end ? (size_t)(end - start) : 0};
-}
-
 void report_series_add(struct record_list *series, const char *key, const double *xy, size_t points)
 {
     record_list_auto struct record_list numbers = {0};

@@ -14,8 +14,6 @@
 
 /* Appends the page for an array of runs. The page also contains the runs as JSON. */
 void report_page(struct str command, struct mp runs, struct buf *out);
-/* Returns the JSON within a page, or an empty slice if there is none. */
-struct str report_page_data(struct str page);
 
 /* Adds a series to a list of pairs, unless it has no points. */
 void report_series_add(struct record_list *series, const char *key, const double *xy,

@@ -1,16 +1,12 @@
 #include "bench/run/leftovers.h"
 
 #include "base/clock.h"
-#include "base/mem.h"
-#include "bench/arrivals/arrival_objects.h"
-#include "bench/run/namespace_removal.h"
-#include "net/http_client/http_client.h"
 
-enum { REPLAY_CLEANUP_STALL_MS = 120000, REPLAY_POLL_MS = 50 };
+enum { LEFTOVERS_STALL_MS = 120000, LEFTOVERS_POLL_MS = 50 };
 
 /* One page of a collection's labeled objects. */
 struct leftovers {
-    const char *collection;
+    const char *collection, *selector;
     struct buf page;
     struct mp *items;
     size_t count;
@@ -26,14 +22,11 @@ static bool leftover_is_terminating(struct mp object)
 static int leftovers_list(struct api_client *api, struct leftovers *l)
 {
     buf_auto struct buf path = BUF_INIT;
-    buf_printf(&path, "%s?limit=2000&labelSelector=", l->collection);
-    http_put_escaped(STR(ARRIVAL_LABEL), "", &path);
-    int status = api_call(api, "GET", path.data, FIELD_NONE, &l->page);
-    struct mp page = mp_read_buf(&l->page);
-    if (status != 200)
-        return api_fail(api, E_DENIED, "GET %s: HTTP status %d: %.*s", l->collection, status,
-                        STR_ARGS(mp_str(mp_get(page, "message"))));
-    struct mp_iter it = mp_items(mp_get(page, "items"));
+    buf_printf(&path, "%s?limit=2000", l->collection);
+    session_put_param(&path, "labelSelector", l->selector);
+    int rc = api_fetch(api, path.data, &l->page);
+    if (rc) return rc;
+    struct mp_iter it = mp_items(mp_get(mp_read_buf(&l->page), "items"));
     l->items = mem_resize(l->items, (it.left + 1ULL) * sizeof *l->items);
     for (l->count = 0; mp_iter_next(&it);)
         if (l->awaits_namespaces || !leftover_is_terminating(it.value))
@@ -48,8 +41,8 @@ static void leftover_next(struct api_task *t)
     struct str name = mp_str(mp_get(metadata, "name"));
     if (leftover_is_terminating(object)) {
         if (l->finalize && !mp_path(object, "status.conditions").count)
-            namespace_removal_next(t, name, ARRIVAL_LABEL);
-    } else if (!t->stage && strcmp(l->collection, "/api/v1/pods") == 0) {
+            namespace_removal_next(t, name, l->selector);
+    } else if (!t->stage && str_ends(str_of(l->collection), "/pods")) {
         api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE,
                     "/api/v1/namespaces/%.*s/pods/%.*s?gracePeriodSeconds=0",
                     STR_ARGS(mp_str(mp_get(metadata, "namespace"))), STR_ARGS(name));
@@ -60,7 +53,7 @@ static void leftover_next(struct api_task *t)
 }
 
 /* Deletes page after page until the list is empty. A page that repeats shows that the deletions take time. */
-static int leftovers_remove(struct api_client *api, struct leftovers *l, unsigned connections)
+static int leftovers_remove_pages(struct api_client *api, struct leftovers *l, unsigned connections)
 {
     buf_auto struct buf first = BUF_INIT;
     uint64_t since_ms = clock_now_ms();
@@ -70,7 +63,7 @@ static int leftovers_remove(struct api_client *api, struct leftovers *l, unsigne
         bool repeats = str_eq(name, buf_str(&first));
         if (!repeats) since_ms = clock_now_ms();
         uint64_t waited_ms = clock_now_ms() - since_ms;
-        if (waited_ms > REPLAY_CLEANUP_STALL_MS)
+        if (waited_ms > LEFTOVERS_STALL_MS)
             return api_fail(api, E_TIMEOUT, "%s still lists %.*s; check its finalizers",
                             l->collection, STR_ARGS(name));
         buf_clear(&first);
@@ -79,25 +72,33 @@ static int leftovers_remove(struct api_client *api, struct leftovers *l, unsigne
         struct api_job job = {
             .next = leftover_next, .owner = l, .count = l->count, .parallel = connections};
         rc = api_job_run(api, &job);
-        for (uint64_t until_ms = clock_now_ms() + REPLAY_POLL_MS + waited_ms / 10;
-             !rc && repeats && clock_now_ms() < until_ms;)
-            rc = api_turn(api);
+        if (!rc && repeats) rc = api_pause(api, (LEFTOVERS_POLL_MS + (double)waited_ms / 10) / 1e3);
         if (rc) break;
     }
     return rc;
 }
 
-int replay_cleanup(struct api_client *api, unsigned connections, bool await_namespaces)
+int leftovers_remove(struct api_client *api, const char *collection, const char *selector,
+                     unsigned connections, bool await_namespaces)
 {
-    static const char *const collections[] = {"/api/v1/pods", "/api/v1/nodes", REPLAY_LEASES,
-                                              "/apis/scheduling.k8s.io/v1/priorityclasses",
-                                              "/api/v1/namespaces"};
-    int rc = 0;
-    for (size_t i = 0; !rc && i < COUNT_OF(collections); i++) {
-        struct leftovers l = {.collection = collections[i], .awaits_namespaces = await_namespaces};
-        rc = leftovers_remove(api, &l, connections);
-        buf_free(&l.page);
-        mem_free(l.items);
-    }
+    struct leftovers l = {
+        .collection = collection, .selector = selector, .awaits_namespaces = await_namespaces};
+    int rc = leftovers_remove_pages(api, &l, connections);
+    buf_free(&l.page);
+    mem_free(l.items);
     return rc;
+}
+
+void namespace_removal_next(struct api_task *t, struct str name, const char *label)
+{
+    /* Without controllers, a benchmark causes only these objects in addition to those that it deletes itself. */
+    static const char *const collections[] = {"events", "serviceaccounts"};
+    if (t->stage < COUNT_OF(collections))
+        api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE, "/api/v1/namespaces/%.*s/%s",
+                    STR_ARGS(name), collections[t->stage]);
+    else if (t->stage == COUNT_OF(collections))
+        api_request(t, "PUT", TOLERATE_MISSING | TOLERATE_CONFLICT,
+                    RECORD(FIELD_MAP("metadata", FIELD_TEXT("name", name),
+                                     FIELD_MAP("labels", FIELD_TEXT(label, "true")))),
+                    "/api/v1/namespaces/%.*s/finalize", STR_ARGS(name));
 }

@@ -1,11 +1,5 @@
 #include "bench/run/pod_tracker.h"
 
-#include "bench/bench_stream.h"
-#include "net/http_client/http_client.h"
-#include "proto/codec/json.h"
-
-enum { WATCH_FAILURES_MAX = 10 };
-
 struct tracked_pod *pod_tracker_entry(struct tracked_namespace *ns, struct str name)
 {
     struct tracked_pod *pod = map_get(&ns->pods, name.p, name.n);
@@ -81,13 +75,23 @@ static void track_pod(struct pod_tracker *t, struct tracked_pod *pod, struct mp 
     }
     if (!deleted && !pod->terminating && mp_get(metadata, "deletionTimestamp").type == MP_STR) {
         pod->terminating = true;
-        t->events->terminating(t->ctx, pod);
+        if (t->events->terminating) t->events->terminating(t->ctx, pod);
     }
     pod_set_present(t, pod, !deleted);
 }
 
-static void track_slice(struct pod_tracker *t, struct tracked_namespace *ns, struct mp slice)
+static struct tracked_namespace *tracker_namespace(struct pod_tracker *t, struct mp metadata)
 {
+    struct str name = mp_str(mp_get(metadata, "namespace"));
+    return name.n ? map_get(&t->namespaces, name.p, name.n) : NULL;
+}
+
+static void tracker_on_slice(void *ctx, struct mp slice, bool deleted)
+{
+    (void)deleted;
+    struct pod_tracker *t = ctx;
+    struct tracked_namespace *ns = tracker_namespace(t, mp_get(slice, "metadata"));
+    if (!ns) return;
     for (struct mp_iter it = mp_items(mp_get(slice, "endpoints")); mp_iter_next(&it);) {
         struct str name = mp_str(mp_path(it.value, "targetRef.name"));
         if (!name.n || !mp_bool(mp_path(it.value, "conditions.ready"), true)) continue;
@@ -97,110 +101,83 @@ static void track_slice(struct pod_tracker *t, struct tracked_namespace *ns, str
     }
 }
 
-/* The server no longer has the events since the watch's version. The next watch then starts with all existing objects,
- * so the pods that it does not mention have been deleted. */
-static void watch_forget(struct tracker_watch *w)
+static void tracker_on_pod(void *ctx, struct mp object, bool deleted)
 {
-    struct pod_tracker *t = w->tracker;
+    struct pod_tracker *t = ctx;
+    struct mp metadata = mp_get(object, "metadata");
+    struct str name = mp_str(mp_get(metadata, "name"));
+    struct tracked_namespace *ns = tracker_namespace(t, metadata);
+    t->changes++;
+    if (t->events->observed) t->events->observed(t->ctx, object, deleted);
+    if (ns && name.n) track_pod(t, pod_tracker_entry(ns, name), object, metadata, deleted);
+}
+
+/* Returns the text between `mark` and the next double quote in a line of JSON, or an empty string if there is none. */
+static struct str text_after(struct str line, struct str mark)
+{
+    const char *at = memmem(line.p, line.n, mark.p, mark.n);
+    if (!at) return (struct str){0};
+    at += mark.n;
+    const char *end = memchr(at, '"', line.n - (size_t)(at - line.p));
+    return end ? (struct str){at, (size_t)(end - at)} : (struct str){0};
+}
+
+static void tracker_skim(void *ctx, struct str line)
+{
+    struct pod_tracker *t = ctx;
+    const size_t prefix = strlen(BENCH_POD_NAME);
+    struct str suffix = text_after(line, STR("\"name\":\"" BENCH_POD_NAME));
+    t->changes++;
+    if (!suffix.n) return;
+    struct tracked_pod *pod =
+        pod_tracker_entry(t->skimmed, (struct str){suffix.p - prefix, suffix.n + prefix});
+    if (tracked_pod_is(pod, STAGE_SCHEDULED)) return;
+    if (!pod->present) t->events->appeared(t->ctx, pod);
+    pod_set_present(t, pod, true);
+    struct str node = text_after(line, STR("\"nodeName\":\""));
+    if (node.n) pod_reach(t, pod, STAGE_SCHEDULED, node);
+}
+
+/* The next watch starts with all existing pods, so those that it does not mention have been deleted. */
+static void tracker_forget_pods(void *ctx)
+{
+    struct pod_tracker *t = ctx;
     struct tracked_namespace *ns;
     struct tracked_pod *pod;
-    buf_clear(&w->version);
-    for (size_t i = 0; w == &t->pods && (ns = map_next(&t->namespaces, &i));)
+    for (size_t i = 0; (ns = map_next(&t->namespaces, &i));)
         for (size_t k = 0; (pod = map_next(&ns->pods, &k));) pod_set_present(t, pod, false);
 }
 
-static void tracker_line(void *ctx, struct str line)
+/* A pod that has served once keeps that stage, so missed EndpointSlices need no correction. */
+static void tracker_keep_slices(void *ctx)
 {
-    struct tracker_watch *w = ctx;
-    struct pod_tracker *t = w->tracker;
-    buf_clear(&t->packed);
-    if (json_parse(line.p, line.n, &t->packed, NULL)) return;
-    struct mp event = mp_whole(t->packed.data, t->packed.len), type = mp_get(event, "type");
-    struct mp object = mp_get(event, "object"), metadata = mp_get(object, "metadata");
-    if (mp_is(type, "ERROR")) {
-        if (mp_i64(mp_get(object, "code"), 0) == 410) watch_forget(w);
-        return;
-    }
-    w->failures = 0;
-    buf_clear(&w->version);
-    http_put_escaped(mp_str(mp_get(metadata, "resourceVersion")), "", &w->version);
-    if (w == &t->pods && t->events->observed)
-        t->events->observed(t->ctx, object, mp_is(type, "DELETED"));
-    struct str in = mp_str(mp_get(metadata, "namespace")), name = mp_str(mp_get(metadata, "name"));
-    struct tracked_namespace *ns = in.n && name.n ? map_get(&t->namespaces, in.p, in.n) : NULL;
-    if (!ns) return;
-    if (w == &t->pods)
-        track_pod(t, pod_tracker_entry(ns, name), object, metadata, mp_is(type, "DELETED"));
-    else
-        track_slice(t, ns, object);
+    (void)ctx;
 }
 
-static void tracker_status(struct http_call *c, int status, struct str content_type)
+static struct api_watch *tracker_watch(struct pod_tracker *t, struct api_watch_options options)
 {
-    (void)content_type;
-    ((struct tracker_watch *)http_call_data(c))->status = status;
-}
-
-static void tracker_body(struct http_call *c, const void *bytes, size_t n)
-{
-    struct tracker_watch *w = http_call_data(c);
-    if (w->status == 200) bench_lines(&w->line, bytes, n, tracker_line, w);
-}
-
-static void watch_open(struct tracker_watch *w);
-
-/* Servers end watches after a time limit and when the client falls behind, so the watch is resumed. */
-static void tracker_done(struct http_call *c, const struct error *err)
-{
-    struct tracker_watch *w = http_call_data(c);
-    if (w->tracker->closing) return;
-    if (w->status == 410) watch_forget(w);
-    if (++w->failures <= WATCH_FAILURES_MAX)
-        watch_open(w);
-    else if (err->code)
-        api_fail(w->tracker->api, E_CLOSED, "the watch of %s ended: %s", w->path, err->text);
-    else
-        api_fail(w->tracker->api, E_CLOSED, "the watch of %s keeps ending, with HTTP status %d",
-                 w->path, w->status);
-}
-
-static void watch_open(struct tracker_watch *w)
-{
-    static const struct http_call_events events = {tracker_status, tracker_body, tracker_done};
-    mem_auto char *path = mem_printf("%s?watch=true&timeoutSeconds=86400&resourceVersion=%.*s",
-                                     w->path, STR_ARGS(buf_str(&w->version)));
-    w->status = 0;
-    buf_clear(&w->line);
-    http_call(w->client, "GET", path, w->tracker->api->target->credentials, NULL, 0, 0, &events, w);
-}
-
-static int watch_start(struct pod_tracker *t, struct tracker_watch *w, const char *path)
-{
-    mem_auto char *list = mem_printf("%s?limit=1", path);
-    int status = api_call(t->api, "GET", list, FIELD_NONE, &t->packed);
-    struct mp answer = mp_read_buf(&t->packed);
-    if (status != 200)
-        return api_fail(t->api, E_DENIED, "GET %s: HTTP status %d: %.*s", path, status,
-                        STR_ARGS(mp_str(mp_get(answer, "message"))));
-    *w = (struct tracker_watch){
-        .tracker = t, .path = path, .client = bench_connect(&t->api->loop, t->api->target)};
-    http_put_escaped(mp_str(mp_path(answer, "metadata.resourceVersion")), "", &w->version);
-    watch_open(w);
-    return 0;
+    buf_auto struct buf path = BUF_INIT, list = BUF_INIT;
+    buf_puts(&path, options.path);
+    session_put_param(&path, "limit", "1");
+    if (api_fetch(t->api, path.data, &list)) return NULL;
+    options.ctx = t;
+    return api_watch_start(t->api, options,
+                           mp_str(mp_path(mp_read_buf(&list), "metadata.resourceVersion")));
 }
 
 int pod_tracker_start(struct pod_tracker *t, bool serving)
 {
-    int rc = watch_start(t, &t->pods, "/api/v1/pods");
-    if (!rc && serving) rc = watch_start(t, &t->slices, "/apis/discovery.k8s.io/v1/endpointslices");
-    return rc;
-}
-
-void pod_tracker_stop(struct pod_tracker *t)
-{
-    t->closing = true;
-    if (t->pods.client) http_client_close(t->pods.client);
-    if (t->slices.client) http_client_close(t->slices.client);
+    const struct api_watch_options pods = {.path = t->path ? t->path : "/api/v1/pods",
+                                           .event = tracker_on_pod,
+                                           .line = t->skimmed ? tracker_skim : NULL,
+                                           .expired = t->path ? NULL : tracker_forget_pods,
+                                           .is_multiplexed = t->is_multiplexed};
+    const struct api_watch_options slices = {.path = "/apis/discovery.k8s.io/v1/endpointslices",
+                                             .event = tracker_on_slice,
+                                             .expired = tracker_keep_slices};
+    t->watch = tracker_watch(t, pods);
+    if (serving) tracker_watch(t, slices);
+    return t->api->err.code;
 }
 
 void pod_tracker_free(struct pod_tracker *t)
@@ -215,7 +192,4 @@ void pod_tracker_free(struct pod_tracker *t)
         map_free(&ns->pods);
     }
     map_free(&t->namespaces);
-    struct buf *buffers[] = {&t->pods.line, &t->pods.version, &t->slices.line, &t->slices.version,
-                             &t->packed};
-    for (size_t i = 0; i < COUNT_OF(buffers); i++) buf_free(buffers[i]);
 }

@@ -4,11 +4,15 @@
 #include "base/map.h"
 #include "bench/workload/workload_plan.h"
 #include "client/concurrent/api_jobs.h"
+#include "client/concurrent/api_watch.h"
+
+/* The names of the pods of the built-in benchmarks start with this text. */
+#define BENCH_POD_NAME "bench-"
 
 struct tracked_namespace {
     const char *name;
-    struct map
-        pods; /* Maps a name to its struct tracked_pod, which is kept after the pod's deletion. */
+    /* Maps a name to its struct tracked_pod, which is kept after the pod's deletion. */
+    struct map pods;
     uint64_t present;
     /* The numbers of pods that a barrier waits for: those of createPods steps with skipWaitToCompletion, and those that
      * all steps have asked for, directly or as replicas. */
@@ -47,30 +51,25 @@ struct tracker_events {
     void (*terminating)(void *ctx, struct tracked_pod *pod);
 };
 
-struct tracker_watch {
-    struct pod_tracker *tracker;
-    const char *path;
-    struct http_client *client;
-    struct buf line, version;
-    int status;
-    unsigned failures;
-};
-
 struct pod_tracker {
     struct api_client *api;
     const struct tracker_events *events;
     void *ctx;
     struct map namespaces; /* Maps a name to its struct tracked_namespace. */
     struct pod_goal goal;
-    struct tracker_watch pods, slices;
-    struct buf packed;
-    bool closing;
+    uint64_t changes; /* The number of pod events so far. */
+    /* The following fields are optional. `path` selects some pods instead of all. No event of theirs may be missed. */
+    const char *path;
+    bool is_multiplexed;
+    /* If this is set, events are searched instead of parsed, which leaves more CPU time to a cluster on this machine.
+     * All pods must be in this namespace and have BENCH_POD_NAME. Only their appearance and binding are tracked. */
+    struct tracked_namespace *skimmed;
+    struct api_watch *watch; /* pod_tracker_start sets it. */
 };
 
 /* Starts watching from the cluster's current state. EndpointSlices are watched only if `serving` is set. */
 int pod_tracker_start(struct pod_tracker *t, bool serving);
-/* Stops the watches. It must precede api_close, and tracker_free must follow that. */
-void pod_tracker_stop(struct pod_tracker *t);
+/* The client's watches must have been stopped. */
 void pod_tracker_free(struct pod_tracker *t);
 
 /* Returns the entry of a pod, and creates it if necessary. */

@@ -15,13 +15,6 @@ struct tracked_namespace *run_namespace(struct run *r, struct str name)
     return name.n ? map_get(&r->tracker.namespaces, name.p, name.n) : NULL;
 }
 
-int run_sleep(struct run *r, double seconds)
-{
-    uint64_t start_ns = uv_hrtime();
-    while (!r->api.err.code && (double)(uv_hrtime() - start_ns) / 1e9 < seconds) api_turn(&r->api);
-    return r->api.err.code;
-}
-
 static void on_pod_reached(void *ctx, struct tracked_pod *pod, enum pod_stage stage,
                            struct str node)
 {
@@ -47,7 +40,7 @@ static void on_pod_terminating(void *ctx, struct tracked_pod *pod)
 
 static int run_sleep_step(struct run *r, const struct plan_step *step)
 {
-    return run_sleep(r, (double)step->duration_ns / 1e9);
+    return api_pause(&r->api, (double)step->duration_ns / 1e9);
 }
 
 static int run_steps(struct run *r)
@@ -78,7 +71,6 @@ static int run_steps(struct run *r)
 
 static void run_free(struct run *r)
 {
-    pod_tracker_stop(&r->tracker);
     api_close(&r->api);
     pod_tracker_free(&r->tracker);
     struct pointers *lists[] = {&r->namespaces, &r->created, &r->uncertain,
@@ -101,7 +93,7 @@ void run_workload(const struct loaded_workload *w, const struct run_options *opt
                     .side = side,
                     .result = out,
                     .arena = arena_new()};
-    api_open(&r.api, &cluster->target);
+    api_open(&r.api, test_cluster_api_options(cluster));
     r.tracker = (struct pod_tracker){.api = &r.api, .events = &events, .ctx = &r};
     if (!run_prepare(&r)) run_steps(&r);
     out->err = r.api.err;

@@ -1,6 +1,7 @@
 /* Runs one workload on one cluster, and measures it. */
 #pragma once
 
+#include "bench/report/bench_report.h"
 #include "bench/run/step_templates.h"
 #include "bench/servers/test_cluster.h"
 

@@ -13,7 +13,7 @@ static int discover_kinds(struct run *r, const struct plan_step *step)
     for (size_t i = 0; i < all->count; i++)
         for (struct mp_iter it = mp_items(all->items[i].first); mp_iter_next(&it);)
             for (int tries = 0; tries < DISCOVERY_TRIES && !run_discover(r, it.value); tries++)
-                if (run_sleep(r, 0.2)) break;
+                if (api_pause(&r->api, 0.2)) break;
     return r->api.err.code;
 }
 

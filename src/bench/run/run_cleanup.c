@@ -2,7 +2,7 @@
  * controller manager, so nothing here relies on somebody else to finish a deletion. */
 #include "bench/run/run_internal.h"
 
-#include "bench/run/namespace_removal.h"
+#include "bench/run/leftovers.h"
 
 static const double CLEANUP_POLL_S = 0.02;
 
@@ -124,7 +124,7 @@ static int await_namespace_removal(struct run *r)
         *absent |= !poll.controlled && waited_s > NAMESPACE_CONTROLLER_S;
         /* Logship finalizes only an empty namespace, so there is no need to wait out its time as Terminating. */
         bool finalizes = *absent || r->cluster->choice->source == CLUSTER_IN_DIR;
-        rc = run_sleep(r, CLEANUP_POLL_S + waited_s / 10);
+        rc = api_pause(&r->api, CLEANUP_POLL_S + waited_s / 10);
         /* A controller may have created further pods until the namespace began to terminate. */
         if (!rc) rc = remove_pods_of_run(r);
         if (!rc && finalizes)

@@ -74,8 +74,6 @@ struct run {
 void run_note(struct run *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Returns a namespace of the workload, or NULL if it has none with this name. */
 struct tracked_namespace *run_namespace(struct run *r, struct str name);
-/* Handles events for this time. */
-int run_sleep(struct run *r, double seconds);
 
 /* --- run_prepare.c --- */
 /* Creates the namespaces and PriorityClasses, expands the templates, and has the server validate them. */

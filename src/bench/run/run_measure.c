@@ -2,6 +2,7 @@
 #include "bench/run/run_internal.h"
 
 #include "base/clock.h"
+#include "bench/measure/latencies.h"
 #include "bench/workload/throughput.h"
 
 /* The servers count as idle when they use less than a fifth of a CPU during one period. */
@@ -24,10 +25,11 @@ static double client_cpu_s(void)
  * measurement, and that of the measured pods in it. */
 static int await_idle_servers(struct run *r)
 {
-    const struct control_plane *servers = &r->cluster->target.control_plane;
+    const struct control_plane *servers = &r->cluster->control_plane;
     for (int i = 0; servers->count && i < IDLE_PERIODS_MAX; i++) {
         double before_s = control_plane_cpu_s(servers);
-        if (run_sleep(r, IDLE_PERIOD_S) || control_plane_cpu_s(servers) - before_s < IDLE_CPU_S)
+        if (api_pause(&r->api, IDLE_PERIOD_S) ||
+            control_plane_cpu_s(servers) - before_s < IDLE_CPU_S)
             break;
     }
     return r->api.err.code;
@@ -149,7 +151,7 @@ static void put_measurement(struct run *r, const struct measurement *m,
     double pods = (double)m->count, cpu_us = (x->after.cpu_s - m->before.cpu_s) * 1e6 / pods;
     double memory_kb = (x->after.memory_mb - m->before.memory_mb) * 1024 / pods;
     double disk_kb = (x->after.disk_mb - m->before.disk_mb) * 1024 / pods;
-    bool local = r->cluster->target.control_plane.count;
+    bool local = r->cluster->control_plane.count;
     bool met =
         threshold->is_maximum ? x->compared < threshold->value : x->compared > threshold->value;
     record_list_add(
@@ -185,7 +187,8 @@ static void put_measurement(struct run *r, const struct measurement *m,
 int run_stop_measurement(struct run *r, const struct plan_step *step)
 {
     struct measurement m = r->measurement;
-    if (!m.count) return api_fail(&r->api, E_INVALID, "no pod was scheduled while it measured");
+    if (!m.count)
+        return api_fail(&r->api, E_INVALID, "no pod was scheduled during the measurement");
     r->measurement = (struct measurement){0};
     double duration_s = measured_s(&m);
     struct measured_results x = {.seconds = step->steady ? duration_s : m.at_s[m.count - 1],
@@ -199,7 +202,7 @@ int run_stop_measurement(struct run *r, const struct plan_step *step)
         percentile && x.samples.count ? throughput_summary(x.samples, percentile) : x.per_s;
     int rc = await_idle_servers(r);
     x.after = test_cluster_usage(r->cluster);
-    if (!rc && r->options->rests && !(rc = run_sleep(r, BENCH_REST_S)))
+    if (!rc && r->options->rests && !(rc = api_pause(&r->api, BENCH_REST_S)))
         x.after.memory_mb = test_cluster_usage(r->cluster).memory_mb;
     if (rc)
         bench_recorder_finish(m.recorder, FIELD_NONE);

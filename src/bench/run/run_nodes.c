@@ -2,11 +2,10 @@
 #include "bench/run/run_internal.h"
 
 #include "base/clock.h"
+#include "bench/run/leftovers.h"
 #include "proto/codec/json.h"
 
 #include <stdio.h>
-
-#define NODE_LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 
 /* --- Node objects --- */
 

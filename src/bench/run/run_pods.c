@@ -14,8 +14,8 @@ static void explain_waiting_pod(struct run *r, const struct tracked_namespace *n
     if (!pod) return;
     mem_auto char *path = mem_printf("/api/v1/namespaces/%s/pods/%s", ns->name, pod->name);
     buf_auto struct buf object = BUF_INIT;
-    struct str why = STR("no scheduler has looked at it");
-    api_call(&r->api, "GET", path, FIELD_NONE, &object);
+    struct str why = STR("no scheduler has tried to place it");
+    if (api_call(&r->api, "GET", path, FIELD_NONE, &object) != 200) return;
     for (struct mp_iter it = mp_items(mp_path(mp_read_buf(&object), "status.conditions"));
          mp_iter_next(&it);)
         if (mp_is(mp_get(it.value, "type"), "PodScheduled"))
@@ -39,7 +39,7 @@ static int check_stall(struct run *r, struct stall_check *c, const struct tracke
     buf_auto struct buf why = BUF_INIT;
     explain_waiting_pod(r, ns, &why);
     return api_fail(&r->api, E_TIMEOUT,
-                    "%llu of %llu pods in %s are %s, and none followed for %g s (--timeout)%.*s",
+                    "%llu of %llu pods in %s are %s, with no progress for %g s (--timeout)%.*s",
                     (unsigned long long)reached, (unsigned long long)wanted, ns->name,
                     stage_names[stage], r->options->stall_s, STR_ARGS(buf_str(&why)));
 }

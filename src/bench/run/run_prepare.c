@@ -1,6 +1,7 @@
 /* Prepares a run, and finds what the cluster cannot do before any time is spent on nodes and pods. */
 #include "bench/run/run_internal.h"
 
+#include "bench/servers/children.h"
 #include "bench/workload/workload_fields.h"
 #include "proto/scalar/names.h"
 

@@ -57,7 +57,7 @@ static int child_failure(const char *name, const char *log, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
     struct str last = STR("it printed nothing"), line;
-    files_read_all(log, &text, NULL);
+    if (files_read_all(log, &text, NULL)) last = STR("its output cannot be read");
     for (struct str rest = buf_str(&text); text_line(&rest, &line);)
         if (line.n) last = line;
     return error_set(err, E_IO, "%s failed: %.*s", name, STR_ARGS(last));
@@ -97,18 +97,23 @@ bool child_is_on_path(const char *program)
     return false;
 }
 
+int child_capture(const char *const *argv, struct buf *out, struct error *err)
+{
+    char log[] = "/tmp/logship-output-XXXXXX";
+    int fd = mkstemp(log);
+    if (fd < 0) return files_errno(err, "create", log);
+    int rc = child_run(argv[0], argv, log, err);
+    if (!rc) rc = files_read_all(log, out, err);
+    close(fd);
+    unlink(log);
+    return rc;
+}
+
 void child_put_version(const char *program, struct buf *out)
 {
-    char log[] = "/tmp/logship-version-XXXXXX";
-    const char *const argv[] = {program, "--version", NULL};
     buf_auto struct buf text = BUF_INIT;
-    int fd = mkstemp(log);
-    if (fd >= 0) {
-        if (!child_run(program, argv, log, NULL)) files_read_all(log, &text, NULL);
-        close(fd);
-        unlink(log);
-    }
+    int rc = child_capture((const char *const[]){program, "--version", NULL}, &text, NULL);
     struct str rest = buf_str(&text), line;
-    if (!text_line(&rest, &line)) line = STR("an unknown version");
+    if (rc || !text_line(&rest, &line)) line = STR("an unknown version");
     buf_append(out, line.p, line.n);
 }

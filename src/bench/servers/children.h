@@ -17,6 +17,8 @@ int child_start(const char *program, const char *const *argv, const char *log, p
                 struct error *err);
 /* Runs a program to its end. If it fails, the error ends with the last line of its output. */
 int child_run(const char *program, const char *const *argv, const char *log, struct error *err);
+/* Runs the program argv[0] like child_run, and appends its output to `out`. */
+MUST_CHECK int child_capture(const char *const *argv, struct buf *out, struct error *err);
 /* Returns an error like that of child_run if the program has exited, and then sets *pid to 0. */
 int child_check(pid_t *pid, const char *name, const char *log, struct error *err);
 /* Kills the program and waits for it, unless `pid` is 0. */

@@ -1,11 +1,11 @@
 #include "bench/servers/kubernetes.h"
 
 #include "base/arena.h"
-#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "bench/servers/children.h"
-#include "net/http_client/http_client.h"
+#include "client/polling.h"
+#include "client/session.h"
 #include "net/tls/pki.h"
 
 #include <netinet/in.h>
@@ -101,7 +101,8 @@ static int write_credentials(const struct kubernetes *k, struct error *err)
     mem_auto char *line = mem_printf("%s,admin,admin,system:masters\n", token);
     mem_auto char *config =
         mem_printf("{apiVersion: v1, kind: Config, current-context: bench,\n"
-                   " contexts: [{name: bench, context: {cluster: bench, user: admin}}],\n"
+                   " contexts: [{name: bench, context: {cluster: bench, user: admin}},\n"
+                   "            {name: anonymous, context: {cluster: bench}}],\n"
                    " users: [{name: admin, user: {token: '%s'}}],\n"
                    " clusters: [{name: bench, cluster: {server: 'https://127.0.0.1:%u',\n"
                    "                                    certificate-authority: '%s'}}]}\n",
@@ -146,46 +147,46 @@ static int start_program(struct kubernetes *k, enum kubernetes_program program, 
     return rc;
 }
 
-static int await_program(struct kubernetes *k, enum kubernetes_program program,
-                         const struct bench_target *t, struct error *err)
+static int await_program(struct kubernetes *k, enum kubernetes_program program, struct error *err)
 {
-    mem_auto char *address = mem_printf("127.0.0.1:%u", k->ports[program]);
-    const char *headers = program == KUBE_APISERVER ? t->credentials : NULL;
-    for (uint64_t end_ms = clock_now_ms() + KUBE_START_MS; clock_now_ms() < end_ms;) {
+    mem_auto char *server = mem_printf("https://127.0.0.1:%u", k->ports[program]);
+    mem_auto char *kubeconfig = mem_printf("%s/kubeconfig", k->dir);
+    const struct access_options access = {.kubeconfig = kubeconfig,
+                                          .context =
+                                              program == KUBE_APISERVER ? "bench" : "anonymous",
+                                          .server = server,
+                                          .proxy = ACCESS_PROXY_IGNORED};
+    const struct session_call ready = {
+        .path = kube_programs[program].ready_path, .is_text = true, .once = true, .total_ms = 1000};
+    session_auto struct session *s = NULL;
+    int rc = session_open(&access, "logship-bench", &s, err);
+    if (rc) return rc;
+    for (struct polling p = polling_start(KUBE_START_MS, KUBE_POLL_MS); polling_next(&p);) {
         if (bench_interrupts) return error_set(err, E_CLOSED, "interrupted");
         for (int i = 0; i < KUBE_PROGRAMS; i++) {
             mem_auto char *log = program_log(k, i);
-            int rc = child_check(&k->pids[i], kube_programs[i].name, log, err);
+            rc = child_check(&k->pids[i], kube_programs[i].name, log, err);
             if (rc) return rc;
         }
-        if (http_fetch(address, t->tls, "GET", kube_programs[program].ready_path, headers, NULL, 0,
-                       1000, NULL, NULL) == 200)
-            return 0;
-        nanosleep(&(struct timespec){0, KUBE_POLL_MS * 1000000L}, NULL);
+        if (!session_fetch(s, &ready, NULL, NULL)) return 0;
     }
     return error_set(err, E_TIMEOUT, "%s is not ready after %d s", kube_programs[program].name,
                      KUBE_START_MS / 1000);
 }
 
-int kubernetes_start_api(struct kubernetes *k, const char *dir, struct error *err)
+int kubernetes_start(struct kubernetes *k, const char *dir, bool controllers,
+                     struct control_plane *out, struct error *err)
 {
+    int count = controllers ? KUBE_PROGRAMS : KUBE_CONTROLLERS;
     k->dir = dir;
     int rc = choose_ports(k, err);
     if (!rc) rc = write_credentials(k, err);
     if (!rc) rc = start_program(k, KUBE_ETCD, err);
     if (!rc) rc = start_program(k, KUBE_APISERVER, err);
-    return rc;
-}
-
-int kubernetes_start_rest(struct kubernetes *k, struct bench_target *target, bool controllers,
-                          struct error *err)
-{
-    int count = controllers ? KUBE_PROGRAMS : KUBE_CONTROLLERS;
-    int rc = await_program(k, KUBE_APISERVER, target, err);
+    if (!rc) rc = await_program(k, KUBE_APISERVER, err);
     for (int i = KUBE_SCHEDULER; !rc && i < count; i++) rc = start_program(k, i, err);
-    for (int i = KUBE_SCHEDULER; !rc && i < count; i++) rc = await_program(k, i, target, err);
-    for (int i = 0; !rc && i < count; i++)
-        target->control_plane.pids[target->control_plane.count++] = k->pids[i];
+    for (int i = KUBE_SCHEDULER; !rc && i < count; i++) rc = await_program(k, i, err);
+    for (int i = 0; !rc && i < count; i++) out->pids[out->count++] = k->pids[i];
     return rc;
 }
 

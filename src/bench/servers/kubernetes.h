@@ -2,7 +2,8 @@
  * component has a client-side rate limit, and only the controllers that create pods and endpoints run. */
 #pragma once
 
-#include "bench/builtin/builtin.h"
+#include "base/error.h"
+#include "bench/measure/cost.h"
 
 enum kubernetes_program {
     KUBE_ETCD,
@@ -21,9 +22,7 @@ struct kubernetes {
 /* Returns an error that names the programs that are not on PATH. */
 int kubernetes_check_programs(bool controllers, struct error *err);
 
-/* Starts etcd and kube-apiserver, and writes DIR/kubeconfig. `dir` must outlive the cluster. */
-int kubernetes_start_api(struct kubernetes *k, const char *dir, struct error *err);
-/* Waits for the API server, starts the other programs, waits for them, and adds all processes to the target. */
-int kubernetes_start_rest(struct kubernetes *k, struct bench_target *target, bool controllers,
-                          struct error *err);
+/* Writes DIR/kubeconfig, starts the programs, waits for them, and adds them to `out`. `dir` must outlive them. */
+int kubernetes_start(struct kubernetes *k, const char *dir, bool controllers,
+                     struct control_plane *out, struct error *err);
 void kubernetes_stop(struct kubernetes *k);

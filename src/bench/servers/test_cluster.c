@@ -4,28 +4,57 @@
 #include "base/mem.h"
 #include "bench/servers/children.h"
 #include "bench/servers/directory.h"
+#include "client/polling.h"
 #include "node/host/paths.h"
 #include "setup/local/cluster_start.h"
 #include "setup/local/cluster_status.h"
 #include "setup/local/ports.h"
+#include "terminal/print.h"
 
 #include <fts.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char *logship_program(const struct test_cluster *c)
+#define BENCH_AGENT "logship-bench"
+
+enum { LEADER_WAIT_MS = 30 * 1000, LEADER_POLL_MS = 200 };
+
+/* Finds the masters' processes, and returns the leader's slot, or 0 if there is no leader. */
+static unsigned find_masters(const struct cluster_dir *d, struct control_plane *out)
 {
-    return c->choice->program ? c->choice->program : "/proc/self/exe";
+    cluster_client_auto struct cluster_client client = {.dir = d};
+    struct cluster_status status = {0};
+    struct processes running;
+    unsigned leader = 0;
+    bool responds = !cluster_status_get(&client, &status);
+    processes_read(d, &running);
+    out->count = 0;
+    for (unsigned k = 1; k <= d->settings.masters; k++) {
+        mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
+        pid_t pid = processes_find(&running, name);
+        if (pid) out->pids[out->count++] = pid;
+        if (!pid || !responds || strcmp(name, status.leader) != 0) continue;
+        out->pids[out->count - 1] = out->pids[0];
+        out->pids[0] = pid;
+        leader = k;
+    }
+    processes_free(&running);
+    return leader;
 }
 
 static int connect_to_dir(struct test_cluster *c, const char *dir, struct error *err)
 {
     int rc = cluster_dir_open(&c->logship, dir, NULL, err);
     if (rc) return rc;
-    if (!(c->target.tls = cluster_admin_tls(&c->logship, err))) return err->code;
-    bench_find_masters(&c->logship, &c->target);
-    if (c->target.control_plane.pids[0]) return 0;
+    struct tls_config *tls = cluster_admin_tls(&c->logship, err);
+    if (!tls) return err->code;
+    for (struct polling p = polling_start(LEADER_WAIT_MS, LEADER_POLL_MS); polling_next(&p);) {
+        unsigned leader = find_masters(&c->logship, &c->control_plane);
+        mem_auto char *address = leader ? cluster_api_address(&c->logship, leader) : NULL;
+        if (address) return session_open_at(address, tls, BENCH_AGENT, &c->session, err);
+        if (!c->control_plane.count || bench_interrupts) break;
+    }
     return error_set(err, E_NOTFOUND, "%s has no running leader; start it with 'logship up'", dir);
 }
 
@@ -35,62 +64,56 @@ static int start_logship(struct test_cluster *c, struct error *err)
     mem_auto char *log = mem_printf("%s/up.log", c->dir), *dir = mem_printf("%s/cluster", c->dir);
     mem_auto char *port =
         mem_printf("%llu", choice->port ? choice->port : ports_find_free((unsigned)getpid()));
-    const char *strategy = passed_options_get(&choice->passed, "scoring-strategy");
-    /* The load can starve the leader of CPU time, which must not trigger an election. The nodes have no kubelets, so
-     * they may stay silent for a week. */
-    const char *const argv[] = {"logship",
-                                "up",
-                                "--detach",
-                                "--dir",
-                                dir,
-                                "--api-port",
-                                port,
-                                "--runtime=sim",
-                                "--nodes=0",
-                                "--election-ms=10000",
-                                "--node-grace-ms=604800000",
-                                strategy ? "--scoring-strategy" : NULL,
-                                strategy,
-                                NULL};
-    int rc = child_run(logship_program(c), argv, log, err);
+    const struct initial_nodes *nodes = choice->nodes;
+    mem_auto char *count = mem_printf("%llu", nodes && !nodes->shapes.count ? nodes->count : 0);
+    mem_auto char *delay = nodes && nodes->start_ms ? mem_printf("%llu", nodes->start_ms) : NULL;
+    const char *const options[][2] = {
+        {"logship", "up"},
+        {"--dir", dir},
+        {"--api-port", port},
+        {"--runtime", "sim"},
+        {"--nodes", "0"},
+        {"--sim-nodes", count},
+        {"--sim-delay-ms", delay},
+        /* The load can starve the leader of CPU time, which must not trigger an election. */
+        {"--election-ms", "10000"},
+        /* Node objects have no kubelets, so they may stay silent for a week. */
+        {"--node-grace-ms", nodes ? NULL : "604800000"},
+        {"--scoring-strategy", passed_options_get(&choice->passed, "scoring-strategy")},
+    };
+    struct arg_list a = {0};
+    for (size_t i = 0; i < COUNT_OF(options); i++)
+        if (options[i][1]) arg_list_add(&a, options[i][0], options[i][1]);
+    arg_list_add(&a, "--detach", NULL);
+    int rc = child_run(cluster_choice_program(choice), a.words.items, log, err);
+    mem_free(a.words.items);
     return rc ? rc : connect_to_dir(c, dir, err);
 }
 
 static int connect_to_kubeconfig(struct test_cluster *c, const struct access_options *options,
                                  struct error *err)
 {
-    struct kube_access access = {0};
-    struct server_url url;
-    c->files = kubeconfig_new();
-    int rc = access_find(options, c->files, &access, err);
-    if (!rc) rc = server_url_parse(access.server, &url, err);
-    if (!rc) rc = credentials_load(&access, url.secure, &c->credentials, err);
+    int rc = session_open(options, BENCH_AGENT, &c->session, err);
     if (rc) return rc;
-    if (url.prefix[0])
-        return error_set(err, E_INVALID, "%s: a path in the address is not supported here",
-                         access.server);
-    c->target.address = mem_strdup(url.address);
-    c->target.tls = c->credentials.tls;
-    c->target.tls_name = access.tls_server_name;
-    if (c->credentials.headers.len) c->target.credentials = c->credentials.headers.data;
     const char *names = c->choice->processes;
-    if (!names || control_plane_add_named(&c->target.control_plane, names)) return 0;
-    return error_set(err, E_NOTFOUND, "--processes %s: not all of them run on this machine", names);
+    if (!names || control_plane_add_named(&c->control_plane, names)) return 0;
+    return error_set(err, E_NOTFOUND,
+                     "--processes %s: not all of these programs are running on this machine",
+                     names);
 }
 
 static int start_kubernetes(struct test_cluster *c, bool controllers, struct error *err)
 {
     mem_auto char *kubeconfig = mem_printf("%s/kubeconfig", c->dir);
-    int rc = kubernetes_start_api(&c->kubernetes, c->dir, err);
-    if (!rc) rc = connect_to_kubeconfig(c, &(struct access_options){.kubeconfig = kubeconfig}, err);
-    if (!rc) rc = kubernetes_start_rest(&c->kubernetes, &c->target, controllers, err);
-    return rc;
+    const struct access_options access = {.kubeconfig = kubeconfig, .proxy = ACCESS_PROXY_IGNORED};
+    int rc = kubernetes_start(&c->kubernetes, c->dir, controllers, &c->control_plane, err);
+    return rc ? rc : connect_to_kubeconfig(c, &access, err);
 }
 
 int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, bool controllers,
                       struct error *err)
 {
-    *c = (struct test_cluster){.choice = choice, .target = {.credentials = ""}};
+    *c = (struct test_cluster){.choice = choice};
     if (choice->source == CLUSTER_IN_DIR) return connect_to_dir(c, choice->dir, err);
     if (choice->source == CLUSTER_IN_KUBECONFIG)
         return connect_to_kubeconfig(c, &choice->access, err);
@@ -112,7 +135,8 @@ static bool stop_logship(struct test_cluster *c)
     if (c->logship.path) processes_read(&c->logship, &running);
     for (size_t i = 0; i < running.count; i++) kill(running.items[i].pid, SIGKILL);
     processes_free(&running);
-    if (!files_exists(pids) || !child_run(logship_program(c), argv, log, &err)) return true;
+    if (!files_exists(pids) || !child_run(cluster_choice_program(c->choice), argv, log, &err))
+        return true;
     fprintf(stderr, "logship bench: %s; the cluster remains in %s\n", err.text, dir);
     return false;
 }
@@ -121,34 +145,40 @@ void test_cluster_close(struct test_cluster *c)
 {
     for (size_t i = 0; i < c->simulator_count; i++) child_kill(c->simulators[i]);
     kubernetes_stop(&c->kubernetes);
-    if (c->temporary && (c->choice->source != CLUSTER_NEW_LOGSHIP || stop_logship(c)))
+    session_close(c->session);
+    bool stopped = c->temporary && (c->choice->source != CLUSTER_NEW_LOGSHIP || stop_logship(c));
+    if (stopped && c->keeps_files)
+        print_line(stderr, "the files and logs of the cluster are kept in %s", c->dir);
+    else if (stopped)
         path_remove_tree(c->dir);
-    credentials_free(&c->credentials);
-    if (c->files) kubeconfig_free(c->files);
-    mem_free(c->target.address);
+    mem_free(c->simulators);
     mem_free(c->logship.path);
     mem_free(c->dir);
 }
 
-bool test_cluster_can_simulate(const struct test_cluster *c)
+struct api_options test_cluster_api_options(const struct test_cluster *c)
 {
-    return c->choice->source == CLUSTER_NEW_LOGSHIP && c->simulator_count < SIMULATORS_MAX;
+    return (struct api_options){
+        .session = c->session, .agent = BENCH_AGENT, .interrupts = &bench_interrupts};
 }
 
-int test_cluster_simulate(struct test_cluster *c, struct str nodes, struct error *err)
+int test_clusters_alternate(struct cluster_choice *sides, size_t side_count, size_t rounds,
+                            int (*run)(void *ctx, struct test_cluster *c, size_t slot,
+                                       struct error *err),
+                            void *ctx, struct error *err)
 {
-    mem_auto char *list = mem_printf("%s/nodes-%zu.json", c->dir, c->simulator_count);
-    mem_auto char *log = mem_printf("%s/simnodes.log", c->dir);
-    static struct arg_list a; /* Its strings live until the process exits. */
-    size_t first = a.words.count;
-    arg_list_add(&a, "logship", "simnodes");
-    arg_list_add(&a, "--like", list);
-    cluster_join_options(&c->logship, &a);
-    int rc = files_replace(list, nodes.p, nodes.n, 0600, false, err);
-    if (!rc)
-        rc = child_start(logship_program(c), a.words.items + first, log,
-                         &c->simulators[c->simulator_count], err);
-    c->simulator_count += !rc;
+    int rc = 0;
+    bench_catch_interrupts();
+    for (size_t i = 0; !rc && i < side_count * rounds; i++) {
+        size_t side = i % side_count, round = i / side_count;
+        struct test_cluster cluster;
+        if (side_count > 1)
+            print_line(stderr, "round %zu of %zu, %s", round + 1, rounds, sides[side].title);
+        rc = test_cluster_open(&cluster, &sides[side], false, err);
+        if (!rc) rc = run(ctx, &cluster, side * rounds + round, err);
+        cluster.keeps_files = rc && sides[side].nodes && !bench_interrupts;
+        test_cluster_close(&cluster);
+    }
     return rc;
 }
 
@@ -175,7 +205,7 @@ static double masters_disk_mb(const struct cluster_dir *d)
 
 struct cluster_usage test_cluster_usage(const struct test_cluster *c)
 {
-    const struct control_plane *servers = &c->target.control_plane;
+    const struct control_plane *servers = &c->control_plane;
     struct cost cost = control_plane_cost(servers);
     bool masters = c->logship.path != NULL;
     return (struct cluster_usage){.cpu_s = cost.first_cpu_s + cost.other_cpu_s,

@@ -2,16 +2,22 @@
 #pragma once
 
 #include "base/arena.h"
-#include "bench/builtin/builtin.h"
 #include "bench/servers/kubernetes.h"
-#include "client/credentials.h"
-#include "client/session.h"
+#include "client/concurrent/api_client.h"
+#include "setup/local/cluster_dir.h"
 
 enum cluster_source {
     CLUSTER_NEW_LOGSHIP,
     CLUSTER_NEW_KUBERNETES,
     CLUSTER_IN_DIR,
     CLUSTER_IN_KUBECONFIG,
+};
+
+/* The simulated nodes with which a cluster starts. */
+struct initial_nodes {
+    unsigned long long count, start_ms;
+    struct option_list
+        shapes; /* The values of --node-shape, whose counts add up to `count`, or none. */
 };
 
 /* One side of a benchmark, for which a cluster is opened for each run. */
@@ -21,6 +27,8 @@ struct cluster_choice {
     const char *program; /* The logship binary that starts a new cluster, or NULL for this one. */
     struct passed_options passed;
     unsigned long long port; /* The API port of a new Logship cluster, or 0 for a free one. */
+    const struct initial_nodes
+        *nodes; /* It is NULL if the benchmark creates Node objects itself. */
     const char *dir;
     struct access_options access;
     const char *processes; /* The program names of a kubeconfig's control plane, or NULL. */
@@ -28,28 +36,27 @@ struct cluster_choice {
     bool lacks_namespace_controller;
 };
 
-/* Replaces the choice's program, if it has one, with its absolute path in the arena. `option` is used in the error. */
-int cluster_choice_check_program(struct cluster_choice *choice, const char *option,
-                                 struct arena *arena, struct error *err);
-/* Sets *other to the side that `--against PATH` names, and moves the options that describe that side out of `first`. */
-int cluster_choice_against(struct cluster_choice *first, const char *path, struct arena *arena,
-                           struct cluster_choice *other, struct error *err);
+static inline const char *cluster_choice_program(const struct cluster_choice *choice)
+{
+    return choice->program ? choice->program : "/proc/self/exe";
+}
+/* Completes sides[0], which holds the options of the command line. If `against` is not NULL, sides[1] becomes the
+ * program or kubeconfig at this path, and takes over the options that describe it. */
+int cluster_choices_resolve(struct cluster_choice sides[2], const char *against, struct error *err);
 /* Returns a message if the options of these sides contradict each other, and otherwise NULL. */
 const char *cluster_choices_contradiction(const struct cluster_choice *sides, size_t count);
 
-enum { SIMULATORS_MAX = 32 };
-
 struct test_cluster {
     struct cluster_choice *choice;
-    struct bench_target target;
-    bool temporary; /* The cluster exists only for this run. */
-    char *dir;      /* The temporary directory, or NULL. */
+    struct session *session; /* In a local cluster it uses the leader, which responds fastest. */
+    struct control_plane control_plane;
+    bool keeps_files; /* The temporary directory remains, so that a failure can be examined. */
+    bool temporary;   /* The cluster exists only for this run. */
+    char *dir;        /* The temporary directory, or NULL. */
     struct cluster_dir logship;
     struct kubernetes kubernetes;
-    struct kubeconfig *files;
-    struct credentials credentials;
-    pid_t simulators[SIMULATORS_MAX];
-    size_t simulator_count;
+    pid_t *simulators;
+    size_t simulator_count, simulator_cap;
 };
 
 /* `controllers` says whether a new Kubernetes cluster needs kube-controller-manager. The caller must close the cluster
@@ -58,10 +65,14 @@ int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, boo
                       struct error *err);
 /* Stops a temporary cluster and removes its directory. */
 void test_cluster_close(struct test_cluster *c);
+struct api_options test_cluster_api_options(const struct test_cluster *c);
 
-bool test_cluster_can_simulate(const struct test_cluster *c);
-/* Starts simulated nodes like those in a JSON NodeList. They run until the cluster is closed. */
-int test_cluster_simulate(struct test_cluster *c, struct str nodes, struct error *err);
+/* Calls `run` for each round and side, with a newly opened cluster. The sides alternate, so that fluctuations in the
+ * machine's speed affect all equally. `slot` counts the rounds of the first side, and then those of the next. */
+int test_clusters_alternate(struct cluster_choice *sides, size_t side_count, size_t rounds,
+                            int (*run)(void *ctx, struct test_cluster *c, size_t slot,
+                                       struct error *err),
+                            void *ctx, struct error *err);
 
 /* Each total is 0 if it is unknown. */
 struct cluster_usage {
@@ -71,3 +82,13 @@ struct cluster_usage {
     double disk_mb; /* The disk space that an average Logship master uses. */
 };
 struct cluster_usage test_cluster_usage(const struct test_cluster *c);
+
+/* --- simulators.c --- */
+
+/* Starts the initial nodes that have a shape, and waits until all initial nodes are ready. */
+int test_cluster_await_nodes(struct test_cluster *c, struct error *err);
+/* Returns the name of the k-th initial node, which the caller frees with mem_free. */
+char *initial_node_name(const struct initial_nodes *nodes, uint64_t k);
+bool test_cluster_can_simulate(const struct test_cluster *c);
+/* Starts simulated nodes like those in a JSON NodeList. They run until the cluster is closed. */
+int test_cluster_simulate(struct test_cluster *c, struct str nodes, struct error *err);

@@ -1,8 +1,9 @@
 #include "bench/suite/suite.h"
 
 #include "base/mem.h"
-#include "bench/measure/comparison.h"
 #include "bench/servers/children.h"
+#include "bench/suite/suite_output.h"
+#include "bench/suite/table_caption.h"
 #include "terminal/print.h"
 
 static void keep_notes(struct suite_entry *e, const char *side, struct record_list *notes)
@@ -16,7 +17,8 @@ static void keep_notes(struct suite_entry *e, const char *side, struct record_li
     }
 }
 
-void suite_run_round(struct suite *s, struct suite_entry *e, unsigned round)
+/* Runs one round of an entry on each side in turn, unless the entry has failed. */
+static void suite_run_round(struct suite *s, struct suite_entry *e, unsigned round)
 {
     for (size_t i = 0; i < s->side_count && !e->err.code && !bench_interrupts; i++) {
         const char *side = s->side_count > 1 ? s->sides[i].title : NULL;
@@ -72,4 +74,86 @@ void suite_free(struct suite *s)
     }
     mem_free(s->entries);
     arena_free(s->arena);
+}
+
+static void flush_text(struct buf *text, FILE *to)
+{
+    if (text->len) fwrite(text->data, 1, text->len, to);
+    fflush(to);
+    buf_clear(text);
+}
+
+/* Names the workloads that cannot run and the settings that have no effect, before any time is spent. */
+static void announce_limitations(struct suite *s)
+{
+    size_t unapplied = 0;
+    for (struct suite_entry *e = s->entries; e < s->entries + s->count; e++) {
+        if (!e->err.code && s->is_strict && e->loaded.plan.unapplied.count)
+            error_set(&e->err, E_UNSUPPORTED, "--strict requires that every setting is applied");
+        if (e->err.code) print_line(stderr, "%s cannot run: %s", e->workload->name, e->err.text);
+        unapplied += !e->err.code && e->loaded.plan.unapplied.count;
+    }
+    if (unapplied)
+        print_line(
+            stderr,
+            "%zu of %zu workloads run without some of their settings, such as feature gates; "
+            "the results and --list name them, and --strict leaves these workloads out",
+            unapplied, s->count);
+}
+
+static void run_each_workload(struct suite *s, bool json)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (!json) suite_put_heading(s, &text);
+    flush_text(&text, stdout);
+    for (size_t i = 0; i < s->count && !bench_interrupts; i++) {
+        for (unsigned round = 0; round < s->rounds; round++)
+            suite_run_round(s, &s->entries[i], round);
+        if (!json) suite_put_results(s, &s->entries[i], &text);
+        flush_text(&text, stdout);
+    }
+    if (json) suite_put_json(s, "run", NULL, &text);
+    flush_text(&text, stdout);
+}
+
+/* Each round covers all workloads, so that a slow period of the machine does not hit all rounds of one workload. */
+static void run_table_rounds(struct suite *s, bool json)
+{
+    buf_auto struct buf text = BUF_INIT, caption = BUF_INIT;
+    unsigned round = 0;
+    for (; round < s->rounds && !bench_interrupts; round++) {
+        for (struct suite_entry *e = s->entries; e < s->entries + s->count; e++) {
+            bool failed = e->err.code;
+            suite_run_round(s, e, round);
+            if (e->err.code && !failed) print_line(stderr, "  %s", e->err.text);
+        }
+    }
+    table_caption(s, round, &caption);
+    if (bench_interrupts) buf_puts(&caption, " The last round was interrupted.");
+    if (json)
+        suite_put_json(s, "table", caption.data, &text);
+    else
+        suite_put_markdown(s, caption.data, &text);
+    flush_text(&text, stdout);
+}
+
+void suite_list(struct suite *s, bool json)
+{
+    buf_auto struct buf text = BUF_INIT;
+    s->side_count = 0;
+    if (json)
+        suite_put_json(s, "run", NULL, &text);
+    else
+        suite_put_list(s, &text);
+    flush_text(&text, stdout);
+}
+
+bool suite_run(struct suite *s, bool json)
+{
+    announce_limitations(s);
+    bench_catch_interrupts();
+    (s->is_table ? run_table_rounds : run_each_workload)(s, json);
+    for (size_t i = 0; i < s->count; i++)
+        if (strcmp(suite_verdict(&s->entries[i]), "ok") != 0) return false;
+    return !bench_interrupts;
 }

@@ -34,13 +34,17 @@ struct suite {
     struct cluster_choice sides[SUITE_SIDES_MAX];
     size_t side_count;
     unsigned rounds;
+    bool is_table;  /* The results form one table that compares the sides with Kubernetes. */
+    bool is_strict; /* A workload does not run unless all its settings can be applied. */
     struct run_options options;
 };
 
 /* Reads the files and loads the selected workloads. A workload that cannot be loaded gets an entry with an error. */
 int suite_select(struct suite *s, const struct suite_selection *selection, struct error *err);
-/* Runs one round of an entry on each side in turn, unless the entry has failed. */
-void suite_run_round(struct suite *s, struct suite_entry *e, unsigned round);
+/* Prints the workloads without running them. */
+void suite_list(struct suite *s, bool json);
+/* Runs all workloads and prints their results. Returns whether all have succeeded. */
+bool suite_run(struct suite *s, bool json);
 void suite_free(struct suite *s);
 
 /* Stores the `which`-th measurement of each round of a side in `out`, and returns the number of rounds that have it. */

@@ -36,7 +36,7 @@ static void put_side(const struct cluster_choice *side, struct buf *out)
         return;
     }
     buf_printf(out, " %s: ", side->title);
-    child_put_version(side->program ? side->program : "/proc/self/exe", out);
+    child_put_version(cluster_choice_program(side), out);
     buf_puts(out, ", with three masters.");
 }
 

@@ -76,8 +76,10 @@ static int read_threshold(const struct workload_settings *s, const char *topic,
     }
     struct str bucket = str_of(s->bucket);
     uint64_t percentile = 0;
-    if (str_starts(bucket, "Perc")) str_to_u64(str_of(s->bucket + strlen("Perc")), &percentile);
-    if (bucket.n && !str_is(bucket, "Average") && (!percentile || percentile > 100))
+    bool is_percentile =
+        str_starts(bucket, "Perc") && str_to_u64(str_of(s->bucket + strlen("Perc")), &percentile);
+    if (bucket.n && !str_is(bucket, "Average") &&
+        (!is_percentile || !percentile || percentile > 100))
         return error_set(err, E_INVALID,
                          "dataBucket: must be Average, or a percentile like Perc90");
     *out = (struct plan_threshold){limit, (unsigned)percentile, s->expects_lower};

@@ -1,14 +1,9 @@
-/* Sends the API requests of a benchmark run. A job is a numbered series of tasks, and a task is a chain of requests,
+/* Sends many API requests at the same time. A job is a numbered series of tasks, and a task is a chain of requests,
  * such as creating a volume, its claim and their pod. Jobs run concurrently on one event loop, and each running task
  * has its own connection. */
 #pragma once
 
-#include "base/list.h"
-#include "bench/builtin/builtin.h"
-#include "bench/servers/children.h"
-#include "proto/record/record.h"
-
-#include <uv.h>
+#include "client/concurrent/api_client.h"
 
 enum api_tolerance {
     TOLERATE_MISSING = 1,   /* The status 404 is not an error. */
@@ -28,13 +23,8 @@ struct api_task {
     struct buf path, body, response;
     unsigned tolerance;
     int status;
-    /* The remaining fields belong to api_jobs.c. */
-    struct list link;
-    struct http_client *client;
-    struct http_call *call;
-    const char *content_type;
     unsigned retries;
-    uint64_t retry_ms;
+    struct api_channel channel; /* It belongs to api_jobs.c. */
 };
 
 struct api_job {
@@ -44,37 +34,15 @@ struct api_job {
     bool (*may_start)(struct api_job *job);
     void *owner;
     const void *subject;
-    uint64_t count;    /* The number of tasks, which the owner may change while the job runs. */
-    unsigned parallel; /* The maximum number of running tasks. 0 means 1. */
-    double per_s;      /* The maximum rate at which tasks start, or 0 for no limit. */
+    uint64_t count;      /* The number of tasks, which the owner may change while the job runs. */
+    unsigned parallel;   /* The maximum number of running tasks. 0 means 1. */
+    double per_s;        /* The maximum rate at which tasks start, or 0 for no limit. */
+    bool is_multiplexed; /* The tasks share one HTTP/2 connection. */
     /* The remaining fields belong to api_jobs.c. */
     struct api_client *api;
     struct list link;
     uint64_t started, finished, start_ns;
 };
-
-struct api_client {
-    uv_loop_t loop;
-    uv_timer_t tick;
-    const struct bench_target *target;
-    struct list jobs;
-    /* Each task is in one of these lists: unused, waiting for a response, or waiting for a retry. */
-    struct list idle, sent, delayed;
-    size_t running;
-    struct buf headers;
-    struct record_list warnings; /* The first few distinct warnings that the server has sent. */
-    struct error err;            /* The first failure, after which no further request starts. */
-    sig_atomic_t interrupts;     /* The signals that have already been turned into a failure. */
-};
-
-void api_open(struct api_client *api, const struct bench_target *target);
-void api_close(struct api_client *api);
-/* Records a failure, unless there already is one. Returns the code of the first failure. */
-int api_fail(struct api_client *api, int code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-/* Forgets the failure, so that requests can start again. From then on, only a second signal interrupts them. */
-void api_begin_cleanup(struct api_client *api);
 
 /* Starts a job, which must stay in memory until api_job_run or api_stop_jobs has returned. */
 void api_job_start(struct api_client *api, struct api_job *job);
@@ -82,16 +50,21 @@ void api_job_start(struct api_client *api, struct api_job *job);
 int api_job_run(struct api_client *api, struct api_job *job);
 /* Waits for the requests that are in flight, and removes all jobs. */
 void api_stop_jobs(struct api_client *api);
-/* Handles the next events, waiting a few milliseconds at most. Returns the code of the first failure, or 0. */
-int api_turn(struct api_client *api);
 
-/* Prepares a request. `body` is FIELD_NONE if there is none, and that of a PATCH is a merge patch. */
+/* Prepares a request. `body` is FIELD_NONE if there is none, and that of a PATCH is a merge patch. The caller may
+ * also write JSON text to t->body afterwards. */
 void api_request(struct api_task *t, const char *method, unsigned tolerance,
                  struct record_field body, const char *path_format, ...)
     __attribute__((format(printf, 5, 6)));
 /* Sends one request and waits for its response, which is parsed into `out`. Returns the HTTP status if it is a success
- * or from 400 to 499, and otherwise a negative code. */
-int api_call(struct api_client *api, const char *method, const char *path, struct record_field body,
-             struct buf *out);
+ * or from 400 to 499, and otherwise a negative code. `out` may be NULL. */
+MUST_CHECK int api_call(struct api_client *api, const char *method, const char *path,
+                        struct record_field body, struct buf *out);
+/* Reads an object or a page of a list. Any status other than 200 is a failure. */
+MUST_CHECK int api_fetch(struct api_client *api, const char *path, struct buf *out);
 /* Returns the text of a failed request's Status, which the caller frees with mem_free. */
 char *api_rejection(const struct api_task *t);
+
+/* Only api_client.c calls these functions. */
+void api_fill_jobs(struct api_client *api);
+void api_free_tasks(struct api_client *api);

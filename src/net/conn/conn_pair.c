@@ -1,6 +1,7 @@
 /* Implements in-process connections (conn_connect_in_process), copying between two connections (conn_join), and
  * tunnels that end in this process (conn_join_pair). */
 #include "net/conn/conn_internal.h"
+#include "net/tls/tls_internal.h"
 
 #include <assert.h>
 
@@ -37,6 +38,7 @@ struct conn *conn_connect_in_process(struct uv_loop_s *loop, const struct conn_t
     c->address = mem_strdup(target->address);
     other->address = mem_strdup(target->address);
     c->check_name = target->check_name;
+    if (target->http2) tls_ask_for_http2(c->ssl);
     *other_end = other;
     char host[256], port[8];
     struct error err = {0};

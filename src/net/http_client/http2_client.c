@@ -3,7 +3,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "net/conn/conn.h"
-#include "net/http_client/http_client.h"
+#include "net/http_client/http_client_internal.h"
 #include "net/tls/tls_internal.h"
 
 #include <nghttp2/nghttp2.h>
@@ -176,7 +176,8 @@ static nghttp2_session *http2_client_frames(struct http2_client *h)
 }
 
 struct http2_client *http2_client_new(struct uv_loop_s *loop, const char *address,
-                                      struct tls_config *tls, const char *tls_name)
+                                      struct tls_config *tls, const char *tls_name,
+                                      const struct http_dialer *dialer)
 {
     static const struct conn_events events = {.open = connection_on_open,
                                               .data = connection_on_data,
@@ -192,7 +193,8 @@ struct http2_client *http2_client_new(struct uv_loop_s *loop, const char *addres
     h->address = mem_strdup(address);
     list_init(&h->calls);
     h->frames = http2_client_frames(h);
-    h->conn = conn_connect(loop, &target, &events, h);
+    h->conn = dialer ? http_dial(dialer, loop, &target, &events, h)
+                     : conn_connect(loop, &target, &events, h);
     return h;
 }
 

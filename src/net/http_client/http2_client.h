@@ -5,6 +5,7 @@
 
 #include "net/tls/tls.h"
 
+struct http_dialer;
 struct uv_loop_s;
 
 /* The callbacks of one call. They run from the event loop, and may start further calls. */
@@ -25,9 +26,10 @@ struct http2_call_request {
 struct http2_client;
 /* Creates a client and starts connecting. `tls` must outlive the client. `tls_name` is the name that the server's
  * certificate must have, or NULL to use the host in `address`. If the server does not support HTTP/2, calls fail with
- * E_INVALID. */
+ * E_INVALID. `dialer` (http_dial.h) is NULL for a direct connection. */
 struct http2_client *http2_client_new(struct uv_loop_s *loop, const char *address,
-                                      struct tls_config *tls, const char *tls_name);
+                                      struct tls_config *tls, const char *tls_name,
+                                      const struct http_dialer *dialer);
 /* Closes and frees the client. Calls in progress fail later with E_CLOSED. */
 void http2_client_close(struct http2_client *h);
 /* Returns the server's limit on concurrent calls. Calls beyond the limit wait. The value is valid after the first

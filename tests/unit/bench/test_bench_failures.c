@@ -89,10 +89,9 @@ static bool say(struct moves *m, uint64_t ms, const char *name, const char *host
                "{\"type\":\"MODIFIED\",\"object\":{\"metadata\":{\"name\":\"%s\"%s},\"spec\":{"
                "\"nodeName\":\"%s\"},\"status\":{\"phase\":\"%s\"}}}",
                name, more, host, phase);
-    struct str again;
-    assert_int_equal(moves_line(m, (struct str){line.data, line.len}, ms * 1000000, &again, NULL),
-                     0);
-    return again.n != 0;
+    buf_auto struct buf event = BUF_INIT;
+    assert_int_equal(json_parse(line.data, line.len, &event, NULL), 0);
+    return moves_observe(m, mp_get(mp_read_buf(&event), "object"), false, ms * 1000000) != NULL;
 }
 
 static void lost_pods_count_until_others_take_their_places(void **state)

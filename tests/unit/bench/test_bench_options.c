@@ -124,7 +124,9 @@ static void say(struct rollout_pods *c, const char *type, const char *name, int 
         "{\"type\":\"%s\",\"object\":{\"metadata\":{\"name\":\"%s\",\"labels\":{\"template\":"
         "\"%d\"}%s},\"status\":{\"conditions\":[{\"status\":\"%s\",\"type\":\"Ready\"}]}}}",
         type, name, template, deleted, ready);
-    assert_int_equal(rollout_pods_line(c, (struct str){line.data, line.len}, NULL), 0);
+    buf_auto struct buf event = BUF_INIT;
+    struct mp pod = mp_get(parse(&line, &event), "object");
+    assert_int_equal(rollout_pods_observe(c, pod, !strcmp(type, "DELETED"), NULL), 0);
 }
 
 static void pods_of_a_rollout_are_counted(void **state)
@@ -143,8 +145,7 @@ static void pods_of_a_rollout_are_counted(void **state)
     say(&c, "DELETED", "never seen", 0, "True", "");
     assert_true(c.active == 1 && c.available == 1 && c.updated == 1 && !c.ending);
     struct error err = {0};
-    assert_int_equal(rollout_pods_line(&c, STR("{\"type\":\"ERROR\",\"object\":{}}"), &err),
-                     E_CORRUPT);
+    assert_int_equal(rollout_pods_observe(&c, (struct mp){0}, false, &err), E_CORRUPT);
     rollout_pods_free(&c);
 }
 

@@ -59,8 +59,8 @@ static void text_stays_text_and_the_data_can_be_read_back(void **state)
     report_page(str_of(text), mp_read_buf(&runs), &page);
     assert_null(strstr(page.data, "<marquee"));
     assert_non_null(strstr(page.data, "<td>1,234,567<td>–"));
-    struct str json = report_page_data(buf_str(&page));
-    assert_int_equal(json_parse(json.p, json.n, &back, NULL), 0);
+    const char *json = strchr(strstr(page.data, "<script type=\"application/json\""), '>') + 1;
+    assert_int_equal(json_parse(json, strcspn(json, "<"), &back, NULL), 0);
     assert_true(mp_is(mp_get(mp_at(mp_read_buf(&back), 0), "side"), text));
 }
 

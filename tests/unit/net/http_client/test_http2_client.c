@@ -45,7 +45,8 @@ static void peers_start(struct peers *p, bool http2)
                                           .handle = peers_handle,
                                           .ctx = p};
     assert_int_equal(http_server_start(&p->server, &options, NULL), 0);
-    p->client = http2_client_new(&p->loop, http_server_address(p->server), p->client_tls, NULL);
+    p->client =
+        http2_client_new(&p->loop, http_server_address(p->server), p->client_tls, NULL, NULL);
 }
 
 static void peers_on_stopped(void *arg)
