@@ -212,6 +212,7 @@ FOLDERS = {
 
     "client": [
         ".",
+        "concurrent",
         "past",
         "bisect",
         "clusters",
@@ -248,10 +249,12 @@ FOLDERS = {
 
     "bench": [
         "report",
-        ".",
+        "measure",
         "workload",
         "servers",
         "run",
+        "builtin",
+        "placement",
         "suite",
         "arrivals",
         "replay",
