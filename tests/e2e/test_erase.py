@@ -125,7 +125,7 @@ class Erasure(unittest.TestCase):
         self.past("erase", "cm", "gone")
         values = [*old, "a-deleted-value", "another-object-of-that-name"]
         self.assertEqual({p.split("/")[0] for p in self.holders(*values)}, {"m3"})
-        self.refuses("past yet. Change or delete it first", "erase", "secret/db")
+        self.refuses("cannot be erased. Change or delete it first", "erase", "secret/db")
         self.refuses("nothing is left", "erase", "cm/gone")
         self.refuses("there has never been", "erase", "cm/never")
         c.up()
