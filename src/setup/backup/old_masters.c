@@ -86,7 +86,7 @@ bool old_masters_is_own(const struct old_masters *o, const char *address)
     return o->own_host && str_is(address_host(address), o->own_host);
 }
 
-/* Standby masters listen on the Raft port too, so the response of the same host's API tells whether the master votes. */
+/* Standby masters listen on the Raft port too, so the same host's API tells whether the master votes. */
 static bool old_may_vote(const struct old_masters *o, const struct old_master *m)
 {
     for (size_t i = 0; !m->is_api && i < o->count; i++)
