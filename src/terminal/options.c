@@ -5,6 +5,7 @@
 #include "base/printable.h"
 #include "base/spelling.h"
 #include "proto/scalar/duration.h"
+#include "proto/scalar/moment.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -85,11 +86,13 @@ static const char *options_store_duration(struct option_duration *d, const char 
 {
     enum { MS_NS = 1000 * 1000 };
     uint64_t seconds;
-    int64_t ns;
+    int64_t ns, age_s;
     if (str_to_u64(str_of(value), &seconds) && seconds <= UINT_MAX)
         d->ms = seconds * 1000;
     else if (!duration_parse(str_of(value), &ns, NULL) && ns >= 0)
         d->ms = ((uint64_t)ns + MS_NS - 1) / MS_NS;
+    else if (moment_parse_age(str_of(value), &age_s)) /* This form also has days. */
+        d->ms = (uint64_t)age_s * 1000;
     else
         return "the value must be a duration, such as 30s, 5m or 2h";
     d->text = value;
