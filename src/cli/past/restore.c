@@ -138,8 +138,8 @@ static int run_plan(struct restore_args *w, struct restore_from *from, struct re
         for (size_t i = 0; i < plan->count; i++) w->added += plan->items[i].action == RESTORE_ADDED;
         if (w->added)
             fprintf(stderr,
-                    "%u objects were added later, and are no part of these manifests: "
-                    "without -o, --dry-run lists them.\n",
+                    "%u objects were added later, and are not in these manifests. To list them, "
+                    "omit -o.\n",
                     w->added);
         restore_run_free(&run);
         return 0;
@@ -153,24 +153,43 @@ static int run_plan(struct restore_args *w, struct restore_from *from, struct re
         take_added(w, &run, &plan->items[i]);
     restore_run_free(&run);
     if (w->added)
-        fprintf(stderr,
-                "%u added later: with --remove-added they are deleted, but not claims and their "
-                "data.\n",
-                w->added);
+        fprintf(
+            stderr,
+            "%u added later: pass --remove-added to delete them, except PersistentVolumeClaims.\n",
+            w->added);
     if (from->denied.len) {
         fprintf(stderr, "Nothing was restored of types that you may not read: %s\n%s",
                 from->denied.data,
                 strstr(from->denied.data, "secrets")
                     ? "Old Secrets need the verb 'get' on secrets/past.\n"
                     : "");
-        return error_set(err, E_DENIED, "%u restored, %u not, and some types not at all", w->done,
+        return error_set(err, E_DENIED,
+                         "%u restored, %u not, and some resource types could not be read", w->done,
                          w->failed);
     }
     if (!w->failed) return 0;
     return error_set(err, E_INVALID,
-                     "%u restored, %u not. Mend the causes above and run this again: it goes on "
-                     "with what is missing",
+                     "%u restored, %u not. Fix the causes listed above, and run the command again "
+                     "to restore the rest",
                      w->done, w->failed);
+}
+
+/* Returns 2 for the form TYPE NAME, and 1 for a list of TYPE/NAME. */
+static int words_per_target(char **words, int count)
+{
+    return count == 2 && !strchr(words[0], '/') ? 2 : 1;
+}
+
+static int check_targets(const struct invocation *c, const struct past_cli *p)
+{
+    int step = words_per_target(c->operands, c->operand_count);
+    for (int i = 0; i < c->operand_count; i += step) {
+        struct past_target t = {0};
+        bool is_named = !past_target_parse(c->operands + i, step, &t, NULL) && t.name;
+        past_target_free(&t);
+        if (!is_named) return cli_usage(c, "expected TYPE/NAME, not '%s'", c->operands[i]);
+    }
+    return p->all ? cli_usage(c, "-A is not supported; choose one namespace with -n") : 0;
 }
 
 static int restore_targets(struct restore_args *w, char **words, int count, struct error *err)
@@ -178,14 +197,12 @@ static int restore_targets(struct restore_args *w, char **words, int count, stru
     /* A restore reads every type of a namespace, including the deprecated ones that the user has never used. */
     w->past.quiet = true;
     int rc = past_cli_open(&w->past, err);
-    if (!rc && w->past.all) return error_set(err, E_INVALID, "name one namespace, with -n");
-    bool pair = count == 2 && !strchr(words[0], '/');
-    for (int i = 0; !rc && i < count; i += pair ? 2 : 1) {
+    int step = words_per_target(words, count);
+    for (int i = 0; !rc && i < count; i += step) {
         struct past_target t = {0};
         struct restore_from from = {0};
         struct restore_plan plan = {0};
-        rc = past_target_parse(words + i, pair ? 2 : 1, &t, err);
-        if (!rc && !t.name) rc = error_set(err, E_INVALID, "'%s' is no TYPE/NAME", words[i]);
+        rc = past_target_parse(words + i, step, &t, err);
         if (!rc) rc = past_cli_resolve(&w->past, &t, err);
         if (!rc) rc = restore_from_open(&from, &w->past, &t, w->past.at, err);
         if (!rc && !w->dry_run) rc = restore_wait(&from, &t, err);
@@ -218,6 +235,9 @@ int cmd_past_restore(struct invocation *c, struct error *err)
     };
     int rc = PAST_PARSE(c, &w.past, about, rows,
                         "it writes objects, and each cluster has its own preview and result");
+    if (!rc) rc = check_targets(c, &w.past);
+    if (!rc && (w.past.json || w.past.yaml) && !w.dry_run)
+        print_line(stderr, "Warning: -o json and -o yaml have an effect only with --dry-run");
     if (!rc) rc = restore_targets(&w, c->operands, c->operand_count, err);
     past_cli_close(&w.past);
     buf_free(&w.refused);

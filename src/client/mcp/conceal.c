@@ -1,6 +1,7 @@
 #include "client/mcp/conceal.h"
 
 #include "base/mem.h"
+#include "kube/manifest/release_marks.h"
 
 static const char hidden_value[] = "(hidden)";
 
@@ -20,9 +21,8 @@ static bool is_one_of(struct str key, const char *const *names, size_t count)
 /* With HELM_DRIVER=configmap, a ConfigMap holds all manifests of a release, including its Secrets. */
 static bool is_helm_release(struct mp map)
 {
-    static const char prefix[] = "sh.helm.release.";
-    return str_starts(mp_str(mp_get(map, "name")), prefix) ||
-           str_starts(mp_str(mp_path(map, "metadata.name")), prefix);
+    return str_starts(mp_str(mp_get(map, "name")), HELM_RECORD_PREFIX) ||
+           str_starts(mp_str(mp_path(map, "metadata.name")), HELM_RECORD_PREFIX);
 }
 
 /* Returns whether the map is a Secret's manifest, or a record about a Secret. */

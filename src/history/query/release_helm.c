@@ -41,11 +41,6 @@ static bool opens_run(const struct past_event *e, const struct helm_record *r,
     return false;
 }
 
-static struct str hook_events(struct mp body)
-{
-    return release_annotation(body, "helm.sh/hook");
-}
-
 /* --- the extent of a run --- */
 
 struct helm_search {
@@ -185,7 +180,7 @@ static bool helm_run_has(const struct release_run *run, const struct release_cha
 {
     const struct past_event *e = c->e;
     struct helm_record r;
-    struct str hook = hook_events(c->body);
+    struct str hook = release_helm_hook(c->body);
     if (!run || e->revision < run->first || e->revision > run->last || e->time_ms > run->until_ms ||
         !str_eq(c->client, buf_str(&run->client)) || !str_eq(e->txn.user, buf_str(&run->user)))
         return false;
@@ -232,8 +227,7 @@ static bool keep_near_record(void *ctx, struct past_event *e)
 /* Charts conventionally put the name of the release into a label, and at the start of each object's name. */
 static bool is_named_after(const struct release_change *c, const struct release_run *run)
 {
-    struct str label = release_label(c->body, "app.kubernetes.io/instance"),
-               name = c->e->event.name;
+    struct str label = release_instance(c->body), name = c->e->event.name;
     if (label.n) return str_eq(label, buf_str(&run->name));
     return str_starts(name, run->name.data) &&
            (name.n == run->name.len || name.p[run->name.len] == '-');
@@ -288,7 +282,7 @@ const struct release_run *release_find_helm(struct release_finder *f,
     struct release_owner owner = release_helm_owner(c->body),
                          flux = release_helm_release_owner(c->body);
     buf_auto struct buf storage = BUF_INIT;
-    bool is_hook = !owner.name.n && hook_events(c->body).n;
+    bool is_hook = !owner.name.n && release_helm_hook(c->body).n;
     if (!is_hook && release_skips(c, owner.name)) return NULL;
     if (flux.name.n && str_is(c->program, "helm-controller")) {
         release_put_flux_storage(f, flux, c->e->revision, &storage);

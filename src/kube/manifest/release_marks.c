@@ -12,10 +12,19 @@ struct str release_annotation(struct mp body, const char *key)
     return mp_str(mp_get(mp_path(body, "metadata.annotations"), key));
 }
 
+struct str release_instance(struct mp body)
+{
+    return release_label(body, "app.kubernetes.io/instance");
+}
+
+struct str release_helm_hook(struct mp body)
+{
+    return release_annotation(body, "helm.sh/hook");
+}
+
 bool release_is_hook(struct mp body)
 {
-    return release_annotation(body, "helm.sh/hook").n ||
-           release_annotation(body, "argocd.argoproj.io/hook").n;
+    return release_helm_hook(body).n || release_annotation(body, "argocd.argoproj.io/hook").n;
 }
 
 /* Returns the offset after the last of these characters in the text, or 0 if it has none of them. */
@@ -32,13 +41,20 @@ static struct str text_from(struct str text, size_t at)
 
 bool release_parse_helm_record(struct str record, struct str *name, uint64_t *version)
 {
-    static const char prefix[] = "sh.helm.release.v1.";
+    static const char prefix[] = HELM_RECORD_PREFIX "v1.";
     if (!str_starts(record, prefix)) return false;
     struct str rest = text_from(record, sizeof prefix - 1);
     size_t at = after_last_of(rest, ".");
     if (at < 2 || !str_starts(text_from(rest, at), "v")) return false;
     *name = (struct str){rest.p, at - 1};
     return str_to_u64(text_from(rest, at + 1), version);
+}
+
+struct str release_of_helm_record(struct str record)
+{
+    struct str name;
+    uint64_t version;
+    return release_parse_helm_record(record, &name, &version) ? name : (struct str){0};
 }
 
 static struct release_owner owner_if_complete(struct str ns, struct str name)
@@ -52,15 +68,32 @@ struct release_owner release_helm_owner(struct mp body)
                              release_annotation(body, "meta.helm.sh/release-name"));
 }
 
-struct release_owner release_argo_owner(struct mp body)
+static struct str argo_mark(struct mp body)
 {
     struct str id = release_annotation(body, "argocd.argoproj.io/tracking-id"), name = {0};
     if (id.n) str_split(&id, ':', &name);
-    if (!name.n) name = release_label(body, "argocd.argoproj.io/instance");
-    if (!name.n) name = release_label(body, "app.kubernetes.io/instance");
+    return name.n ? name : release_label(body, "argocd.argoproj.io/instance");
+}
+
+bool release_has_argo_mark(struct mp body)
+{
+    return argo_mark(body).n;
+}
+
+struct release_owner release_argo_owner(struct mp body)
+{
+    struct str name = argo_mark(body);
+    if (!name.n) name = release_instance(body);
     /* An Application outside Argo CD's namespace is written as "NAMESPACE_NAME". */
     size_t at = after_last_of(name, "_");
     return (struct release_owner){{name.p, at ? at - 1 : 0}, text_from(name, at)};
+}
+
+bool release_is_ignored_by_flux(struct mp body)
+{
+    static const char key[] = "kustomize.toolkit.fluxcd.io/reconcile";
+    return str_is(release_annotation(body, key), "disabled") ||
+           str_is(release_label(body, key), "disabled");
 }
 
 struct release_owner release_kustomization_owner(struct mp body)

@@ -1,7 +1,6 @@
 #include "kube/recreate/recreate.h"
 
 #include "base/mem.h"
-#include "proto/object/edit.h"
 #include "proto/record/record.h"
 
 /* ---- Fields that a recreated object does not inherit */
@@ -20,11 +19,8 @@ static const struct given_field given[] = {
     {.key = "", .path = "metadata.deletionGracePeriodSeconds"},
     {.key = "", .path = "metadata.selfLink"},
     {.key = "", .path = "metadata.managedFields"},
-    {.key = "pods", .path = "spec.nodeName"},
     {.key = "pods", .path = "spec.ephemeralContainers"},
     {.key = "persistentvolumeclaims", .path = "spec.volumeName"},
-    /* These are token Secrets, which the cluster recreates. */
-    {.key = "serviceaccounts", .path = "secrets"},
 };
 
 /* The fields that keep their live values even if the earlier version had others, because a restore cannot change
@@ -39,11 +35,12 @@ static const struct given_field kept[] = {
     {.key = "", .path = "metadata.finalizers"},
     {.key = "", .path = "status"},
     {.key = "pods", .path = "spec.nodeName"},
+    {.key = "pods", .path = "spec.ephemeralContainers"},
+    {.key = "services", .path = "spec.ipFamilies"},
     {.key = "services", .path = "spec.clusterIP"},
     {.key = "services", .path = "spec.clusterIPs"},
     {.key = "persistentvolumeclaims", .path = "spec.volumeName"},
     {.key = "persistentvolumes", .path = "spec.claimRef"},
-    {.key = "serviceaccounts", .path = "secrets"},
     {.key = "jobs.batch", .path = "spec.selector"},
     {.key = "jobs.batch", .path = "spec.template.metadata.labels"},
 };
@@ -65,14 +62,6 @@ static bool is_tie(struct str key)
     return false;
 }
 
-/* Sets the field at `path` in the document in `out`. A value with p == NULL removes the field. */
-static void set_field(struct buf *out, const char *path, struct str value)
-{
-    buf_auto struct buf before = *out;
-    *out = BUF_INIT;
-    edit_put(out, mp_read_buf(&before), path, value);
-}
-
 /* Adds the map's pairs whose keys are in the `ties` table, or all the other pairs if the `ties` argument is false. */
 static void list_ties(struct mp map, bool ties, struct record_list *out)
 {
@@ -91,7 +80,7 @@ static void keep_ties(struct buf *out, struct mp live, const char *path)
     list_ties(mp_path(live, path), true, &ties);
     if (!ties.count && (old.type != MP_MAP || others.count == old.count)) return;
     record_write(&map, RECORD(FIELD_PAIRS(&others), FIELD_PAIRS(&ties)));
-    set_field(out, path, buf_str(&map));
+    manifest_set(out, path, mp_read_buf(&map));
 }
 
 static void set_owners(struct buf *out, owner_uid_fn *owner, void *ctx)
@@ -100,11 +89,11 @@ static void set_owners(struct buf *out, owner_uid_fn *owner, void *ctx)
     struct mp owners = mp_path(mp_read_buf(out), "metadata.ownerReferences");
     if (owners.type != MP_ARRAY) return;
     for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
-        const char *now = owner(ctx, mp_str(mp_get(it.value, "uid")));
+        const char *now = owner ? owner(ctx, mp_str(mp_get(it.value, "uid"))) : NULL;
         if (now) record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_TEXT("uid", now)));
     }
-    set_field(out, "metadata.ownerReferences",
-              list.count ? record_list_end(&list).raw : (struct str){0});
+    manifest_set(out, "metadata.ownerReferences",
+                 list.count ? record_list_end(&list) : (struct mp){0});
 }
 
 /* Returns whether the type's status is written by the cluster. In a custom resource without a status subresource, the
@@ -120,8 +109,53 @@ static void untie(const struct api_type *t, struct buf *out)
     keep_ties(out, (struct mp){0}, "metadata.annotations");
     if (strcmp(t->key, "jobs.batch") != 0) return;
     if (mp_bool(mp_path(mp_read_buf(out), "spec.manualSelector"), false)) return;
-    set_field(out, "spec.selector", (struct str){0});
+    manifest_remove(out, "spec.selector");
     keep_ties(out, (struct mp){0}, "spec.template.metadata.labels");
+}
+
+/* Adds the account's Secrets that are generated tokens, or else all the others. */
+static void list_account_secrets(struct mp account, bool tokens, struct record_list *out)
+{
+    struct str name = mp_str(mp_path(account, "metadata.name"));
+    for (struct mp_iter it = mp_items(mp_get(account, "secrets")); mp_iter_next(&it);)
+        if (manifest_is_token_name(mp_str(mp_get(it.value, "name")), name) == tokens)
+            record_list_add(out, FIELD_EDIT(NULL, it.value, FIELD_REMOVED("uid")));
+}
+
+/* A ServiceAccount gets the Secrets back that its user listed, but its generated tokens are those of `live`. */
+static void set_account_secrets(struct mp past, struct mp live, struct buf *out)
+{
+    record_list_auto struct record_list secrets = {0}, current = {0};
+    list_account_secrets(past, false, &secrets);
+    list_account_secrets(live, false, &current);
+    bool same = str_eq(buf_str(&secrets.items), buf_str(&current.items));
+    list_account_secrets(live, true, &secrets);
+    manifest_set(out, "secrets",
+                 same            ? mp_get(live, "secrets")
+                 : secrets.count ? record_list_end(&secrets)
+                                 : (struct mp){0});
+}
+
+/* Takes the content that the cluster generates from `live`, which is MP_END for a new object. */
+static void keep_generated(const struct api_type *t, struct mp past, struct mp live,
+                           struct buf *out)
+{
+    if (strcmp(t->key, "serviceaccounts") == 0) set_account_secrets(past, live, out);
+    /* A service account token contains the account's UID, so an old token may no longer be valid. */
+    if (strcmp(t->key, "secrets") == 0 &&
+        mp_is(mp_get(past, "type"), "kubernetes.io/service-account-token"))
+        manifest_set(out, "data", mp_get(live, "data"));
+    if (strcmp(t->key, "clusterroles.rbac.authorization.k8s.io") == 0 && live.type != MP_END &&
+        mp_get(past, "aggregationRule").count)
+        manifest_set(out, "rules", mp_get(live, "rules"));
+}
+
+/* The scheduler is no field manager, so a node name with an owner was chosen by the user. */
+bool recreate_keeps_node(struct mp managed_fields)
+{
+    for (struct mp_iter it = mp_items(managed_fields); mp_iter_next(&it);)
+        if (mp_path(it.value, "fieldsV1.f:spec.f:nodeName").type == MP_MAP) return true;
+    return false;
 }
 
 void recreate_new_body(const struct api_type *t, struct mp past, owner_uid_fn *owner, void *ctx,
@@ -130,14 +164,14 @@ void recreate_new_body(const struct api_type *t, struct mp past, owner_uid_fn *o
     mp_put(out, past);
     for (size_t i = 0; i < COUNT_OF(given); i++)
         if (!*given[i].key || strcmp(given[i].key, t->key) == 0)
-            if (mp_path(mp_read_buf(out), given[i].path).type != MP_END)
-                set_field(out, given[i].path, (struct str){0});
-    if (has_own_status(t)) set_field(out, "status", (struct str){0});
+            manifest_remove(out, given[i].path);
+    if (has_own_status(t)) manifest_remove(out, "status");
     untie(t, out);
     set_owners(out, owner, ctx);
-    /* A service account token contains the account's UID, so the cluster must issue a new token. */
-    if (mp_is(mp_get(past, "type"), "kubernetes.io/service-account-token"))
-        set_field(out, "data", (struct str){0});
+    keep_generated(t, past, (struct mp){0}, out);
+    if (strcmp(t->key, "pods") == 0 &&
+        !recreate_keeps_node(mp_path(past, "metadata.managedFields")))
+        manifest_remove(out, "spec.nodeName");
 }
 
 void recreate_changed_body(const struct api_type *t, struct mp past, struct mp live,
@@ -147,14 +181,13 @@ void recreate_changed_body(const struct api_type *t, struct mp past, struct mp l
     for (size_t i = 0; i < COUNT_OF(kept); i++) {
         if (*kept[i].key && strcmp(kept[i].key, t->key) != 0) continue;
         if (strcmp(kept[i].path, "status") == 0 && !has_own_status(t)) continue;
-        struct mp own = mp_path(live, kept[i].path), old = mp_path(mp_read_buf(out), kept[i].path);
-        if (own.type == MP_END && old.type == MP_END) continue;
-        set_field(out, kept[i].path, own.type == MP_END ? (struct str){0} : own.raw);
+        manifest_set(out, kept[i].path, mp_path(live, kept[i].path));
     }
+    keep_generated(t, past, live, out);
     keep_ties(out, live, "metadata.labels");
     keep_ties(out, live, "metadata.annotations");
-    set_field(out, "metadata.deletionTimestamp", (struct str){0});
-    set_field(out, "metadata.deletionGracePeriodSeconds", (struct str){0});
+    manifest_remove(out, "metadata.deletionTimestamp");
+    manifest_remove(out, "metadata.deletionGracePeriodSeconds");
 }
 
 void recreate_manifest(const struct api_type *t, struct mp past, struct mp live,

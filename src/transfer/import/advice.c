@@ -252,7 +252,7 @@ void import_advise(struct import_plan *p, const struct import_surroundings *targ
         if (i->action != IMPORT_CREATE && i->action != IMPORT_FINISH) continue;
         if (import_history_owner(p, i)) continue;
         struct mp template = references_pod_template(i->type->api.key, i->source);
-        if (template.type == MP_MAP && !import_job_is_finished(i->source)) {
+        if (template.type == MP_MAP && !manifest_job_is_finished(i->source)) {
             advise_placement(&a, mp_get(template, "spec"));
             advise_pod_security(&a, template);
         }

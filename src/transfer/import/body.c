@@ -4,63 +4,21 @@
 #include "kube/recreate/recreate.h"
 #include "proto/codec/json.h"
 #include "proto/node/local_path.h"
-#include "proto/object/edit.h"
 #include "proto/record/record.h"
-
-/* Sets the field at `path` in the document in `body`, or removes it if `value` is MP_END. */
-static void body_set(struct buf *body, const char *path, struct mp value)
-{
-    if (value.type == MP_END && mp_path(mp_read_buf(body), path).type == MP_END) return;
-    buf_auto struct buf before = *body;
-    *body = BUF_INIT;
-    edit_put(body, mp_read_buf(&before), path, value.type == MP_END ? (struct str){0} : value.raw);
-}
-
-static void body_remove(struct buf *body, const char *path)
-{
-    body_set(body, path, (struct mp){0});
-}
 
 static void body_put(struct buf *body, const char *path, struct record_field value)
 {
     buf_auto struct buf packed = BUF_INIT;
     record_write(&packed, value);
-    body_set(body, path, mp_read_buf(&packed));
+    manifest_set(body, path, mp_read_buf(&packed));
 }
 
 /* --- single types --- */
 
-/* Adds the account's Secrets that are generated tokens, or else all the others. */
-static void list_account_secrets(const struct import_item *i, struct mp account, bool tokens,
-                                 struct record_list *out)
-{
-    for (struct mp_iter it = mp_items(mp_get(account, "secrets")); mp_iter_next(&it);)
-        if (import_is_token_name(mp_str(mp_get(it.value, "name")), str_of(i->name)) == tokens)
-            record_list_add(out, FIELD_EDIT(NULL, it.value, FIELD_REMOVED("uid")));
-}
-
-static void adapt_account(struct import_plan *p, const struct import_item *i, struct buf *body)
-{
-    (void)p;
-    record_list_auto struct record_list secrets = {0};
-    list_account_secrets(i, i->source, false, &secrets);
-    if (secrets.count) body_set(body, "secrets", record_list_end(&secrets));
-}
-
-static void adapt_pod(struct import_plan *p, const struct import_item *i, struct buf *body)
-{
-    (void)p;
-    /* The scheduler is no field manager, so a node name with an owner was chosen by the user. */
-    for (struct mp_iter it = mp_items(mp_path(i->source, "metadata.managedFields"));
-         mp_iter_next(&it);)
-        if (mp_path(it.value, "fieldsV1.f:spec.f:nodeName").type == MP_MAP)
-            body_set(body, "spec.nodeName", mp_path(i->source, "spec.nodeName"));
-}
-
 static void adapt_job(struct import_plan *p, const struct import_item *i, struct buf *body)
 {
     (void)p;
-    if (import_job_is_finished(i->source)) body_put(body, "spec.suspend", FIELD_BOOL(NULL, true));
+    if (manifest_job_is_finished(i->source)) body_put(body, "spec.suspend", FIELD_BOOL(NULL, true));
 }
 
 static void adapt_claim(struct import_plan *p, const struct import_item *i, struct buf *body)
@@ -78,8 +36,8 @@ static void adapt_claim(struct import_plan *p, const struct import_item *i, stru
 static void adapt_volume(struct import_plan *p, const struct import_item *i, struct buf *body)
 {
     (void)p, (void)i;
-    body_remove(body, "spec.claimRef.uid");
-    body_remove(body, "spec.claimRef.resourceVersion");
+    manifest_remove(body, "spec.claimRef.uid");
+    manifest_remove(body, "spec.claimRef.resourceVersion");
     body_put(body, "spec.persistentVolumeReclaimPolicy", FIELD_TEXT(NULL, "Retain"));
 }
 
@@ -89,9 +47,9 @@ static void adapt_storage_class(struct import_plan *p, const struct import_item 
     if (!p->options.local_volumes ||
         mp_is(mp_get(i->source, "provisioner"), "kubernetes.io/no-provisioner"))
         return;
-    body_remove(body, "parameters");
-    body_remove(body, "mountOptions");
-    body_remove(body, "allowedTopologies");
+    manifest_remove(body, "parameters");
+    manifest_remove(body, "mountOptions");
+    manifest_remove(body, "allowedTopologies");
     body_put(body, "provisioner", FIELD_TEXT(NULL, LOCAL_PATH_PROVISIONER));
     body_put(body, "volumeBindingMode", FIELD_TEXT(NULL, "WaitForFirstConsumer"));
 }
@@ -100,8 +58,6 @@ static const struct {
     const char *type;
     void (*adapt)(struct import_plan *p, const struct import_item *i, struct buf *body);
 } adapters[] = {
-    {.type = TYPE_ACCOUNTS, .adapt = adapt_account},
-    {.type = "pods", .adapt = adapt_pod},
     {.type = TYPE_JOBS, .adapt = adapt_job},
     {.type = TYPE_CLAIMS, .adapt = adapt_claim},
     {.type = TYPE_VOLUMES, .adapt = adapt_volume},
@@ -140,7 +96,7 @@ static void keep_local_annotations(struct buf *body, struct mp live)
     if (pairs.count)
         body_put(body, "metadata.annotations", RECORD(FIELD_PAIRS(&pairs)));
     else
-        body_remove(body, "metadata.annotations");
+        manifest_remove(body, "metadata.annotations");
 }
 
 static const char *target_uid(void *plan, struct str source_uid)
@@ -155,32 +111,9 @@ void import_create_body(struct import_plan *p, const struct import_item *i, stru
 {
     recreate_new_body(&i->type->api, i->source, target_uid, p, out);
     keep_local_annotations(out, (struct mp){0});
-    if (i->type->traits & IMPORT_DROPS_FINALIZERS) body_remove(out, "metadata.finalizers");
+    if (i->type->traits & IMPORT_DROPS_FINALIZERS) manifest_remove(out, "metadata.finalizers");
     for (size_t k = 0; k < COUNT_OF(adapters); k++)
         if (import_is(i, adapters[k].type)) adapters[k].adapt(p, i, out);
-}
-
-/* Keeps the live values that recreate_changed_body does not know to be the target's. */
-static void keep_assigned(const struct import_item *i, struct mp live, struct buf *body)
-{
-    if (import_is(i, TYPE_ACCOUNTS)) {
-        record_list_auto struct record_list secrets = {0}, own = {0};
-        list_account_secrets(i, i->source, false, &secrets);
-        list_account_secrets(i, live, false, &own);
-        if (str_eq(buf_str(&secrets.items), buf_str(&own.items))) return;
-        list_account_secrets(i, live, true, &secrets);
-        body_set(body, "secrets", secrets.count ? record_list_end(&secrets) : (struct mp){0});
-    } else if (import_is(i, "services")) {
-        body_set(body, "spec.ipFamilies", mp_path(live, "spec.ipFamilies"));
-    } else if (import_is(i, TYPE_JOBS) && import_job_is_finished(i->source)) {
-        body_set(body, "spec.suspend", mp_path(live, "spec.suspend"));
-    } else if (import_is(i, TYPE_CLAIMS) && !mp_path(i->source, "spec.storageClassName").type) {
-        body_set(body, "spec.storageClassName", mp_path(live, "spec.storageClassName"));
-    } else if (import_is_token(i)) {
-        body_set(body, "data", mp_get(live, "data"));
-    } else if (import_is(i, TYPE_CLUSTER_ROLES) && mp_get(i->source, "aggregationRule").count) {
-        body_set(body, "rules", mp_get(live, "rules"));
-    }
 }
 
 void import_update_body(struct import_plan *p, const struct import_item *i, struct mp live,
@@ -190,7 +123,10 @@ void import_update_body(struct import_plan *p, const struct import_item *i, stru
     import_create_body(p, i, &created);
     recreate_changed_body(&i->type->api, mp_read_buf(&created), live, out);
     keep_local_annotations(out, live);
-    keep_assigned(i, live, out);
+    if (import_is(i, TYPE_JOBS) && manifest_job_is_finished(i->source))
+        manifest_set(out, "spec.suspend", mp_path(live, "spec.suspend"));
+    if (import_is(i, TYPE_CLAIMS) && !mp_path(i->source, "spec.storageClassName").type)
+        manifest_set(out, "spec.storageClassName", mp_path(live, "spec.storageClassName"));
 }
 
 /* --- addresses --- */
@@ -204,10 +140,10 @@ static bool drop_cluster_ips(struct buf *body, struct buf *dropped)
         return false;
     if (!is_headless) {
         buf_printf(dropped, "%scluster IP %.*s", dropped->len ? ", " : "", STR_ARGS(mp_str(ip)));
-        body_remove(body, "spec.clusterIP");
+        manifest_remove(body, "spec.clusterIP");
     }
-    body_remove(body, "spec.clusterIPs");
-    body_remove(body, "spec.ipFamilies");
+    manifest_remove(body, "spec.clusterIPs");
+    manifest_remove(body, "spec.ipFamilies");
     return true;
 }
 
@@ -230,7 +166,7 @@ static bool drop_node_port(struct buf *body, struct str field, struct buf *dropp
                         FIELD_EDIT(NULL, it.value, FIELD_IF(drops, FIELD_REMOVED("nodePort"))));
         found |= drops;
     }
-    if (found) body_set(body, "spec.ports", record_list_end(&ports));
+    if (found) manifest_set(body, "spec.ports", record_list_end(&ports));
     return found;
 }
 
@@ -249,7 +185,7 @@ bool import_drop_address(struct buf *body, struct mp status, struct buf *dropped
     if (!message.n || !memmem(message.p, message.n, "HealthCheck", strlen("HealthCheck")) ||
         !describe_port(mp_path(mp_read_buf(body), health), dropped))
         return false;
-    body_remove(body, health);
+    manifest_remove(body, health);
     return true;
 }
 
@@ -288,8 +224,10 @@ static void translate_owner_keys(const struct import_plan *p, struct buf *entry)
     if (set.type != MP_MAP) return;
     for (struct mp_iter it = mp_items(set); mp_iter_next(&it);) {
         buf_auto struct buf reference = BUF_INIT, key = BUF_INIT;
-        if (str_starts(it.key, "k:")) json_parse(it.key.p + 2, it.key.n - 2, &reference, NULL);
-        const struct import_item *owner = import_find_owner(p, mp_read_buf(&reference));
+        bool is_reference =
+            str_starts(it.key, "k:") && !json_parse(it.key.p + 2, it.key.n - 2, &reference, NULL);
+        const struct import_item *owner =
+            is_reference ? import_find_owner(p, mp_read_buf(&reference)) : NULL;
         if (owner && owner->uid) {
             buf_puts(&key, "k:");
             record_write_json(&key, RECORD(FIELD_TEXT("uid", owner->uid)));
@@ -369,5 +307,5 @@ void import_status(const struct import_item *i, struct mp live, struct buf *out)
         rebase_generation(i, live, &condition);
         record_list_add(&conditions, FIELD_VALUE(NULL, &condition));
     }
-    body_set(out, "conditions", record_list_end(&conditions));
+    manifest_set(out, "conditions", record_list_end(&conditions));
 }

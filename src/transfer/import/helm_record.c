@@ -1,5 +1,6 @@
 #include "transfer/import/helm_record.h"
 
+#include "kube/manifest/release_marks.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
@@ -15,7 +16,7 @@ struct str helm_record_release(struct mp object)
 {
     struct mp labels = mp_path(object, "metadata.labels");
     bool is_record = mp_is(mp_get(labels, "owner"), "helm") &&
-                     str_starts(mp_str(mp_path(object, "metadata.name")), "sh.helm.release.v1.");
+                     release_of_helm_record(mp_str(mp_path(object, "metadata.name"))).n;
     return is_record ? mp_str(mp_get(labels, "name")) : STR("");
 }
 

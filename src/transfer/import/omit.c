@@ -29,7 +29,7 @@ bool import_matches_pattern(struct import_plan *p, const struct import_item *i, 
 
 bool import_is_released(const struct import_plan *p, struct mp object)
 {
-    return import_has_namespace(p, release_annotation(object, "meta.helm.sh/release-namespace"));
+    return import_has_namespace(p, release_helm_owner(object).ns);
 }
 
 bool import_is_built_in(const struct import_item *i)
@@ -78,7 +78,7 @@ static const char *omit_job(struct import_plan *p, const struct import_item *i)
     (void)p;
     if (mp_is(mp_get(object_controller(i->source), "kind"), "CronJob"))
         return "runs of a CronJob, which continues with its next one";
-    if (i->is_included || import_job_is_finished(i->source) ||
+    if (i->is_included || manifest_job_is_finished(i->source) ||
         mp_bool(mp_path(i->source, "spec.suspend"), false))
         return NULL;
     return "still running in the source; import again when they have finished, or run them twice "
@@ -111,7 +111,7 @@ static const char *omit_secret(struct import_plan *p, const struct import_item *
     if (mp_is(mp_get(i->source, "type"), "bootstrap.kubernetes.io/token"))
         return "bootstrap tokens of the source";
     struct str name = release_annotation(i->source, "kubernetes.io/service-account.name");
-    if (!import_is_token(i) || !import_is_token_name(str_of(i->name), name)) return NULL;
+    if (!import_is_token(i) || !manifest_is_token_name(str_of(i->name), name)) return NULL;
     const struct import_item *account = import_find(p, TYPE_ACCOUNTS, str_of(i->ns), name);
     if (!account) return NULL;
     for (struct mp_iter it = mp_items(mp_get(account->source, "secrets")); mp_iter_next(&it);)

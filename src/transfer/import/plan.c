@@ -209,26 +209,8 @@ bool import_is_wanted(const struct import_item *i)
     return i && i->action != IMPORT_UNNEEDED && i->action != IMPORT_OMIT;
 }
 
-bool import_job_is_finished(struct mp job)
-{
-    for (struct mp_iter it = mp_items(mp_path(job, "status.conditions")); mp_iter_next(&it);) {
-        struct mp type = mp_get(it.value, "type");
-        if ((mp_is(type, "Complete") || mp_is(type, "Failed")) &&
-            mp_is(mp_get(it.value, "status"), "True"))
-            return true;
-    }
-    return false;
-}
-
 bool import_is_token(const struct import_item *i)
 {
     return import_is(i, "secrets") &&
            mp_is(mp_get(i->source, "type"), "kubernetes.io/service-account-token");
-}
-
-bool import_is_token_name(struct str secret, struct str account)
-{
-    enum { RANDOM_CHARACTERS = 5 };
-    mem_auto char *prefix = mem_printf("%.*s-token-", STR_ARGS(account));
-    return str_starts(secret, prefix) && secret.n == strlen(prefix) + RANDOM_CHARACTERS;
 }

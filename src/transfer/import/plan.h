@@ -146,7 +146,4 @@ struct import_item *import_bound_to(const struct import_plan *p, const struct im
 bool import_is(const struct import_item *i, const char *type);
 /* Returns whether the object is meant to exist in the target in the end. `i` may be NULL. */
 bool import_is_wanted(const struct import_item *i);
-bool import_job_is_finished(struct mp job);
 bool import_is_token(const struct import_item *i); /* Recognizes a ServiceAccount's token Secret. */
-/* Returns whether `secret` has the form of the names that a cluster generates for the tokens of this account. */
-bool import_is_token_name(struct str secret, struct str account);

@@ -59,7 +59,7 @@ static int patch(struct transfer *t, struct import_item *i, const char *subresou
 static bool needs_status(const struct import_item *i, struct mp live)
 {
     if (import_is(i, TYPE_JOBS))
-        return import_job_is_finished(i->source) && !import_job_is_finished(live) &&
+        return manifest_job_is_finished(i->source) && !manifest_job_is_finished(live) &&
                mp_bool(mp_path(live, "spec.suspend"), false);
     if (!i->type->is_custom || str_ends(str_of(i->type->api.group), ".k8s.io") ||
         mp_get(i->source, "status").type != MP_MAP)
@@ -90,7 +90,7 @@ static int write_links(struct transfer *t, struct import_item *i, struct session
         struct mp object = mp_read_buf(&live->packed), metadata = mp_get(object, "metadata");
         import_owner_references(t->plan, i, object, &owners);
         bool links = mp_read_buf(&owners).count != mp_get(metadata, "ownerReferences").count;
-        bool resumes = import_is(i, TYPE_JOBS) && import_job_is_finished(object) &&
+        bool resumes = import_is(i, TYPE_JOBS) && manifest_job_is_finished(object) &&
                        mp_bool(mp_path(object, "spec.suspend"), false) &&
                        !mp_bool(mp_path(i->source, "spec.suspend"), false);
         if (!links && !resumes) return 0;

@@ -1,25 +1,20 @@
 #include "transfer/restore/carry_out.h"
 
 #include "base/mem.h"
+#include "client/polling.h"
 #include "history/versions/owners.h"
 #include "kube/recreate/recreate.h"
 #include "proto/codec/json.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
+#include "proto/schema/schema.h"
 
-#include <time.h>
-
-enum { TRIES = 100, PAUSE_NS = 100 * 1000 * 1000 };
-
-struct new_uid {
-    const char *text;
-};
+enum { NEW_TYPE_MS = 10 * 1000 }; /* How long a restored CRD may take to be served. */
 
 static const char *owner_now(void *ctx, struct str old_uid)
 {
     const struct restore_run *r = ctx;
-    const struct new_uid *known = map_get(&r->uids, old_uid.p, old_uid.n);
-    return known ? known->text : NULL;
+    return map_get(&r->uids, old_uid.p, old_uid.n);
 }
 
 static void remember_uid(struct restore_run *r, struct mp past, struct mp now)
@@ -28,9 +23,7 @@ static void remember_uid(struct restore_run *r, struct mp past, struct mp now)
                new = mp_str(mp_path(now, "metadata.uid"));
     if (!old.n || !new.n) return;
     if (!r->memory) r->memory = arena_new();
-    struct new_uid *u = arena_new_of(r->memory, struct new_uid);
-    u->text = arena_text(r->memory, new);
-    map_put(&r->uids, arena_text(r->memory, old), old.n, u);
+    map_put(&r->uids, arena_text(r->memory, old), old.n, (void *)arena_text(r->memory, new));
 }
 
 void restore_body(struct restore_run *r, const struct restore_item *i, struct buf *out)
@@ -46,14 +39,16 @@ void restore_item_manifest(struct restore_run *r, const struct restore_item *i, 
     recreate_manifest(i->type, i->past, i->live, owner_now, r, out);
 }
 
-int restore_send(struct restore_run *r, const char *method, const char *path, struct mp body,
-                 const char *type, struct session_answer *out, struct error *err)
+int restore_send(struct past_cli *p, const char *method, const char *path, const struct buf *body,
+                 struct session_answer *out, struct error *err)
 {
     buf_auto struct buf json = BUF_INIT;
-    json_write(body, &json);
-    const struct session_call call = {
-        .method = method, .path = path, .content_type = type, .body = buf_str(&json)};
-    return session_request(r->from->past->session, &call, out, err);
+    const char *type = strcmp(method, "PATCH") == 0 ? "application/merge-patch+json" : NULL;
+    json_write(mp_read_buf(body), &json);
+    return session_fetch(
+        p->session,
+        SESSION_CALL(.method = method, .path = path, .content_type = type, .body = buf_str(&json)),
+        out, err);
 }
 
 static void object_path(const struct restore_item *i, bool named, struct buf *out)
@@ -87,41 +82,45 @@ static void release_addresses(struct buf *body)
 }
 
 /* Binds a restored PersistentVolumeClaim to its old volume and data, if the volume was retained and no other claim has
- * it. Returns a note for the user, or NULL. */
-static const char *claim_volume(struct restore_run *r, const struct restore_item *i,
-                                struct buf *body)
+ * it. Sets *note to what happens to the data. */
+static int claim_volume(struct restore_run *r, const struct restore_item *i, struct buf *body,
+                        const char **note, struct error *err)
 {
-    session_answer_auto struct session_answer answer = {0}, changed = {0};
+    session_answer_auto struct session_answer answer = {0};
+    buf_auto struct buf path = BUF_INIT, patch = BUF_INIT;
     mem_auto char *name = object_text(i->past, "spec.volumeName");
-    const struct api_type *t = catalog_find_by_name(&r->from->now, "persistentvolumes");
-    if (!*name || !t) return NULL;
-    if (restore_fetch(r->from->past, "", t, NULL, name, &answer, NULL))
-        return "with a new volume: the old one is gone, with its data";
-    struct mp v = mp_read_buf(&answer.packed);
-    if (!mp_is(mp_path(v, "status.phase"), "Released") ||
-        !mp_same(mp_path(v, "spec.claimRef.uid"), mp_path(i->past, "metadata.uid")))
-        return "with a new volume: the old one is in use by another claim";
-    buf_auto struct buf path = BUF_INIT, patch = BUF_INIT, value = BUF_INIT;
-    type_path(t, NULL, name, &path);
+    const struct api_type volumes = api_type_of_kind(kind_by_key(STR("persistentvolumes")));
+    if (!*name) return 0;
+    type_path(&volumes, NULL, name, &path);
+    int rc = past_cli_ask(r->from->past, path.data, &answer, err);
+    struct mp v = mp_read_buf(&answer.packed), claim = mp_path(v, "spec.claimRef"),
+              metadata = mp_get(i->past, "metadata");
+    bool is_released = mp_is(mp_path(v, "status.phase"), "Released") &&
+                       mp_same(mp_get(claim, "uid"), mp_get(metadata, "uid"));
+    /* An earlier attempt may have reserved the volume, and then failed to create the claim. */
+    bool is_reserved = !mp_str(mp_get(claim, "uid")).n &&
+                       mp_same(mp_get(claim, "name"), mp_get(metadata, "name")) &&
+                       mp_same(mp_get(claim, "namespace"), mp_get(metadata, "namespace"));
     record_write(&patch, RECORD(FIELD_MAP("spec", FIELD_MAP("claimRef", FIELD_NULL("uid"),
                                                             FIELD_NULL("resourceVersion")))));
-    if (restore_send(r, "PATCH", path.data, mp_read_buf(&patch), "application/merge-patch+json",
-                     &changed, NULL) ||
-        changed.status != 200)
-        return "with a new volume: you may not change the old one, which still has the data";
-    buf_auto struct buf before = *body;
-    *body = BUF_INIT;
-    mp_put_z(&value, name);
-    edit_put(body, mp_read_buf(&before), "spec.volumeName", buf_str(&value));
-    return "with its volume and data";
+    if (!rc && is_released)
+        rc = restore_send(r->from->past, "PATCH", path.data, &patch, &answer, err);
+    if (answer.status == 404) {
+        *note = "with a new volume: the old one is gone, with its data";
+    } else if (answer.status == 403) {
+        *note = "with a new volume: you may not change the old one, which may still have the data";
+    } else if (rc) {
+        return rc;
+    } else if (is_released || is_reserved) {
+        manifest_set(body, "spec.volumeName", mp_path(i->past, "spec.volumeName"));
+        *note = "with its volume and data";
+    } else {
+        *note = "with a new volume: the old one is in use by another claim";
+    }
+    return 0;
 }
 
 /* ---- Requests */
-
-static int refused(struct restore_run *r, const struct session_answer *a, struct error *err)
-{
-    return session_refusal(r->from->past->session, a, NULL, err);
-}
 
 static int change(struct restore_run *r, struct restore_item *i, struct session_answer *answer,
                   struct error *err)
@@ -129,8 +128,7 @@ static int change(struct restore_run *r, struct restore_item *i, struct session_
     buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
     object_path(i, true, &path);
     restore_body(r, i, &body);
-    int rc = restore_send(r, "PUT", path.data, mp_read_buf(&body), "application/json", answer, err);
-    return rc || answer->status == 200 ? rc : refused(r, answer, err);
+    return restore_send(r->from->past, "PUT", path.data, &body, answer, err);
 }
 
 /* Updates the object after its creation failed because a controller created it first, as happens with the "default"
@@ -159,23 +157,21 @@ static int create(struct restore_run *r, struct restore_item *i, const char **no
     buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
     object_path(i, false, &path);
     restore_body(r, i, &body);
-    if (strcmp(i->type->key, "persistentvolumeclaims") == 0) *note = claim_volume(r, i, &body);
-    bool released = false;
-    for (int n = 0; n < TRIES; n++) {
-        int rc =
-            restore_send(r, "POST", path.data, mp_read_buf(&body), "application/json", answer, err);
-        if (rc || answer->status == 201) return rc;
+    bool is_claim = strcmp(i->type->key, "persistentvolumeclaims") == 0, released = false;
+    int rc = is_claim ? claim_volume(r, i, &body, note, err) : 0;
+    if (rc) return rc;
+    for (struct polling p = polling_start(NEW_TYPE_MS, 100); polling_next(&p);) {
+        rc = restore_send(r->from->past, "POST", path.data, &body, answer, err);
+        if (!rc || !answer->status) return rc;
         if (says(answer, "already allocated") && !released) {
             release_addresses(&body);
             released = true;
             *note = "with a new address: another Service has the old one";
-        } else if (answer->status == 404 && r->made_types) {
-            nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
-        } else {
+        } else if (answer->status != 404 || !r->made_types) {
             break;
         }
     }
-    if (!says(answer, "\"AlreadyExists\"")) return refused(r, answer, err);
+    if (!says(answer, "\"AlreadyExists\"")) return rc;
     bool by_cluster = strcmp(i->type->key, "serviceaccounts") == 0 &&
                       mp_is(mp_path(i->past, "metadata.name"), "default");
     return r->keeps_existing && !by_cluster ? error_set(err, E_EXISTS, "it exists already")
@@ -198,16 +194,14 @@ const char *restore_hand_back(struct restore_run *r, const struct api_type *t, s
             !owners_hand_back(mp_path(object, "metadata.managedFields"), owners, PAST_AGENT, &list))
             return NULL;
         edit_put(&body, object, "metadata.managedFields", buf_str(&list));
-        if (restore_send(r, "PUT", path.data, mp_read_buf(&body), "application/json", &answer,
-                         NULL))
-            break;
-        if (answer.status == 200 || answer.status == 404) return NULL;
+        if (!restore_send(r->from->past, "PUT", path.data, &body, &answer, NULL) ||
+            answer.status == 404)
+            return NULL;
         if (answer.status != 409 || past_cli_ask(r->from->past, path.data, &live, NULL)) break;
         object = mp_read_buf(&live.packed);
     }
     return "its fields could not be given back to their managers, so the next server-side apply "
-           "may "
-           "need --force-conflicts";
+           "may need --force-conflicts";
 }
 
 int restore_carry_out(struct restore_run *r, struct restore_item *i, const char **note,
@@ -229,14 +223,9 @@ int restore_remove(struct restore_run *r, const struct restore_item *i, struct e
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
     object_path(i, true, &path);
-    record_write(
-        &body, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "DeleteOptions"),
-                      FIELD_TEXT("propagationPolicy", "Background"),
-                      FIELD_MAP("preconditions", FIELD_COPY("uid", mp_get(i->live, "metadata")))));
-    int rc =
-        restore_send(r, "DELETE", path.data, mp_read_buf(&body), "application/json", &answer, err);
-    bool gone = answer.status == 200 || answer.status == 202 || answer.status == 404;
-    return rc || gone ? rc : refused(r, &answer, err);
+    manifest_put_delete_options(mp_str(mp_path(i->live, "metadata.uid")), STR(""), &body);
+    int rc = restore_send(r->from->past, "DELETE", path.data, &body, &answer, err);
+    return answer.status == 404 ? 0 : rc;
 }
 
 void restore_run_free(struct restore_run *r)

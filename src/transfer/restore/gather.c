@@ -1,7 +1,9 @@
 #include "transfer/restore/gather.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "client/past/past_list.h"
+#include "client/polling.h"
 #include "terminal/local_time.h"
 #include "terminal/print.h"
 #include "terminal/who.h"
@@ -10,9 +12,17 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 /* ---- The restore point */
+
+static int fail_with_changes_hint(const struct past_target *t, int code, const char *problem,
+                                  struct error *err)
+{
+    mem_auto char *command =
+        printable_command("%s past changes %s/%s", cli_program, t->type, t->name);
+    return error_set(err, code, "%s/%s %s. To list its changes, run: %s", t->type, t->name, problem,
+                     command);
+}
 
 static int find_deletion(struct past_cli *p, const struct past_target *t, struct buf *out,
                          struct error *err)
@@ -27,10 +37,8 @@ static int find_deletion(struct past_cli *p, const struct past_target *t, struct
     struct mp deletion = find_last_deletion(changes);
     if (!changes.count) return past_cli_error_never_existed(p, t, mp_read_buf(&list), err);
     if (deletion.type == MP_END)
-        return error_set(err, E_INVALID,
-                         "%s/%s was not deleted. To get an earlier state back, add --as-of TIME; "
-                         "'%s past changes %s/%s' lists them",
-                         t->type, t->name, cli_program, t->type, t->name);
+        return fail_with_changes_hint(
+            t, E_INVALID, "was not deleted; add --at TIME to restore an earlier state", err);
     int64_t revision = mp_i64(mp_get(deletion, "revision"), 1) - 1;
     buf_auto struct buf who = BUF_INIT;
     who_put(deletion, true, &who);
@@ -198,24 +206,31 @@ static const char *namespace_of(const struct restore_from *f)
     return f->past->ns ? f->past->ns : session_namespace(f->past->session);
 }
 
+int restore_await_deletion(struct restore_from *f, const struct api_type *t, const char *ns,
+                           const char *name, struct error *err)
+{
+    enum { TIMEOUT_MS = 60 * 1000, PAUSE_MS = 100 };
+    session_answer_auto struct session_answer now = {0};
+    for (struct polling p = polling_start(POLLING_FOREVER, PAUSE_MS); polling_next(&p);
+         f->waited_ms += PAUSE_MS) {
+        int rc = restore_fetch(f->past, "", t, ns, name, &now, err);
+        /* The type may not be served yet, and a user may be allowed to create what they cannot get. */
+        if (rc) return now.status == 404 || now.status == 403 ? 0 : rc;
+        if (mp_path(mp_read_buf(&now.packed), "metadata.deletionTimestamp").type == MP_END)
+            return 0;
+        if (f->waited_ms >= TIMEOUT_MS) break;
+        if (p.checks == 1) print_line(stderr, "Waiting until %s/%s is deleted...", t->key, name);
+    }
+    return error_set(err, E_BUSY,
+                     "%s/%s is still being deleted, probably because of a finalizer. Run this "
+                     "command again when it is gone",
+                     t->key, name);
+}
+
 int restore_wait(struct restore_from *f, const struct past_target *t, struct error *err)
 {
-    enum { TRIES = 600, PAUSE_NS = 100 * 1000 * 1000 };
-    session_answer_auto struct session_answer now = {0};
     const struct api_type *type = catalog_find_by_name(&f->now, t->type);
-    for (int n = 0; type && n < TRIES; n++) {
-        int rc = restore_fetch(f->past, "", type, namespace_of(f), t->name, &now, err);
-        if (rc) return rc == E_NOTFOUND ? 0 : rc;
-        struct mp live = mp_read_buf(&now.packed);
-        if (mp_path(live, "metadata.deletionTimestamp").type == MP_END) return 0;
-        if (!n) print_line(stderr, "Waiting until %s/%s is deleted...", t->type, t->name);
-        nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
-    }
-    return type ? error_set(err, E_BUSY,
-                            "%s/%s is still being deleted: something holds it with a finalizer. "
-                            "Run this again when it is gone",
-                            t->type, t->name)
-                : 0;
+    return type ? restore_await_deletion(f, type, namespace_of(f), t->name, err) : 0;
 }
 
 int restore_gather(struct restore_from *f, const struct past_target *t, struct restore_plan *plan,
@@ -223,12 +238,10 @@ int restore_gather(struct restore_from *f, const struct past_target *t, struct r
 {
     const struct api_type *type = catalog_find_by_name(&f->then, t->type);
     if (!type)
-        return error_set(err, E_INVALID, "the cluster had no type called '%s' then", t->type);
+        return error_set(err, E_INVALID, "the cluster had no resource type '%s' at that time",
+                         t->type);
     int rc = add_definition(f, type, plan, err);
     if (!rc) rc = add_object(f, type, namespace_of(f), t->name, plan, err);
-    if (rc == E_NOTFOUND)
-        return error_set(err, rc,
-                         "there was no %s/%s then; '%s past changes %s/%s' shows when there was",
-                         t->type, t->name, cli_program, t->type, t->name);
+    if (rc == E_NOTFOUND) return fail_with_changes_hint(t, rc, "did not exist at that time", err);
     return rc || strcmp(type->key, "namespaces") != 0 ? rc : add_namespace(f, t->name, plan, err);
 }

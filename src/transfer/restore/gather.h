@@ -13,6 +13,8 @@ struct restore_from {
     struct map uids; /* The set of UIDs of the objects in the plan. */
     /* The types that the user may not read, as text such as "secrets, jobs.batch". */
     struct buf denied;
+    unsigned
+        waited_ms; /* The time spent waiting for deletions, which is limited for all objects together. */
 };
 
 /* Determines the restore point, and loads the resource types of that time and of now. If `as_of` is NULL, the restore
@@ -21,10 +23,13 @@ MUST_CHECK int restore_from_open(struct restore_from *f, struct past_cli *past,
                                  const struct past_target *t, const char *as_of, struct error *err);
 void restore_from_close(struct restore_from *f);
 /* Waits until a pending deletion of the object has finished, because the object cannot be recreated before that. */
-int restore_wait(struct restore_from *f, const struct past_target *t, struct error *err);
+MUST_CHECK int restore_await_deletion(struct restore_from *f, const struct api_type *t,
+                                      const char *ns, const char *name, struct error *err);
+/* Does the same for the object that the user named. */
+MUST_CHECK int restore_wait(struct restore_from *f, const struct past_target *t, struct error *err);
 /* Adds the object to the plan. For a namespace, also adds everything that was in it. */
-int restore_gather(struct restore_from *f, const struct past_target *t, struct restore_plan *plan,
-                   struct error *err);
+MUST_CHECK int restore_gather(struct restore_from *f, const struct past_target *t,
+                              struct restore_plan *plan, struct error *err);
 
 /* Fetches one object with GET. Returns E_NOTFOUND if it does not exist. */
 MUST_CHECK int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,

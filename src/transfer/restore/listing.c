@@ -7,13 +7,6 @@ struct listed_object {
     struct mp value;
 };
 
-/* Writes the item with its apiVersion and kind, which the items of a list omit. */
-static void put_whole(const struct api_type *t, struct mp item, struct buf *out)
-{
-    record_write(out, RECORD(FIELD_TEXT("apiVersion", t->api_version), FIELD_TEXT("kind", t->kind),
-                             FIELD_OTHERS(item)));
-}
-
 static void listing_take(void *ctx, struct mp object)
 {
     struct listing *l = ctx;
@@ -30,31 +23,37 @@ int listing_fetch(struct listing *l, struct past_cli *past, const char *prefix,
     return listing_each(past, prefix, t, ns, listing_take, l, err);
 }
 
+struct listing_visitor {
+    const struct api_type *type;
+    void (*fn)(void *ctx, struct mp object);
+    void *ctx;
+};
+
+/* Adds the apiVersion and kind, which the items of a list omit. */
+static int listing_visit(void *ctx, struct mp item, struct error *err)
+{
+    (void)err;
+    const struct listing_visitor *v = ctx;
+    buf_auto struct buf whole = BUF_INIT;
+    record_write(&whole, RECORD(FIELD_TEXT("apiVersion", v->type->api_version),
+                                FIELD_TEXT("kind", v->type->kind), FIELD_OTHERS(item)));
+    v->fn(v->ctx, mp_read_buf(&whole));
+    return 0;
+}
+
 int listing_each(struct past_cli *past, const char *prefix, const struct api_type *t,
                  const char *ns, void (*fn)(void *ctx, struct mp object), void *ctx,
                  struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};
-    buf_auto struct buf next = BUF_INIT;
-    do {
-        buf_auto struct buf path = BUF_INIT;
-        buf_puts(&path, prefix);
-        type_path(t, ns, NULL, &path);
-        session_put_param(&path, "limit", "500");
-        if (next.len) session_put_param(&path, "continue", next.data);
-        int rc = past_cli_ask(past, path.data, &answer, err);
-        if (rc) return rc;
-        struct mp list = mp_read_buf(&answer.packed);
-        struct str more = mp_str(mp_path(list, "metadata.continue"));
-        buf_clear(&next);
-        buf_append(&next, more.p ? more.p : "", more.n);
-        for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);) {
-            buf_auto struct buf whole = BUF_INIT;
-            put_whole(t, it.value, &whole);
-            fn(ctx, mp_read_buf(&whole));
-        }
-    } while (next.len);
-    return 0;
+    buf_auto struct buf path = BUF_INIT;
+    const struct session_listing listing = {
+        .item = listing_visit, .ctx = &(struct listing_visitor){t, fn, ctx}, .page_size = 500};
+    buf_puts(&path, prefix);
+    type_path(t, ns, NULL, &path);
+    int rc = session_list(past->session, SESSION_CALL(.path = path.data, .quiet = past->quiet),
+                          &listing, &answer, err);
+    return rc && answer.status >= 300 ? past_cli_refusal(past, &answer, err) : rc;
 }
 
 struct mp listing_get(const struct listing *l, struct str name)

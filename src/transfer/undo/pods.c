@@ -1,8 +1,8 @@
 #include "transfer/undo/pods.h"
 
-#include "base/clock.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "client/polling.h"
 #include "proto/schema/schema.h"
 #include "terminal/print.h"
 #include "transfer/restore/carry_out.h"
@@ -10,7 +10,7 @@
 
 #include <ctype.h>
 
-enum { SHOWN_MAX = 20, POLL_NS = 500 * 1000 * 1000 };
+enum { SHOWN_MAX = 20, EVICTION_POLL_MS = 500 };
 
 static const struct api_type pod_type = {.key = "pods",
                                          .group = "",
@@ -59,9 +59,11 @@ static struct mp fetch_template(void *ctx, struct mp pod)
     if (c->has_template || !kind || !version) return c->template;
     session_answer_auto struct session_answer answer = {0};
     mem_auto char *ns = object_text(pod, "metadata.namespace"), *name = object_text(owner, "name");
-    const struct api_type type = undo_type_of_kind(kind);
+    const struct api_type type = api_type_of_kind(kind);
     c->has_template = true;
-    if (restore_fetch(s->past, "", &type, ns, name, &answer, NULL)) return c->template;
+    int rc = restore_fetch(s->past, "", &type, ns, name, &answer, NULL);
+    s->pods->incomplete |= rc && rc != E_DENIED && rc != E_NOTFOUND;
+    if (rc) return c->template;
     struct str kept = {arena_text(s->pods->memory, buf_str(&answer.packed)), answer.packed.len};
     return c->template = mp_path(mp_read(kept.p, kept.n), "spec.template");
 }
@@ -103,7 +105,8 @@ static int by_pod_name(const void *a, const void *b)
     return order ? order : strcmp(x->name, y->name);
 }
 
-void undo_pods_find(struct undo_pods *pods, struct past_cli *p, const struct undo_steps *s)
+int undo_pods_find(struct undo_pods *pods, struct past_cli *p, const struct undo_steps *s,
+                   struct error *err)
 {
     mem_auto const struct undo_step **reaching =
         mem_zalloc((s->count + 1) * sizeof(struct undo_step *));
@@ -120,11 +123,14 @@ void undo_pods_find(struct undo_pods *pods, struct past_cli *p, const struct und
     for (size_t i = 0; i < (everywhere ? 1 : count); i++) {
         size_t first = 0;
         while (strcmp(reaching[first]->ns, reaching[i]->ns) != 0) first++;
-        if (first == i && listing_each(p, "", &pod_type, everywhere ? NULL : reaching[i]->ns,
-                                       examine_pod, &search, NULL))
-            pods->incomplete = true;
+        if (first != i) continue;
+        int rc = listing_each(p, "", &pod_type, everywhere ? NULL : reaching[i]->ns, examine_pod,
+                              &search, err);
+        if (rc && rc != E_DENIED) return rc;
+        pods->incomplete |= rc != 0;
     }
     if (pods->count) qsort(pods->items, pods->count, sizeof *pods->items, by_pod_name);
+    return 0;
 }
 
 void undo_pods_free(struct undo_pods *pods)
@@ -156,24 +162,19 @@ static int remove_pod(struct past_cli *p, const struct undo_pod *pod, struct mp 
 {
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf path = BUF_INIT, options = BUF_INIT, eviction = BUF_INIT;
-    struct restore_run run = {.from = &(struct restore_from){.past = p}};
     bool evicts = live.type == MP_END;
     type_path(&pod_type, pod->ns, pod->name, &path);
     buf_puts(&path, evicts ? "/eviction" : "");
-    record_write(&options,
-                 RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "DeleteOptions"),
-                        FIELD_MAP("preconditions", FIELD_TEXT("uid", pod->uid),
-                                  FIELD_COPY("resourceVersion", mp_get(live, "metadata")))));
+    manifest_put_delete_options(str_of(pod->uid), mp_str(mp_path(live, "metadata.resourceVersion")),
+                                &options);
     record_write(&eviction,
                  RECORD(FIELD_TEXT("apiVersion", "policy/v1"), FIELD_TEXT("kind", "Eviction"),
                         FIELD_MAP("metadata", FIELD_TEXT("name", pod->name),
                                   FIELD_TEXT("namespace", pod->ns)),
                         FIELD_VALUE("deleteOptions", &options)));
-    if (restore_send(&run, evicts ? "POST" : "DELETE", path.data,
-                     mp_read_buf(evicts ? &eviction : &options), "application/json", &answer, err))
-        return 0;
-    if (answer.status >= 300) session_refusal(p->session, &answer, NULL, err);
-    return answer.status;
+    int rc = restore_send(p, evicts ? "POST" : "DELETE", path.data, evicts ? &eviction : &options,
+                          &answer, err);
+    return rc ? answer.status : 200;
 }
 
 static void record_outcome(struct undo_pods *pods, struct undo_pod *pod, const char *error,
@@ -232,18 +233,18 @@ static void evict_when_safe(struct undo_pods *pods, struct undo_pod *pod, struct
                             int64_t timeout_s, FILE *log)
 {
     struct controller *c = controller_by_uid(pods, str_of(pod->controller_uid));
-    uint64_t end_ms = clock_now_ms() + (uint64_t)timeout_s * 1000;
+    struct polling polling = polling_start((uint64_t)timeout_s * 1000, EVICTION_POLL_MS);
     struct error err = {0};
     int status = 429;
     error_set(&err, E_BUSY, "other pods of %.*s %.*s are not ready", STR_ARGS(pod->workload.kind),
               STR_ARGS(pod->workload.name));
     while (!c->is_stuck) {
+        c->is_stuck = !polling_next(&polling);
+        if (c->is_stuck) break;
         struct ready_count count = {.of = pod};
         if (listing_each(p, "", &pod_type, pod->ns, count_ready, &count, &err)) break;
         if (count.ready >= c->pods) status = remove_pod(p, pod, (struct mp){0}, &err);
         if (status != 429) break; /* A PodDisruptionBudget rejects an eviction with 429. */
-        c->is_stuck = clock_now_ms() >= end_ms;
-        nanosleep(&(struct timespec){0, POLL_NS}, NULL);
     }
     record_outcome(pods, pod, status / 100 == 2 || status == 404 ? NULL : err.text, "evicted", log);
 }
@@ -280,8 +281,9 @@ void undo_pods_put_preview(const struct undo_pods *pods, bool unready, bool read
     }
     if (pods->count > SHOWN_MAX) buf_printf(out, "  and %zu more\n", pods->count - SHOWN_MAX);
     if (pods->incomplete)
-        buf_puts(out, "Pods could not be listed. Any that started with the undone values keep them "
-                      "until they restart.\n");
+        buf_puts(out,
+                 "Not all pods could be checked. Any that started with the undone values keep them "
+                 "until they restart.\n");
 }
 
 static void put_restart_command(const struct undo_pod *pod, struct buf *out)
@@ -289,14 +291,15 @@ static void put_restart_command(const struct undo_pod *pod, struct buf *out)
     struct str kind = pod->workload.kind;
     bool rolls = pod->ready && (str_is(kind, "Deployment") || str_is(kind, "DaemonSet") ||
                                 str_is(kind, "StatefulSet"));
-    buf_printf(out, "  kubectl -n %s ", pod->ns);
+    printable_put_command(out, "  kubectl -n %s ", pod->ns);
     if (!rolls) {
-        buf_printf(out, "delete pod %s%s", pod->name, kind.n ? "" : "   # and create it again");
+        printable_put_command(out, "delete pod %s", pod->name);
+        buf_puts(out, kind.n ? "" : "   # and create it again");
         return;
     }
     buf_puts(out, "rollout restart ");
     for (size_t i = 0; i < kind.n; i++) buf_putc(out, (char)tolower((unsigned char)kind.p[i]));
-    buf_printf(out, "/%.*s", STR_ARGS(pod->workload.name));
+    printable_put_command(out, "/%.*s", STR_ARGS(pod->workload.name));
 }
 
 void undo_pods_put_advice(const struct undo_pods *pods, struct buf *out)

@@ -20,7 +20,7 @@ struct undo_pod {
 struct undo_pods {
     struct undo_pod *items; /* The pods, sorted by namespace and name. */
     size_t count, cap;
-    bool incomplete; /* Whether some pods could not be listed. */
+    bool incomplete; /* Whether some pods could not be checked. */
     /* Maps the UID of each controller of a listed pod to what is known about it. */
     struct map controllers;
     struct arena *memory;
@@ -28,7 +28,8 @@ struct undo_pods {
 
 /* Replaces the contents of `pods`, which must be zeroed or hold an earlier result. Call it before the steps are carried
  * out, because afterwards a pod that started with the good value looks the same. */
-void undo_pods_find(struct undo_pods *pods, struct past_cli *p, const struct undo_steps *s);
+MUST_CHECK int undo_pods_find(struct undo_pods *pods, struct past_cli *p,
+                              const struct undo_steps *s, struct error *err);
 void undo_pods_free(struct undo_pods *pods);
 /* Returns the number of pods that have a controller, and are ready or are not. */
 size_t undo_pods_count(const struct undo_pods *pods, bool ready);

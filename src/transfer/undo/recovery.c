@@ -1,7 +1,8 @@
 #include "transfer/undo/recovery.h"
 
-#include "base/clock.h"
 #include "base/mem.h"
+#include "base/printable.h"
+#include "client/polling.h"
 #include "proto/schema/schema.h"
 #include "terminal/print.h"
 #include "transfer/restore/gather.h"
@@ -9,7 +10,7 @@
 #include <inttypes.h>
 
 /* A pod without a readiness probe is ready for a moment before it crashes, so one good poll is not enough. */
-enum { GOOD_POLLS = 2, POLL_NS = 700 * 1000 * 1000, PROGRESS_MS = 10000, AWAITED_MAX = 50 };
+enum { GOOD_POLLS = 2, RECOVERY_POLL_MS = 700, PROGRESS_MS = 10000, AWAITED_MAX = 50 };
 
 /* ---- Finding the related symptoms */
 
@@ -65,14 +66,14 @@ static bool is_related(struct mp symptom, const struct undo_steps *s)
 }
 
 static int add_symptoms(struct undo_recovery *r, struct past_cli *p, const struct undo_steps *s,
-                        const char *ns, uint64_t before)
+                        const char *ns, uint64_t before, struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf target = BUF_INIT;
     buf_printf(&target, "/logship/past/what-broke?since=%" PRIu64 "&until=%" PRIu64 "&limit=100",
                before, before);
     session_put_param(&target, "namespace", ns);
-    int rc = past_cli_ask(p, target.data, &answer, NULL);
+    int rc = past_cli_ask(p, target.data, &answer, err);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "items"));
          !rc && mp_iter_next(&it);) {
         if (!is_ongoing(it.value) || !is_related(it.value, s)) continue;
@@ -85,8 +86,8 @@ static int add_symptoms(struct undo_recovery *r, struct past_cli *p, const struc
     return rc;
 }
 
-void undo_recovery_find(struct undo_recovery *r, struct past_cli *p, const struct undo_steps *s,
-                        const struct undo_pods *pods, uint64_t before)
+int undo_recovery_find(struct undo_recovery *r, struct past_cli *p, const struct undo_steps *s,
+                       const struct undo_pods *pods, uint64_t before, struct error *err)
 {
     r->memory = arena_new();
     /* The user has not asked for the Endpoints that are read, which are deprecated. */
@@ -99,8 +100,10 @@ void undo_recovery_find(struct undo_recovery *r, struct past_cli *p, const struc
             add_awaited(r, str_of(kind->key), str_of(pod->ns), pod->workload.name);
     }
     /* A change often breaks something in another namespace, but the user may be allowed to query only this one. */
-    if (add_symptoms(r, p, s, NULL, before) && s->count && *s->items->ns)
-        add_symptoms(r, p, s, s->items->ns, before);
+    int rc = add_symptoms(r, p, s, NULL, before, err);
+    if (rc && s->count && *s->items->ns) rc = add_symptoms(r, p, s, s->items->ns, before, err);
+    /* A user without the permission, or a master without the query, has only the replaced pods to wait for. */
+    return rc == E_DENIED || rc == E_NOTFOUND ? 0 : rc;
 }
 
 /* ---- Checking an object */
@@ -130,12 +133,32 @@ static void put_rollout_problem(struct mp workload, struct buf *out)
         buf_puts(out, "its rollout has not finished");
 }
 
+/* A failure counts as a problem, unless the object is gone or the user may not read it. */
+static bool fetch_for(struct awaited_object *awaited, struct past_cli *p, const char *path,
+                      struct session_answer *out)
+{
+    struct error err = {0};
+    if (!past_cli_ask(p, path, out, &err)) return true;
+    if (out->status != 404 && out->status != 403)
+        buf_printf(&awaited->problem, "%sit could not be checked: %s",
+                   awaited->problem.len ? "; " : "", err.text);
+    return false;
+}
+
+static bool fetch_as(struct awaited_object *awaited, struct past_cli *p, const struct kind *kind,
+                     struct session_answer *out)
+{
+    buf_auto struct buf path = BUF_INIT;
+    const struct api_type type = api_type_of_kind(kind);
+    type_path(&type, awaited->ns, awaited->name, &path);
+    return fetch_for(awaited, p, path.data, out);
+}
+
 /* Returns false if the Service's Endpoints cannot be read. */
 static bool check_endpoints(struct awaited_object *awaited, struct past_cli *p)
 {
     session_answer_auto struct session_answer answer = {0};
-    const struct api_type type = undo_type_of_kind(kind_by_key(STR("endpoints")));
-    if (restore_fetch(p, "", &type, awaited->ns, awaited->name, &answer, NULL)) return false;
+    if (!fetch_as(awaited, p, kind_by_key(STR("endpoints")), &answer)) return false;
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "subsets"));
          mp_iter_next(&it);)
         if (mp_get(it.value, "addresses").count) return true;
@@ -150,15 +173,15 @@ static bool check_state(struct awaited_object *awaited, struct past_cli *p)
     session_answer_auto struct session_answer answer = {0};
     const struct kind *kind = kind_by_key(str_of(awaited->resource));
     if (!kind || kind->custom) return false;
-    const struct api_type type = undo_type_of_kind(kind);
-    int rc = restore_fetch(p, "", &type, awaited->ns, awaited->name, &answer, NULL);
+    bool found = fetch_as(awaited, p, kind, &answer);
     struct mp object = mp_read_buf(&answer.packed);
     awaited->is_gone = answer.status == 404;
-    if (!rc && is_workload(awaited)) put_rollout_problem(object, &awaited->problem);
-    if (!rc && kind == kind_pod && listed_pod_is_active(object) && !listed_pod_is_ready(object))
+    if (!found) return false;
+    if (is_workload(awaited)) put_rollout_problem(object, &awaited->problem);
+    if (kind == kind_pod && listed_pod_is_active(object) && !listed_pod_is_ready(object))
         buf_puts(&awaited->problem, "it is not ready");
-    if (!rc && strcmp(awaited->resource, "services") == 0) return check_endpoints(awaited, p);
-    return !rc && (is_workload(awaited) || kind == kind_pod);
+    if (strcmp(awaited->resource, "services") == 0) return check_endpoints(awaited, p);
+    return is_workload(awaited) || kind == kind_pod;
 }
 
 /* The undo is itself a change, and can be reported as a symptom, such as a port that a Service no longer has. If the
@@ -181,15 +204,12 @@ static void check_symptoms(struct awaited_object *awaited, struct past_cli *p, b
 {
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf target = BUF_INIT;
-    struct error err = {0};
     buf_puts(&target, "/logship/past/what-broke?since=1s");
     session_put_param(&target, "resource", awaited->resource);
     session_put_param(&target, "name", awaited->name);
     session_put_param(&target, "namespace", *awaited->ns ? awaited->ns : NULL);
-    if (past_cli_ask(p, target.data, &answer, &err) && answer.status != 404 && answer.status != 403)
-        buf_printf(&awaited->problem, "%sit could not be checked: %s",
-                   awaited->problem.len ? "; " : "", err.text);
-    undo_recovery_read_diagnosis(awaited, mp_read_buf(&answer.packed), works);
+    if (fetch_for(awaited, p, target.data, &answer))
+        undo_recovery_read_diagnosis(awaited, mp_read_buf(&answer.packed), works);
 }
 
 static bool has_recovered(const struct awaited_object *awaited)
@@ -218,35 +238,37 @@ static void print_outcome(const struct awaited_object *awaited, uint64_t waited_
     else
         print_line(log, "%s has NOT recovered after %" PRIu64 " s: %s", awaited->title,
                    waited_ms / 1000, awaited->problem.data);
-    if (!has_recovered(awaited))
-        print_line(log, "  %s past what-broke %s/%s%s%s", cli_program, awaited->resource,
-                   awaited->name, *awaited->ns ? " -n " : "", awaited->ns);
+    buf_auto struct buf command = BUF_INIT;
+    printable_put_command(&command, "%s past what-broke %s/%s", cli_program, awaited->resource,
+                          awaited->name);
+    if (*awaited->ns) printable_put_command(&command, " -n %s", awaited->ns);
+    if (!has_recovered(awaited)) print_line(log, "  %s", command.data);
     fflush(log);
 }
 
 bool undo_recovery_await(struct undo_recovery *r, struct past_cli *p, struct undo_pods *pods,
                          int64_t timeout_s, FILE *log)
 {
-    uint64_t start_ms = clock_now_ms(), progress_ms = start_ms,
-             limit_ms = (uint64_t)timeout_s * 1000;
+    uint64_t progress_ms = 0;
     size_t left = r->count;
-    for (bool is_last = false; left && !is_last;) {
-        bool shows_progress = clock_now_ms() >= progress_ms;
-        is_last = clock_now_ms() - start_ms >= limit_ms;
-        if (shows_progress) progress_ms = clock_now_ms() + PROGRESS_MS;
+    bool is_last = false;
+    for (struct polling w = polling_start(POLLING_FOREVER, RECOVERY_POLL_MS);
+         left && !is_last && polling_next(&w);) {
+        if (pods && w.checks > 1) undo_pods_replace_unready(pods, p, log);
+        uint64_t waited_ms = polling_elapsed_ms(&w);
+        bool shows_progress = waited_ms >= progress_ms;
+        is_last = waited_ms >= (uint64_t)timeout_s * 1000;
+        if (shows_progress) progress_ms = waited_ms + PROGRESS_MS;
         for (struct awaited_object *i = r->items; i < r->items + r->count; i++) {
             if (has_recovered(i)) continue;
             poll_awaited(i, p, is_last);
             left -= has_recovered(i);
             if (has_recovered(i) || is_last)
-                print_outcome(i, clock_now_ms() - start_ms, log);
+                print_outcome(i, waited_ms, log);
             else if (shows_progress && log && i->problem.len)
                 print_line(stderr, "Waiting for %s (%" PRIu64 " of %" PRId64 " s): %s", i->title,
-                           (clock_now_ms() - start_ms) / 1000, timeout_s, i->problem.data);
+                           waited_ms / 1000, timeout_s, i->problem.data);
         }
-        if (!left || is_last) break;
-        nanosleep(&(struct timespec){0, POLL_NS}, NULL);
-        if (pods) undo_pods_replace_unready(pods, p, log);
     }
     return !left;
 }

@@ -22,8 +22,9 @@ struct undo_recovery {
 };
 
 /* Finds the objects to wait for. `before` is the last revision before the undo. */
-void undo_recovery_find(struct undo_recovery *r, struct past_cli *p, const struct undo_steps *s,
-                        const struct undo_pods *pods, uint64_t before);
+MUST_CHECK int undo_recovery_find(struct undo_recovery *r, struct past_cli *p,
+                                  const struct undo_steps *s, const struct undo_pods *pods,
+                                  uint64_t before, struct error *err);
 /* Adds to the object's problem what a response of what-broke says. `works` is set if its state looks healthy. */
 void undo_recovery_read_diagnosis(struct awaited_object *awaited, struct mp diagnosis, bool works);
 /* Polls for at most `timeout_s`, and returns whether all symptoms have ended. It prints progress to stderr, and the

@@ -1,14 +1,11 @@
 #include "transfer/undo/requests.h"
 
 #include "base/mem.h"
+#include "history/versions/undo/reverters.h"
 #include "proto/record/record.h"
-#include "terminal/print.h"
 #include "transfer/restore/carry_out.h"
 
-#include <stdio.h>
-#include <time.h>
-
-enum { CONFLICT_TRIES = 10, WAITS = 600, PAUSE_NS = 100 * 1000 * 1000 };
+enum { CONFLICT_TRIES = 10 };
 
 static int post_review(struct past_cli *p, const char *path, struct record_field review,
                        struct session_answer *out, struct error *err)
@@ -16,7 +13,7 @@ static int post_review(struct past_cli *p, const char *path, struct record_field
     buf_auto struct buf json = BUF_INIT;
     record_write_json(&json, review);
     const struct session_call call = {
-        .method = "POST", .path = path, .content_type = "application/json", .body = buf_str(&json)};
+        .method = "POST", .path = path, .is_idempotent = true, .body = buf_str(&json)};
     return session_request(p->session, &call, out, err);
 }
 
@@ -60,18 +57,35 @@ void undo_put_user(struct past_cli *p, struct buf *out)
 uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s)
 {
     enum { TRIES = 8 };
-    uint64_t revision = 0;
-    for (size_t i = 0; !revision && i < s->count && i < TRIES; i++) {
+    uint64_t revision;
+    for (size_t i = 0; i < s->count && i < TRIES; i++) {
         session_answer_auto struct session_answer answer = {0};
         buf_auto struct buf path = BUF_INIT;
         type_path(s->items[i].type, s->items[i].ns, NULL, &path);
         /* Only the list's resourceVersion is needed, so this selects no object. */
         session_put_param(&path, "fieldSelector", "metadata.name=-");
-        if (!past_cli_ask(p, path.data, &answer, NULL))
+        if (!past_cli_ask(p, path.data, &answer, NULL) &&
             str_to_u64(mp_str(mp_path(mp_read_buf(&answer.packed), "metadata.resourceVersion")),
-                       &revision);
+                       &revision))
+            return revision;
     }
-    return revision;
+    return 0;
+}
+
+static int list_if_permitted(void *past, const struct api_type *t, const char *ns, struct str name,
+                             struct record_list *out, struct error *err)
+{
+    session_answer_auto struct session_answer answer = {0};
+    buf_auto struct buf path = BUF_INIT;
+    mem_auto char *selector = mem_printf("metadata.name=%.*s", STR_ARGS(name));
+    type_path(t, ns, NULL, &path);
+    session_put_param(&path, "fieldSelector", name.n ? selector : NULL);
+    int rc = past_cli_ask(past, path.data, &answer, err);
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "items"));
+         !rc && mp_iter_next(&it);)
+        record_list_add(out, FIELD_VALUE(NULL, it.value));
+    /* The name comes from an annotation, and one that is not valid in a selector must not block the undo. */
+    return answer.status == 400 || answer.status == 403 || answer.status == 404 ? 0 : rc;
 }
 
 /* ---- The steps */
@@ -79,16 +93,8 @@ uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s)
 struct undoing {
     struct restore_from from;
     struct restore_run run;
-    /* How often the undo has paused for a deletion to finish. The limit applies to all steps together. */
-    unsigned waits;
     bool dry_run;
 };
-
-static int fetch_live(struct undoing *u, const struct undo_step *step, struct session_answer *out,
-                      struct error *err)
-{
-    return restore_fetch(u->from.past, "", step->type, step->ns, step->name, out, err);
-}
 
 static bool is_leaving(const struct session_answer *object)
 {
@@ -97,35 +103,13 @@ static bool is_leaving(const struct session_answer *object)
 
 static int create_object(struct undoing *u, struct undo_step *step, struct error *err)
 {
-    session_answer_auto struct session_answer live = {0};
     struct restore_item item = {.type = step->type,
                                 .owners = mp_get(step->planned, "managedFields"),
                                 .past = step->action == UNDO_REPLACE ? step->replacement
                                                                      : step->wanted};
-    for (unsigned n = 0; !fetch_live(u, step, &live, NULL) && is_leaving(&live); n++) {
-        if (u->waits++ >= WAITS)
-            return error_set(err, E_BUSY,
-                             "it is still being deleted: something holds it with a finalizer");
-        if (!n)
-            print_line(stderr, "Waiting until %s/%s is deleted...", step->type->key, step->name);
-        nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
-    }
-    /* Restoring a claim needs the catalog, to look up its volume. */
-    bool is_claim = strcmp(step->type->key, "persistentvolumeclaims") == 0;
-    int rc = is_claim && !u->from.now.count
-                 ? catalog_load(&u->from.now, u->from.past->session, "", err)
-                 : 0;
+    int rc = restore_await_deletion(&u->from, step->type, step->ns, step->name, err);
     if (!rc) rc = restore_carry_out(&u->run, &item, &step->note, err);
-    return rc == E_EXISTS ? error_set(err, E_CONFLICT, "it was made again after the preview") : rc;
-}
-
-static void put_delete_options(struct mp live, struct buf *out)
-{
-    struct mp metadata = mp_get(live, "metadata");
-    record_write(out, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "DeleteOptions"),
-                             FIELD_TEXT("propagationPolicy", "Background"),
-                             FIELD_MAP("preconditions", FIELD_COPY("uid", metadata),
-                                       FIELD_COPY("resourceVersion", metadata))));
+    return rc == E_EXISTS ? error_set(err, E_CONFLICT, "it was recreated after the preview") : rc;
 }
 
 /* The request includes the resourceVersion that was checked, so no other write can slip in between. Returns
@@ -134,25 +118,26 @@ static int change_or_delete(struct undoing *u, struct undo_step *step, struct er
 {
     session_answer_auto struct session_answer answer = {0};
     bool deletes = step->action != UNDO_CHANGE;
+    int rc = 0;
     for (int n = 0; n < CONFLICT_TRIES && (!n || answer.status == 409); n++) {
         session_answer_auto struct session_answer live = {0};
         buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
-        int rc = fetch_live(u, step, &live, err);
+        rc = restore_fetch(u->from.past, "", step->type, step->ns, step->name, &live, err);
         if (live.status == 404 || (!rc && is_leaving(&live)))
             return deletes ? 0 : error_set(err, E_CONFLICT, "it was deleted after the preview");
         if (!rc) rc = undo_step_check(step, mp_read_buf(&live.packed), &body, err);
         if (rc) return rc;
-        if (deletes) put_delete_options(mp_read_buf(&live.packed), &body);
+        struct mp metadata = mp_get(mp_read_buf(&live.packed), "metadata");
+        if (deletes)
+            manifest_put_delete_options(mp_str(mp_get(metadata, "uid")),
+                                        mp_str(mp_get(metadata, "resourceVersion")), &body);
         type_path(step->type, step->ns, step->name, &path);
         if (u->dry_run) session_put_param(&path, "dryRun", "All");
-        rc = restore_send(&u->run, deletes ? "DELETE" : "PUT", path.data, mp_read_buf(&body),
-                          "application/json", &answer, err);
-        if (!rc && answer.status < 300 && !deletes && !u->dry_run)
+        rc = restore_send(u->from.past, deletes ? "DELETE" : "PUT", path.data, &body, &answer, err);
+        if (!rc && !deletes && !u->dry_run)
             step->note = restore_hand_back(&u->run, step->type, mp_read_buf(&answer.packed),
                                            mp_get(step->planned, "managedFields"));
-        if (rc || answer.status < 300) return rc;
     }
-    int rc = session_refusal(u->from.past->session, &answer, NULL, err);
     return u->dry_run && answer.status == 422 ? E_UNSUPPORTED : rc;
 }
 
@@ -169,7 +154,8 @@ int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err)
         rc = check_right(p, i, UNDO_CREATE, err);
         if (!rc) rc = check_right(p, i, UNDO_DELETE, err);
     }
-    return rc;
+    undo_steps_keep_releases_whole(s);
+    return rc ? rc : undo_find_reverters(s, list_if_permitted, p, err);
 }
 
 static int take_step(struct undoing *u, struct undo_steps *s, struct undo_step *step)
@@ -179,7 +165,7 @@ static int take_step(struct undoing *u, struct undo_steps *s, struct undo_step *
     int rc = step->action == UNDO_CREATE ? 0 : change_or_delete(u, step, &err);
     if (!rc && step->action == UNDO_CREATE) rc = create_object(u, step, &err);
     if (!rc && step->action == UNDO_REPLACE && (rc = create_object(u, step, &err)))
-        error_wrap(&err, rc, "it is deleted, and the old one did not come back");
+        error_wrap(&err, rc, "it was deleted, but its earlier version could not be created");
     step->done = !rc;
     if (rc) step->note = arena_text(s->memory, str_of(err.text));
     return rc;

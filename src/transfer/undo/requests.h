@@ -4,8 +4,9 @@
 #include "client/past/past_cli.h"
 #include "history/versions/undo/steps.h"
 
-/* Skips the steps that the user is not permitted to perform. Call it before the preview. If an object was deleted and
- * recreated, and a dry run shows that it cannot be updated to its old state, its step becomes UNDO_REPLACE. */
+/* Skips the steps that the user is not permitted to perform, and adds the warnings. Call it before the preview.
+ * If an object was deleted and recreated, and a dry run shows that it cannot be updated to its old state, its step
+ * becomes UNDO_REPLACE. */
 MUST_CHECK int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err);
 
 /* Performs each step that has no note yet, and records its outcome. A rejected step is retried at the end, because a

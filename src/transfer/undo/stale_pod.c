@@ -38,8 +38,8 @@ struct pod_workload pod_workload_of(struct mp pod)
 static bool is_after_change(const struct undo_step *step, struct mp pod, struct mp time)
 {
     uint64_t revision = 0;
-    str_to_u64(mp_str(mp_path(pod, "metadata.resourceVersion")), &revision);
-    return time_parse_s(mp_str(time)) >= time_parse_s(mp_str(mp_get(step->planned, "time"))) &&
+    return str_to_u64(mp_str(mp_path(pod, "metadata.resourceVersion")), &revision) &&
+           time_parse_s(mp_str(time)) >= time_parse_s(mp_str(mp_get(step->planned, "time"))) &&
            revision > (uint64_t)mp_i64(mp_at(mp_get(step->planned, "revisions"), 0), INT64_MAX);
 }
 

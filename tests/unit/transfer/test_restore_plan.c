@@ -18,6 +18,7 @@ static const struct api_type types[] = {
     {"deployments.apps", "apps", "apps/v1", "deployments", "Deployment", "deployment", " ", 1, 1,
      1},
     {"pods", "", "v1", "pods", "Pod", "pod", " ", 1, 1, 1},
+    {"serviceaccounts", "", "v1", "serviceaccounts", "ServiceAccount", "", " ", 1, 1, 1},
     {"services", "", "v1", "services", "Service", "service", " ", 1, 1, 1},
     {"endpoints", "", "v1", "endpoints", "Endpoints", "endpoints", " ", 1, 1, 1},
     {"configmaps", "", "v1", "configmaps", "ConfigMap", "configmap", " ", 1, 1, 1},
@@ -80,19 +81,20 @@ static void a_namespace_comes_back_in_order_without_what_others_make(void **stat
                    (int)name.n, name.p, p.items[i].reason ? ": " : "",
                    p.items[i].reason ? p.items[i].reason : "");
     }
-    assert_string_equal(text.data, "+ namespaces/shop\n"
-                                   "~ configmaps/a\n"
-                                   "= configmaps/b\n"
-                                   "- configmaps/kube-root-ca.crt: every namespace gets it\n"
-                                   "+ services/outside\n"
-                                   "+ services/web\n"
-                                   "+ endpoints/outside\n"
-                                   "- endpoints/web: its Service makes it\n"
-                                   "- pods/once: it had ended, and would run again\n"
-                                   "+ pods/tool\n"
-                                   "- pods/web-1: ReplicaSet web makes it\n"
-                                   "+ deployments/web\n"
-                                   "- jobs/done: it had ended, and would run again\n");
+    assert_string_equal(text.data,
+                        "+ namespaces/shop\n"
+                        "~ configmaps/a\n"
+                        "= configmaps/b\n"
+                        "- configmaps/kube-root-ca.crt: the cluster creates it in every namespace\n"
+                        "+ services/outside\n"
+                        "+ services/web\n"
+                        "+ endpoints/outside\n"
+                        "- endpoints/web: its Service manages it\n"
+                        "- pods/once: it had ended, and would run again\n"
+                        "+ pods/tool\n"
+                        "- pods/web-1: ReplicaSet web manages it\n"
+                        "+ deployments/web\n"
+                        "- jobs/done: it had ended, and would run again\n");
     restore_plan_free(&p);
 }
 
@@ -152,6 +154,13 @@ static void new_objects_lack_what_the_cluster_gives(void **state)
               "status: {phase: Running}}",
               "{\"metadata\":{\"name\":\"a\",\"labels\":{\"x\":\"b\"}},\"spec\":{"
               "\"containers\":[]}}");
+    check_new("pods",
+              "{metadata: {managedFields: [{fieldsV1: {'f:spec': {'f:nodeName': {}}}}]}, spec: "
+              "{nodeName: n1}}",
+              "{\"metadata\":{},\"spec\":{\"nodeName\":\"n1\"}}");
+    check_new("serviceaccounts",
+              "{metadata: {name: a}, secrets: [{name: a-token-x7k2p}, {name: git}]}",
+              "{\"metadata\":{\"name\":\"a\"},\"secrets\":[{\"name\":\"git\"}]}");
     check_new("configmaps",
               "{metadata: {name: a, ownerReferences: [{kind: A, uid: old-1}, "
               "{kind: B, uid: gone}]}}",

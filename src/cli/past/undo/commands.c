@@ -65,16 +65,9 @@ void undo_add_take_back(struct past_cli *p, const struct past_target *t, const s
 
 void undo_print_command(const char *purpose, struct mp words)
 {
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@,=+";
-    buf_auto struct buf line = BUF_INIT, shown = BUF_INIT;
-    for (struct mp_iter it = mp_items(words); mp_iter_next(&it);) {
-        mem_auto char *word = mem_strndup(it.value.s.p, it.value.s.n);
-        const char *quote = word[strspn(word, plain)] ? "'" : "";
-        buf_printf(&line, " %s", quote);
-        for (const char *c = word; *c; c++) buf_printf(&line, *c == '\'' ? "'\\'%c" : "%c", *c);
-        buf_puts(&line, quote);
-    }
-    printable_put(buf_str(&line), &shown);
-    printf("%s:\n  %s past undo%s\n", purpose, cli_program, shown.data);
+    buf_auto struct buf line = BUF_INIT;
+    printable_put_command(&line, "%s past undo", cli_program);
+    for (struct mp_iter it = mp_items(words); mp_iter_next(&it);)
+        printable_put_command(&line, " %.*s", STR_ARGS(it.value.s));
+    printf("%s:\n  %s\n", purpose, line.data);
 }

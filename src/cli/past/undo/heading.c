@@ -52,7 +52,10 @@ static void put_reading(const struct undo_times *t, const char *text, int64_t re
                         struct buf *out)
 {
     struct moment m = {0};
-    parse_local_moment(t->zone, t->now_ms, text, &m, NULL);
+    if (parse_local_moment(t->zone, t->now_ms, text, &m, NULL)) {
+        buf_puts(out, text);
+        return;
+    }
     int64_t unix_s = m.is_revision ? revision_s : m.first_ms / 1000,
             ago_s = t->now_ms / 1000 - unix_s;
     if (m.is_revision)

@@ -69,8 +69,7 @@ static void put_table(const struct undo_steps *s, const struct undo_style *style
         if (rows.fields || rows.step->action == UNDO_NONE) continue;
         begin_row(&rows);
         if (rows.step->action == UNDO_CHANGE)
-            grid_cell(&g, GRID_PLAIN,
-                      STR("(the order of a list, or what kubectl and controllers note)"));
+            grid_cell(&g, GRID_PLAIN, STR("(only list order or bookkeeping annotations)"));
         grid_end_row(&g);
     }
     grid_write(&g, style->colours, out);
@@ -84,7 +83,7 @@ static void put_stay(struct mp stay, const struct undo_style *style, struct buf 
     buf_auto struct buf line = BUF_INIT;
     struct mp by = mp_get(stay, "by"), change = mp_get(by, "change");
     struct str path = mp_str(mp_get(stay, "path"));
-    const char *what = mp_is(change, "Created") ? "made again"
+    const char *what = mp_is(change, "Created") ? "recreated"
                        : mp_is(change, "Deleted") || mp_is(change, "DeletionRequested") ? "deleted"
                                                                                         : "changed";
     if (path.n) buf_printf(&line, " %.*s", STR_ARGS(path));
@@ -122,7 +121,7 @@ static void put_warnings(const struct undo_steps *s, const struct undo_style *st
         if (others) buf_printf(out, " and %zu more", others);
         buf_puts(out, ": ");
         printable_put(str_of(step->warning), out);
-        buf_puts(out, ".\n");
+        buf_putc(out, '\n');
     }
 }
 
@@ -154,16 +153,17 @@ void undo_put_preview(const struct undo_steps *s, const struct undo_style *style
     for (size_t i = 0; i < s->count; i++) put_left_out(&s->items[i], style, &left);
     int64_t remade = mp_i64(mp_get(s->plan, "remade"), 0);
     if (remade)
-        buf_printf(&left, "  %" PRId64 " deleted pod%s: controllers make new ones\n", remade,
+        buf_printf(&left, "  %" PRId64 " deleted pod%s: controllers create replacements\n", remade,
                    remade == 1 ? "" : "s");
     if (hidden)
         buf_printf(&left, "  %" PRId64 " object%s that you may not read\n", hidden,
                    hidden == 1 ? "" : "s");
     if (elsewhere)
-        buf_printf(&left,
-                   "  %" PRId64 " change%s in other namespaces, or of objects without one: -A has "
-                   "them, too\n",
-                   elsewhere, elsewhere == 1 ? "" : "s");
+        buf_printf(
+            &left,
+            "  %" PRId64
+            " change%s in other namespaces, or to cluster-scoped objects: add -A to include them\n",
+            elsewhere, elsewhere == 1 ? "" : "s");
     if (left.len) buf_printf(out, "Left out:\n%s", left.data);
     put_warnings(s, style, out);
 }

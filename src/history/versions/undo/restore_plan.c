@@ -77,32 +77,18 @@ static const char *text(struct restore_plan *p, const char *format, struct str a
     return arena_text(p->memory, str_of(s));
 }
 
-/* Returns a reason such as "ReplicaSet web-1 makes it", or NULL if the object has no controller. */
+/* Returns a reason such as "ReplicaSet web-1 manages it", or NULL if the object has no controller. */
 static const char *controller_of(struct restore_plan *p, struct mp object)
 {
     struct mp owner = object_controller(object);
     if (owner.type == MP_END) return NULL;
-    return text(p, "%.*s %.*s makes it", mp_str(mp_get(owner, "kind")),
+    return text(p, "%.*s %.*s manages it", mp_str(mp_get(owner, "kind")),
                 mp_str(mp_get(owner, "name")));
 }
 
 static bool is_named(struct mp object, const char *name)
 {
     return mp_is(mp_path(object, "metadata.name"), name);
-}
-
-static bool has_ended(const struct restore_item *i)
-{
-    struct mp phase = mp_path(i->past, "status.phase");
-    if (strcmp(i->type->key, "pods") == 0)
-        return mp_is(phase, "Succeeded") || mp_is(phase, "Failed");
-    if (strcmp(i->type->key, "jobs.batch") != 0) return false;
-    for (struct mp_iter it = mp_items(mp_path(i->past, "status.conditions")); mp_iter_next(&it);)
-        if ((mp_is(mp_get(it.value, "type"), "Complete") ||
-             mp_is(mp_get(it.value, "type"), "Failed")) &&
-            mp_is(mp_get(it.value, "status"), "True"))
-            return true;
-    return false;
 }
 
 /* Returns whether this is the token Secret that each service account gets automatically, such as
@@ -112,9 +98,8 @@ static bool is_own_token(struct mp secret)
     struct mp notes = mp_path(secret, "metadata.annotations");
     struct str account = mp_str(mp_get(notes, "kubernetes.io/service-account.name")),
                name = mp_str(mp_path(secret, "metadata.name"));
-    return mp_is(mp_get(secret, "type"), "kubernetes.io/service-account-token") && account.n &&
-           name.n > account.n && memcmp(name.p, account.p, account.n) == 0 &&
-           str_starts((struct str){name.p + account.n, name.n - account.n}, "-token-");
+    return mp_is(mp_get(secret, "type"), "kubernetes.io/service-account-token") &&
+           manifest_is_token_name(name, account);
 }
 
 /* Returns a phrase that says what creates this object automatically, or NULL if nothing does. */
@@ -125,11 +110,11 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
     const char *key = i->type->key, *controller = controller_of(p, i->past);
     if (controller) return controller;
     if (strcmp(key, "endpoints") == 0 && map_get(services, name.p, name.n))
-        return "its Service makes it";
+        return "its Service manages it";
     if (strcmp(key, "configmaps") == 0 && is_named(i->past, "kube-root-ca.crt"))
-        return "every namespace gets it";
+        return "the cluster creates it in every namespace";
     if (strcmp(key, "leases.coordination.k8s.io") == 0) return "its holder renews it";
-    if (is_own_token(i->past)) return "its account gets a new one";
+    if (is_own_token(i->past)) return "its ServiceAccount gets a new token";
     if (mp_is(mp_get(i->past, "type"), SETTINGS_SECRET_TYPE) ||
         mp_is(mp_get(i->past, "type"), SITES_SECRET_TYPE))
         return "only the masters write it";
@@ -143,7 +128,8 @@ static const char *reason_to_leave(struct restore_plan *p, const struct map *ser
     struct str erased = mp_str(mp_get(mp_path(i->past, "metadata.annotations"), ERASED_ANNOTATION));
     if (erased.n) return text(p, "its values were erased %.*s%.*s", erased, (struct str){0});
     const char *maker = maker_of(p, services, i);
-    return maker || !has_ended(i) ? maker : "it had ended, and would run again";
+    return maker || !manifest_has_ended(i->type, i->past) ? maker
+                                                          : "it had ended, and would run again";
 }
 
 static void count_field(void *ctx, struct mp field)

@@ -5,6 +5,7 @@
 #include "history/versions/revert.h"
 #include "history/versions/undo/restore_plan.h"
 #include "kube/manifest/noise.h"
+#include "kube/manifest/release_marks.h"
 #include "kube/recreate/recreate.h"
 #include "proto/record/record.h"
 
@@ -29,16 +30,6 @@ static const struct api_type *type_of(struct undo_steps *s, struct mp item)
                            .kind = text_in(s, item, "kind"),
                            .namespaced = mp_get(item, "namespace").type == MP_STR};
     return t;
-}
-
-struct api_type undo_type_of_kind(const struct kind *kind)
-{
-    return (struct api_type){.key = kind->key,
-                             .group = kind->group,
-                             .api_version = kind->versions[0].api_version,
-                             .resource = kind->resource,
-                             .kind = kind->kind,
-                             .namespaced = kind->namespaced};
 }
 
 bool undo_step_is_of(const struct undo_step *step, const char *key)
@@ -73,12 +64,6 @@ static void read_step(struct undo_steps *s, struct mp item, struct undo_step *st
 
 /* ---- Deciding which steps to skip */
 
-static void count_field(void *ctx, struct mp field)
-{
-    (void)field;
-    ++*(unsigned *)ctx;
-}
-
 /* Returns whether the object may be deleted and created again. That is unsafe for objects that hold more than their
  * manifest, and for those that would repeat their work. */
 static bool may_be_replaced(const struct undo_step *step)
@@ -103,19 +88,19 @@ static void set_wanted(struct undo_steps *s, struct undo_step *step, const struc
 static void fit_to_successor(struct undo_steps *s, struct undo_step *step)
 {
     buf_auto struct buf body = BUF_INIT;
-    unsigned fields = 0;
     if (!values_same(mp_path(step->wanted, "spec.volumeName"),
                      mp_path(step->now, "spec.volumeName")) &&
         undo_step_is_of(step, "persistentvolumeclaims")) {
-        undo_step_skip(step, "it was made again, with another volume: delete it and restore it",
+        undo_step_skip(step, "it was recreated with another volume: delete it and restore it",
                        true);
         return;
     }
     if (may_be_replaced(step)) step->replacement = step->wanted;
     recreate_changed_body(step->type, step->wanted, step->now, &body);
     set_wanted(s, step, &body);
-    undo_step_fields(step, count_field, &fields);
-    if (!fields && values_same(mp_get(step->wanted, "spec"), mp_get(step->now, "spec")))
+    const struct restore_item item = {.type = step->type, .past = step->wanted, .live = step->now};
+    if (!restore_differs(&item) &&
+        values_same(mp_get(step->wanted, "spec"), mp_get(step->now, "spec")))
         undo_step_skip(step, NULL, false);
 }
 
@@ -148,7 +133,7 @@ static void ask_restore(struct undo_steps *s, struct undo_step *step)
     struct restore_plan plan = {0};
     const struct undo_step *service =
         undo_step_is_of(step, "endpoints") ? service_of(s, step) : NULL;
-    const char *reason = "the cluster or its owner makes it";
+    const char *reason = "the cluster or its owner manages it";
     if (service && service->wanted.type != MP_END)
         restore_plan_add(&plan, service->type, service->wanted, (struct mp){0});
     if (step->action == UNDO_CREATE)
@@ -168,7 +153,7 @@ static void decide(struct undo_steps *s, struct undo_step *step)
     if (step->action == UNDO_CHANGE)
         fit_change(s, step);
     else if (undo_step_is_of(step, "nodes"))
-        undo_step_skip(step, "a machine registers its node", false);
+        undo_step_skip(step, "Nodes are registered by their own machines", false);
     else if (step->action == UNDO_DELETE && undo_step_is_of(step, "persistentvolumes"))
         undo_step_skip(step, "its data could be lost: delete it yourself", false);
     else
@@ -195,13 +180,8 @@ size_t undo_step_conflicts(const struct undo_step *step, bool only_overlaps)
 
 struct str undo_step_helm_release(const struct undo_step *step)
 {
-    static const char prefix[] = "sh.helm.release.v1.";
-    const char *version = strrchr(step->name, '.');
-    if (!str_starts(str_of(step->name), prefix) || version < step->name + strlen(prefix) ||
-        !(undo_step_is_of(step, "secrets") || undo_step_is_of(step, "configmaps")))
-        return (struct str){0};
-    return (struct str){step->name + strlen(prefix),
-                        (size_t)(version - step->name) - strlen(prefix)};
+    bool may_be_record = undo_step_is_of(step, "secrets") || undo_step_is_of(step, "configmaps");
+    return may_be_record ? release_of_helm_record(str_of(step->name)) : (struct str){0};
 }
 
 void undo_steps_keep_releases_whole(struct undo_steps *s)
@@ -212,7 +192,7 @@ void undo_steps_keep_releases_whole(struct undo_steps *s)
         for (struct undo_step *i = s->items; i < s->items + s->count; i++)
             if (i->action != UNDO_NONE && str_eq(undo_step_helm_release(i), release) &&
                 strcmp(i->ns, held->ns) == 0)
-                undo_step_skip(i, "Helm's history is undone as a whole or not at all", false);
+                undo_step_skip(i, "another record of this Helm release cannot be reverted", false);
     }
 }
 
@@ -304,7 +284,7 @@ int undo_step_check(const struct undo_step *step, struct mp live, struct buf *bo
     struct mp metadata = mp_get(live, "metadata");
     const struct restore_item item = {.type = step->type, .live = step->now};
     if (!values_same(mp_get(metadata, "uid"), mp_get(step->planned, "uid")))
-        return error_set(err, E_CONFLICT, "it was deleted and made again after the preview");
+        return error_set(err, E_CONFLICT, "it was deleted and recreated after the preview");
     if (step->action == UNDO_CHANGE)
         put_changed(step, live, body, &paths);
     else if (!values_same(mp_get(metadata, "resourceVersion"),

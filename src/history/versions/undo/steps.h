@@ -43,9 +43,6 @@ void undo_step_skip(struct undo_step *step, const char *reason, bool impossible)
 size_t undo_steps_count(const struct undo_steps *s, enum undo_action action);
 /* Returns whether the step's object is of this resource, such as "deployments.apps". */
 bool undo_step_is_of(const struct undo_step *step, const char *key);
-struct kind;
-/* Returns the type of a built-in kind in its preferred version. */
-struct api_type undo_type_of_kind(const struct kind *kind);
 
 /* Returns whether an entry of the plan's `stays` matters to people, unlike the notes of kubectl and controllers. */
 bool undo_stay_is_conflict(struct mp stay);

@@ -1,0 +1,26 @@
+/* Asks a master for the plan of an undo (GET /logship/past/undo). */
+#pragma once
+
+#include "client/past/past_cli.h"
+#include "history/versions/undo/steps.h"
+
+/* Selects the changes to revert, together with the target, the namespace and the period in a struct past_cli. */
+struct undo_query {
+    struct buf users, spared, revisions; /* These are comma-separated lists, and may be empty. */
+    const char *request;
+    /* The value of -n when `revisions` is set. It does not limit the undo. It is sent so that a user who may read only
+     * that namespace's history is authorized. */
+    const char *own_ns;
+};
+
+/* If a single user matches nothing, this tries the controller account of that name and updates q->users, so that
+ * controllers can be given by the short names shown in the output. */
+MUST_CHECK int undo_query_plan(struct past_cli *p, struct undo_query *q, struct session_answer *out,
+                               struct error *err);
+/* Requests the plan again before a namespace or CRD is deleted, and gives the step a note if it is no longer safe.
+ * Objects may have been added since the preview, and that does not change the namespace or CRD itself. */
+MUST_CHECK int undo_query_check_containers(struct past_cli *p, const struct undo_query *q,
+                                           struct undo_steps *s, struct error *err);
+void undo_query_free(struct undo_query *q);
+/* Returns the plan's "since" or "until". The caller frees it with mem_free. */
+char *undo_revision_text(const struct undo_steps *s, const char *key);
