@@ -207,11 +207,11 @@ class Past(ClusterTest):
         self.assertRegex(self.past("blame", "cm/p"), r"Helm p v2 +mode: upgrade")
 
     def test_a_restore_needs_one_namespace(self):
-        self.assertIn("name one namespace, with -n", self.past("restore", "cm/web", "-A", "--as-of", "1", code=1))
+        self.assertIn("choose one namespace with -n", self.past("restore", "cm/web", "-A", "--as-of", "1", code=2))
 
     def test_a_restore_that_leaves_out_all_that_was_named(self):
         named = ["cm/kube-root-ca.crt", "--as-of", "now"]
-        refusal = "not restored: configmaps/kube-root-ca.crt (every namespace gets it)"
+        refusal = "not restored: configmaps/kube-root-ca.crt (the cluster creates it in every namespace)"
         self.assertIn(refusal, self.past("restore", *named, code=1))
         self.assertIn(refusal, self.past("restore", *named, "--dry-run", "-o", "yaml", code=1))
         self.past("restore", "ns/default", "--as-of", "now", "--dry-run")
@@ -315,13 +315,17 @@ class Past(ClusterTest):
         self.past("undo", *undone["takeBack"], "--yes")
         self.assertEqual(c.get(f"{maps}/app")["data"], {"a": "changed"})
         self.assertEqual([status(f"at/{good}{maps}"), status(f"at/{good}/apis")], [200, 200])
+        restore = "past/restore?namespace=crew&resource=configmaps&name=app&at="
+        self.assertEqual([status(f"{restore}{good}"), status(f"{restore}{before}")], [200, 404])
         refused = [f"at/{before}{maps}", f"at/{good}{MAPS}", f"at/{good}/api/v1/configmaps", f"at/{good}/api/v1/nodes",
                    f"at/{good}/api/v1/namespaces/crew/secrets", f"at/{good}/logship/overview", "log?namespace=crew",
                    "past/changes", "past/changes?namespace=default", "past/erase?namespace=crew",
+                   "past/restore?namespace=crew&resource=nodes&name=sim-0",
                    "past/blame?namespace=crew&resource=nodes&name=sim-0",
                    "past/blame?namespace=crew&resource=namespaces&name=default"]
         self.assertEqual({path: status(path) for path in refused}, dict.fromkeys(refused, 403))
         self.assertIn(status("past/blame?namespace=crew&resource=regions.ops.example.com&name=a"), (403, 404))
+        self.assertIn(status("past/restore?namespace=crew&resource=regions.ops.example.com&name=a"), (403, 404))
         self.assertEqual(status(f"at/{good}/apis/ops.example.com/v1/namespaces/crew/regions"), 404)
 
     def test_why_there_are_too_few_pods(self):
@@ -370,7 +374,7 @@ class Past(ClusterTest):
         for options in (["--dry-run"], []):
             out = self.past(*restore, *options)
             self.assertRegex(out, rf"configmaps/notes created[^$]*{policy}, and stays")
-            self.assertIn("2 added later: with --remove-added they are deleted", out)
+            self.assertIn("2 added later: pass --remove-added to delete them", out)
         self.assertIn(f"{policy}: deleted (dry run)\n", self.past(*restore, "--dry-run", "--remove-added"))
         self.assertEqual(self.cluster.call("GET", f"{policies}/deny")[0], 200)
         out = self.past(*restore, "--remove-added")

@@ -19,11 +19,11 @@ def deployment(replicas):
             "metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "c", "image": "web:1"}]}}}}
 
 
-def definition(plural):
-    """Its spec has a list with keys."""
+def definition(plural, schema=None):
+    """By default, its spec has a list with keys."""
     item = {"type": "object", "required": ["id"], "properties": {"id": {"type": "string"}, "size": {"type": "integer"}}}
     parts = {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["id"], "items": item}
-    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"parts": parts}}}}
+    schema = schema or {"type": "object", "properties": {"spec": {"type": "object", "properties": {"parts": parts}}}}
     return {"metadata": {"name": f"{plural}.ops.example.com"}, "spec": {
         "group": "ops.example.com", "scope": "Namespaced", "names": {"plural": plural, "kind": plural[:-1].title()},
         "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}}
@@ -59,8 +59,8 @@ class Undo(ClusterTest):
         patch = {"spec": {"template": {"spec": {"containers": [{"name": "c", **fields}]}}}}
         return self.write(user, "PATCH", self.web, patch, patch="strategic-merge")
 
-    def define(self, user, plural):
-        self.write(user, "POST", CRDS, definition(plural))
+    def define(self, user, plural, schema=None):
+        self.write(user, "POST", CRDS, definition(plural, schema))
         path = f"/apis/ops.example.com/v1/namespaces/{self.ns}/{plural}"
         eventually(lambda: self.exists(path))
         return path
@@ -223,11 +223,11 @@ class Undo(ClusterTest):
         preview = self.past("undo", "--since", since, "--user", "bob", "--dry-run")
         self.assertRegex(preview, r"configmaps/edited +change +kubernetes-admin as bob +data.a +2 +1\n")
         self.assertRegex(preview, r"networkpolicies.networking.k8s.io/deny +delete")
-        self.assertRegex(preview, r"(?s)configmaps/replaced +replace.*deleted pods?: controllers make new ones")
+        self.assertRegex(preview, r"(?s)configmaps/replaced +replace.*deleted pods?: controllers create replacements")
         for left in ("configmaps/edited data.b: changed since by kubernetes-admin as alice at 2",
-                     "configmaps/adopted: changed since by", "configmaps/taken: made again since by",
+                     "configmaps/adopted: changed since by", "configmaps/taken: recreated since by",
                      "deployments.apps/web spec.replicas: changed since by kubernetes-admin as scaler",
-                     "1 change in other namespaces, or of objects without one"):
+                     "1 change in other namespaces, or to cluster-scoped objects"):
             self.assertIn(left, preview)
         hers = self.past("undo", "--since", since, "--not-user", "bob", "--dry-run")
         self.assertRegex(hers, r"configmaps/edited +change +kubernetes-admin as alice +data.b +3 +2\n")
@@ -261,7 +261,7 @@ class Undo(ClusterTest):
                                   (10**12, "in the future"), (",".join([str(x)] * 1001), "at most 1000")):
             self.assertIn(reason, self.past("undo", "--revision", revisions, "--yes", code=1))
         self.assertNotIn("Lease", self.past("undo", "--revision", lease, "--yes", *self.grant(), code=1))
-        self.assertIn("cannot be combined", self.past("undo", "--revision", x, "--since", "1h", code=1))
+        self.assertIn("cannot be combined", self.past("undo", "--revision", x, "--since", "1h", code=2))
 
     def test_undo_merges_lines_and_reports_conflicts(self):
         self.write("dave", "POST", self.maps, config_map("a", conf="a\nb\n"))
@@ -297,6 +297,89 @@ class Undo(ClusterTest):
         self.assertNotIn("deprecated", self.past("restore", f"ns/{self.ns}", "--as-of", good))
         apply("ci", version="5")
         self.assertEqual(self.data("a"), {"version": "5"})
+
+    def plan(self, since, user=None):
+        """Returns the items of the plan that the web UI requests, by name."""
+        path = f"/logship/past/undo?since={since}&namespace={self.ns}&user=bob&bodies=true"
+        plan = self.cluster.call("GET", path, headers={"Impersonate-User": user} if user else {})[1]
+        return {item["name"]: item for item in plan["items"]}
+
+    def each_way_back(self, resource, collection, name):
+        """Deletes the object and yields it again, once for each way to recreate it."""
+        for way in "undo", "restore", "undo body", "restore body":
+            since = self.next_revision()
+            self.write("bob", "DELETE", f"{collection}/{name}?gracePeriodSeconds=0")
+            eventually(lambda: not self.exists(f"{collection}/{name}"))
+            if way == "undo":
+                self.past("undo", "--since", since, "--yes", "--wait=false")
+            elif way == "restore":
+                self.past("restore", f"{resource}/{name}")
+            else:
+                query = f"/logship/past/restore?resource={resource}&namespace={self.ns}&name={name}&at={since - 1}"
+                item = self.plan(since)[name] if way == "undo body" else self.cluster.get(query)
+                self.write("dave", "POST", collection, item["body"])
+            yield self.cluster.get(f"{collection}/{name}")
+
+    def test_a_recreated_pod_keeps_its_chosen_node(self):
+        pods, container = f"{self.core}/pods", {"name": "c", "image": "web:1"}
+        eventually(lambda: self.exists(f"{self.core}/serviceaccounts/default"))
+        self.write("dave", "POST", pods, {"metadata": {"name": "p"}, "spec": {
+            "nodeName": "sim-0", "schedulerName": "none", "containers": [container]}})
+        debug = "dave", "PATCH", f"{pods}/p/ephemeralcontainers", {
+            "spec": {"ephemeralContainers": [{**container, "name": "debug"}]}}
+        self.write(*debug)
+        for pod in self.each_way_back("pods", pods, "p"):
+            self.assertEqual(pod["spec"].get("nodeName"), "sim-0")
+            self.write(*debug)
+
+    def test_the_deepest_object_keeps_its_status(self):
+        trees = self.define("dave", "trees", {"type": "object", "x-kubernetes-preserve-unknown-fields": True})
+        old, new = (json.loads('{"a":' * 63 + leaf + "}" * 63) for leaf in "12")
+        self.write("dave", "POST", trees, {"apiVersion": "ops.example.com/v1", "kind": "Tree",
+                                           "metadata": {"name": "t"}, "spec": old, "status": {"mine": 1}})
+        self.past("undo", "--revision", self.write("bob", "PATCH", f"{trees}/t", {"spec": new}), "--yes", "-o", "yaml")
+        self.past("restore", f"ns/{self.ns}", "--at", self.write("bob", "PATCH", f"{trees}/t", {"spec": new}) - 1)
+        for tree in self.each_way_back("trees.ops.example.com", trees, "t"):
+            self.assertEqual((tree["spec"], tree["status"]), (old, {"mine": 1}))
+
+    def test_suggested_commands_are_quoted(self):
+        since, text = self.next_revision(), "a;echo $(b)"
+        for name, marks in (("argo", {"argocd.argoproj.io/tracking-id": f"{text}:/ConfigMap:x/argo"}),
+                            ("option", {"argocd.argoproj.io/tracking-id": "--help:/ConfigMap:x/option"}),
+                            ("helm", {"meta.helm.sh/release-name": text, "meta.helm.sh/release-namespace": text})):
+            self.cluster.call("POST", self.maps, {"metadata": {"name": name, "annotations": marks}}, headers={
+                "User-Agent": "Helm/3", "Impersonate-User": "bob", "Impersonate-Group": "system:masters"})
+        warnings = "".join(item["warning"] + "\n" for item in self.plan(since).values())
+        for out in self.past("undo", "--since", since, "--dry-run"), warnings:
+            self.assertEqual([shlex.split(command) for command in re.findall(r"run: (.*)", out)], [
+                ["argocd", "app", "set", text, "--sync-policy", "none"], ["helm", "rollback", text, "-n", text]])
+
+    def test_the_plan_has_bodies_and_warnings(self):
+        db = f"{self.core}/secrets/db"
+        self.grant(("list", "deployments"), ("list", "secrets"))
+        self.write("dave", "POST", f"{self.core}/secrets", secret("first"))
+        self.write("dave", "POST", self.web.removesuffix("/web"), deployment(1))
+        self.write("dave", "POST", f"/apis/autoscaling/v1/namespaces/{self.ns}/horizontalpodautoscalers", {
+            "metadata": {"name": "scaler"},
+            "spec": {"maxReplicas": 3,
+                     "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}}})
+        since = self.write("bob", "POST", self.maps, config_map("added"))
+        self.write("bob", "PATCH", self.web, {"spec": {"replicas": 0}})
+        self.write("bob", "PATCH", db, {"metadata": {"labels": {"a": "b"}}})
+        self.write("bob", "POST", f"{self.core}/persistentvolumeclaims", {"metadata": {"name": "data"}, "spec": {
+            "accessModes": ["ReadWriteOnce"], "storageClassName": "", "resources": {"requests": {"storage": "1"}}}})
+        plan = self.plan(since)
+        self.assertEqual([(name, item["action"]) for name, item in plan.items()],
+                         [("db", "change"), ("data", "none"), ("web", "change"), ("added", "delete")])
+        self.assertIn("HorizontalPodAutoscaler scaler", plan["web"]["warning"])
+        self.assertEqual(plan["web"]["body"]["metadata"]["resourceVersion"], plan["web"]["resourceVersion"])
+        self.assertNotRegex(str(self.plan(since, self.ns)), "scaler|password")
+        self.write("dave", "DELETE", f"{self.maps}/added", plan["added"]["body"])
+        self.write("dave", "PATCH", db, plan["db"]["patch"])
+        self.assertEqual(self.cluster.get(db)["data"], secret("first")["data"])
+        self.assertEqual(list(self.plan(since)), ["data", "web"])
+        self.cluster.get(f"/logship/past/restore?resource=secrets&namespace={self.ns}&name=db&at={since}")
+        self.assertIn(f"{self.ns}/db", str(self.cluster.get("/api/v1/events")))
 
     def pods(self):
         """By the label `app`."""
@@ -367,7 +450,7 @@ class Undo(ClusterTest):
         since = self.cluster.get(self.core)["metadata"]["resourceVersion"]
         out = self.undo_with_pause(since, lambda: self.write("alice", "POST", self.maps, config_map("hers")))
         self.assertIn(f"namespaces/{self.ns} NOT deleted", out)
-        self.assertIn("objects that are not taken back",
+        self.assertIn("objects that this undo keeps",
                       self.past("undo", "--since", since, "--until", since, "--yes"))
         self.assertEqual(self.cluster.get(self.core)["status"]["phase"], "Active")
 
@@ -408,10 +491,10 @@ class Undo(ClusterTest):
         self.past("erase", "cm/erased", "--field", "data.a")
         out = self.past("undo", "--since", since, "--yes", code=1)
         self.assertRegex(out, "configmaps/frozen NOT changed: .*immutable")
-        self.assertIn("configmaps/erased: old values of it were erased", out)
+        self.assertIn("configmaps/erased: its old values were erased", out)
         self.assertIn("2 undone, 2 not", out)
         self.assertEqual(list(map(self.data, ("erased", "counted"))), [{"a": "2"}, {"a": "1"}])
-        self.assertIn("is empty", self.past("undo", "--since", since, "--user", "", "--yes", code=1))
+        self.assertIn("is empty", self.past("undo", "--since", since, "--user", "", "--yes", code=2))
 
     def test_undo_with_few_rights(self):
         few = self.grant(("get list update", "configmaps"), ("get list update", "secrets"))
@@ -425,6 +508,11 @@ class Undo(ClusterTest):
         plan = self.cluster.call("GET", f"/logship/past/undo?since={since}", headers={"Impersonate-User": self.ns})[1]
         self.assertEqual(plan["hidden"], 1)
         self.assertNotRegex(str(plan), "unseen|password")
+        self.assertNotRegex(str(self.plan(since, self.ns)), "unseen|password")
+        for what, status in (("configmaps&name=edited", 200), ("secrets&name=db", 403),
+                             ("serviceaccounts&name=unseen", 403)):
+            self.assertEqual(self.cluster.call("GET", f"/logship/past/restore?namespace={self.ns}&resource={what}",
+                                               headers={"Impersonate-User": self.ns})[0], status)
         out = self.past("undo", "--since", since, "--yes", *few, code=1)
         for line in ("configmaps/added: you may not delete it", "secrets/db: you may not read old Secrets",
                      "1 object that you may not read", "1 undone, 3 not", f"--user {self.ns}"):

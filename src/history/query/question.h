@@ -26,6 +26,7 @@ struct seal_keys;
     X(condition, "condition")                                                                      \
     X(not_user, "notUser")                                                                         \
     X(revisions, "revisions")                                                                      \
+    X(bodies, "bodies")                                                                            \
     X(order, "order")                                                                              \
     X(consequences, "consequences")                                                                \
     X(people, "people")
@@ -86,6 +87,7 @@ int past_blame(struct past_question *q, struct past_log *log);
 int past_changes(struct past_question *q, struct past_log *log);
 int past_diff(struct past_question *q, struct past_log *log);
 int past_outages(struct past_question *q, struct past_log *log);
+int past_restore(struct past_question *q, struct past_log *log);
 int past_undo(struct past_question *q, struct past_log *log);
 int past_why(struct past_question *q, struct past_log *log);
 

@@ -42,6 +42,7 @@ static answer_fn *const answers[QUESTIONS] = {
     [QUESTION_DIFF] = past_diff,
     [QUESTION_WHAT_BROKE] = diagnosis_what_broke,
     [QUESTION_OUTAGES] = diagnosis_outages,
+    [QUESTION_RESTORE] = past_restore,
     [QUESTION_UNDO] = past_undo,
     [QUESTION_WHY] = past_why,
     [QUESTION_ACCESS] = past_access,

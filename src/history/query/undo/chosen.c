@@ -94,9 +94,10 @@ int undo_read_chosen(struct past_question *q, struct past_log *log, struct past_
         if (out->count == CHOSEN_MAX)
             return error_set(&q->err, E_INVALID, "an undo takes at most %d revisions", CHOSEN_MAX);
         if (!str_to_u64(one, &revision) || !revision)
-            return error_set(&q->err, E_INVALID,
-                             "'%.*s' is not a revision: give numbers from 1 on, as in 1042,1050",
-                             (int)(one.n < 40 ? one.n : 40), one.p);
+            return error_set(
+                &q->err, E_INVALID,
+                "'%.*s' is not a revision: expected positive numbers, such as 1042,1050",
+                (int)(one.n < 40 ? one.n : 40), one.p);
         rc = read_one(q, log, revision, out);
     }
     if (!rc) qsort(out->items, out->count, sizeof *out->items, by_event_revision);

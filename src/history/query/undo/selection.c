@@ -106,8 +106,8 @@ static bool scan_event(void *ctx, const struct txn *txn, uint64_t revision, cons
 int undo_error_too_big(struct past_question *q)
 {
     return error_set(&q->err, E_TOOBIG,
-                     "too much was changed since then: ask for a namespace, a user, a resource, or "
-                     "a shorter time");
+                     "there are too many changes to undo at once: select a namespace, a user, a "
+                     "resource type or a shorter period");
 }
 
 /* Scans the filter's range using its index terms. The filter's other conditions are not applied. */
@@ -298,7 +298,7 @@ static int read_selection(struct undo_selection *s, struct past_log *log)
     struct past_question *q = s->q;
     char *users = q->params.user;
     if (!str_of(q->params.since).n)
-        return error_set(&q->err, E_INVALID, "since or revisions must say which changes to undo");
+        return error_set(&q->err, E_INVALID, "the parameter 'since' or 'revisions' is required");
     if (users && !*users) return error_set(&q->err, E_INVALID, "the user's name is empty");
     s->users = str_of(users);
     s->spared = str_of(q->params.not_user);

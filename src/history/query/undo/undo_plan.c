@@ -6,10 +6,12 @@
 #include "history/query/cause.h"
 #include "history/query/change_json.h"
 #include "history/query/manifests.h"
+#include "history/query/undo/bodies.h"
 #include "history/query/undo/selection.h"
 #include "history/versions/members.h"
 #include "history/versions/owners.h"
 #include "history/versions/revert.h"
+#include "kube/recreate/recreate.h"
 #include "proto/object/legacy_behavior.h"
 
 enum {
@@ -76,7 +78,7 @@ static int put_version(struct story *s, struct object *o, struct buf *out)
     s->revert.type = past_form_type(&s->form);
     s->erased |= past_version_is_erased(o);
     if (!past_form_fits(&s->form, o))
-        s->reason = "it was stored in several versions of its kind, or in one that is gone";
+        s->reason = "its history spans several API versions, or one that no longer exists";
     /* The node is omitted, because a pod cannot be unbound. */
     struct object unbound = {.id = o->id, .body = o->body};
     if (!rc && past_form_put_manifest(&s->form, &unbound, out, NULL))
@@ -147,7 +149,7 @@ static int add_change(struct story *s, const struct past_event *e)
                taken);
     object_unref(before);
     if (taken && !values_same(mp_read_buf(&earlier), mp_read_buf(&s->now))) add_reverted(s, e);
-    if (s->revert.bytes > BYTES_MAX) s->reason = "it has too many changes: name a later time";
+    if (s->revert.bytes > BYTES_MAX) s->reason = "it has too many changes: choose a later --since";
     return rc;
 }
 
@@ -239,7 +241,8 @@ static int guard_container(struct story *s)
     int rc = undo_holds_more(&s->planning->selection, s->object, s->state->id->created_revision,
                              &s->on_purpose);
     if (s->on_purpose)
-        s->reason = "it has held claims, or objects that are not taken back: delete it yourself";
+        s->reason = "it has contained PersistentVolumeClaims, or objects that this undo keeps: "
+                    "delete it yourself";
     return rc;
 }
 
@@ -248,7 +251,7 @@ static int decide(struct story *s)
     const struct kind *kind = s->object->kind;
     if (s->reason) return 0;
     revert_finish(&s->revert, mp_read_buf(&s->now), &s->wanted, note_stay, s);
-    if (s->erased && (s->existed || s->wanted.len)) s->reason = "old values of it were erased";
+    if (s->erased && (s->existed || s->wanted.len)) s->reason = "its old values were erased";
     if (s->rc || s->reason || is_as_wanted(s)) return s->rc;
     const struct reserved_secret *reserved = reserved_secret_of(s->state);
     if (reserved) {
@@ -273,7 +276,18 @@ static bool is_of_interest(const struct story *s)
     return o->direct || o->contained || doc_path(s->first->body, "metadata.ownerReferences").count;
 }
 
-/* Appends the desired manifest. The client needs the old uid to fix references from other objects, and the status to
+/* The field managers tell the client that the node is the user's choice, and not the scheduler's. */
+static void add_chosen_node(const struct object *pod, struct buf *wanted)
+{
+    buf_auto struct buf whole = BUF_INIT;
+    object_put_doc(pod, NULL, &whole);
+    struct mp doc = mp_read_buf(&whole), managers = mp_path(doc, "metadata.managedFields");
+    if (!recreate_keeps_node(managers)) return;
+    manifest_set(wanted, "spec.nodeName", mp_path(doc, "spec.nodeName"));
+    manifest_set(wanted, "metadata.managedFields", managers);
+}
+
+/* Writes the desired manifest. The client needs the old uid to fix references from other objects, and the status to
  * see whether the object had already finished. */
 static void put_wanted(const struct story *s, struct buf *out)
 {
@@ -287,6 +301,7 @@ static void put_wanted(const struct story *s, struct buf *out)
                         FIELD_EDIT("metadata", mp_get(wanted, "metadata"), FIELD_TEXT("uid", uid)),
                         FIELD_IF(apart, FIELD_VALUE("status", doc_root(status)))));
     doc_unref(status);
+    if (s->first->node && !is_same_object(s)) add_chosen_node(s->first, out);
 }
 
 static void put_item(const struct story *s)
@@ -371,6 +386,7 @@ int past_undo(struct past_question *q, struct past_log *log)
                    FIELD_IF(first.count, FIELD_TIME_MS("sinceTime", first.items->time_ms)),
                    FIELD_UINT("changes", p.changes), FIELD_UINT("undone", p.undone),
                    FIELD_LIST("items", &p.items)));
+    if (!rc && str_is(str_of(q->params.bodies), "true")) rc = undo_add_bodies(q);
     past_events_clear(&first);
     buf_putc(&q->json, '\n');
     record_list_free(&p.items);

@@ -1,0 +1,80 @@
+/* The restore query returns the body of the request that brings one object back to its state at an earlier time. The
+ * query changes nothing. The client sends the request under its own permissions. */
+#include "history/query/manifests.h"
+#include "kube/recreate/recreate.h"
+#include "proto/log/erasure.h"
+#include "proto/object/legacy_behavior.h"
+#include "proto/record/record.h"
+
+static int check_restorable(struct past_question *q, const struct past_filter *f,
+                            const struct object *old)
+{
+    if (!old) return error_set(&q->err, E_NOTFOUND, "the object did not exist at that time");
+    struct str erased =
+        mp_str(mp_get(doc_path(old->body, "metadata.annotations"), ERASED_ANNOTATION));
+    if (past_version_is_erased(old))
+        return error_set(&q->err, E_INVALID, "some of its values were erased %.*s",
+                         STR_ARGS(erased.n ? erased : STR("when they expired")));
+    if (f->kind != kind_secret) return 0;
+    if (!q->reader->may(q->reader, PAST_RIGHT_OLD_SECRETS, f->kind, f->ns, f->name))
+        return error_set(&q->err, E_DENIED,
+                         "you may not read old Secrets: that needs the verb 'get' on secrets/past");
+    if (q->shows_secret)
+        q->shows_secret(q, &(struct event){.kind = f->kind, .ns = f->ns, .name = f->name},
+                        f->until);
+    return 0;
+}
+
+static void put_restore_plan(const struct kind *kind, struct mp old, struct mp live,
+                             struct buf *json)
+{
+    const struct api_type type = {.key = kind->key, .group = kind->group};
+    buf_auto struct buf body = BUF_INIT, warning = BUF_INIT;
+    struct mp owner = object_controller(old);
+    bool exists = live.type != MP_END;
+    if (exists)
+        recreate_changed_body(&type, old, live, &body);
+    else
+        recreate_new_body(&type, old, NULL, NULL, &body);
+    if (owner.type != MP_END)
+        buf_printf(&warning, "%.*s %.*s manages this object, and may change it again.",
+                   STR_ARGS(mp_str(mp_get(owner, "kind"))),
+                   STR_ARGS(mp_str(mp_get(owner, "name"))));
+    record_write_json(
+        json,
+        RECORD(FIELD_TEXT("kind", "RestorePlan"),
+               FIELD_TEXT("action", exists ? "change" : "create"),
+               FIELD_ARRAY("warnings", OMIT_EMPTY(FIELD_TEXT(NULL, &warning)),
+                           FIELD_IF(!exists && manifest_has_ended(&type, old),
+                                    FIELD_TEXT(NULL, "It had finished, and would run again."))),
+               FIELD_VALUE("body", &body)));
+    buf_putc(json, '\n');
+}
+
+int past_restore(struct past_question *q, struct past_log *log)
+{
+    buf_auto struct buf then = BUF_INIT, now = BUF_INIT;
+    struct object_states states = {.log = log};
+    struct object *old = NULL, *live = NULL;
+    struct past_form form = {0};
+    struct past_filter f;
+    int rc = past_object_filter(q, log, q->params.at, &f);
+    /* An earlier namespace of the same name is not part of this one's history. */
+    if (!rc && f.until >= log->confined_since)
+        rc = object_states_at(&states, f.kind, f.ns, f.name, f.until, &old, &q->err);
+    if (!rc) rc = check_restorable(q, &f, old);
+    if (!rc)
+        rc = object_states_at(&states, f.kind, f.ns, f.name, log->last_revision, &live, &q->err);
+    if (!rc) rc = past_form_open(&form, q, &states, old);
+    if (!rc && !f.kind->custom) form.version = legacy_behavior_safe_version(f.kind);
+    if (!rc && !form.version)
+        rc = error_set(&q->err, E_INVALID, "its API version no longer exists");
+    if (!rc) rc = past_form_put(&form, old, &then, &q->err);
+    if (!rc && live) rc = past_form_put(&form, live, &now, &q->err);
+    if (!rc) put_restore_plan(f.kind, mp_read_buf(&then), mp_read_buf(&now), &q->json);
+    past_form_close(&form);
+    object_unref(old);
+    object_unref(live);
+    object_states_free(&states);
+    return rc;
+}
