@@ -2,7 +2,7 @@
 
 const root = new URL("../../", location.href);
 const tokenKey = "logship-token";
-const noAnswer = "No answer from the cluster. The page goes on trying.";
+const noAnswer = "No answer from the cluster. Retrying…";
 
 let server = root.href; // as others reach it
 let context = ""; // The kubeconfig context, which only `logship ui` knows.
@@ -30,12 +30,12 @@ export function forgetToken(): void {
 }
 
 /** Returns how far behind the master was at its last response, or undefined if it belongs to the leading site. */
-export function followerLag(): number | undefined {
+export function standbyLag(): number | undefined {
   return lagSeconds;
 }
 
 export interface Question {
-  method?: "GET" | "POST" | "PUT" | "DELETE";
+  method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   params?: Record<string, string | number | undefined>;
   body?: unknown;
   accept?: string;
@@ -64,7 +64,8 @@ async function send(path: string, q: Question): Promise<Response> {
   const headers = new Headers({ ...q.headers, Accept: q.accept ?? "application/json" });
   const token = sessionStorage.getItem(tokenKey);
   if (token) headers.set("Authorization", `Bearer ${token}`);
-  if (q.body !== undefined) headers.set("Content-Type", "application/json");
+  if (q.body !== undefined)
+    headers.set("Content-Type", q.method === "PATCH" ? "application/merge-patch+json" : "application/json");
   const init: RequestInit = { method: q.method ?? "GET", headers, cache: "no-store", redirect: "error" };
   if (q.body !== undefined) init.body = JSON.stringify(q.body);
   if (q.signal) init.signal = q.signal;

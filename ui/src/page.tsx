@@ -11,10 +11,9 @@ import { type Address, moveOn, readAddress, writeAddress } from "./model/address
 import type { Change } from "./model/change.ts";
 import { type Filter, paramsOf, readFilter } from "./model/filter.ts";
 import { symptomKey } from "./model/incidents.ts";
-import { apiOf } from "./model/kinds.ts";
 import { namespacesOf, type Overview } from "./model/overview.ts";
 import { allowsPath } from "./model/rules.ts";
-import { placeOf, type Selected } from "./model/selected.ts";
+import type { Selected } from "./model/selected.ts";
 import { type Moment, momentName, type Span, showTime } from "./model/time.ts";
 import type { UndoRequest } from "./model/undo.ts";
 import { forgetRights, useConfinement, useRules } from "./rights.ts";
@@ -78,7 +77,7 @@ function useNow(): number {
   return now;
 }
 
-/** The time line, and on it the changes of people that fit the filter. No span: the reader may not have them. */
+/** The time line, and on it the changes of people that match the filter. No span: the reader may not have them. */
 function useTimeline(
   span: Span | undefined,
   moment: Moment | undefined,
@@ -144,7 +143,8 @@ function useIncidents(
 
 function wantedBefore(c: Change, now: number): Wanted {
   return {
-    place: placeOf(apiOf(c.apiVersion), c.resource.split(".")[0] ?? c.resource, c.namespace ?? "", c.name),
+    resource: c.resource,
+    name: c.name,
     ns: c.namespace ?? "",
     title: `${c.kind} ${c.name}`,
     revision: c.revision - 1,
@@ -252,10 +252,10 @@ function Cluster({ logOut }: { logOut: () => void }) {
         <Views />
         <Search known={known} />
         <CopyLink stretch={timeline.stretch} overview={overview} />
-        {filter.unknownKind && <p class="quiet note">No kind is called “{filter.unknownKind}”, so all are shown.</p>}
+        {filter.unknownKind && <p class="quiet note">Unknown kind “{filter.unknownKind}”; showing all kinds.</p>}
       </div>
       {error !== undefined && !unknown && (
-        <Problem error={error} what={overview ? "What is shown may be old" : "The cluster cannot be shown"} />
+        <Problem error={error} what={overview ? "This view may be out of date" : "The cluster cannot be shown"} />
       )}
       <main class={past || selected || !rules ? "" : "alone"} aria-busy={loading}>
         <div class="left">{main()}</div>

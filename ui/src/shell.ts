@@ -16,7 +16,7 @@ function connect(terminal: Terminal, path: string, container: string): void {
   };
   const tellSize = (): void => send(Channel.size, JSON.stringify({ Width: terminal.cols, Height: terminal.rows }));
   // Browsers do not tell why a WebSocket was refused.
-  let ending = "No shell could be opened: the container does not run, or its node does not answer.";
+  let ending = "No shell could be opened: the container is not running, or its node is unreachable.";
   socket.onopen = () => {
     ending = "The connection has ended.";
     tellSize();

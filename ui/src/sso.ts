@@ -65,7 +65,9 @@ export async function finishLogin(): Promise<void> {
   if (pending?.state !== response.get("state")) throw new Error("This login did not start in this tab. Log in again.");
   const code = response.get("code");
   if (!code)
-    throw new Error(`The provider refuses the login: ${response.get("error_description") ?? response.get("error")}`);
+    throw new Error(
+      `The identity provider rejected the login: ${response.get("error_description") ?? response.get("error")}`,
+    );
   const body = { code, verifier: pending.verifier, redirectUri: redirectUri() };
   setToken((await ask<{ token: string }>("logship/login", { method: "POST", body })).token);
 }

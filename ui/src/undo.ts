@@ -1,9 +1,8 @@
 // Carries out an undo with ordinary requests, so that the user's own permissions and all admission rules apply.
 import { ask, isRefusal } from "./api.ts";
+import { controllerOf, type Doc, valueAt } from "./model/document.ts";
 import { apiOf, groupOf } from "./model/kinds.ts";
 import { handBack, type Manager, writer } from "./model/managers.ts";
-import { controllerOf, type Doc, valueAt } from "./model/restore.ts";
-import { type Autoscaler, scales, warningOf } from "./model/reverters.ts";
 import { allows } from "./model/rules.ts";
 import { pathOf, placeOf } from "./model/selected.ts";
 import {
@@ -22,17 +21,25 @@ const verbs = { create: "create", change: "update", delete: "delete" };
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
+/** `logship ui` can be newer than the master, which then does not know these requests. */
+export function explainOldMaster(error: unknown): never {
+  if (isRefusal(error, 400, 404) && /\bbodies\b|no such question/.test(messageOf(error)))
+    throw new Error("the master runs an older version. Use the command below, or the master's own web UI");
+  throw error;
+}
+
 function askPlan({ revisions, namespace }: UndoRequest): Promise<Plan> {
-  return ask<Plan>("logship/past/undo", { params: { revisions: revisions.join(), namespace } });
+  const params = { revisions: revisions.join(), namespace, bodies: "true" };
+  return ask<Plan>("logship/past/undo", { params }).catch(explainOldMaster);
 }
 
 type Written = { metadata: { uid: string; managedFields?: Manager[] } };
 
-function send({ action, place, body }: Step, dryRun?: "All"): Promise<Written> {
+function send({ action, place, body, patch }: Step, dryRun?: "All"): Promise<Written> {
   if (action === "delete") return ask(pathOf(place), { method: "DELETE", body });
   const params = { dryRun, fieldManager: writer };
   if (action === "create") return ask(place.collection, { method: "POST", body, params });
-  return ask(pathOf(place), { method: "PUT", body, params });
+  return ask(pathOf(place), { method: patch ? "PATCH" : "PUT", body: patch ?? body, params });
 }
 
 /** This takes a second request, because a write that changes a field always makes the writer its owner. */
@@ -52,20 +59,16 @@ async function returnFields(step: Step, written: Written): Promise<void> {
   }
 }
 
-async function autoscalersOf(step: Step): Promise<Autoscaler[]> {
-  if (!scales(step)) return [];
-  const { collection } = placeOf("apis/autoscaling/v1", "horizontalpodautoscalers", step.namespace ?? "", "");
-  const list = await ask<{ items?: Autoscaler[] }>(collection).catch(() => undefined);
-  return list?.items ?? [];
-}
-
 /** Skips the step if the user may not take it, or if a dry run finds the change invalid. */
 async function check(step: Step): Promise<Step> {
   if (step.action === "none") return step;
-  const verb = verbs[step.action];
+  const verb = step.patch ? "patch" : verbs[step.action];
   const target = { verb, group: groupOf(apiOf(step.apiVersion ?? "")), resource: step.place.resource, name: step.name };
   const skip = (reason: string): Step => ({ ...step, action: "none", reason });
   if (!allows(await rulesIn(step.namespace ?? ""), target)) return skip(`you may not ${verb} it`);
+  // A new claim would get an empty volume, unless it is bound to its old one first.
+  if (step.action === "create" && step.resource === "persistentvolumeclaims")
+    return skip("use the command below, which also reattaches its volume");
   if (step.action !== "change") return step;
   return send(step, "All").then(
     () => step,
@@ -76,8 +79,7 @@ async function check(step: Step): Promise<Step> {
 export async function previewUndo(request: UndoRequest): Promise<{ plan: Plan; steps: Step[] }> {
   const plan = await askPlan(request);
   const steps = keepReleasesWhole(await Promise.all(stepsOf(plan).map(check)));
-  const warn = async (s: Step): Promise<Step> => ({ ...s, warning: warningOf(s, steps, await autoscalersOf(s)) });
-  return { plan, steps: await Promise.all(steps.map(warn)) };
+  return { plan, steps };
 }
 
 /** After a conflict, which a mere status update causes too, the step is planned again and taken if it is unchanged. */

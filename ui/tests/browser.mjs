@@ -80,9 +80,9 @@ const steps = {
     await shows(page.locator(".routines"), "shop/operator (51 changes of configmaps)");
     await lacks(page.locator(".change"), "shop/operator");
     await page.locator('.mark:not(.routine)[title*="alice"]').first().waitFor();
-    await button(page, "Show it").click();
+    await button(page, "Show them").click();
     await shows(page.locator(".change"), "shop/operator");
-    await button(page, "Leave it out").click();
+    await button(page, "Hide them").click();
   },
   async "the filter narrows map, changes and dots"(page) {
     await page.keyboard.press("/");

@@ -1,4 +1,4 @@
-// Opens the page at a follower whose leading site is down, for tests/e2e/test_page.py:
+// Opens the web UI at a standby master whose leading site is down, for tests/e2e/test_page.py:
 // node sites.mjs CHROMIUM ADDRESS ADMINISTRATOR_TOKEN VIEWER_TOKEN
 import assert from "node:assert/strict";
 import { launch, open, shows } from "./tabs.mjs";
@@ -8,13 +8,13 @@ const browser = await launch(chromium);
 try {
   const { page, close } = await open(browser, `${address}#token=${administrator}`);
   await shows(page, "east leads, 0 of 1 masters ready");
-  assert.match(await page.locator(".sites li").nth(1).innerText(), /^west follows, [\d.]+ s behind$/);
+  assert.match(await page.locator(".sites li").nth(1).innerText(), /^west is a standby, [\d.]+ s behind$/);
   await shows(page, /reports \d+ cluster problems/);
   await page.locator("main[aria-busy=false]").waitFor();
   await close();
 
   const limited = await open(browser, `${address}#token=${viewer}`);
-  await shows(limited.page, "A follower serves this page");
+  await shows(limited.page, "A standby master serves this web UI");
   assert.equal(await limited.page.locator(".sites").count(), 0);
   await limited.close();
 } finally {

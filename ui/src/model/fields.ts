@@ -1,6 +1,6 @@
 // Changed fields as people can read them: value by value, and of pods in words.
 import type { Field } from "./change.ts";
-import { compare, type Json, pathPart } from "./restore.ts";
+import { compare, type Json, pathPart } from "./document.ts";
 
 function partsOf(value: unknown): [string, unknown][] {
   if (typeof value !== "object" || value === null) return [];

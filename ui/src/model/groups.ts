@@ -100,7 +100,7 @@ export function describeGroup(o: Overview, group: Group): string {
   const waiting = count(Health.waiting);
   return [
     group.about?.kind === "Node" && group.alarm ? "not ready" : "",
-    group.closed ? "closed to new pods" : "",
+    group.closed ? "cordoned" : "",
     plural(group.pods.length, "pod"),
     failing ? `${failing} failing` : "",
     waiting ? `${waiting} waiting` : "",

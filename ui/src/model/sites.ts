@@ -37,16 +37,16 @@ const isReady = (m: SiteMaster): boolean => m.serves && m.sameBranch;
 
 function describeMaster(m: SiteMaster): string {
   const state = isReady(m) ? "ready" : m.answers ? "not ready" : "down";
-  return `${m.apiAddress}: ${m.role}, ${state}${m.lagSeconds === undefined ? "" : `, ${showLag(m.lagSeconds)} behind`}`;
+  return `${m.apiAddress}: ${m.role === "follower" ? "standby" : m.role}, ${state}${m.lagSeconds === undefined ? "" : `, ${showLag(m.lagSeconds)} behind`}`;
 }
 
-/** A site is as far behind as its best follower, because a promotion collects the entries of all. */
+/** A site is as far behind as its best standby master, because a promotion collects the entries of all. */
 function summarizeSite(name: string, sites: Sites): SiteSummary {
   const masters = (sites.masters ?? []).filter((m) => m.site === name);
   const ready = masters.filter(isReady).length;
   const lag = Math.min(...masters.map((m) => (m.sameBranch ? m.lagSeconds : undefined) ?? Infinity));
   const follows = name !== sites.leading && name !== sites.rival;
-  const parts = [follows ? "follows" : name === sites.leading ? "leads" : "was promoted as well"];
+  const parts = [follows ? "is a standby" : name === sites.leading ? "leads" : "was promoted as well"];
   if (follows && lag < Infinity) parts.push(`${showLag(lag)} behind`);
   if (ready < masters.length) parts.push(`${ready} of ${masters.length} masters ready`);
   return {

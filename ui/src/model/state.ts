@@ -23,7 +23,7 @@ export function stateOf(o: Overview, s: Selected): State {
     const node = o.nodes.find((n) => n.name === s.name);
     if (!node) return absent;
     if (node.missing) return { text: "its state is unknown", health: Health.well };
-    const text = `${node.ready ? "ready" : "not ready"}${node.closed ? ", closed to new pods" : ""}`;
+    const text = `${node.ready ? "ready" : "not ready"}${node.closed ? ", cordoned" : ""}`;
     return { text, health: node.ready ? Health.well : Health.failing };
   }
   if (s.kind === "Pod") {

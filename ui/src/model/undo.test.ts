@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Doc } from "./document.ts";
 import { handBack, type Manager, writer } from "./managers.ts";
-import type { Doc } from "./restore.ts";
-import { warningOf } from "./reverters.ts";
 import { type PlanItem, sameEffect, stepsOf } from "./undo.ts";
+import { shellCommand } from "./words.ts";
 
 const doc = (more: Doc, metadata: Doc = {}): Doc => ({ metadata: { name: "x", ...metadata }, ...more });
 const item = (action: PlanItem["action"], resource: string, more: Partial<PlanItem> = {}): PlanItem => ({
@@ -16,25 +16,8 @@ const change = (resource: string, now: Doc, wanted: Doc) =>
   stepsOf({ items: [item("change", resource, { now: doc(now), wanted: doc(wanted, { uid: "u" }) })] })[0] ??
   assert.fail();
 
-test("steps are ordered by need, and spare data and what controllers create", () => {
-  const owned = doc({}, { ownerReferences: [{ controller: true, kind: "Deployment", name: "x" }] });
-  const items = [
-    item("delete", "configmaps"),
-    item("delete", "persistentvolumeclaims"),
-    item("create", "deployments.apps"),
-    item("create", "replicasets.apps", { wanted: owned }),
-    item("create", "namespaces"),
-    item("delete", "services"),
-  ];
-  assert.deepEqual(
-    stepsOf({ items }).flatMap((s) => (s.action === "none" ? [] : `${s.action} ${s.place.resource}`)),
-    ["delete services", "create namespaces", "create deployments", "delete configmaps"],
-  );
-});
-
-test("a write names the planned version, and a Secret's values stay out of the preview", () => {
+test("a Secret's values stay out of the preview", () => {
   const step = change("secrets", { data: { pw: "bmV3" } }, { data: { pw: "b2xk" } });
-  assert.deepEqual(step.body, doc({ data: { pw: "b2xk" } }, { uid: "u", resourceVersion: "7" }));
   assert.deepEqual(step.fields, [{ path: "data.pw", old: "(hidden)", new: "(hidden)" }]);
 });
 
@@ -59,8 +42,7 @@ test("reverted fields go back to their former managers, and other fields keep th
   assert.deepEqual(handBack([edit], [helm(edit.fieldsV1)]), [helm(edit.fieldsV1)]);
 });
 
-test("the preview warns of a tool that would revert the undo", () => {
-  const annotations = { "argocd.argoproj.io/tracking-id": "shop:/ConfigMap:shop/x" };
-  assert.match(warningOf(change("configmaps", { metadata: { annotations } }, {}), [], []) ?? "", /application shop/);
-  assert.equal(warningOf(change("configmaps", {}, {}), [], []), undefined);
+test("a name in a displayed command is one word for a shell", () => {
+  assert.equal(shellCommand`restore ns/${"shop"} --at ${7}`, "restore ns/shop --at 7");
+  assert.equal(shellCommand`restore ${"a;b's $(c)"}`, String.raw`restore 'a;b'\''s $(c)'`);
 });

@@ -7,10 +7,10 @@ const incidents = { count: 0, more: false, incomplete: false };
 test("only complete and current checks yield good news", () => {
   const cases: [Partial<Checks>, string][] = [
     [{}, "No problems"],
-    [{ stale: true }, "Problems unknown"],
-    [{ incidents: "failed" }, "Problems unknown"],
-    [{ incidents: "forbidden" }, "Problems unknown"],
-    [{ health: "failed" }, "Problems unknown"],
+    [{ stale: true }, "Health unknown"],
+    [{ incidents: "failed" }, "Health unknown"],
+    [{ incidents: "forbidden" }, "Health unknown"],
+    [{ health: "failed" }, "Health unknown"],
     [{ incidents: "pending" }, "Checking…"],
     [{ health: "pending" }, "Checking…"],
     [{ health: "forbidden" }, "No problem in what you can see"],

@@ -19,7 +19,7 @@ export function verdictOf({ incidents, health, partial, stale }: Checks): [look:
     return ["bad", `${incidents.more ? "At least " : ""}${plural(incidents.count, "problem")}`];
   if (typeof health === "object" && health.length) return ["bad", plural(health.length, "cluster problem")];
   if (stale || incidents === "failed" || incidents === "forbidden" || health === "failed")
-    return ["unknown", "Problems unknown"];
+    return ["unknown", "Health unknown"];
   if (incidents === "pending" || health === "pending") return ["unknown", "Checking…"];
   if (partial || health === "forbidden") return ["good", "No problem in what you can see"];
   return ["good", incidents.incomplete || incidents.more ? "No problem found so far" : "No problems"];

@@ -15,7 +15,7 @@ interface Props {
 export function Broke({ selected, revision, version }: Props) {
   const { value, error, other } = useDiagnosis({ ...scopeOf(selected), until: revision?.toString() }, version);
   if (error) return <Problem error={error} what="The diagnosis cannot be read" />;
-  if (!value) return <p class="quiet">Looking through the log…</p>;
+  if (!value) return <p class="quiet">Searching the history…</p>;
   const unseen = value.items.find((s) => s.reason === "unseen");
   return (
     <div class={other ? "incidents other" : "incidents"}>

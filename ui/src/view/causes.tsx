@@ -74,7 +74,7 @@ export function Causes({ of, brief, undoable, undo }: Props) {
   const known = Boolean(of.likely?.length);
   const unknown = of.verdict === "hidden" ? "The likely cause is a change that you may not see" : "Cause unknown";
   const others = [
-    ["Other suspects", known ? of.possible : []],
+    ["Other possible causes", known ? of.possible : []],
     ["Unrelated changes at the same time", of.sameTime],
   ] as const;
   return (
@@ -108,7 +108,7 @@ export function GapNotes({ of, what }: { of: Gaps; what: string }) {
   const { now } = useShared();
   const notes = [
     of.hidden && `Your permissions hide ${plural(of.hidden, what)}.`,
-    of.more && `${plural(of.more, `more ${what}`)} did not fit.`,
+    of.more && `${plural(of.more, `more ${what}`)} not shown.`,
     of.searchedFrom && `The search went back only to ${showTime(Date.parse(of.searchedFrom.time), now)}.`,
     of.incomplete && "Not every object could be checked.",
     of.notKept,

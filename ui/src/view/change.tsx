@@ -53,13 +53,13 @@ export function Fields({ fields }: { fields: Field[] }) {
 }
 
 function RestoreButton({ change }: { change: Change }) {
-  const { restore, mayTravel } = useShared();
+  const { restore, mayAsk } = useShared();
   const rules = useRules(change.namespace ?? "");
   const target = { group: groupOf(apiOf(change.apiVersion ?? "")), resource: change.resource.split(".")[0] ?? "" };
   const may = (verb: string, resource = target.resource): boolean =>
     allows(rules, { ...target, verb, resource, ...(verb !== "create" && { name: change.name }) });
   const reads = may("get") && (change.resource !== "secrets" || may("get", "secrets/past"));
-  if (!mayTravel || !reads || !may(/^Delet/.test(change.change) ? "create" : "update")) return null;
+  if (!mayAsk("restore") || !reads || !may(/^Delet/.test(change.change) ? "create" : "update")) return null;
   return (
     <button
       type="button"

@@ -24,10 +24,10 @@ function Routines({ routines, shown, show }: { routines: Routine[]; shown: boole
   const others = routines.length > 3 ? ` and ${plural(routines.length - 3, "other")}` : "";
   return (
     <p class="routines">
-      {shown ? "With" : "Left out:"} the routine of {routines.slice(0, 3).map(text).join(", ")}
+      {shown ? "Including" : "Hiding"} routine changes by {routines.slice(0, 3).map(text).join(", ")}
       {others}.{" "}
       <button type="button" class="link" onClick={() => show(!shown)}>
-        {shown ? "Leave it out" : "Show it"}
+        {shown ? "Hide them" : "Show them"}
       </button>
     </p>
   );
@@ -63,14 +63,18 @@ export function Changes({ filter, routines, version }: Props) {
     ? `Changes of ${selected.name}`
     : scope.namespace
       ? `Changes in ${scope.namespace}`
-      : "Last changes";
+      : "Recent changes";
   const reaches: [Reach, string][] = [
     ["object", `This ${selected?.kind}`],
     ...(selected?.ns ? [["namespace", "Its namespace"] as [Reach, string]] : []),
     ["cluster", "Everything"],
   ];
   const narrowed = scope.user || scope.search || (!alone && scope.resource);
-  const nothing = narrowed ? "No change fits the filter" : all ? "Nothing was changed" : "No person changed anything";
+  const nothing = narrowed
+    ? "No change matches the filter"
+    : all
+      ? "Nothing was changed"
+      : "No person changed anything";
   return (
     <section class="card changes" aria-labelledby="changes-title" aria-busy={list.loading}>
       <header>

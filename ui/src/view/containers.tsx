@@ -101,7 +101,8 @@ export function Logs({ path }: { path: string }) {
         </pre>
       )}
       <p class="quiet">
-        {state !== "ended" && `Following from the last ${firstLines} lines on; ${mostLines} are kept.`}
+        {state !== "ended" &&
+          `Streaming, starting with the last ${firstLines} lines. At most ${mostLines} lines are shown.`}
         {state === "ended" && !error && "The log ends here. "}
         {state === "ended" && (
           <button type="button" class="link" onClick={() => setRound(round + 1)}>

@@ -23,6 +23,6 @@ export const SharedContext = createContext<Shared | undefined>(undefined);
 
 export function useShared(): Shared {
   const shared = useContext(SharedContext);
-  if (!shared) throw new Error("a part of the page stands outside of it");
+  if (!shared) throw new Error("a component was rendered outside SharedContext");
   return shared;
 }

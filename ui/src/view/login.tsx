@@ -51,7 +51,7 @@ export function Login({ problem, entered }: { problem: string; entered: () => vo
         </button>
         <p id="token-help" class="quiet">
           For example <code>kubectl create token NAME</code>. This tab keeps it until it is closed. With a kubeconfig,{" "}
-          <code>logship ui</code> opens this page without a token.
+          <code>logship ui</code> opens the web UI without a token.
         </p>
       </form>
     </main>

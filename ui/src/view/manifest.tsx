@@ -21,7 +21,7 @@ function Yaml({ selected, revision, version }: Props) {
   const path = place && at(revision, pathOf(place));
   const load = (signal: AbortSignal): Promise<string> => askText(path ?? "", { accept: "application/yaml", signal });
   const { value, error } = useLoaded(path, load, selected.kind === "Secret" || version); // each read may be recorded
-  if (error) return <Problem error={error} what="It cannot be read" />;
+  if (error) return <Problem error={error} what="The object cannot be read" />;
   return <pre>{value === undefined ? "…" : showManifest(value)}</pre>;
 }
 
@@ -57,7 +57,7 @@ function Blamed({ selected, revision, version }: Props) {
   const params = { ...scopeOf(selected), at: revision };
   const load = (signal: AbortSignal): Promise<Blame> => ask("logship/past/blame", { params, signal });
   const { value, error, other } = useLoaded(JSON.stringify(params), load, version);
-  if (error) return <Problem error={error} what="Its authors cannot be read" />;
+  if (error) return <Problem error={error} what="The authors of its fields cannot be read" />;
   if (!value) return <p class="quiet">Reading the log…</p>;
   return (
     <>

@@ -137,7 +137,7 @@ export function ClusterMap({ overview, filter, selected, select }: Props) {
         {narrowsObjects(filter) && (
           <span class="quiet" role="status">
             {groups.reduce((sum, g) => sum + g.pods.length, 0).toLocaleString("en")} of {plural(overview.count, "pod")}{" "}
-            fit the filter
+            match the filter
           </span>
         )}
         <ul class="legend" aria-hidden="true">

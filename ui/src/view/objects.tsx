@@ -50,7 +50,7 @@ export function Objects({ overview, kinds, filter }: { overview: Overview; kinds
   return (
     <section class="card objects" aria-label="Objects">
       <header>
-        <Choice name="Usual kinds" options={first.map((k) => [k, k.kind])} value={kind} choose={choose} />
+        <Choice name="Common kinds" options={first.map((k) => [k, k.kind])} value={kind} choose={choose} />
         <select
           aria-label="Kind"
           value={kind?.key}
@@ -76,7 +76,7 @@ export function Objects({ overview, kinds, filter }: { overview: Overview; kinds
             keep: (row) => matches(words, [], row.object.metadata.namespace ?? "", [row.object.metadata.name]),
           }}
           version={revision ?? versionOf(kind, filter, overview)}
-          nothing={`No ${kind.kind}${filter.ns || filter.words.length ? " fits the filter" : ""}.`}
+          nothing={`No ${kind.kind}${filter.ns || filter.words.length ? " matches the filter" : ""}.`}
           ofPods={kind.key === "pods"}
           open={(row) => go({ selected: objectOf(kind, row) })}
           isOpen={(row) => sameObject(objectOf(kind, row), address.selected)}

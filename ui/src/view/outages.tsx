@@ -139,15 +139,15 @@ export function Outages({ stretch, marks, filter, found: { value, error, other }
         <h2 id="outages-title">Outages</h2>
         <ul class="legend" aria-hidden="true">
           <li class="failing">no endpoints</li>
-          <li class="partial">fewer than wanted</li>
+          <li class="partial">fewer ready pods than desired</li>
           <li class="cause">likely cause</li>
         </ul>
       </header>
       {error !== undefined && <Problem error={error} what="The outages cannot be read" />}
-      {!value && !error && <p class="quiet">Looking through the log…</p>}
+      {!value && !error && <p class="quiet">Searching the history…</p>}
       {value && (
         <div class={other ? "other" : ""}>
-          {!outages.length && <p>No outage was found in this time.</p>}
+          {!outages.length && <p>No outage was found in this period.</p>}
           <Lanes outages={outages} marks={marks} stretch={stretch} />
           <GapNotes of={value} what="outage" />
           <Listed outages={outages} />

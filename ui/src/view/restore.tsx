@@ -1,26 +1,36 @@
 import { useState } from "preact/hooks";
-import { ask, isRefusal } from "../api.ts";
+import { ask } from "../api.ts";
 import { useLoaded } from "../data.ts";
-import { controllerOf, type Doc, hadEnded, reasonToLeave, restoreChanges, restored } from "../model/restore.ts";
-import { type Place, pathOf } from "../model/selected.ts";
+import { visible } from "../model/change.ts";
+import { type Doc, objectChanges } from "../model/document.ts";
+import { apiOf } from "../model/kinds.ts";
+import { type Place, pathOf, placeOf } from "../model/selected.ts";
+import { shellCommand } from "../model/words.ts";
+import { explainOldMaster } from "../undo.ts";
 import { Fields } from "./change.tsx";
 import { Dialog } from "./dialog.tsx";
 import { Problem } from "./problem.tsx";
 
 export interface Wanted {
-  place: Place;
+  resource: string; // "deployments.apps"
+  name: string;
   ns: string;
   title: string; // "ConfigMap web-config"
   revision: number; // as it was then
   when: string;
 }
 
-interface Plan {
+/** The response of /logship/past/restore. */
+interface Planned {
+  action: "create" | "change";
   body: Doc;
+  warnings: string[];
+}
+
+interface Plan extends Planned {
+  place: Place;
   now: Doc | undefined;
-  after: Doc; // what the server would make of it
-  maker: string | undefined;
-  ended: boolean;
+  after: Doc; // The result of a dry run.
 }
 
 function send(place: Place, body: Doc, now: Doc | undefined, dryRun: boolean): Promise<Doc> {
@@ -30,55 +40,57 @@ function send(place: Place, body: Doc, now: Doc | undefined, dryRun: boolean): P
     : ask<Doc>(place.collection, { method: "POST", body, params });
 }
 
-async function makePlan({ place, revision }: Wanted, signal: AbortSignal): Promise<Plan> {
-  const old = await ask<Doc>(`logship/at/${revision}/${pathOf(place)}`, { signal });
-  const reason = reasonToLeave(old);
-  if (reason) throw new Error(reason);
-  const now = await ask<Doc>(pathOf(place), { signal }).catch((error) => {
-    if (isRefusal(error, 404)) return undefined;
-    throw error;
-  });
-  const body = restored(old, now);
-  return { body, now, after: await send(place, body, now, true), maker: controllerOf(old), ended: hadEnded(old) };
+async function makePlan({ resource, ns, name, revision }: Wanted, signal: AbortSignal): Promise<Plan> {
+  // A Namespace is part of its own history, which may be all that the user can read.
+  const params = { resource, namespace: resource === "namespaces" ? name : ns, name, at: revision };
+  const planned = await ask<Planned>("logship/past/restore", { params, signal }).catch(explainOldMaster);
+  const place = placeOf(apiOf(String(planned.body.apiVersion)), resource.split(".")[0] ?? "", ns, name);
+  const now = planned.action === "change" ? await ask<Doc>(pathOf(place), { signal }) : undefined;
+  return { ...planned, place, now, after: await send(place, planned.body, now, true) };
 }
 
+function commandFor({ resource, ns, name, revision }: Wanted): string {
+  return shellCommand`kubectl past restore ${resource}/${name} --at ${revision}` + (ns && shellCommand` -n ${ns}`);
+}
+
+/** The command does more than the web UI when it recreates one of these. */
+const limits: Record<string, string> = {
+  namespaces: "This recreates only the empty namespace. To restore its contents too, use the command below.",
+  persistentvolumeclaims: "The claim would get a new volume. To reattach a retained one, use the command below.",
+};
+
 function Offer({ plan, wanted }: { plan: Plan; wanted: Wanted }) {
-  const changes = restoreChanges(plan.now, plan.after);
-  if (plan.now && !changes.length) return <p>It is as it was then. Nothing would change.</p>;
+  const changes = objectChanges(plan.now, plan.after);
+  if (plan.now && !changes.length) return <p>The object already matches that version. Nothing would change.</p>;
   return (
     <>
-      <p>{plan.now ? "This would change:" : `It was deleted, and would be made again:`}</p>
+      <p>{plan.now ? "This would change:" : "It was deleted, and would be recreated:"}</p>
       <div class="scroll">
         {plan.now ? <Fields fields={changes} /> : <pre>{JSON.stringify(plan.after, null, 2)}</pre>}
       </div>
-      {plan.maker && <p class="error">{plan.maker} makes this object, and may change it again.</p>}
-      {plan.ended && !plan.now && <p class="error">It had ended then, and would run once more.</p>}
-      {wanted.place.resource === "namespaces" && !plan.now && (
-        <p>
-          This brings back the empty namespace. For all that was in it, use{" "}
-          <code>
-            kubectl past restore ns/{wanted.place.name} --as-of {wanted.revision}
-          </code>
-          .
+      {plan.warnings.map((warning) => (
+        <p key={warning} class="error">
+          {visible(warning)}
         </p>
-      )}
+      ))}
+      {!plan.now && limits[wanted.resource] && <p>{limits[wanted.resource]}</p>}
     </>
   );
 }
 
 /** Shows what a restore would change, as the server says, and asks first. */
 export function Restore({ wanted, close }: { wanted: Wanted; close: () => void }) {
-  const plan = useLoaded(`${pathOf(wanted.place)}@${wanted.revision}`, (signal) => makePlan(wanted, signal));
+  const plan = useLoaded(commandFor(wanted), (signal) => makePlan(wanted, signal));
   const [state, setState] = useState<"asking" | "working" | "done">("asking");
   const [error, setError] = useState<unknown>();
   const { value } = plan;
-  const useful = value && (!value.now || restoreChanges(value.now, value.after).length > 0);
+  const useful = value && (!value.now || objectChanges(value.now, value.after).length > 0);
   const confirm = async (): Promise<void> => {
     if (!value) return;
     setState("working");
     setError(undefined);
     try {
-      await send(wanted.place, value.body, value.now, false);
+      await send(value.place, value.body, value.now, false);
       setState("done");
     } catch (problem) {
       setError(problem);
@@ -92,6 +104,11 @@ export function Restore({ wanted, close }: { wanted: Wanted; close: () => void }
       {state === "done" && <p role="status">Restored.</p>}
       {state !== "done" && value && <Offer plan={value} wanted={wanted} />}
       {error !== undefined && <Problem error={error} what="Nothing was restored" />}
+      {state !== "done" && (
+        <p class="quiet">
+          From a terminal: <code>{visible(commandFor(wanted))}</code>
+        </p>
+      )}
       <form method="dialog">
         <button type="submit">{state === "done" ? "Close" : "Cancel"}</button>
         {state !== "done" && (

@@ -1,6 +1,6 @@
-// The line below the header that shows the cluster's sites, and the notice on a page that a follower serves.
+// The line below the header that shows the cluster's sites, and the notice on a page that a standby master serves.
 import { useRef } from "preact/hooks";
-import { ask, followerLag } from "../api.ts";
+import { ask, standbyLag } from "../api.ts";
 import { useLoaded } from "../data.ts";
 import { highLagSeconds, type SiteSummary, type Sites, showLag, summarizeSites } from "../model/sites.ts";
 import { useShared } from "./context.ts";
@@ -8,11 +8,11 @@ import { useShared } from "./context.ts";
 const againMs = 3000;
 const oneSiteAgainMs = 60_000;
 
-/** A user who may not list the sites asks for the version instead, because every response of a follower has its lag. */
+/** A user who may not list the sites asks for the version instead, because every response of a standby master has its lag. */
 function useSites(mayList: boolean): SiteSummary[] {
   const { now } = useShared();
   const hasSites = useRef(false);
-  const follows = followerLag() !== undefined;
+  const follows = standbyLag() !== undefined;
   const load = async (signal: AbortSignal) =>
     summarizeSites(await ask<Sites>(mayList ? "logship/sites" : "version", { signal }));
   const version = !document.hidden && Math.floor(now / (hasSites.current || follows ? againMs : oneSiteAgainMs));
@@ -23,7 +23,7 @@ function useSites(mayList: boolean): SiteSummary[] {
 
 export function SiteBar({ mayList }: { mayList: boolean }) {
   const sites = useSites(mayList);
-  const lag = followerLag();
+  const lag = standbyLag();
   return (
     <>
       {sites.length > 0 && (
@@ -36,9 +36,9 @@ export function SiteBar({ mayList }: { mayList: boolean }) {
         </ul>
       )}
       {lag !== undefined && (
-        <p class={lag < highLagSeconds ? "limits follower" : "limits follower has-problem"}>
-          A follower serves this page, so it may lack the changes of the last {showLag(lag)}. Changes must be made at
-          the leading site.
+        <p class={lag < highLagSeconds ? "limits" : "limits has-problem"}>
+          A standby master serves this web UI, so it may lack changes from the last {showLag(lag)}. Changes must be made
+          at the leading site.
         </p>
       )}
     </>

@@ -36,7 +36,7 @@ const few = 200;
 const most = 3200; // more would make the page slow
 const largestPage = 5000;
 
-/** Reads on until there are enough rows, in ever larger pages: few may fit the filter. */
+/** Reads on until there are enough rows, in ever larger pages: few may match the filter. */
 async function loadRows(l: Listing, count: number, signal: AbortSignal): Promise<Rows> {
   const found: Rows = { columns: [], rows: [], more: false };
   for (const path of l.paths)
@@ -102,7 +102,7 @@ export function Table({ listing, version, nothing, open, isOpen, ofPods }: Props
   };
   return (
     <div class={other ? "rows other" : "rows"}>
-      {error !== undefined && <Problem error={error} what="The list may be old" />}
+      {error !== undefined && <Problem error={error} what="The list may be out of date" />}
       <table>
         <thead>
           <tr>

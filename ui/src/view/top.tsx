@@ -1,6 +1,6 @@
 // The top of the page: is everything well, when is this, and what is shown?
 import { useEffect, useState } from "preact/hooks";
-import { followerLag, publicAddress } from "../api.ts";
+import { publicAddress, standbyLag } from "../api.ts";
 import type { Loaded, Pulse } from "../data.ts";
 import type { Diagnosed } from "../diagnosis.ts";
 import type { Stretch } from "../history.ts";
@@ -35,7 +35,7 @@ interface HeadlineProps {
 export function Headline({ overview, diagnosis, health, pulse, busy }: HeadlineProps) {
   const { identity, address, now } = useShared();
   const { cluster, user } = identity;
-  const isLive = pulse && now <= pulse.due && (followerLag() ?? 0) < highLagSeconds;
+  const isLive = pulse && now <= pulse.due && (standbyLag() ?? 0) < highLagSeconds;
   const [look, text] = verdictOf({
     incidents: checkedIncidents(diagnosis, address.moment ? 0 : now - diagnosisValidMs),
     health,

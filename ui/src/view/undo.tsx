@@ -8,7 +8,7 @@ import { fieldLabel } from "../model/labels.ts";
 import type { Overview } from "../model/overview.ts";
 import { showSpan } from "../model/time.ts";
 import { failingPods, rollsOut, type Step, type UndoRequest } from "../model/undo.ts";
-import { plural } from "../model/words.ts";
+import { plural, shellCommand } from "../model/words.ts";
 import { carryOut, previewUndo, replacePod } from "../undo.ts";
 import { Fields } from "./change.tsx";
 import { useShared } from "./context.ts";
@@ -51,7 +51,7 @@ function StepEntry({ step, result }: { step: Step; result: Result | undefined })
           Kept, because {by ? showActor(by) : "someone"} changed it since: {visible(fieldLabel(path)) || "the object"}
         </p>
       ))}
-      {step.warning && <p class="limits">{visible(step.warning)}</p>}
+      {step.warning && !step.reason && <p class="limits">{visible(step.warning)}</p>}
       {failure && <p class="error">This failed: {visible(failure)}</p>}
     </li>
   );
@@ -147,7 +147,8 @@ export function Undo({ request, overview, diagnosis, close }: Props) {
       {result && result.failures.size < active.length && <Outcome {...{ incident, result, diagnosis }} />}
       {(!result || result.failures.size > 0) && (
         <p class="quiet">
-          From a terminal: <code>{visible(command ?? `kubectl past undo --revision ${revisions.join()}`)}</code>
+          From a terminal:{" "}
+          <code>{visible(command ?? shellCommand`kubectl past undo --revision ${revisions.join()}`)}</code>
         </p>
       )}
       <form method="dialog">
