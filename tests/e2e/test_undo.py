@@ -553,7 +553,7 @@ class Undo(ClusterTest):
         self.assertEqual((found["revision"], found["change"]["who"]), (scaled, "bob"))
         self.assertIn("true at both moments",
                       self.past("bisect", "--good", good, "pods ready > 0", "-l", "app=web", code=1))
-        self.assertIn("is no condition", self.past("bisect", "--good", good, "deploy/web redy > 1", code=1))
+        self.assertIn("is not a condition", self.past("bisect", "--good", good, "deploy/web redy > 1", code=1))
         self.assertIn("never been deploy/wbe", self.past("bisect", "--good", good, "deploy/wbe ready", code=1))
 
     def test_bisect_by_a_command(self):
