@@ -171,21 +171,21 @@ class Erasure(unittest.TestCase):
         self.write("POST", MAPS, config_map("after", text="1"))
         self.assertIn("after", {m["metadata"]["name"] for m in self.cluster.get(MAPS)["items"]})
 
-    def refuses(self, words, *args):
+    def refuses(self, words, *args, code=1):
         done = self.past(*args, check=False)
-        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertEqual(done.returncode, code, done.stdout)
         self.assertIn(words, done.stderr)
 
     def test_what_cannot_be_erased_is_refused_with_the_cure(self):
         self.write("POST", MAPS, config_map("one", text="present"))
         self.refuses("Change or delete it first", "erase", "cm/one")
-        self.refuses("name one object", "erase", "cm")
+        self.refuses("specify one object", "erase", "cm", code=2)
         self.refuses("there is no kind called", "erase", "thing/one")
         self.change(f"{MAPS}/one", {"text": "next"})
         self.refuses("Change or delete it first", "erase", "cm/one", "--field", "data.other")
         self.refuses("cannot be erased: name a field like", "erase", "cm/one", "--field", "metadata.name")
         self.refuses("encrypted together", "erase", "secret/x", "--field", "data.password")
-        self.refuses("Erasing is a right of its own", "erase", "cm/one", "--as", "carol")
+        self.refuses("Erasing requires a separate permission", "erase", "cm/one", "--as", "carol")
         status, _ = self.cluster.call("GET", "/logship/past/erase?resource=cm&namespace=default&name=one")
         self.assertEqual(status, 405)
         manifest = json.dumps(config_map("applied", text="from-the-manifest"))

@@ -218,7 +218,7 @@ class Past(ClusterTest):
 
     def test_a_replay_answers_no_questions(self):
         address = self.cluster.serve_replay(self)
-        self.assertIn("it is a replay, an older master, or no Logship",
+        self.assertIn("it is a replay server, an older version, or not a Logship master",
                       self.past("changes", "--server", f"http://{address}", code=1))
 
     def test_a_token_that_nobody_knows(self):
@@ -384,7 +384,7 @@ class Past(ClusterTest):
 
     def test_drift_without_manifests(self):
         with tempfile.TemporaryDirectory() as folder:
-            self.assertIn(f"{folder} has no manifests; with -R", self.past("drift", "-f", folder, code=2))
+            self.assertIn(f"{folder} has no manifests; use -R", self.past("drift", "-f", folder, code=2))
 
     def test_the_log_reads_times_as_utc_and_says_so(self):
         directory = ("--dir", self.cluster.dir)
@@ -394,7 +394,7 @@ class Past(ClusterTest):
                     access = [] if "--dir" in verb else ["--kubeconfig", self.cluster.kubeconfig]
                     return subprocess.run([LOGSHIP, *verb, "--until", moment, *access], capture_output=True, text=True,
                                           env={"TZ": "Asia/Tokyo"}).stderr
-                self.assertIn("--until 2026-01-02T12:00 is read as UTC. For the time of your clock write "
+                self.assertIn("--until 2026-01-02T12:00 is read as UTC. For your local time, write "
                               "2026-01-02T03:00:00Z\n", say("2026-01-02T12:00"))
                 self.assertNotIn("UTC", say("2026-01-02T12:00Z") + say("0s") + say("200"))
         out = self.cluster.logship("log", *directory, "--name", "nobody/nothing")
@@ -409,7 +409,7 @@ class Past(ClusterTest):
         self.write("POST", services, service)
         eventually(lambda: self.cluster.get("/api/v1/namespaces/default/endpoints/shop").get("subsets"))
         up = current_revision(self.cluster) + 1
-        self.assertIn("It had endpoints all the time", self.past("outages", "shop", "--since", up))
+        self.assertIn("The Service had endpoints all the time", self.past("outages", "shop", "--since", up))
         self.cluster.kubectl("--as=erin", "--as-group=system:masters", "delete", "service", "shop")
         eventually(lambda: self.cluster.call("GET", "/api/v1/namespaces/default/endpoints/shop")[0] == 404)
         down = current_revision(self.cluster) + 1
@@ -425,7 +425,7 @@ class Past(ClusterTest):
     def test_a_service_without_endpoints_of_its_own(self):
         self.write("POST", "/api/v1/namespaces/default/services",
                    {"metadata": {"name": "away"}, "spec": {"type": "ExternalName", "externalName": "a.example"}})
-        self.assertIn("It never had endpoints", self.past("outages", "away"))
+        self.assertIn("The Service never had endpoints", self.past("outages", "away"))
 
 
 if __name__ == "__main__":

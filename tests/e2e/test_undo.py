@@ -547,13 +547,13 @@ class Undo(ClusterTest):
             out = self.past("bisect", "--good", good, "--bad", "now", *condition)
             self.assertRegex(out, r"is false since revision \d+ of \S+ \(1\)")
             self.assertIn("Deployment web was changed by kubernetes-admin as bob: spec.replicas 2 -> 1", out)
-            self.assertIn("It had turned 2 times before", out)
+            self.assertIn("The result had changed 2 times before", out)
             self.assertNotIn("alice", out)
         found = json.loads(self.past("bisect", "--good", scaled - 1, "deploy .spec.replicas == 2", "-o", "json"))
         self.assertEqual((found["revision"], found["change"]["who"]), (scaled, "bob"))
-        self.assertIn("true at both moments",
+        self.assertIn("true at both times",
                       self.past("bisect", "--good", good, "pods ready > 0", "-l", "app=web", code=1))
-        self.assertIn("is not a condition", self.past("bisect", "--good", good, "deploy/web redy > 1", code=1))
+        self.assertIn("is not a condition", self.past("bisect", "--good", good, "deploy/web redy > 1", code=2))
         self.assertIn("never been deploy/wbe", self.past("bisect", "--good", good, "deploy/wbe ready", code=1))
 
     def test_bisect_by_a_command(self):
@@ -568,11 +568,11 @@ class Undo(ClusterTest):
         out = bisect("kubectl get cm a -o jsonpath={.data.mode} | grep safe", "--bad", unseen)
         self.assertRegex(out, rf"\n{bad} .* as bob .* configmaps/a +data.mode +safe +fast\n")
         out = bisect(f"test $PAST_REVISION -lt {unseen}", *few)
-        self.assertIn("1 object that you may not read", out)
+        self.assertIn("an object that you may not read", out)
         self.assertNotRegex(out, "unseen|alice")
         self.assertIn(f"--since {bad} --until {bad + 1}'",
                       bisect(f"test $PAST_REVISION = {bad} && exit 125; test $PAST_REVISION -lt {bad}", code=1))
-        self.assertIn("ended with code 127", bisect("no-such-program", code=1))
+        self.assertIn("exited with code 127", bisect("no-such-program", code=1))
         self.assertIn("secrets/past",
                       self.past("bisect", "--good", good, "secret/db .data.password == x", *few, code=1))
         self.assertIn("is true since", self.past("bisect", "--good", good, "secret/db exists", *few))
