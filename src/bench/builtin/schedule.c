@@ -302,6 +302,7 @@ static void load_run(struct builtin_run *r)
                              .owner = &l,
                              .count = l.is_by_api ? b->pods : 1,
                              .parallel = l.is_by_api ? (unsigned)b->connections : 1,
+                             .drops_responses = true,
                              .is_multiplexed = b->http2};
     if (l.disrupts) disruption_init(&l.disruption, r);
     if (!load_start_watch(&l)) {

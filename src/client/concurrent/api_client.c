@@ -32,6 +32,8 @@ char *api_status_text(int status, struct str response)
 static void note_warnings(struct api_client *api, struct str headers)
 {
     struct str name, value;
+    /* Few responses have a warning, and one search costs less than splitting their headers. */
+    if (!headers.n || !memmem(headers.p, headers.n, "299 ", 4)) return;
     while (api->warnings.count < API_WARNINGS_MAX && http_header_next(&headers, &name, &value)) {
         const struct buf *known = &api->warnings.items;
         if (name.n != strlen("warning") || strncasecmp(name.p, "warning", name.n) != 0) continue;

@@ -54,6 +54,7 @@ static void task_advance(struct api_task *t)
 static void task_body(struct api_channel *c, struct str bytes)
 {
     struct api_task *t = container_of(c, struct api_task, channel);
+    if (t->job->drops_responses && c->status / 100 == 2) return;
     if (t->response.len < API_RESPONSE_MAX) buf_append(&t->response, bytes.p, bytes.n);
 }
 
@@ -200,7 +201,8 @@ int api_call(struct api_client *api, const char *method, const char *path, struc
              struct buf *out)
 {
     struct single_call call = {.method = method, .path = path, .body = body, .out = out};
-    struct api_job job = {.next = single_call_next, .owner = &call, .count = 1};
+    struct api_job job = {
+        .next = single_call_next, .owner = &call, .count = 1, .drops_responses = !out};
     if (out) buf_clear(out);
     int rc = api_job_run(api, &job);
     return rc ? rc : call.status;

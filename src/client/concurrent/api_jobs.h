@@ -34,10 +34,11 @@ struct api_job {
     bool (*may_start)(struct api_job *job);
     void *owner;
     const void *subject;
-    uint64_t count;      /* The number of tasks, which the owner may change while the job runs. */
-    unsigned parallel;   /* The maximum number of running tasks. 0 means 1. */
-    double per_s;        /* The maximum rate at which tasks start, or 0 for no limit. */
-    bool is_multiplexed; /* The tasks share one HTTP/2 connection. */
+    uint64_t count;       /* The number of tasks, which the owner may change while the job runs. */
+    unsigned parallel;    /* The maximum number of running tasks. 0 means 1. */
+    double per_s;         /* The maximum rate at which tasks start, or 0 for no limit. */
+    bool drops_responses; /* The bodies of successful responses are not stored. */
+    bool is_multiplexed;  /* The tasks share one HTTP/2 connection. */
     /* The remaining fields belong to api_jobs.c. */
     struct api_client *api;
     struct list link;
