@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures what Kubernetes' audit log adds to a request, in processor time of the master's threads. Of two namespaces
+"""Measures what Kubernetes' audit log adds to a request, in CPU time of the master's threads. Of two namespaces
 one is recorded; blocks of their objects are created and read in turn.
 
 bench/audit_log.py [--build FOLDER] [--requests N] [--connections N] [--level LEVEL]

@@ -90,7 +90,7 @@ static void bench_one_wait(struct store *s, const char *dir)
             else if (files_write_at(fd, bytes, BYTES, i * BYTES) || fdatasync(fd))
                 check(files_errno(&err, "write", path), &err);
         }
-        printf("an entry of 12 KB, %-22s %6.0f us, %4.0f us of processor time\n",
+        printf("an entry of 12 KB, %-22s %6.0f us, %4.0f us of CPU time\n",
                lmdb ? "into the store:" : "into a prepared file:", (now() - start) * 1e6 / ENTRIES,
                (processor_us() - used) / ENTRIES);
     }

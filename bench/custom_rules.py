@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures what 20 usual validation rules add to the creation of a custom object, in processor time of the thread that
+"""Measures what 20 usual validation rules add to the creation of a custom object, in CPU time of the thread that
 serves clients. Two kinds differ only in the rules; blocks of their objects are created in turn.
 
 bench/custom_rules.py [--build FOLDER] [--objects N] [--connections N]

@@ -2,7 +2,7 @@
 """What the informers of one Go client cost a master: bench/informers.py KUBE_CONTROLLER_MANAGER [LOGSHIP ...]
 
 The client is Kubernetes' garbage collector, which has an informer for each kind; 100 custom kinds are added. For each
-build and protocol it prints the connections, and the master's memory and processor time until all informers are in
+build and protocol it prints the connections, and the master's memory and CPU time until all informers are in
 step."""
 import json
 import os
@@ -45,7 +45,7 @@ def measure(program: str, http2: bool, master: Master) -> str:
         wait_until_in_step(client, log)
         time.sleep(3)  # the watches follow the lists
         return (f"{connections() - others} connections, {master.memory_kib() - kib} KiB more memory, "
-                f"{(master.cpu_s() - cpu_s) * 1000:.0f} ms of processor time")
+                f"{(master.cpu_s() - cpu_s) * 1000:.0f} ms of CPU time")
     finally:
         client.kill()
         client.wait()

@@ -88,7 +88,7 @@ def read_moments(master: Master, revisions: range) -> None:
     with concurrent.futures.ThreadPoolExecutor(len(revisions)) as pool:
         answers = list(pool.map(lambda n: master.call("GET", f"/logship/at/{n}/logship/overview"), revisions))
     print(f"{len(answers)} readers of an earlier moment each: {time.monotonic() - began:.2f} s until the last answer, "
-          f"{master.processor_seconds() - used:.2f} s of processor time, {len(answers[0][1]) // 1000} kB, "
+          f"{master.processor_seconds() - used:.2f} s of CPU time, {len(answers[0][1]) // 1000} kB, "
           f"{sum(status != 200 for status, _ in answers)} refused", flush=True)
 
 

@@ -36,7 +36,7 @@ def measure(what: str, folder: pathlib.Path, command: list[str]) -> None:
                 break
             except OSError:
                 time.sleep(0.02)
-        print(f"{what}: {time.monotonic() - began:.2f} s, {processor_seconds(master.pid):.2f} s of processor time")
+        print(f"{what}: {time.monotonic() - began:.2f} s, {processor_seconds(master.pid):.2f} s of CPU time")
         while not list((folder / "m1/keyframes").glob("*.mdb")):
             time.sleep(0.1)
         master.terminate()

@@ -2,7 +2,7 @@
 """What the watches of one client cost a master, over HTTP/2 and over HTTP/1.1: bench/watch_connections.py [WATCHES]
 
 Starts a cluster of one master for each protocol. Prints the connections, the master's memory
-for a watch, and its processor time for each event that a watch gets."""
+for a watch, and its CPU time for each event that a watch gets."""
 import contextlib
 import http.client
 import os
@@ -135,7 +135,7 @@ def measure(protocol: str, watches: int, master: Master) -> None:
     client.wait_for(f"c{EVENTS - 1}")
     each_us = (master.cpu_s() - cpu_s) / EVENTS / watches * 1e6
     print(f"{protocol}: {watches} watches, {open_now} connections, {kib / watches:.0f} KiB of memory a watch, "
-          f"{begin_ms:.0f} ms of processor time to begin them all, "
+          f"{begin_ms:.0f} ms of CPU time to begin them all, "
           f"{each_us:.1f} us an event and watch", flush=True)
 
 
