@@ -88,7 +88,7 @@ const steps = {
     await page.keyboard.press("/");
     await page.keyboard.type("ns:pay");
     await page.getByRole("option", { name: /^ns:payments/ }).click();
-    await shows(page, /^22 of \d+ pods fit/);
+    await shows(page, /^22 of \d+ pods match/);
     await lacks(page.locator(".change"), "carol");
     await filter(page, "user:bob kind:cm NOT");
     await shows(page.locator(".change"), "bob");

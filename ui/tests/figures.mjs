@@ -17,7 +17,7 @@ const views = {
   "the filter, with its pause of 0.2 s": [
     (page) => page.locator(".search input").fill("ns:team-7 "),
     ".map header",
-    "fit",
+    "match",
   ],
   "no filter again": [(page) => page.keyboard.press("Escape"), ".canvas h3", "team-29"],
   "an earlier moment": [
