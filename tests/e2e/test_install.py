@@ -93,7 +93,7 @@ class Installed(unittest.TestCase):
         for question in questions:
             self.assertIn(f".SS logship past {question} ".replace("-", "\\-"), manual)
         options = run("bash", "-c", f"PATH={self.prefix}/bin:$PATH; source {completion}; "
-                      "COMP_WORDS=(logship replay --unt); COMP_CWORD=2; _logship; echo ${COMPREPLY[@]}")
+                      "COMP_WORDS=(logship log --unt); COMP_CWORD=2; _logship; echo ${COMPREPLY[@]}")
         self.assertEqual(options.split(), ["--until"])
 
     def test_kubectl_finds_the_plugin(self):
