@@ -2,6 +2,7 @@
 import unittest
 
 import manual
+import results
 import words
 
 
@@ -9,12 +10,20 @@ class Words(unittest.TestCase):
     def lines(self, path, content):
         return [int(found.split(":")[1]) for found in words.violations(path, content)]
 
-    def test_names_and_comments_are_checked_but_not_strings(self):
-        source = 'int node_rights;\nputs("no rights");\n/* Prints "no rights". */\n/* Uses processor\n * time. */\n'
-        self.assertEqual(self.lines("a.c", source), [1, 4])
+    def test_names_comments_and_messages_are_checked_but_not_fields(self):
+        source = 'int node_rights;\nputs("a b\\nrights");\nget("rights"); /* Reads "rights". */\n/* processor\n * time */\n'
+        self.assertEqual(self.lines("a.c", source), [1, 2, 4])
+        self.assertEqual(self.lines("a.c", 'puts("two custom "\n     "kinds exist");'), [1])
 
     def test_prose_is_checked_but_not_code(self):
         self.assertEqual(self.lines("a.md", "```\nTrouble: x\n```\n`rights`\ncopyrights\nCustom kinds\n"), [6])
+
+
+class Results(unittest.TestCase):
+    def test_parsers_and_requests_need_the_mark(self):
+        header = ("int a_parse(void);\nMUST_CHECK int b_parse(void);\nbool is_ready(void);\n"
+                  "int c_send(struct session *s,\n           struct error *err);\n")
+        self.assertEqual([found[1] for found in results.unmarked(header)], ["a_parse", "c_send"])
 
 
 class Manual(unittest.TestCase):

@@ -1,4 +1,4 @@
-"""Keeps the words in retired_words.tsv out of the names and comments of src/, and out of the documentation."""
+"""Keeps the words of retired_words.tsv out of the names, comments and messages of src/, the web UI and the manual."""
 import functools
 import re
 import sys
@@ -17,15 +17,18 @@ def replacements() -> dict[str, str]:
     return {pattern.replace(" ", r"[\s*]+"): better for pattern, better in rows}
 
 
-def names_and_comments(source: str) -> str:
-    """Splits names into words. Leaves out strings, and the output and the tests that a comment quotes."""
-    def keep_comment(found: re.Match[str]) -> str:
-        return re.sub(r'"[^"]*"|test_\w+', blank, found[1]) if found[1] else ""
-    return COMMENT_OR_STRING.sub(keep_comment, source).replace("SCM_RIGHTS", "").replace("_", " ")
+def words_of(source: str) -> str:
+    """Splits names into words. Leaves out the tests that a comment names, and strings without a space, because those
+    are JSON fields and other names that programs rely on."""
+    def keep_prose(found: re.Match[str]) -> str:
+        if found[1]:
+            return re.sub(r'"[^" ]*"|test_\w+', blank, found[1])
+        return re.sub(r'\\"\w+\\"|\\.|"', " ", found[0]) if " " in found[0] else ""
+    return COMMENT_OR_STRING.sub(keep_prose, source).replace("SCM_RIGHTS", "").replace("_", " ")
 
 
 def violations(path: str, content: str) -> Iterator[str]:
-    text = (prose(content) if path.endswith(".md") else names_and_comments(content)).lower()
+    text = (prose(content) if path.endswith(".md") else words_of(content)).lower()
     for found in re.finditer(rf"\b(?:{'|'.join(replacements())})\b", text):
         word = " ".join(found[0].replace("*", " ").split())
         better = next(better for pattern, better in replacements().items() if re.fullmatch(pattern, found[0]))
@@ -33,7 +36,7 @@ def violations(path: str, content: str) -> Iterator[str]:
 
 
 def main() -> int:
-    paths = tracked("src/*.[ch]", "src/*.cpp", "*.md")
+    paths = tracked("src/*.[ch]", "src/*.cpp", "ui/src/*.ts", "ui/src/*.tsx", "*.md")
     found = [line for path in paths for line in violations(path, (TOP / path).read_text())]
     print("\n".join(found) if found else f"{len(paths)} files have no retired words")
     return 1 if found else 0
