@@ -112,7 +112,7 @@ void store_close(struct store *s);
  * returns E_CONFLICT if a different one is stored. */
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
-/* Changes the server ID in the identity, for a follower that becomes a voter. */
+/* Changes the server ID in the identity, for a standby master that becomes a voter. */
 int store_identity_renumber(struct store *s, uint64_t server_id, struct error *err);
 /* The format versions of the data directory. Higher values, from 5 on, are the formats of the log (proto/log/event.h).
  * store_identity_raise_format raises the stored version to `format`. From then on, versions of Logship that do not know

@@ -16,7 +16,7 @@ struct gate_query {
     struct inbox_task task;
     struct inbox *home; /* The inbox of the thread that posts the query. */
     enum freshness freshness;
-    /* A master of a follower site waits a few seconds for its state to reach this revision. Others ignore it. */
+    /* A standby master waits a few seconds for its state to reach this revision. Others ignore it. */
     uint64_t awaited_revision;
     void (*on_core)(struct gate_query *a, struct system *s); /* Called on the core thread. */
     /* Called on the home thread. `status` is E_TIMEOUT or E_NOTLEADER if no leader confirmed that the state is
@@ -178,14 +178,14 @@ static inline bool gate_has_feature(const struct gate *g, enum feature f)
     return !(atomic_load(&g->missing_features) & feature_bit(f));
 }
 
-/* Returns how far a master of a follower site may be behind the leading site. Any thread may call it. */
+/* Returns how far a standby master may be behind the leading site. Any thread may call it. */
 static inline int64_t gate_lag_ms(struct gate *g)
 {
     int64_t lag_ms = (int64_t)clock_now_ms() - atomic_load(&g->current_ms);
     return lag_ms > 0 ? lag_ms : 0;
 }
 
-/* Returns whether this is a master of a follower site that is too far behind to be ready. */
+/* Returns whether this is a standby master that is too far behind to be ready. */
 static inline bool gate_is_behind(struct gate *g)
 {
     return g->follows && gate_lag_ms(g) > g->max_lag_ms;

@@ -33,7 +33,7 @@ void site_search_note_welcome(struct site_search *s, const struct branch_path *o
                               bool is_refusing);
 /* Records the public information from which the node has updated its files. */
 void site_search_note_answer(struct site_search *s, const char *address, struct mp answer);
-/* Returns whether the node should rather ask a voter. A standby master may not know that it was removed or left behind. */
+/* Returns whether the node should ask a voter. A standby master may not know that it was removed or left behind. */
 bool site_search_prefers_voter(const struct site_search *s, struct mp answer);
 /* Returns the mean pause between polls, each of which costs a master a TLS handshake. */
 unsigned site_search_pause_ms(const struct site_search *s);

@@ -18,7 +18,7 @@
  * An entry from which documents have been erased has a different encoding (erased_entry.h), but the same functions read
  * it.
  *
- * An entry without events is written when a cluster is restored from a copy, or when a follower site is promoted. It
+ * An entry without events is written when a cluster is restored from a copy, or when a standby site is promoted. It
  * skips the revisions between the last event and its first_revision, because they may have been assigned after the
  * copy was made and no longer mean anything.
  *

@@ -42,7 +42,7 @@ enum { JOIN_TOKEN_ID = 8, JOIN_TOKEN_SECRET = 32, JOIN_TOKEN_CA_ID = 64 };
 enum { ADDRESS_TEXT = 272 }; /* The buffer size for "host:port". */
 
 struct join_token {
-    /* A follower of another site gets the same keys as a master, so its token has both flags. */
+    /* A standby master gets the same keys as a master, so its token has both flags. */
     bool master, follower;
     char id[JOIN_TOKEN_ID + 1], secret[JOIN_TOKEN_SECRET + 1], authority[JOIN_TOKEN_CA_ID + 1];
     /* The master's host:port, or an empty string if the token has no address. */
