@@ -137,10 +137,7 @@ int cli_run_parent(struct invocation *c, struct error *err)
         }
         wants_help = true;
     }
-    if (c->argc > 1 && c->argv[1][0] != '-') return cli_report_unknown(c, c->argv[1]);
-    if (c->argc > 1 && !wants_help)
-        return cli_usage(c, "expected a command, or an option of that command, instead of %s",
-                         c->argv[1]);
+    if (c->argc > 1 && (!wants_help || c->argv[1][0] != '-')) return cli_report_missing(c);
     cli_visit(c->table, c->command,
               &(struct cli_visitor){help_print, wants_help ? stdout : stderr});
     return wants_help ? 0 : EXIT_USAGE;

@@ -111,3 +111,14 @@ int cli_report_unknown(const struct invocation *c, const char *word)
     return cli_usage(c, "unknown command '%s'; did you mean '%s %s'?", word, cli_program,
                      meant->path);
 }
+
+int cli_report_missing(const struct invocation *c)
+{
+    /* The mistake is the first word that does not belong to an option of any subcommand. */
+    int at = c->argc;
+    while (!follows_options(c, c->command, at)) at--;
+    if (at == c->argc) return cli_usage(c, "missing command");
+    if (c->argv[at][0] == '-') return cli_usage(c, "%s: there is no such option, or it lacks its value", c->argv[at]);
+    if (!find_child(c, c->argv[at])) return cli_report_unknown(c, c->argv[at]);
+    return cli_usage(c, "'%s' does not accept the options before it", c->argv[at]);
+}

@@ -16,3 +16,5 @@ void cli_visit(const struct cli_command *table, const struct cli_command *comman
                const struct cli_visitor *visitor);
 /* Reports that c->command has no such subcommand, suggests a similar one, and returns EXIT_USAGE. */
 int cli_report_unknown(const struct invocation *c, const char *word);
+/* Reports why the arguments name no subcommand of c->command, and returns EXIT_USAGE. */
+int cli_report_missing(const struct invocation *c);
