@@ -76,7 +76,7 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     /* An erasure may cover a document that several objects share (erasure.h). Only some versions of level 6 have it. */
     [FEATURE_SHARED_ERASURES] = {.level = 7, .announced = ANNOUNCED_BY_ALL_MASTERS},
     /* An entry may hand the cluster over to another site, after which the old masters must write nothing more
-     * (history/site_view/site_view.h). A cluster moves to this level only when it gets its first follower. */
+     * (history/site_view/site_view.h). A cluster moves to this level only when it gets its first standby site. */
     [FEATURE_SITES] = {.level = 7},
 };
 
