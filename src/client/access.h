@@ -19,50 +19,14 @@ struct access_options {
         *as, *user;
     struct option_list as_groups;
     bool insecure;
-    bool
-        keeps_proxy_url; /* `server` is another master of the kubeconfig's cluster, so its proxy-url applies. */
+    /* `server` is another master of the kubeconfig's cluster, so its proxy-url applies. */
+    bool keeps_proxy_url;
     bool no_failover; /* The session does not use the other masters of the kubeconfig. */
     enum access_proxy proxy;
 };
 
 /* Appends the rows of these options with options_append. */
 void access_append_options(struct access_options *a, struct buf *rows);
-/* OBSOLETE */
-#define ACCESS_OPTIONS(a)                                                                          \
-    {.name = "kubeconfig",                                                                         \
-     OPTION_IN((a).kubeconfig),                                                                    \
-     .help = "FILE  path to the kubeconfig file (default: $KUBECONFIG, then ~/.kube/config)"},     \
-        {.name = "context", OPTION_IN((a).context), .help = "NAME  kubeconfig context to use"},    \
-        {.name = "cluster", OPTION_IN((a).cluster), .help = "NAME  kubeconfig cluster to use"},    \
-        {.name = "server",                                                                         \
-         OPTION_IN((a).server),                                                                    \
-         .help = "URL  master to connect to, such as https://192.0.2.1:6443"},                     \
-        {.name = "s", OPTION_IN((a).server), .help = "URL  same as --server"},                     \
-        {.name = "token",                                                                          \
-         OPTION_IN((a).token),                                                                     \
-         .help = "TOKEN  bearer token to use instead of the kubeconfig user's"},                   \
-        {.name = "certificate-authority",                                                          \
-         OPTION_IN((a).ca),                                                                        \
-         .help = "FILE  CA certificate for verifying the master's certificate"},                   \
-        {.name = "client-certificate",                                                             \
-         OPTION_IN((a).cert),                                                                      \
-         .help = "FILE  client certificate to use instead of the kubeconfig user's"},              \
-        {.name = "client-key",                                                                     \
-         OPTION_IN((a).key),                                                                       \
-         .help = "FILE  private key of the client certificate"},                                   \
-        {.name = "tls-server-name",                                                                \
-         OPTION_IN((a).tls_server_name),                                                           \
-         .help =                                                                                   \
-             "NAME  name to expect in the master's certificate (default: the host of --server)"},  \
-        {.name = "insecure-skip-tls-verify",                                                       \
-         OPTION_IN((a).insecure),                                                                  \
-         .help = "do not verify the master's certificate"},                                        \
-        {.name = "as", OPTION_IN((a).as), .help = "USER  user to impersonate"},                    \
-    {                                                                                              \
-        .name = "as-group", OPTION_IN((a).as_groups),                                              \
-        .help = "GROUP  group to impersonate, together with --as; may be repeated"                 \
-    }
-
 /* Selects the kubeconfig of the local cluster in `dir`, unless `dir` is NULL. */
 MUST_CHECK int access_use_local_cluster(struct access_options *o, const char *dir,
                                         struct error *err);

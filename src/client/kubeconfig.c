@@ -7,6 +7,7 @@
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
 #include "proto/codec/yaml_documents.h"
+#include "proto/record/record.h"
 
 struct kube_file {
     char *path, *dir;
@@ -230,7 +231,8 @@ const char *kubeconfig_context(struct kubeconfig *k, size_t i)
 struct mp kubeconfig_keep_list(struct kubeconfig *k, const char *const *items, size_t count)
 {
     buf_auto struct buf packed = BUF_INIT;
-    mp_put_array(&packed, (uint32_t)count);
-    for (size_t i = 0; i < count; i++) mp_put_str(&packed, str_of(items[i]));
+    record_list_auto struct record_list list = {0};
+    for (size_t i = 0; i < count; i++) record_list_add(&list, FIELD_TEXT(NULL, items[i]));
+    record_write(&packed, FIELD_LIST(NULL, &list));
     return mp_read(arena_text(k->texts, buf_str(&packed)), packed.len);
 }

@@ -115,17 +115,6 @@ void session_next_master(struct session *s)
     session_use_master(s, (s->current + 1) % s->master_count);
 }
 
-bool session_has_other_masters(struct session *s)
-{
-    return s->master_count > 1;
-}
-
-int session_reconnect(struct session *s, struct error *err)
-{
-    session_next_master(s);
-    return session_renew_credentials(s, err);
-}
-
 int session_renew_credentials(struct session *s, struct error *err)
 {
     struct credentials fresh = {0};

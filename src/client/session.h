@@ -28,9 +28,6 @@ static inline void session_release(struct session **s)
 size_t session_master_count(const struct session *s);
 /* Sends later requests to the next master, as the same user. Only a caller that compares masters needs this. */
 void session_next_master(struct session *s);
-/* OBSOLETE: these three go when their last caller has gone. */
-bool session_has_other_masters(struct session *s);
-MUST_CHECK int session_reconnect(struct session *s, struct error *err);
 /* Loads the credentials again, which runs the exec plugin. It changes nothing on failure. */
 MUST_CHECK int session_renew_credentials(struct session *s, struct error *err);
 /* Returns the URL of the server in use, such as https://host:port. */
@@ -59,8 +56,7 @@ struct session_call {
      * session_answer. An error that it returns ends the request. */
     int (*consume)(void *ctx, struct str bytes, struct error *err);
     void *ctx;
-    void (*stream)(const void *bytes, size_t n); /* OBSOLETE */
-    bool is_text;                                /* A successful response need not be JSON. */
+    bool is_text;       /* A successful response need not be JSON. */
     bool is_idempotent; /* The request may be repeated even if the server may have executed it. */
     bool
         once; /* The request is about this very master, so it is neither repeated nor sent to another. */
@@ -128,7 +124,7 @@ void session_answer_free(struct session_answer *a);
 
 /* These functions serve callers that send many requests at once on their own event loop. */
 struct uv_loop_s;
-/* Returns a new client for the server in use, with the session's TLS settings and proxy. The session must outlive it. */
+/* Returns a new client for the server in use, with its TLS settings and proxy. The session must outlive it. */
 struct http_client *session_new_http_client(struct session *s, struct uv_loop_s *loop);
 struct http2_client *session_new_http2_client(struct session *s, struct uv_loop_s *loop);
 /* Returns the header lines with the credentials and the impersonation. */

@@ -122,10 +122,7 @@ static void session_on_body(struct http_call *c, const void *bytes, size_t n)
     struct session_exchange *x = http_call_data(c);
     struct error *err = &x->outcome->err;
     if (err->code) return;
-    if (x->call->stream && x->answer->status == 200) {
-        x->outcome->attempt.has_streamed = true;
-        x->call->stream(bytes, n);
-    } else if (x->call->consume && x->answer->status == 200) {
+    if (x->call->consume && x->answer->status == 200) {
         x->outcome->attempt.has_streamed = true;
         err->code = x->call->consume(x->call->ctx, (struct str){bytes, n}, err);
     } else if (x->call->body_max && x->answer->text.len + n > x->call->body_max) {
@@ -152,9 +149,7 @@ static void session_parse_body(struct session_exchange *x)
     struct session_answer *a = x->answer;
     struct error err = {0};
     int rc = json_parse_response(buf_str(&a->text), &a->packed, &err);
-    if (a->status / 100 != 2 || x->call->is_text ||
-        ((x->call->consume || x->call->stream) && a->status == 200))
-        return;
+    if (a->status / 100 != 2 || x->call->is_text || (x->call->consume && a->status == 200)) return;
     if (a->status == 204 && x->outcome->attempt.is_write) return;
     if (!rc && mp_read_buf(&a->packed).type != MP_MAP)
         error_set(&err, E_INVALID, "it is not a JSON object");
@@ -172,7 +167,8 @@ static void session_explain_failure(const struct session_exchange *x, struct err
                   server, cause);
     else if (x->answer->status)
         error_set(err, code, "cannot read the response of %s: %s", server, cause);
-    else if (code == E_DENIED)
+    else if (code == E_DENIED &&
+             !strstr(cause, "CONNECT")) /* A proxy's refusal has this code too. */
         error_set(err, code,
                   "%s cannot be trusted: %s\n  The kubeconfig's certificate-authority must be "
                   "that of this cluster, and the master's certificate must name the host.",
@@ -223,8 +219,7 @@ void session_attempt(struct session *s, const struct session_call *call,
         uv_timer_start(&s->progress, session_on_progress, PROGRESS_MS, PROGRESS_MS);
     x.running =
         http_call(s->client, method, target, headers.data, call->body.p, call->body.n,
-                  call->stream || call->consume || call->silence_ms ? call->silence_ms : SILENCE_MS,
-                  &events, &x);
+                  call->consume || call->silence_ms ? call->silence_ms : SILENCE_MS, &events, &x);
     uv_run(&s->loop, UV_RUN_DEFAULT);
     s->deadline.data = s->progress.data = NULL;
     if (!out->err.code && !x.failure.code) session_parse_body(&x);

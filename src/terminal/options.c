@@ -264,21 +264,16 @@ bool options_finish(const char *verb, struct option_rows rows, const bool *given
     return true;
 }
 
-int options_parse(const char *verb, const char *about, const struct option_row *rows, size_t count,
-                  int argc, char **argv, int *operands)
+bool options_parse(const char *verb, struct option_rows rows, int argc, char **argv)
 {
     buf_auto struct buf flat = BUF_INIT;
-    options_append((struct option_rows){rows, count}, &flat);
+    options_append(rows, &flat);
     const struct option_rows all = options_of(&flat);
     mem_auto bool *given = mem_zalloc(all.count + 1);
-    int kept, rc = options_read(verb, all, argc, argv, &kept, given);
-    if (rc > 0)
-        printf("usage: %s %s [options]\n\n%s\n", cli_program, verb, about),
-            options_print(all, stdout);
-    if (rc) return rc;
-    if (operands) *operands = kept;
-    if (kept && !operands) return options_mistake(verb, "unexpected argument", argv[1]);
-    return options_finish(verb, all, given) ? 0 : -1;
+    int operands, rc = options_read(verb, all, argc, argv, &operands, given);
+    if (rc > 0 || (!rc && operands))
+        rc = options_mistake(verb, "unexpected argument", rc ? "--help" : argv[1]);
+    return !rc && options_finish(verb, all, given);
 }
 
 void arg_list_add(struct arg_list *a, const char *name, const char *value)

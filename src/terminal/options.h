@@ -110,14 +110,8 @@ void options_print(struct option_rows rows, FILE *out);
 char *option_form(const struct option_row *row);
 char *option_meaning(const struct option_row *row);
 
-/* OBSOLETE for commands. Parses the command line. Returns 0 if the command should run, 1 if help was printed (exit with status 0), and a
- * negative value if an error was printed (exit with status 2).
- *
- * Positional arguments are moved to argv[1..*operands]. If `operands` is NULL, a positional argument is an error. */
-MUST_CHECK int options_parse(const char *verb, const char *about, const struct option_row *rows,
-                             size_t count, int argc, char **argv, int *operands);
-#define OPTIONS_PARSE(verb, about, rows, argc, argv, operands)                                     \
-    options_parse(verb, about, rows, sizeof(rows) / sizeof(rows)[0], argc, argv, operands)
+/* Parses words that must all be options, such as those of a master's file. Returns false after printing a mistake. */
+MUST_CHECK bool options_parse(const char *verb, struct option_rows rows, int argc, char **argv);
 
 /* Prints "PROGRAM VERB: text" to stderr and returns 1, for use as the exit status. */
 int cli_fail(const char *verb, const struct error *err);

@@ -36,14 +36,14 @@ READS = {
     "past drift": "-f settings.json", "past audit": "--user admin", "past trail": "admin", "past search": "safe",
     "past undo": "cm/settings --since {good} --dry-run", "past restore": "cm/settings --at {good} --dry-run",
     "import": "--from-kubeconfig c/etc/admin.conf default --dry-run", "backup": "--to backup-{run}",
-    "capsule": "--since {good} -n default --out capsule-{run}", "fork replay": "--at {good} -f settings.json",
+    "capsule": "--since {good} -n default --out capsule-{run}", "fork replay": "--since {good} --scoring-strategy MostAllocated",
     "verify": "--sign gateway.key",
 }
 # These run in this order. The first response of each is damaged before the master has seen the request.
 WRITES = {
     "fork": "--dir fork", "token create": "", "token revoke": "{token}", "settings apply": "-f cluster.yaml --yes",
     "kubeconfig": "bob --role view --out bob.conf", "address add-name": "api.test", "address remove-name": "api.test",
-    "address set": "--load-balancer api.test:6443", "address unset": "", "keys rotate": "account",
+    "address set": "--load-balancer 127.0.0.1:1 --force", "address unset": "", "keys rotate": "account",
     "keys retire": "account", "site switch": "--to west --dry-run", "site promote": "--yes", "site remove": "west --yes",
     "site yield": "--yes", "clusterset join": "east=gateway.conf", "clusterset status": "", "clusterset leave": "east",
     "backup schedule": "--to {dir}/archive --passphrase-file passphrase", "backup now": "", "backup list": "",
@@ -53,11 +53,15 @@ WRITES = {
     "past erase": "cm/settings --dry-run", "master move": "m9 127.0.0.1:1", "master add": "127.0.0.1:1", "master remove": "m1",
 }
 # Masters refuse these commands to an impersonated user.
-WITHOUT_IMPERSONATION = "token create", "keys", "settings", "address", "backup ", "site switch", "site remove"
+WITHOUT_IMPERSONATION = ("token create", "keys", "settings", "address", "backup ", "site switch", "site remove",
+                         "site promote", "site yield")
 # In this cluster, the right result of these commands is a refusal that depends on a master's response.
 REFUSALS = {
-    "status": "m1 +Down", "master move": "there is no master m9",
+    "status": "m1 +Down", "master move": "there is no master m9", "keys rotate": "m1 is down",
+    "keys retire": "m1 is down",
 }
+# The last request of these commands is optional. If it fails, they say what they do not know.
+CAVEATS = {"past access": "--audit", "past trail": "--audit", "past undo": "Pods could not be listed"}
 
 
 def logship(*args, **kwargs):
@@ -121,6 +125,7 @@ class Walk(unittest.TestCase):
         first.call("PUT", SETTINGS, config_map("settings", mode="fast"))
         for name, text in FILES.items():
             (cls.dir / name).write_text(text)
+        (cls.dir / "archive").mkdir()
         first.kill()
         for master in cls.master, third:
             eventually(lambda: master.get(SETTINGS)["data"], equals={"mode": "fast"})
@@ -183,7 +188,10 @@ class Walk(unittest.TestCase):
                 with self.subTest(command, damage=damage, responses="all"):
                     self.check_fails(command, arguments, lambda request: damage)
             with self.subTest(command, responses=last):
-                self.check_fails(command, arguments, lambda request: request.path.startswith(last) and "disconnect")
+                succeeded, output = self.run_command(command, arguments,
+                                                     lambda request: request.path.startswith(last) and "disconnect")
+                self.assertEqual(succeeded, command in CAVEATS, output)
+                self.assertIn(CAVEATS.get(command, ""), output)
 
     def test_writes(self):
         for command, arguments in WRITES.items():
@@ -199,7 +207,7 @@ class Walk(unittest.TestCase):
 
     def test_a_write_is_repeated_only_if_it_had_no_effect(self):
         def tokens():
-            return len(json.loads(self.master.admin("token", "list", "-o", "json").stdout)["items"])
+            return len(json.loads(self.master.admin("token", "list", "-o", "json").stdout)["tokens"])
         before = tokens()
         refusals = [(503, {"Retry-After": 1}, b"{}"), (429, {"Retry-After": 0}, b"{}"), (401, {}, b"{}")]
         succeeded, output = self.run_command("token create", fault=lambda request: refusals and refusals.pop())

@@ -143,8 +143,6 @@ int cli_run_parent(struct invocation *c, struct error *err)
     return wants_help ? 0 : EXIT_USAGE;
 }
 
-int (*cli_legacy)(int argc, char **argv);
-
 int cli_dispatch(const struct cli_command *table, int argc, char **argv)
 {
     /* The words are reordered in a copy, because the caller's array may be constant. */
@@ -153,8 +151,6 @@ int cli_dispatch(const struct cli_command *table, int argc, char **argv)
     struct invocation c = {.table = table, .argc = argc, .argv = words};
     struct error err = {0};
     cli_resolve(&c);
-    int old = c.command->run || !cli_legacy ? -1 : cli_legacy(argc, argv);
-    if (old >= 0) return old;
     int rc = c.command->run ? c.command->run(&c, &err) : cli_run_parent(&c, &err);
     session_close(c.session);
     mem_free(c.access.as_groups.items);

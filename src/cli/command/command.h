@@ -39,10 +39,13 @@ enum { OUTPUT_DOCUMENTS = OUTPUT_JSON | OUTPUT_YAML };
 enum { EXIT_USAGE = 2, CLI_DESCRIBED = 256 };
 
 struct invocation;
+/* Returns an exit status, or a negative code after filling in `err`. A command must have no effect before cli_parse has
+ * succeeded, because it is also called to learn its options. */
+typedef int cli_run_fn(struct invocation *c, struct error *err);
 
 struct cli_command {
-    const char *path,
-        *alias; /* The words after the program's name, such as "site promote", and an older spelling. */
+    /* The words after the program's name, such as "site promote", and an older spelling. */
+    const char *path, *alias;
     /* The positional arguments, such as "NAME [FILE...]". Their number is checked against this text. Of
      * alternatives such as "A | B C", the shortest comes first, and the command rejects extra arguments itself. */
     const char *operands;
@@ -51,9 +54,7 @@ struct cli_command {
     enum cli_group group;
     unsigned uses, outputs;
     int failure_status; /* The exit status after an error, if it is not 1. */
-    /* Returns an exit status, or a negative code after filling in `err`. It must have no effect before cli_parse
-     * has succeeded, because it is also called to learn its options. It is NULL if the row has only subcommands. */
-    int (*run)(struct invocation *c, struct error *err);
+    cli_run_fn *run;    /* It is NULL if the row has only subcommands. */
 };
 
 /* Receives a command's description and all its options, instead of running the command. */
@@ -97,5 +98,3 @@ bool cli_print_document(const struct invocation *c, struct mp document);
 int cli_run_parent(struct invocation *c, struct error *err);
 /* Runs the command that argv[1] and the following words name, prints its error, and returns the exit status. */
 int cli_dispatch(const struct cli_command *table, int argc, char **argv);
-/* OBSOLETE */
-extern int (*cli_legacy)(int argc, char **argv);

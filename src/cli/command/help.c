@@ -4,6 +4,8 @@
 #include "cli/command/lookup.h"
 #include "proto/record/record.h"
 
+enum { HELP_WIDTH = 75 };
+
 static const char *const group_titles[CLI_GROUP_COUNT] = {
     [CLI_GROUP_SETUP] = "Create and remove clusters",
     [CLI_GROUP_OPERATE] = "Operate a cluster",
@@ -39,6 +41,36 @@ static void help_print_children(const struct invocation *c, FILE *out)
     }
 }
 
+static void help_collect_options(const struct invocation *c, const char *about,
+                                 struct option_rows rows, void *all)
+{
+    (void)c, (void)about;
+    options_append(rows, all);
+}
+
+/* Names the options that only subcommands have, so that the parent's help shows where to look. */
+static void help_print_child_options(const struct invocation *c, struct option_rows own, FILE *out)
+{
+    buf_auto struct buf flat = BUF_INIT;
+    options_append(own, &flat);
+    for (const struct cli_command *row = c->table; row->path; row++)
+        if (cli_child_name(c->command, row->path))
+            cli_visit(c->table, row, &(struct cli_visitor){help_collect_options, &flat});
+    const struct option_rows all = options_of(&flat);
+    int column = HELP_WIDTH;
+    if (all.count == own.count) return;
+    fputs("\noptions of the commands:", out);
+    for (const struct option_row *row = all.items + own.count; row < all.items + all.count; row++) {
+        if (column >= HELP_WIDTH) column = fprintf(out, "\n ");
+        column += fprintf(out, " --%s", row->name);
+        if (row->letter) column += fprintf(out, "|-%c|--%c", row->letter, row->letter);
+        for (struct str rest = str_of(row->aliases), alias;
+             row->aliases && str_split(&rest, ' ', &alias);)
+            column += fprintf(out, "|--%.*s", STR_ARGS(alias));
+    }
+    fputc('\n', out);
+}
+
 void help_print(const struct invocation *c, const char *about, struct option_rows rows, void *file)
 {
     mem_auto char *usage = help_usage(c->command);
@@ -52,6 +84,7 @@ void help_print(const struct invocation *c, const char *about, struct option_row
     else if (has_children)
         help_print_children(c, file);
     if (c->command->run) options_print(rows, file);
+    if (has_children && *path) help_print_child_options(c, rows, file);
     if (has_children)
         fprintf(file, "\nUse '%s%s%s COMMAND --help' for more information about a command.\n",
                 cli_program, *path ? " " : "", path);

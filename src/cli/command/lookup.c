@@ -118,7 +118,8 @@ int cli_report_missing(const struct invocation *c)
     int at = c->argc;
     while (!follows_options(c, c->command, at)) at--;
     if (at == c->argc) return cli_usage(c, "missing command");
-    if (c->argv[at][0] == '-') return cli_usage(c, "%s: there is no such option, or it lacks its value", c->argv[at]);
+    if (c->argv[at][0] == '-')
+        return cli_usage(c, "%s: there is no such option, or it lacks its value", c->argv[at]);
     if (!find_child(c, c->argv[at])) return cli_report_unknown(c, c->argv[at]);
     return cli_usage(c, "'%s' does not accept the options before it", c->argv[at]);
 }

@@ -6,7 +6,7 @@
 /* The parent of all commands. Its path is empty. */
 extern const struct cli_command cli_root;
 
-/* Returns the last word of `path` if that is a direct subcommand of `parent`, and otherwise NULL. `path` may be NULL. */
+/* Returns the last word of `path` if that is a direct subcommand of `parent`, and otherwise NULL. */
 const char *cli_child_name(const struct cli_command *parent, const char *path);
 bool cli_has_children(const struct cli_command *table, const struct cli_command *parent);
 /* Sets c->command to the command that c->argv names, and removes those words from c->argv. As in kubectl, options may

@@ -1,45 +1,31 @@
-/* The subcommands of the `logship` program. They are implemented in the cmd_*.c files of this directory. */
+/* The commands of the `logship` program. Each has a row in table.c. */
 #pragma once
 
 #include "cli/command/command.h"
+#include "cli/past/past.h"
 
 /* Runs the command line, and returns the exit status. */
 int commands_run(int argc, char **argv);
-int cmd_version(struct invocation *c, struct error *err);
 
-struct verb {
-    const char *name;
-    const char *summary; /* The one-line description for `logship --help`. */
-    /* Runs the command and returns the exit status. argv[0] is the command's name. */
-    int (*run)(int argc, char **argv);
-};
+extern const char about_token[], about_settings[], about_keys[];
 
-extern const struct verb verb_up, verb_down, verb_status, verb_master, verb_node, verb_simnodes,
-    verb_log, verb_past, verb_ui, verb_backup, verb_restore, verb_fork, verb_replay, verb_verify,
-    verb_bench, verb_preflight;
-
-extern const struct verb verb_init, verb_join, verb_token, verb_keys, verb_kubeconfig, verb_move;
-extern const struct verb verb_capsule, verb_mcp, verb_reset, verb_address, verb_import;
-extern const struct verb verb_clusterset, verb_settings;
-extern const struct verb verb_follow, verb_switch, verb_promote, verb_site;
-
-int cmd_master_replace(); /* Runs `logship master replace`. */
-/* Runs `logship master list`, `add`, `remove` or `move`. */
-int cmd_masters();
-/* Returns whether cmd_masters implements this subcommand of `logship master`. */
-bool cmd_masters_has_subcommand(const char *verb);
-int cmd_backup_schedule(); /* Runs `logship backup schedule`. */
-int cmd_backup_resume();   /* Runs `logship backup resume`. */
-/* Runs `logship backup rehearse`. */
-int cmd_backup_rehearse();
-/* Runs `logship backup now`, `delete` or `unschedule`. */
-int cmd_backup_action();
-int cmd_backup_list();             /* Runs `logship backup list`. */
-int cmd_backup_verify();           /* Runs `logship backup verify`. */
-MUST_CHECK int cmd_backup_fetch(); /* Runs `logship backup fetch`. */
-int cmd_bench_run();               /* Runs `logship bench run`. */
-int cmd_bench_table();             /* Runs `logship bench table`. */
-int cmd_bench_replay();            /* Runs `logship bench replay`. */
-int cmd_node_explain();            /* Runs `logship node explain`. */
-int cmd_fork_compare();            /* Runs `logship fork compare`. */
-int cmd_fork_replay();             /* Runs `logship fork --replay`. */
+cli_run_fn cmd_capsule, cmd_down, cmd_import, cmd_init, cmd_join, cmd_kubeconfig, cmd_log, cmd_mcp,
+    cmd_move, cmd_preflight, cmd_replay, cmd_reset, cmd_restore, cmd_simnodes, cmd_status, cmd_ui,
+    cmd_up, cmd_verify, cmd_version;
+cli_run_fn cmd_address_add_name, cmd_address_remove_name, cmd_address_set, cmd_address_show,
+    cmd_address_unset;
+cli_run_fn cmd_backup, cmd_backup_delete, cmd_backup_fetch, cmd_backup_list, cmd_backup_now,
+    cmd_backup_rehearse, cmd_backup_resume, cmd_backup_schedule, cmd_backup_unschedule,
+    cmd_backup_verify;
+cli_run_fn cmd_bench, cmd_bench_list, cmd_bench_place, cmd_bench_replay, cmd_bench_rollout,
+    cmd_bench_run, cmd_bench_schedule, cmd_bench_table, cmd_bench_watch;
+cli_run_fn cmd_clusterset_join, cmd_clusterset_leave, cmd_clusterset_status;
+cli_run_fn cmd_fork, cmd_fork_compare, cmd_fork_replay;
+cli_run_fn cmd_keys_list, cmd_keys_retire, cmd_keys_rotate;
+cli_run_fn cmd_master, cmd_master_add, cmd_master_broker, cmd_master_list, cmd_master_move,
+    cmd_master_prepare, cmd_master_remove, cmd_master_replace;
+cli_run_fn cmd_node, cmd_node_dns, cmd_node_explain;
+cli_run_fn cmd_settings_apply, cmd_settings_show;
+cli_run_fn cmd_site_follow, cmd_site_list, cmd_site_promote, cmd_site_remove, cmd_site_switch,
+    cmd_site_yield;
+cli_run_fn cmd_token_create, cmd_token_list, cmd_token_revoke;

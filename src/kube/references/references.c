@@ -7,8 +7,8 @@
 #define GATEWAY   ".gateway.networking.k8s.io"
 #define CLASSES   "storageclasses.storage.k8s.io"
 
-/* A rule applies to the value at `path`, or to each element if that is a list. Without a path, it applies to the current
- * value. Either that value names an object of the resource `to`, or the `inner` rules apply to it. */
+/* A rule applies to the value at `path`, or to each element if that is a list. Without a path, it applies to the
+ * current value. Either that value names an object of the resource `to`, or the `inner` rules apply. */
 struct reference_rule {
     const char *path, *to;
     const char *field; /* The field with the name. The default is "name". */

@@ -220,7 +220,8 @@ void address_endpoint_serve(struct request *r)
     uint64_t revision = 0;
     if (!r->masters || r->impersonates) {
         reply_error(r, 403, NULL,
-                    "only members of the group system:masters may manage the API's address");
+                    "only members of the group system:masters may manage the API's address, and "
+                    "not through impersonation");
     } else if (!changes && !str_is(http_method(r->x), "GET")) {
         reply_no_such_method(r);
     } else if (changes && !str_to_u64(http_param(r->x, "revision"), &revision)) {

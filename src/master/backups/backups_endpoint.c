@@ -331,7 +331,9 @@ void backups_endpoint_serve(struct request *r)
 {
     enum backups_action action;
     if (!r->masters || r->impersonates) {
-        reply_error(r, 403, NULL, "backups are managed by members of the group system:masters");
+        reply_error(r, 403, NULL,
+                    "only members of the group system:masters may manage backups, and not through "
+                    "impersonation");
         return;
     }
     if (!params_are_known(r->x, " action name ")) return;

@@ -227,7 +227,8 @@ void settings_endpoint_serve(struct request *r)
     const bool applies = str_is(http_method(r->x), "PUT");
     if (!r->masters || r->impersonates) {
         reply_error(r, 403, NULL,
-                    "only members of the group system:masters may read or change the settings");
+                    "only members of the group system:masters may read or change the settings, and "
+                    "not through impersonation");
         return;
     }
     if (!applies && !str_is(http_method(r->x), "GET")) {

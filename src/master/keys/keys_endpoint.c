@@ -152,7 +152,9 @@ void keys_endpoint_serve(struct request *r)
                              .names_secrets = str_is(http_param(r->x, "secrets"), "old")};
     bool post = str_is(http_method(r->x), "POST");
     if (!r->masters || r->impersonates) {
-        reply_error(r, 403, NULL, "only members of the group system:masters may manage keys");
+        reply_error(r, 403, NULL,
+                    "only members of the group system:masters may manage keys, and not through "
+                    "impersonation");
     } else if (!post && !str_is(http_method(r->x), "GET")) {
         reply_no_such_method(r);
     } else if (post && r->api->options.gate->follows) {

@@ -160,7 +160,9 @@ void sites_endpoint_serve(struct request *r)
     } else if (!str_is(http_method(r->x), "POST")) {
         reply_no_such_method(r);
     } else if (!r->masters || r->impersonates) {
-        reply_error(r, 403, NULL, "only members of the group system:masters may change sites");
+        reply_error(r, 403, NULL,
+                    "only members of the group system:masters may change sites, and not through "
+                    "impersonation");
     } else {
         change_start(r);
     }

@@ -216,8 +216,7 @@ int master_setup_check(const struct machine *m, struct error *err)
     option_list_add(&words, "master");
     for (size_t i = 0; i < m->master.options.words.count; i++)
         option_list_add(&words, istr_of(m->master.options.words.items[i]));
-    if (!options_parse("master", "", master_rows.items, master_rows.count, (int)words.count,
-                       (char **)words.items, NULL) &&
+    if (options_parse("master", master_rows, (int)words.count, (char **)words.items) &&
         master_args_complete())
         return 0;
     return error_set(err, E_INVALID, "the master would not start with these options");

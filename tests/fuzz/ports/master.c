@@ -156,8 +156,7 @@ static void master_parse_options(void)
     };
     static const char *argv[2 + 2 * COUNT_OF(options) + 1] = {"master", "--manage-keys"};
     memcpy(argv + 2, options, sizeof options);
-    if (options_parse("master", "", master_rows.items, master_rows.count, COUNT_OF(argv) - 1,
-                      (char **)argv, NULL) ||
+    if (!options_parse("master", master_rows, COUNT_OF(argv) - 1, (char **)argv) ||
         !master_args_complete())
         machine_fail("the master refuses its options");
 }

@@ -15,7 +15,7 @@ static int parse(enum passing_verb verb, char *option, char *value)
 {
     char *argv[] = {"verb", option, value, NULL};
     const struct option_row rows[] = {{.type = OPTION_ROWS, .value = passed_options_rows(verb)}};
-    return OPTIONS_PARSE("verb", "", rows, 3, argv, NULL);
+    return options_parse("verb", (struct option_rows){rows, 1}, 3, argv) ? 0 : -1;
 }
 
 static const struct settings *given_settings(void)
