@@ -1,5 +1,5 @@
-#include "actors/remote_nodes/pod_references.h"
 #include "actors/remote_nodes/remotes_internal.h"
+#include "kube/references/references.h"
 #include "proto/object/doc_split.h"
 
 enum {
@@ -138,7 +138,7 @@ static const struct referring *referring_of(struct remotes *r, struct doc *body)
     if (r->referring.count == BODIES_MAX) remotes_forget_bodies(r);
     known = mem_new(struct referring);
     known->key = doc_ref(key);
-    pod_references_each(doc_path(body, "spec"), reference_add, known);
+    references_each_config(doc_path(body, "spec"), reference_add, known);
     map_put(&r->referring, &known->key, sizeof(struct doc *), known);
     return known;
 }

@@ -1,9 +1,9 @@
 #include "api/write/node_restriction.h"
 
 #include "actors/admission/issuers/certificates.h"
-#include "actors/remote_nodes/pod_references.h"
 #include "api/auth/authorize.h"
 #include "base/mem.h"
+#include "kube/references/references.h"
 #include "net/tls/csr.h"
 #include "proto/codec/base64.h"
 #include "proto/object/pod.h"
@@ -115,7 +115,7 @@ static void check_mirror(struct str node, struct mp pod, struct buf *why)
     else if (is_owned_by_others(node, pod))
         buf_puts(why, "can only create pods with an owner reference set to itself");
     else
-        pod_references_each(mp_get(pod, "spec"), put_reference, why);
+        references_each_config(mp_get(pod, "spec"), put_reference, why);
     for (struct mp_iter it = mp_items(mp_path(pod, "spec.volumes")); mp_iter_next(&it);) {
         char claim[CLAIM_NAME];
         if (pod_claim_name(STR("pod"), it.value, claim))

@@ -1,9 +1,9 @@
 #include "history/query/changed_before.h"
 
-#include "actors/remote_nodes/pod_references.h"
 #include "base/mem.h"
 #include "history/query/cause.h"
 #include "history/query/sentence.h"
+#include "kube/references/references.h"
 #include "kube/selector/selector.h"
 #include "proto/object/pod.h"
 
@@ -128,7 +128,7 @@ static bool uses(const struct object *pod, const struct event *e)
     struct reference r = {e, false};
     char claim[CLAIM_NAME];
     struct mp volumes = doc_path(pod->body, "spec.volumes");
-    pod_references_each(doc_path(pod->body, "spec"), see_reference, &r);
+    references_each_config(doc_path(pod->body, "spec"), see_reference, &r);
     for (struct mp_iter it = mp_items(volumes); e->kind == kind_pvc && mp_iter_next(&it);)
         r.found |= pod_claim_name(object_name(pod), it.value, claim) && str_is(e->name, claim);
     return r.found;

@@ -1,9 +1,9 @@
 /* Runs the steps and probes of pods on worker threads. */
 #include "node/agent/agent.h"
 
-#include "actors/remote_nodes/pod_references.h"
 #include "base/clock.h"
 #include "base/trace.h"
+#include "kube/references/references.h"
 #include "node/csi/csi.h"
 #include "node/probes/probe_run.h"
 
@@ -181,7 +181,7 @@ static bool awaits_masters(const struct pod_brief *b)
 {
     bool any = false;
     if (!b->needs || !doc_root(b->needs).count)
-        pod_references_each(doc_path(b->body, "spec"), note_reference, &any);
+        references_each_config(doc_path(b->body, "spec"), note_reference, &any);
     return any;
 }
 

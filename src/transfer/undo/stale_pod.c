@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "history/versions/members.h"
 #include "kube/apply/difference.h"
+#include "kube/references/references.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
@@ -50,26 +51,6 @@ static bool was_created_after_change(const struct undo_step *step, struct mp pod
 
 /* ---- ConfigMaps and Secrets */
 
-/* The names of the fields with which a pod refers to one of the two kinds. */
-struct source_fields {
-    const char *key_ref, *ref, *volume, *volume_name;
-};
-
-static const struct source_fields *source_fields_of(const struct undo_step *step)
-{
-    static const struct source_fields config_map = {.key_ref = "valueFrom.configMapKeyRef",
-                                                    .ref = "configMapRef.name",
-                                                    .volume = "configMap",
-                                                    .volume_name = "configMap.name"},
-                                      secret = {.key_ref = "valueFrom.secretKeyRef",
-                                                .ref = "secretRef.name",
-                                                .volume = "secret",
-                                                .volume_name = "secret.secretName"};
-    return undo_step_is_of(step, "configmaps") ? &config_map
-           : undo_step_is_of(step, "secrets")  ? &secret
-                                               : NULL;
-}
-
 /* Returns whether the step changes this key, or any key if it is empty. */
 static bool changes_key(const struct undo_step *step, struct str key)
 {
@@ -83,41 +64,50 @@ static bool changes_key(const struct undo_step *step, struct str key)
     return step->action == UNDO_DELETE; /* The plan omits the values of a Secret that it deletes. */
 }
 
-/* Returns whether the mount shows a file that the step changes. */
-static bool mounts_change(const struct undo_step *step, struct mp pod, struct mp mount)
+static bool is_of_config(const struct undo_step *step)
 {
-    const struct source_fields *f = source_fields_of(step);
-    for (struct mp_iter it = mp_items(mp_path(pod, "spec.volumes")); mp_iter_next(&it);) {
-        if (!values_same(mp_get(it.value, "name"), mp_get(mount, "name"))) continue;
-        /* Unless `items` renames the files, a subPath is a key. */
-        bool renames = mp_get(mp_get(it.value, f->volume), "items").count;
-        if (mp_is(mp_path(it.value, f->volume_name), step->name))
-            return changes_key(step, renames ? (struct str){0} : mp_str(mp_get(mount, "subPath")));
-        for (struct mp_iter s = mp_items(mp_path(it.value, "projected.sources")); mp_iter_next(&s);)
-            if (mp_is(mp_get(mp_get(s.value, f->volume), "name"), step->name)) return true;
-    }
-    return false;
+    return undo_step_is_of(step, "configmaps") || undo_step_is_of(step, "secrets");
+}
+
+struct read_search {
+    const struct undo_step *step;
+    struct mp mount;
+    const char *how;
+};
+
+static bool is_fixed_mount(struct mp mount)
+{
+    return mp_str(mp_get(mount, "subPath")).n || mp_str(mp_get(mount, "subPathExpr")).n;
+}
+
+static void note_read(void *search, const struct named_reference *r)
+{
+    struct read_search *s = search;
+    if (s->how || !undo_step_is_of(s->step, r->resource) || !str_is(r->name, s->step->name)) return;
+    /* Unless `items` renames the files, a subPath is a key. */
+    struct str file =
+        mp_get(r->source, "items").count ? (struct str){0} : mp_str(mp_get(s->mount, "subPath"));
+    if (r->use == REFERENCE_ENV_FROM) s->how = "envFrom";
+    if (r->use == REFERENCE_ENV && changes_key(s->step, mp_str(mp_get(r->source, "key"))))
+        s->how = "env";
+    if (r->use == REFERENCE_FILES && changes_key(s->step, file))
+        s->how = is_fixed_mount(s->mount) ? "subPath" : "a volume";
 }
 
 /* Returns how the container got a changed value, or NULL. Files in ordinary mounts are updated in place, so they count
  * only for a pod that is not ready, whose program has evidently not recovered by reading them again. */
 static const char *how_read(const struct undo_step *step, struct mp pod, struct mp container)
 {
-    const struct source_fields *f = source_fields_of(step);
-    for (struct mp_iter it = mp_items(mp_get(container, "envFrom")); mp_iter_next(&it);)
-        if (mp_is(mp_path(it.value, f->ref), step->name)) return "envFrom";
-    for (struct mp_iter it = mp_items(mp_get(container, "env")); mp_iter_next(&it);) {
-        struct mp ref = mp_path(it.value, f->key_ref);
-        if (mp_is(mp_get(ref, "name"), step->name) && changes_key(step, mp_str(mp_get(ref, "key"))))
-            return "env";
-    }
+    struct read_search s = {.step = step};
+    references_in_container(container, note_read, &s);
     for (struct mp_iter it = mp_items(mp_get(container, "volumeMounts")); mp_iter_next(&it);) {
-        bool fixed =
-            mp_str(mp_get(it.value, "subPath")).n || mp_str(mp_get(it.value, "subPathExpr")).n;
-        if ((fixed || !listed_pod_is_ready(pod)) && mounts_change(step, pod, it.value))
-            return fixed ? "subPath" : "a volume";
+        s.mount = it.value;
+        if (!is_fixed_mount(s.mount) && listed_pod_is_ready(pod)) continue;
+        for (struct mp_iter volume = mp_items(mp_path(pod, "spec.volumes")); mp_iter_next(&volume);)
+            if (mp_same(mp_get(volume.value, "name"), mp_get(s.mount, "name")))
+                references_in_volume(volume.value, note_read, &s);
     }
-    return NULL;
+    return s.how;
 }
 
 /* A container that has never started holds no value, and its node tries again within seconds. */
@@ -242,7 +232,7 @@ bool undo_step_rolls_pod(const struct undo_step *step, struct mp pod)
 bool undo_step_reaches_pods(const struct undo_step *step)
 {
     if (step->action == UNDO_NONE || undo_step_helm_release(step).n) return false;
-    if (source_fields_of(step)) return changes_key(step, (struct str){0});
+    if (is_of_config(step)) return changes_key(step, (struct str){0});
     return undo_step_is_of(step, "limitranges") || is_mutating_admission(step) ||
            (reverts_template(step) && !undo_step_is_of(step, "deployments.apps"));
 }
@@ -251,7 +241,7 @@ bool undo_pod_is_stale(const struct undo_step *step, struct mp pod, pod_template
                        void *ctx, struct buf *reason)
 {
     if (*step->ns && !mp_is(mp_path(pod, "metadata.namespace"), step->ns)) return false;
-    if (source_fields_of(step)) return has_read_source(step, pod, reason);
+    if (is_of_config(step)) return has_read_source(step, pod, reason);
     if (!was_created_after_change(step, pod)) return false;
     if (is_mutating_admission(step)) return was_mutated(step, pod, template_of(ctx, pod), reason);
     if (undo_step_is_of(step, "limitranges")) {

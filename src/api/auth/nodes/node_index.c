@@ -1,9 +1,9 @@
 #include "api/auth/nodes/node_index.h"
 
-#include "actors/remote_nodes/pod_references.h"
 #include "base/mem.h"
 #include "kube/gateway/gateway.h"
 #include "kube/network/network_record.h"
+#include "kube/references/references.h"
 #include "proto/object/pod.h"
 
 struct node_pods {
@@ -369,7 +369,7 @@ static bool pod_uses(const struct object *pod, const struct kind *kind, struct s
         return str_eq(mp_str(mp_get(spec, "serviceAccountName")), name);
     if (kind == kind_pvc) return pod_claims(pod, spec, name);
     struct reference_search s = {kind, name, false};
-    pod_references_each(doc_path(pod->body, "spec"), search_reference, &s);
+    references_each_config(doc_path(pod->body, "spec"), search_reference, &s);
     return s.found;
 }
 

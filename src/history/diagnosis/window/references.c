@@ -1,5 +1,5 @@
 /* Finds the objects that an object depends on, from the names that occur in it. */
-#include "actors/remote_nodes/pod_references.h"
+#include "kube/references/references.h"
 #include "history/diagnosis/window/objects.h"
 #include "proto/codec/base64.h"
 
@@ -22,7 +22,7 @@ static void add_config(void *ctx, const struct kind *kind, struct str name)
 
 void pod_add_configs(struct window *w, struct mp pod, struct str ns, struct timelines *out)
 {
-    pod_references_each(mp_get(pod, "spec"), add_config, &(struct config_search){w, ns, out});
+    references_each_config(mp_get(pod, "spec"), add_config, &(struct config_search){w, ns, out});
 }
 
 void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revision,
@@ -180,53 +180,54 @@ static bool names_directory(struct str text, struct str directory)
     return false;
 }
 
-/* `source` is the volume itself, or one of its projected sources. */
-static void add_mounted_use(struct mp container, struct mp volume, struct mp source,
-                            struct str text, const struct timeline *t, struct str key,
-                            struct key_use *use)
+struct key_search {
+    const struct timeline *config;
+    struct str text, key;
+    struct mp container, volume;
+    struct key_use use;
+};
+
+static void add_mounted_use(struct key_search *s, struct mp source)
 {
-    struct mp from = mp_get(source, t->kind == kind_secret ? "secret" : "configMap");
-    struct str file = mp_get(from, "items").count ? (struct str){0} : key;
-    if (!has_text(from, "name", t->name) && !has_text(from, "secretName", t->name)) return;
-    value_each(it, from, "items")
-        if (has_text(it.value, "key", key)) file = value_str(it.value, "path");
-    value_each(it, container, "volumeMounts") {
+    struct str file = mp_get(source, "items").count ? (struct str){0} : s->key;
+    value_each(it, source, "items")
+        if (has_text(it.value, "key", s->key)) file = value_str(it.value, "path");
+    value_each(it, s->container, "volumeMounts") {
         struct str part = value_str(it.value, "subPath"), path = value_str(it.value, "mountPath");
-        bool has_key = !key.n || (file.n && (!part.n || str_eq(part, file)));
-        if (!has_key || !mp_same(mp_get(it.value, "name"), mp_get(volume, "name"))) continue;
-        *(part.n ? &use->at_start : &use->live) = true;
-        use->mentioned |= text_names(text, file) || names_directory(text, path);
+        bool has_key = !s->key.n || (file.n && (!part.n || str_eq(part, file)));
+        if (!has_key || !mp_same(mp_get(it.value, "name"), mp_get(s->volume, "name"))) continue;
+        *(part.n ? &s->use.at_start : &s->use.live) = true;
+        s->use.mentioned |= text_names(s->text, file) || names_directory(s->text, path);
+    }
+}
+
+static void add_key_use(void *search, const struct named_reference *r)
+{
+    struct key_search *s = search;
+    if (strcmp(r->resource, s->config->kind->key) != 0 || !str_eq(r->name, s->config->name)) return;
+    if (r->use == REFERENCE_FILES) {
+        add_mounted_use(s, r->source);
+    } else if (r->use == REFERENCE_ENV && (!s->key.n || has_text(r->source, "key", s->key))) {
+        s->use.at_start = true;
+        s->use.mentioned |= text_names(s->text, value_str(r->entry, "name"));
+    } else if (r->use == REFERENCE_ENV_FROM) {
+        struct str prefix = value_str(r->entry, "prefix");
+        mem_auto char *variable = mem_printf("%.*s%.*s", STR_ARGS(prefix), STR_ARGS(s->key));
+        s->use.at_start = true;
+        s->use.mentioned |= text_names(s->text, str_of(variable));
     }
 }
 
 struct key_use pod_key_use(struct mp pod, struct str text, const struct timeline *t, struct str key)
 {
-    bool is_secret = t->kind == kind_secret;
-    const char *key_path = is_secret ? "valueFrom.secretKeyRef" : "valueFrom.configMapKeyRef";
-    struct key_use use = {0};
+    struct key_search s = {.config = t, .text = text, .key = key};
     pod_each_container(c, pod) {
-        value_each(it, c.value, "env") {
-            struct mp from = mp_path(it.value, key_path);
-            if (!has_text(from, "name", t->name) || (key.n && !has_text(from, "key", key)))
-                continue;
-            use.at_start = true;
-            use.mentioned |= text_names(text, value_str(it.value, "name"));
-        }
-        value_each(it, c.value, "envFrom") {
-            struct mp from = mp_get(it.value, is_secret ? "secretRef" : "configMapRef");
-            if (!has_text(from, "name", t->name)) continue;
-            struct str prefix = value_str(it.value, "prefix");
-            mem_auto char *variable = mem_printf("%.*s%.*s", STR_ARGS(prefix), STR_ARGS(key));
-            use.at_start = true;
-            use.mentioned |= text_names(text, str_of(variable));
-        }
+        s.container = c.value;
+        references_in_container(c.value, add_key_use, &s);
         value_each(it, pod, "spec.volumes") {
-            struct mp sources = mp_path(it.value, "projected.sources");
-            if (sources.type != MP_ARRAY)
-                add_mounted_use(c.value, it.value, it.value, text, t, key, &use);
-            for (uint32_t i = 0; sources.type == MP_ARRAY && i < sources.count; i++)
-                add_mounted_use(c.value, it.value, mp_at(sources, i), text, t, key, &use);
+            s.volume = it.value;
+            references_in_volume(it.value, add_key_use, &s);
         }
     }
-    return use;
+    return s.use;
 }

@@ -1,5 +1,5 @@
 /* Which config maps and secrets the masters send to a node with a pod. */
-#include "actors/remote_nodes/pod_references.h"
+#include "kube/references/references.h"
 
 #include "proto/codec/json.h"
 
@@ -26,7 +26,7 @@ static void every_use_of_a_secret_or_config_map_is_found(void **state)
         "\"ephemeralContainers\":[{\"envFrom\":[{\"secretRef\":{\"name\":\"g\"}}]}]}}";
     struct buf buf_auto body = BUF_INIT, found = BUF_INIT;
     assert_int_equal(json_parse(pod, strlen(pod), &body, NULL), 0);
-    pod_references_each(mp_get(mp_read_buf(&body), "spec"), note, &found);
+    references_each_config(mp_get(mp_read_buf(&body), "spec"), note, &found);
     assert_string_equal(found.data, "secret/login secret/a config/b secret/c config/d secret/e "
                                     "config/f secret/g ");
 }
