@@ -131,7 +131,7 @@ export interface ChangeList {
 /** So many changes are read at once: finding out what each of them changed takes the masters a while. */
 export const piece = 40;
 const piecesInVain = 4; // for each with something to show
-const rereadMs = 60_000; // values may have been erased since, and rights taken away
+const rereadMs = 60_000; // values may have been erased since, and permissions taken away
 
 export interface Asked {
   scope: Scope;

@@ -16,7 +16,7 @@ import { allowsPath } from "./model/rules.ts";
 import type { Selected } from "./model/selected.ts";
 import { type Moment, momentName, type Span, showTime } from "./model/time.ts";
 import type { UndoRequest } from "./model/undo.ts";
-import { forgetRights, useConfinement, useRules } from "./rights.ts";
+import { forgetPermissions, useConfinement, useRules } from "./permissions.ts";
 import { finishLogin } from "./sso.ts";
 import { Changes } from "./view/changes.tsx";
 import { type Shared, SharedContext } from "./view/context.ts";
@@ -279,7 +279,7 @@ function Page({ loginFailure }: { loginFailure: string | undefined }) {
     forgetToken();
   }, []);
   const entered = (): void => {
-    forgetRights();
+    forgetPermissions();
     setLogin(undefined);
   };
   return login ? <Login problem={login.problem} entered={entered} /> : <Cluster logOut={logOut} />;

@@ -14,7 +14,7 @@ import {
   stepsOf,
   type UndoRequest,
 } from "./model/undo.ts";
-import { rulesIn } from "./rights.ts";
+import { rulesIn } from "./permissions.ts";
 
 const tries = 10;
 const verbs = { create: "create", change: "update", delete: "delete" };

@@ -18,7 +18,7 @@ import { fieldLabel } from "../model/labels.ts";
 import { allows } from "../model/rules.ts";
 import { showAgo } from "../model/time.ts";
 import { plural } from "../model/words.ts";
-import { useRules } from "../rights.ts";
+import { useRules } from "../permissions.ts";
 import { useShared } from "./context.ts";
 import { ObjectLink, ReleaseNote, When } from "./links.tsx";
 import { Why } from "./why.tsx";

@@ -15,12 +15,16 @@ export function Dialog({ title, namespaces, close, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   const names = [...new Set(namespaces.filter(Boolean))];
-  const facts = { Cluster: cluster, [names.length > 1 ? "Namespaces" : "Namespace"]: names.join(", "), User: user };
+  const properties = {
+    Cluster: cluster,
+    [names.length > 1 ? "Namespaces" : "Namespace"]: names.join(", "),
+    User: user,
+  };
   return (
     <dialog ref={dialog} onClose={close} aria-labelledby="dialog-title">
       <h2 id="dialog-title">{title}</h2>
       <dl class="where">
-        {Object.entries(facts).map(
+        {Object.entries(properties).map(
           ([name, value]) =>
             value && (
               <div key={name}>

@@ -7,7 +7,7 @@ import { allows } from "../model/rules.ts";
 import { pathOf, placeOf } from "../model/selected.ts";
 import { showSpan } from "../model/time.ts";
 import { plural } from "../model/words.ts";
-import { useRules } from "../rights.ts";
+import { useRules } from "../permissions.ts";
 import { Causes } from "./causes.tsx";
 import { useShared } from "./context.ts";
 import { When } from "./links.tsx";

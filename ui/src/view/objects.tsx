@@ -5,7 +5,7 @@ import { findKind, groupOf, type Kind, nameOfKind } from "../model/kinds.ts";
 import { namespacesOf, type Overview } from "../model/overview.ts";
 import { allows, type Rules } from "../model/rules.ts";
 import { placeOf, sameObject, selectedIn } from "../model/selected.ts";
-import { rulesIn } from "../rights.ts";
+import { rulesIn } from "../permissions.ts";
 import { Choice } from "./choice.tsx";
 import { useShared } from "./context.ts";
 import { type Row, Table } from "./table.tsx";
@@ -13,7 +13,7 @@ import { type Row, Table } from "./table.tsx";
 const usual = ["deployments.apps", "pods", "services", "configmaps", "events", "nodes"];
 const mostNamespaces = 20; // that are listed one by one
 
-/** The reader's rights where the list may reach: "" is the whole cluster. */
+/** The reader's permissions where the list may reach: "" is the whole cluster. */
 async function loadReach(places: string[]): Promise<Map<string, Rules>> {
   return new Map(await Promise.all(places.map(async (ns) => [ns, await rulesIn(ns)] as const)));
 }

@@ -6,7 +6,7 @@ import { groupOf } from "../model/kinds.ts";
 import type { Overview } from "../model/overview.ts";
 import { allows } from "../model/rules.ts";
 import { pathOf, placeOf, placeOfSelected, runsSomething, type Selected, typeOf } from "../model/selected.ts";
-import { useRules } from "../rights.ts";
+import { useRules } from "../permissions.ts";
 import { Broke } from "./broke.tsx";
 import { Logs, Shell } from "./containers.tsx";
 import { useShared } from "./context.ts";

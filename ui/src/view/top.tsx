@@ -108,7 +108,7 @@ export function MomentBar({ pulse, busy }: { pulse: Pulse | undefined; busy: boo
   );
 }
 
-/** Says what the reader's rights keep from the page. */
+/** Says what the reader's permissions keep from the page. */
 export function Limits({ hidden, past, confined }: { hidden: Overview["hidden"]; past: boolean; confined: string }) {
   const names = { nodes: "node", workloads: "workload", services: "Service", pods: "pod" } as const;
   const counts = (Object.keys(names) as (keyof typeof names)[]).flatMap((part) =>

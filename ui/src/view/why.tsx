@@ -7,7 +7,7 @@ import { Problem } from "./problem.tsx";
 
 /** The request behind a change of a client. */
 function Request({ change: { caller, auditID } }: { change: Authored }) {
-  const facts = {
+  const properties = {
     "Logged in as": caller?.user,
     Request: [caller?.verb, caller?.subresource].filter(Boolean).join(" "),
     Program: caller?.agent,
@@ -15,8 +15,8 @@ function Request({ change: { caller, auditID } }: { change: Authored }) {
     "Audit-Id": auditID,
   };
   return (
-    <dl class="facts">
-      {Object.entries(facts).map(
+    <dl class="properties">
+      {Object.entries(properties).map(
         ([name, value]) =>
           value && (
             <div key={name}>

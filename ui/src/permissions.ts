@@ -1,4 +1,4 @@
-// The reader's rights, asked for once a minute in each namespace that the page shows.
+// The reader's permissions, asked for once a minute in each namespace that the page shows.
 import { ask, isPassing } from "./api.ts";
 import { useLoaded } from "./data.ts";
 import { allows, allowsPath, type Rules } from "./model/rules.ts";
@@ -6,7 +6,7 @@ import { allows, allowsPath, type Rules } from "./model/rules.ts";
 const keptMs = 60_000;
 const known = new Map<string, { until: number; rules: Promise<Rules> }>();
 
-export function forgetRights(): void {
+export function forgetPermissions(): void {
   known.clear();
 }
 
