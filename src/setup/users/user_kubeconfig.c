@@ -119,7 +119,9 @@ int user_kubeconfig_create(const struct user_kubeconfig *w, struct session *s, s
             err, E_INVALID,
             "the new kubeconfig needs the cluster's CA, but yours skips the verification");
     if (!rc && !own.ca.text.p && own.ca.file) rc = text_file_read(own.ca.file, &ca, err);
-    if (!rc && !shared && !w->access->server) rc = cluster_url(s, &shared, err);
+    /* A kubeconfig for an identity provider needs nothing else from the cluster, so it can be written offline. */
+    if (!rc && !shared && !w->access->server && cluster_url(s, &shared, err))
+        print_line(stderr, "Warning: %.*s", (int)strcspn(err->text, "\n"), err->text);
     struct kubeconfig_contents c = {.servers = servers,
                                     .server_count =
                                         rc ? 0 : list_servers(w, shared, files, &own, servers),
