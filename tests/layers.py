@@ -324,6 +324,9 @@ INPUT_OUTPUT = re.compile(
     r"[fp]?(open|read|write)(at|v|dir)?|[fl]?stat(at)?|access|mmap|v?[fd]?printf|f?puts|socket|connect|getaddrinfo|"
     r"time|clock_gettime|gettimeofday|localtime(_r)?|mktime|tzset|(u|nano)?sleep|getenv|fork|system|syscall"
     r")(64)?(_chk|_2)?")
+# Only src/client talks to API servers and pauses, so that every command fails over and retries in the same way.
+CLIENT_USERS = ("cli/", "transfer/", "setup/")
+CLIENT_WORK = re.compile(r"http2?_(call|client_new|fetch(er_new)?)|credentials_load|(uv_|u|nano|clock_nano)?sleep")
 
 Use = collections.namedtuple("Use", "user used what")
 
@@ -375,6 +378,8 @@ def calls(build: pathlib.Path) -> list[Use]:
     for user, symbol in wanted:
         if user.startswith(PURE) and INPUT_OUTPUT.fullmatch(symbol):
             sys.exit(f"src/{user} calls {symbol}, but its module does no I/O: let its caller do that")
+        if user.startswith(CLIENT_USERS) and CLIENT_WORK.fullmatch(symbol):
+            sys.exit(f"src/{user} calls {symbol}: use client/session.h or client/polling.h")
     return [Use(user, defined[symbol], f"calls {symbol}") for user, symbol in wanted if symbol in defined]
 
 
