@@ -13,13 +13,12 @@
     "\nWith --kubeconfig, it measures any Kubernetes cluster. It first deletes the pods of an\n"   \
     "earlier run, which are those with the label app=bench in the namespace 'default'."
 
-static const char bench_about[] =
+const char about_bench[] =
     "Measure the performance of a cluster." BENCH_ABOUT_CLUSTER "\n"
     "With --against, it alternates between two builds or clusters for several rounds:\n\n"
     "  logship bench schedule --against /usr/bin/logship         # another build\n"
     "  logship bench schedule --against ~/.kube/config \\\n"
-    "      --processes kube-apiserver,etcd,kube-scheduler        # another cluster\n\n"
-    "The options below are those of schedule, rollout, list, watch and place.";
+    "      --processes kube-apiserver,etcd,kube-scheduler        # another cluster";
 
 static struct builtin_arguments {
     struct bench_arguments shared;
@@ -210,14 +209,6 @@ static int builtin_command(struct invocation *c, const char *about, const struct
     rc = builtin_measure(benchmark, &a->request, a->shared.sides, a->rounds, err);
     pod_templates_free(&a->request.templates);
     return bench_finish(c, a->request.report, rc, err);
-}
-
-int cmd_bench(struct invocation *c, struct error *err)
-{
-    (void)err;
-    int rc = bench_arguments_parse(c, bench_about, bench_schedule_options, BENCH_USES_ALL,
-                                   &bench_given.shared);
-    return rc ? rc : cli_usage(c, "name a benchmark, such as schedule or run");
 }
 
 int cmd_bench_schedule(struct invocation *c, struct error *err)

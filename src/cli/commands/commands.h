@@ -7,7 +7,7 @@
 /* Runs the command line, and returns the exit status. */
 int commands_run(int argc, char **argv);
 
-extern const char about_token[], about_settings[], about_keys[];
+extern const char about_token[], about_settings[], about_keys[], about_bench[];
 
 cli_run_fn cmd_capsule, cmd_down, cmd_import, cmd_init, cmd_join, cmd_kubeconfig, cmd_log, cmd_mcp,
     cmd_move, cmd_preflight, cmd_replay, cmd_reset, cmd_restore, cmd_simnodes, cmd_status, cmd_ui,
@@ -17,8 +17,8 @@ cli_run_fn cmd_address_add_name, cmd_address_remove_name, cmd_address_set, cmd_a
 cli_run_fn cmd_backup, cmd_backup_delete, cmd_backup_fetch, cmd_backup_list, cmd_backup_now,
     cmd_backup_rehearse, cmd_backup_resume, cmd_backup_schedule, cmd_backup_unschedule,
     cmd_backup_verify;
-cli_run_fn cmd_bench, cmd_bench_list, cmd_bench_place, cmd_bench_replay, cmd_bench_rollout,
-    cmd_bench_run, cmd_bench_schedule, cmd_bench_table, cmd_bench_watch;
+cli_run_fn cmd_bench_list, cmd_bench_place, cmd_bench_replay, cmd_bench_rollout, cmd_bench_run,
+    cmd_bench_schedule, cmd_bench_table, cmd_bench_watch;
 cli_run_fn cmd_clusterset_join, cmd_clusterset_leave, cmd_clusterset_status;
 cli_run_fn cmd_fork, cmd_fork_compare, cmd_fork_replay;
 cli_run_fn cmd_keys_list, cmd_keys_retire, cmd_keys_rotate;

@@ -208,7 +208,7 @@ static const struct cli_command all_commands[] = {
      .summary = "Show the members that each cluster knows"},
     {.path = "clusterset leave", .operands = "ID [CLUSTER...]", .run = cmd_clusterset_leave, .uses = USES_CLUSTER,
      .summary = "Remove a member from a cluster set"},
-    {.path = "bench", .group = CLI_GROUP_OTHER, .run = cmd_bench, .outputs = OUTPUT_JSON,
+    {.path = "bench", .group = CLI_GROUP_OTHER, .about = about_bench,
      .summary = "Benchmark scheduling, lists and watches"},
     {.path = "bench run", .operands = "[FILE...]", .run = cmd_bench_run, .uses = USES_CLUSTER, .outputs = OUTPUT_JSON,
      .summary = "Run workload files in the format of Kubernetes' scheduler_perf"},
