@@ -93,8 +93,7 @@ static void rule_copy(struct mp parent, struct str key, struct mp value, struct 
 static struct mp rules_of(struct mp spec, const char *field, struct buf *out)
 {
     struct mp rules = mp_get(spec, field);
-    if (rules.type != MP_MAP && rules.type != MP_ARRAY) return (struct mp){0};
-    rule_copy(spec, str_of(field), rules, out);
+    if (rules.type == MP_MAP || rules.type == MP_ARRAY) rule_copy(spec, str_of(field), rules, out);
     return mp_read_buf(out);
 }
 
@@ -179,14 +178,9 @@ static void priority_require(struct arrivals *a, struct mp spec, char out[ARRIVA
     }
 }
 
-/* The lists from which the reduced pod is built. */
-struct reduced_pod {
-    struct record_list requests, limits, ports, tolerations, owners;
-    struct buf affinity, spread;
-};
-
 /* Sums the requests as the scheduler does, so that one container can replace all of them. */
-static void reduce_requests(struct mp spec, struct reduced_pod *r, struct arrival_template *t)
+static void reduce_requests(struct mp spec, struct record_list *requests,
+                            struct record_list *limits, struct arrival_template *t)
 {
     struct extended extended;
     struct resource_row row = resource_row_of_pod(spec, &extended);
@@ -199,9 +193,9 @@ static void reduce_requests(struct mp spec, struct reduced_pod *r, struct arriva
                                              : extended.at[i - RESOURCE_FIXED].name;
         char text[24];
         snprintf(text, sizeof text, "%" PRId64 "%s", amount, i == RESOURCE_CPU ? "m" : "");
-        record_list_add_pair(&r->requests, name, FIELD_TEXT(NULL, text));
+        record_list_add_pair(requests, name, FIELD_TEXT(NULL, text));
         /* Kubernetes requires an equal limit for extended resources and huge pages. */
-        if (i >= RESOURCE_FIXED) record_list_add_pair(&r->limits, name, FIELD_TEXT(NULL, text));
+        if (i >= RESOURCE_FIXED) record_list_add_pair(limits, name, FIELD_TEXT(NULL, text));
         if (i == RESOURCE_CPU || i == RESOURCE_MEMORY)
             amounts_add(&t->requests, i == RESOURCE_CPU ? AMOUNT_CPU : AMOUNT_MEMORY, amount);
         else if (resource_is_gpu(name))
@@ -211,26 +205,26 @@ static void reduce_requests(struct mp spec, struct reduced_pod *r, struct arriva
     extended_free(&extended);
 }
 
-static void reduce_ports(struct mp containers, bool only_sidecars, struct reduced_pod *r)
+static void reduce_ports(struct mp containers, bool only_sidecars, struct record_list *ports)
 {
     for (struct mp_iter c = mp_items(containers); mp_iter_next(&c);) {
         if (only_sidecars && !mp_is(mp_get(c.value, "restartPolicy"), "Always")) continue;
         for (struct mp_iter it = mp_items(mp_get(c.value, "ports")); mp_iter_next(&it);)
             if (mp_i64(mp_get(it.value, "hostPort"), 0))
-                record_list_add(&r->ports, RECORD(FIELD_COPY("containerPort", it.value),
-                                                  FIELD_COPY("hostPort", it.value),
-                                                  FIELD_COPY("hostIP", it.value),
-                                                  FIELD_COPY("protocol", it.value)));
+                record_list_add(ports, RECORD(FIELD_COPY("containerPort", it.value),
+                                              FIELD_COPY("hostPort", it.value),
+                                              FIELD_COPY("hostIP", it.value),
+                                              FIELD_COPY("protocol", it.value)));
     }
 }
 
 /* The scheduler spreads the pods of one owner, so the owner's UID is kept. Its kind becomes one that no cluster serves,
  * because a garbage collector would delete the pods of an owner that it can look up and does not find. */
-static void reduce_owner(struct mp metadata, struct reduced_pod *r)
+static void reduce_owner(struct mp metadata, struct record_list *owners)
 {
     for (struct mp_iter it = mp_items(mp_get(metadata, "ownerReferences")); mp_iter_next(&it);)
         if (mp_bool(mp_get(it.value, "controller"), false))
-            record_list_add(&r->owners,
+            record_list_add(owners,
                             RECORD(FIELD_TEXT("apiVersion", "bench.logship/v1"),
                                    FIELD_TEXT("kind", "Owner"), FIELD_COPY("name", it.value),
                                    FIELD_COPY("uid", it.value), FIELD_BOOL("controller", true)));
@@ -240,52 +234,50 @@ static void reduce_pod(struct arrivals *a, struct arrival_source from, struct ar
                        struct buf *out)
 {
     struct mp metadata = mp_get(from.pod, "metadata"), spec = mp_get(from.pod, "spec");
-    struct reduced_pod r = {0};
+    record_list_auto struct record_list requests = {0}, limits = {0}, ports = {0},
+                                        tolerations = {0}, owners = {0};
+    buf_auto struct buf packed_affinity = BUF_INIT, packed_spread = BUF_INIT;
     char ns[ARRIVAL_NAME_SIZE], priority[ARRIVAL_NAME_SIZE];
     arrival_name(from.ns, ns);
     namespace_require(a, ns, from.ns_labels);
     priority_require(a, spec, priority);
     t->priority = mp_i64(mp_get(spec, "priority"), 0);
-    reduce_requests(spec, &r, t);
-    reduce_ports(mp_get(spec, "containers"), false, &r);
-    reduce_ports(mp_get(spec, "initContainers"), true, &r);
-    reduce_owner(metadata, &r);
-    record_list_add(&r.tolerations, RECORD(OWN_TAINT, FIELD_TEXT("operator", "Exists")));
+    reduce_requests(spec, &requests, &limits, t);
+    reduce_ports(mp_get(spec, "containers"), false, &ports);
+    reduce_ports(mp_get(spec, "initContainers"), true, &ports);
+    reduce_owner(metadata, &owners);
+    record_list_add(&tolerations, RECORD(OWN_TAINT, FIELD_TEXT("operator", "Exists")));
     for (struct mp_iter it = mp_items(mp_get(spec, "tolerations")); mp_iter_next(&it);)
         if (!taint_is_automatic(it.value) || !mp_is(mp_get(it.value, "effect"), "NoExecute"))
-            taint_copy(it.value, &r.tolerations);
-    struct mp affinity = rules_of(spec, "affinity", &r.affinity),
+            taint_copy(it.value, &tolerations);
+    struct mp affinity = rules_of(spec, "affinity", &packed_affinity),
               selector = mp_get(spec, "nodeSelector");
-    struct mp spread = rules_of(spec, "topologySpreadConstraints", &r.spread);
-    t->constrained |= (affinity.count && !from.gpu_models) || spread.count || r.ports.count ||
+    struct mp spread = rules_of(spec, "topologySpreadConstraints", &packed_spread);
+    t->constrained |= (affinity.count && !from.gpu_models) || spread.count || ports.count ||
                       (selector.type == MP_MAP && selector.count);
     record_write(
         out,
         RECORD(
             FIELD_MAP("metadata", FIELD_TEXT("namespace", ns),
                       FIELD_EDIT("labels", mp_get(metadata, "labels"), OWN_LABEL),
-                      OMIT_EMPTY(FIELD_LIST("ownerReferences", &r.owners))),
+                      OMIT_EMPTY(FIELD_LIST("ownerReferences", &owners))),
             FIELD_MAP(
                 "spec",
                 FIELD_ARRAY(
                     "containers",
                     RECORD(FIELD_TEXT("name", "main"),
                            FIELD_TEXT("image", "registry.k8s.io/pause:3.10"),
-                           FIELD_MAP("resources", FIELD_MAP("requests", FIELD_PAIRS(&r.requests)),
-                                     OMIT_EMPTY(FIELD_MAP("limits", FIELD_PAIRS(&r.limits)))),
-                           OMIT_EMPTY(FIELD_LIST("ports", &r.ports)))),
+                           FIELD_MAP("resources", FIELD_MAP("requests", FIELD_PAIRS(&requests)),
+                                     OMIT_EMPTY(FIELD_MAP("limits", FIELD_PAIRS(&limits)))),
+                           OMIT_EMPTY(FIELD_LIST("ports", &ports)))),
                 FIELD_EDIT("nodeSelector", selector, OWN_LABEL),
-                FIELD_LIST("tolerations", &r.tolerations),
+                FIELD_LIST("tolerations", &tolerations),
                 OMIT_EMPTY(FIELD_VALUE("affinity", affinity)),
                 OMIT_EMPTY(FIELD_VALUE("topologySpreadConstraints", spread)),
                 OMIT_EMPTY(FIELD_TEXT("priorityClassName", priority)),
                 FIELD_BOOL("automountServiceAccountToken", false),
                 /* No kubelet confirms a deletion, so a preempted pod must need no confirmation. */
                 FIELD_INT("terminationGracePeriodSeconds", 0))));
-    struct record_list *lists[] = {&r.requests, &r.limits, &r.ports, &r.tolerations, &r.owners};
-    for (size_t i = 0; i < COUNT_OF(lists); i++) record_list_free(lists[i]);
-    buf_free(&r.affinity);
-    buf_free(&r.spread);
 }
 
 const struct arrival_template *arrival_template_of(struct arrivals *a, struct arrival_source from)

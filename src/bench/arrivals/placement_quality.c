@@ -1,6 +1,7 @@
 #include "bench/arrivals/placement_quality.h"
 
 #include "base/mem.h"
+#include "bench/measure/latencies.h"
 
 /* One change of the cluster. Changes at the same time are applied together, so their order matters only for the states
  * of a node. */
@@ -128,16 +129,10 @@ static void sweep_run(struct quality_sweep *s, double end_s, struct placement_qu
     }
 }
 
-static int wait_compare(const void *left, const void *right)
-{
-    double a = *(const double *)left, b = *(const double *)right;
-    return a < b ? -1 : a > b;
-}
-
 static void quality_set_waits(struct placement_quality *q, double *waits, size_t n)
 {
     if (!n) return;
-    qsort(waits, n, sizeof *waits, wait_compare);
+    bench_sort(waits, n);
     q->wait_p50_s = waits[(n * 50 - 1) / 100];
     q->wait_p90_s = waits[(n * 90 - 1) / 100];
     q->wait_p99_s = waits[(n * 99 - 1) / 100];

@@ -13,7 +13,7 @@ int builtin_track_pods(struct builtin_run *r, const struct tracker_events *event
     int rc = pod_tracker_start(&r->tracker, false);
     if (rc) return rc;
     while (!api_turn(&r->api) && !api_watch_is_open(r->tracker.watch))
-        if (builtin_seconds_since(start_ns) > WATCH_OPEN_S)
+        if (bench_seconds_since(start_ns) > WATCH_OPEN_S)
             api_fail(&r->api, E_TIMEOUT, "the watch of the pods did not open within %d s",
                      WATCH_OPEN_S);
     rc = r->api.err.code;

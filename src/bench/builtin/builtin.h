@@ -4,6 +4,7 @@
 
 #include "bench/builtin/failures.h"
 #include "bench/builtin/pod_templates.h"
+#include "bench/measure/latencies.h"
 #include "bench/report/bench_report.h"
 #include "bench/run/pod_tracker.h"
 #include "bench/servers/test_cluster.h"
@@ -51,8 +52,3 @@ int builtin_measure(const struct builtin *benchmark, const struct bench_request 
 int builtin_track_pods(struct builtin_run *r, const struct tracker_events *events, void *ctx);
 /* Ends all requests and watches, so that their state can be freed. Returns the code of the first failure. */
 int builtin_stop(struct builtin_run *r);
-
-static inline double builtin_seconds_since(uint64_t start_ns)
-{
-    return (double)(uv_hrtime() - start_ns) / 1e9;
-}

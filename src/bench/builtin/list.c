@@ -28,7 +28,7 @@ struct reading {
 static int reading_consume(void *ctx, struct str bytes, struct error *err)
 {
     struct reading *g = ctx;
-    if (!g->bytes) g->first_s = builtin_seconds_since(g->start_ns);
+    if (!g->bytes) g->first_s = bench_seconds_since(g->start_ns);
     g->bytes += bytes.n;
     if (g->keep) buf_append(g->keep, bytes.p, bytes.n);
     return bench_interrupts ? error_set(err, E_CLOSED, "interrupted") : 0;
@@ -69,7 +69,7 @@ static int list_measure(struct builtin_run *r, unsigned form, struct list_result
         int rc = list_read(r, form, &g);
         if (rc) return rc;
         f->forms[form].mb = (double)g.bytes / 1e6;
-        f->forms[form].mb_per_s[run] = f->forms[form].mb / builtin_seconds_since(g.start_ns);
+        f->forms[form].mb_per_s[run] = f->forms[form].mb / bench_seconds_since(g.start_ns);
         f->forms[form].first_ms = fmax(f->forms[form].first_ms, g.first_s * 1e3);
     }
     return list_check(r, form);

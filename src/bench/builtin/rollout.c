@@ -28,7 +28,7 @@ static void rollout_on_pod(void *ctx, struct mp pod, bool deleted)
     if (c->available < o->least) o->least = c->available;
     if (c->active > o->most) o->most = c->active;
     if (c->updated >= pods && c->active + c->ending <= pods)
-        o->seconds = builtin_seconds_since(o->updated_ns);
+        o->seconds = bench_seconds_since(o->updated_ns);
 }
 
 static void rollout_write_next(struct api_task *t)
@@ -50,7 +50,7 @@ static int rollout_apply(struct rollout *o)
     int rc =
         api_job_run(api, &(struct api_job){.next = rollout_write_next, .owner = o, .count = 1});
     for (; !rc && (o->updated_ns ? !o->seconds : o->pods.available < pods); rc = api_turn(api))
-        if (builtin_seconds_since(o->created_ns) > ROLLOUT_TIMEOUT_S)
+        if (bench_seconds_since(o->created_ns) > ROLLOUT_TIMEOUT_S)
             api_fail(api, E_TIMEOUT, "after %d s only %" PRIu64 " of %" PRIu64 " pods %s",
                      ROLLOUT_TIMEOUT_S, o->updated_ns ? o->pods.updated : o->pods.available, pods,
                      o->updated_ns ? "were replaced" : "had started");

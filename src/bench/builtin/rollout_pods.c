@@ -8,7 +8,6 @@
 struct counted_pod {
     bool ending, available, updated, bound;
     uint64_t created_us;
-    size_t name_len;
     char name[];
 };
 
@@ -29,7 +28,6 @@ static struct counted_pod *find_or_add(struct rollout_pods *c, struct str name)
         return pod;
     }
     pod = mem_zalloc(sizeof *pod + name.n);
-    pod->name_len = name.n;
     memcpy(pod->name, name.p, name.n);
     map_put(&c->pods, pod->name, name.n, pod);
     return pod;
@@ -53,7 +51,7 @@ int rollout_pods_observe(struct rollout_pods *c, struct mp object, bool deleted,
     if (!name.n) return error_set(err, E_CORRUPT, "the watch delivered a pod without a name");
     struct counted_pod *pod = find_or_add(c, name);
     if (deleted) {
-        map_del(&c->pods, pod->name, pod->name_len);
+        map_del(&c->pods, name.p, name.n);
         mem_free(pod);
         return 0;
     }

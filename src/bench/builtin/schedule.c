@@ -44,7 +44,7 @@ static void load_on_appeared(void *ctx, struct tracked_pod *pod)
     if (!load_counts(l, pod, l->created)) return;
     l->created++;
     bench_recorder_created(l->recorder);
-    if (!l->is_by_api) l->created_s = builtin_seconds_since(l->job.start_ns);
+    if (!l->is_by_api) l->created_s = bench_seconds_since(l->job.start_ns);
 }
 
 static void load_on_reached(void *ctx, struct tracked_pod *pod, enum pod_stage stage,
@@ -53,11 +53,11 @@ static void load_on_reached(void *ctx, struct tracked_pod *pod, enum pod_stage s
     (void)node;
     struct load *l = ctx;
     if (stage != STAGE_SCHEDULED || !load_counts(l, pod, l->bound)) return;
-    double waited_s = builtin_seconds_since(pod->since_ns);
+    double waited_s = bench_seconds_since(pod->since_ns);
     l->waited_ms[l->bound++] = waited_s * 1e3;
     bench_recorder_bound(l->recorder, waited_s);
     if (l->bound < l->run->request->pods) return;
-    l->bound_s = builtin_seconds_since(l->job.start_ns);
+    l->bound_s = bench_seconds_since(l->job.start_ns);
     /* Until all pods of a workload are bound, they could not be told apart from replacements. */
     if (l->disrupts && !l->is_by_api) disruption_begin(&l->disruption);
 }
@@ -86,7 +86,7 @@ static void load_next(struct api_task *t)
     const struct bench_request *b = l->run->request;
     if (t->stage) {
         l->failed += t->retries;
-        if (l->is_by_api) l->created_s = builtin_seconds_since(l->job.start_ns);
+        if (l->is_by_api) l->created_s = bench_seconds_since(l->job.start_ns);
     } else if (l->is_by_api) {
         load_create_pod(l, t);
     } else {
@@ -100,7 +100,7 @@ static bool load_pod_is_due(struct api_job *job)
 {
     const struct load *l = job->owner;
     return (double)job->started <=
-           builtin_seconds_since(job->start_ns) * (double)l->run->request->rate;
+           bench_seconds_since(job->start_ns) * (double)l->run->request->rate;
 }
 
 /* Returns the timeout for the run. It includes the time that the requested pod rate and node failures take. */
@@ -138,7 +138,7 @@ static void load_await_pods(struct load *l)
             : !disruption_is_over(&l->disruption) ? ", but some failed pods were not replaced"
                                                   : NULL;
         if (!missing) return;
-        if (builtin_seconds_since(l->job.start_ns) > (double)load_limit_s(b))
+        if (bench_seconds_since(l->job.start_ns) > (double)load_limit_s(b))
             api_fail(&l->run->api, E_TIMEOUT,
                      "timed out after %" PRIu64 " s: %" PRIu64 " of %llu pods were bound%s",
                      load_limit_s(b), l->bound, b->pods, missing);
@@ -189,10 +189,10 @@ static void load_measure_at_rest(struct load *l)
     fprintf(stderr, "  waiting until no pod has changed for %d s\n", BENCH_REST_S);
     if (r->cluster->temporary) api_pause(&r->api, (double)r->request->nodes.start_ms / 1e3);
     uint64_t start_ns = uv_hrtime(), changed_ns = start_ns, changes = r->tracker.changes;
-    while (builtin_seconds_since(changed_ns) < BENCH_REST_S && !api_turn(&r->api)) {
+    while (bench_seconds_since(changed_ns) < BENCH_REST_S && !api_turn(&r->api)) {
         if (changes != r->tracker.changes) changed_ns = uv_hrtime();
         changes = r->tracker.changes;
-        if (builtin_seconds_since(start_ns) > (double)load_limit_s(r->request))
+        if (bench_seconds_since(start_ns) > (double)load_limit_s(r->request))
             api_fail(&r->api, E_TIMEOUT,
                      "--memory: the pods keep changing, so the masters never became idle");
     }

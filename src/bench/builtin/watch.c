@@ -55,7 +55,7 @@ static void watcher_line(void *ctx, struct str line)
 
 static int watching_turn(struct watching *w)
 {
-    if (builtin_seconds_since(w->start_ns) < BENCH_WATCH_TIMEOUT_S) return api_turn(w->api);
+    if (bench_seconds_since(w->start_ns) < BENCH_WATCH_TIMEOUT_S) return api_turn(w->api);
     return api_fail(w->api, E_TIMEOUT, "not all events arrived within %d s", BENCH_WATCH_TIMEOUT_S);
 }
 
@@ -150,7 +150,7 @@ static void watching_run(struct builtin_run *r)
     double before_s = process_cpu_s(leader);
     api_job_start(&r->api, &w.writes);
     while (w.delivered < b->events * b->watchers && !watching_turn(&w)) continue;
-    w.seconds = builtin_seconds_since(w.writes.start_ns);
+    w.seconds = bench_seconds_since(w.writes.start_ns);
     w.cpu_s = process_cpu_s(leader) - before_s;
     if (!builtin_stop(r)) watching_show(&w, r->json);
     void *arrays[] = {w.watchers, w.asked_ns, w.order, w.seen, w.latency_us};

@@ -6,18 +6,14 @@
 
 #include <stdio.h>
 
-static double bench_number(struct mp v)
-{
-    return v.type == MP_DOUBLE ? v.d : (double)mp_i64(v, 0);
-}
-
 struct summary summary_of(const struct mp *results, size_t rounds, struct str name)
 {
     mem_auto double *values = mem_alloc(rounds * sizeof *values);
     size_t n = 0;
     for (size_t i = 0; i < rounds; i++) {
         struct mp value = mp_get_str(results[i], name);
-        if (value.type != MP_END) values[n++] = bench_number(value);
+        if (value.type != MP_END)
+            values[n++] = value.type == MP_DOUBLE ? value.d : (double)mp_i64(value, 0);
     }
     if (!n) return (struct summary){.known = false};
     bench_sort(values, n);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <stddef.h>
+#include <uv.h>
 
 struct bench_times {
     double p50_ms, p99_ms, max_ms;
@@ -11,3 +12,8 @@ struct bench_times bench_times_of(double *ms, size_t n);
 
 /* Sorts numbers in ascending order. */
 void bench_sort(double *values, size_t n);
+
+static inline double bench_seconds_since(uint64_t start_ns)
+{
+    return (double)(uv_hrtime() - start_ns) / 1e9;
+}

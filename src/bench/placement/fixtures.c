@@ -28,3 +28,20 @@ void bench_add_node(struct placer *p, uint64_t number, const struct bench_node *
     placer_put_node(p, object);
     object_unref(object);
 }
+
+double bench_place(struct placer *p, uint64_t pods, struct doc **docs, uint64_t count,
+                   uint64_t replicas)
+{
+    double start = bench_thread_s();
+    uint64_t placed = 0;
+    for (; placed < pods; placed++) {
+        const struct pod_view *view = placer_view(p, NULL, docs[placed / replicas % count]);
+        int64_t node = placer_best(p, view);
+        if (node < 0) break;
+        placer_use(p, p->nodes.rows[node].name, view, 1);
+    }
+    double seconds = bench_thread_s() - start;
+    placer_free(p);
+    for (uint64_t i = 0; i < count; i++) doc_unref(docs[i]);
+    return (double)placed / seconds;
+}

@@ -10,3 +10,7 @@ struct bench_node {
     const char *cpu, *memory, *pods;
 };
 void bench_add_node(struct placer *p, uint64_t number, const struct bench_node *node);
+/* Places `pods` pods, which take `replicas` in a row from each body in turn, and returns pods per second. It frees the
+ * placer and the bodies. */
+double bench_place(struct placer *p, uint64_t pods, struct doc **docs, uint64_t count,
+                   uint64_t replicas);

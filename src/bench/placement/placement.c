@@ -19,19 +19,7 @@ static double place_many(const struct placement_request *b, const char *const *b
                        &(struct bench_node){i % 4 ? "\"disk\":\"hdd\"" : "\"disk\":\"ssd\"", "64",
                                             "256Gi", "1000"});
     for (unsigned i = 0; i < count; i++) docs[i] = bench_doc(bodies[i]);
-    double start = bench_thread_s();
-    uint64_t placed = 0;
-    for (uint64_t i = 0; i < b->pods; i++) {
-        const struct pod_view *view = placer_view(&p, NULL, docs[i % count]);
-        int64_t place = placer_best(&p, view);
-        if (place < 0) break;
-        placer_use(&p, p.nodes.rows[place].name, view, 1);
-        placed++;
-    }
-    double seconds = bench_thread_s() - start;
-    placer_free(&p);
-    for (unsigned i = 0; i < count; i++) doc_unref(docs[i]);
-    return (double)placed / seconds;
+    return bench_place(&p, b->pods, docs, count, 1);
 }
 
 #define POD(extra, request)                                                                        \

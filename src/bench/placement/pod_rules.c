@@ -54,19 +54,8 @@ double bench_rules(const struct placement_request *b)
                                            (unsigned long long)i, (unsigned)(i % ZONES));
         bench_add_node(&p, i, &(struct bench_node){labels, "64", "256Gi", "1000"});
     }
-    uint64_t deployments = (b->pods + b->replicas - 1) / b->replicas, placed = 0;
-    struct doc **docs = mem_alloc(deployments * sizeof(struct doc *));
+    uint64_t deployments = (b->pods + b->replicas - 1) / b->replicas;
+    mem_auto struct doc **docs = mem_alloc(deployments * sizeof(struct doc *));
     for (uint64_t i = 0; i < deployments; i++) docs[i] = pod_with_rules(b, i);
-    double start = bench_thread_s();
-    for (; placed < b->pods; placed++) {
-        const struct pod_view *view = placer_view(&p, NULL, docs[placed / b->replicas]);
-        int64_t node = placer_best(&p, view);
-        if (node < 0) break;
-        placer_use(&p, p.nodes.rows[node].name, view, 1);
-    }
-    double seconds = bench_thread_s() - start;
-    placer_free(&p);
-    for (uint64_t i = 0; i < deployments; i++) doc_unref(docs[i]);
-    mem_free(docs);
-    return (double)placed / seconds;
+    return bench_place(&p, b->pods, docs, deployments, b->replicas);
 }

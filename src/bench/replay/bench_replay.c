@@ -44,15 +44,10 @@ struct replay_run {
     uint64_t progress_us; /* The time at which something last happened. */
     /* The measurement, which has started once `recorder` is set. */
     struct bench_recorder *recorder;
-    uint64_t start_us;
+    uint64_t start_ns;
     double cpu_before_s;
     double *latencies_ms;
 };
-
-static double replay_elapsed_s(const struct replay_run *r)
-{
-    return (double)(clock_now_us() - r->start_us) / 1e6;
-}
 
 /* --- what the cluster does --- */
 
@@ -71,7 +66,7 @@ static void replay_pod_bound(struct replay_run *r, uint32_t index, struct str no
     if (r->arrivals->pods[index].given_node != ARRIVAL_NO_NODE) return;
     double waited_s = (double)(clock_now_us() - pod->sent_us) / 1e6;
     r->latencies_ms[r->results->scheduled++] = waited_s * 1e3;
-    r->results->bound_s = replay_elapsed_s(r);
+    r->results->bound_s = bench_seconds_since(r->start_ns);
     bench_recorder_bound(r->recorder, waited_s);
 }
 
@@ -242,7 +237,7 @@ static void replay_start_measurement(struct replay_run *r)
     r->cpu_before_s = control_plane_cpu_s(&r->cluster->control_plane);
     r->recorder =
         bench_recorder_start(r->replay->report, r->replay->name, r->cluster->choice->title, pods);
-    r->start_us = clock_now_us();
+    r->start_ns = uv_hrtime();
 }
 
 static bool replay_may_send(struct api_job *job)
@@ -252,7 +247,8 @@ static bool replay_may_send(struct api_job *job)
     if (pacer_is_preparing(r->pacer)) return true;
     replay_start_measurement(r);
     if (!r->replay->speed) return true;
-    double late_s = replay_elapsed_s(r) - pacer_peek(r->pacer)->at_s / r->replay->speed;
+    double late_s =
+        bench_seconds_since(r->start_ns) - pacer_peek(r->pacer)->at_s / r->replay->speed;
     r->results->behind_s = fmax(r->results->behind_s, late_s);
     return late_s >= 0;
 }
@@ -294,7 +290,7 @@ static void replay_finish_measurement(struct replay_run *r)
     replay_start_measurement(r); /* A period may have no arrivals at all. */
     double cpu_s = control_plane_cpu_s(&r->cluster->control_plane) - r->cpu_before_s;
     out->finished = true;
-    out->seconds = replay_elapsed_s(r);
+    out->seconds = bench_seconds_since(r->start_ns);
     if (out->scheduled) out->cpu_us = cpu_s * 1e6 / (double)out->scheduled;
     out->latency = bench_times_of(r->latencies_ms, out->scheduled);
     placement_quality_of(r->arrivals, pacer_stays(r->pacer), &out->quality);

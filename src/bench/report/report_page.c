@@ -37,14 +37,8 @@ static const char report_head[] =
 /* json_write escapes "<", so no text in the data can end this element. */
 static const char report_data_start[] = "<script type=\"application/json\" id=\"runs\">";
 
-#define RUN_TIME                                                                                   \
-    {                                                                                              \
-        "Time since the start of the run", PLOT_TIME                                               \
-    }
-#define TRACE_TIME                                                                                 \
-    {                                                                                              \
-        "Time in the trace", PLOT_TIME                                                             \
-    }
+#define RUN_TIME   "Time since the start of the run", PLOT_TIME
+#define TRACE_TIME "Time in the trace", PLOT_TIME
 
 static const struct report_figure {
     const char *title, *note;
@@ -55,26 +49,32 @@ static const struct report_figure {
      .note = "solid: bound, dashed: created",
      .solid = "bound",
      .dashed = "created",
-     .x = RUN_TIME,
+     .x = {RUN_TIME},
      .y = {"Pods per second", PLOT_COUNT}},
     {.title = "Latency",
      .note = "solid: median, dashed: 99th percentile",
      .solid = "p50",
      .dashed = "p99",
-     .x = RUN_TIME,
+     .x = {RUN_TIME},
      .y = {"Time from creation to binding", PLOT_LATENCY}},
     {.title = "Latency distribution",
      .solid = "distribution",
      .x = {"Time from creation to binding", PLOT_LATENCY},
      .y = {"Bound pods within this time", PLOT_PERCENT}},
-    {.title = "CPU utilization", .solid = "cpu", .x = TRACE_TIME, .y = {"Requested", PLOT_PERCENT}},
+    {.title = "CPU utilization",
+     .solid = "cpu",
+     .x = {TRACE_TIME},
+     .y = {"Requested", PLOT_PERCENT}},
     {.title = "Memory utilization",
      .solid = "memory",
-     .x = TRACE_TIME,
+     .x = {TRACE_TIME},
      .y = {"Requested", PLOT_PERCENT}},
-    {.title = "GPU utilization", .solid = "gpu", .x = TRACE_TIME, .y = {"Requested", PLOT_PERCENT}},
-    {.title = "Nodes in use", .solid = "nodes", .x = TRACE_TIME, .y = {"Nodes", PLOT_COUNT}},
-    {.title = "Waiting pods", .solid = "pending", .x = TRACE_TIME, .y = {"Pods", PLOT_COUNT}},
+    {.title = "GPU utilization",
+     .solid = "gpu",
+     .x = {TRACE_TIME},
+     .y = {"Requested", PLOT_PERCENT}},
+    {.title = "Nodes in use", .solid = "nodes", .x = {TRACE_TIME}, .y = {"Nodes", PLOT_COUNT}},
+    {.title = "Waiting pods", .solid = "pending", .x = {TRACE_TIME}, .y = {"Pods", PLOT_COUNT}},
 };
 
 struct report_run {
@@ -102,6 +102,13 @@ static void report_put_text(struct str text, struct buf *out)
     }
 }
 
+void report_put_grouped(double value, struct buf *out)
+{
+    mem_auto char *digits = mem_printf("%.0f", value);
+    for (size_t i = 0, n = strlen(digits); i < n; i++)
+        buf_printf(out, "%s%c", i && (n - i) % 3 == 0 ? "," : "", digits[i]);
+}
+
 /* Numbers get thousands separators, and at least three significant digits. */
 static void report_put_value(struct mp v, struct buf *out)
 {
@@ -113,16 +120,10 @@ static void report_put_value(struct mp v, struct buf *out)
         return;
     }
     double number = v.type == MP_INT ? (double)v.i : v.d;
-    if (!(number >= 1000 && number < 1e18)) {
+    if (number >= 1000 && number < 1e18)
+        report_put_grouped(number, out);
+    else
         buf_printf(out, fabs(number) < 10 ? "%.3g" : "%.4g", number);
-        return;
-    }
-    char digits[24];
-    int n = snprintf(digits, sizeof digits, "%.0f", number);
-    for (int i = 0; i < n; i++) {
-        if (i && (n - i) % 3 == 0) buf_putc(out, ',');
-        buf_putc(out, digits[i]);
-    }
 }
 
 static void report_put_row(const struct report_section *s, struct str title, struct buf *out)

@@ -18,3 +18,5 @@ void report_page(struct str command, struct mp runs, struct buf *out);
 /* Adds a series to a list of pairs, unless it has no points. */
 void report_series_add(struct record_list *series, const char *key, const double *xy,
                        size_t points);
+/* Appends a rounded number with thousands separators. */
+void report_put_grouped(double value, struct buf *out);

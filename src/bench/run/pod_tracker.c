@@ -1,5 +1,7 @@
 #include "bench/run/pod_tracker.h"
 
+#include "proto/object/condition.h"
+
 struct tracked_pod *pod_tracker_entry(struct tracked_namespace *ns, struct str name)
 {
     struct tracked_pod *pod = map_get(&ns->pods, name.p, name.n);
@@ -53,13 +55,6 @@ static void pod_set_present(struct pod_tracker *t, struct tracked_pod *pod, bool
     goal_count(&t->goal, pod);
 }
 
-static bool has_scheduled_condition(struct mp pod)
-{
-    for (struct mp_iter it = mp_items(mp_path(pod, "status.conditions")); mp_iter_next(&it);)
-        if (mp_is(mp_get(it.value, "type"), "PodScheduled")) return true;
-    return false;
-}
-
 static void track_pod(struct pod_tracker *t, struct tracked_pod *pod, struct mp object,
                       struct mp metadata, bool deleted)
 {
@@ -70,7 +65,10 @@ static void track_pod(struct pod_tracker *t, struct tracked_pod *pod, struct mp 
     if (is_new) t->events->appeared(t->ctx, pod);
     if (!tracked_pod_is(pod, STAGE_SCHEDULED)) {
         struct str node = mp_str(mp_path(object, "spec.nodeName"));
-        if (node.n || has_scheduled_condition(object)) pod_reach(t, pod, STAGE_ATTEMPTED, node);
+        if (node.n ||
+            condition_find(mp_path(object, "status.conditions"), STR("PodScheduled")).type !=
+                MP_END)
+            pod_reach(t, pod, STAGE_ATTEMPTED, node);
         if (node.n) pod_reach(t, pod, STAGE_SCHEDULED, node);
     }
     if (!deleted && !pod->terminating && mp_get(metadata, "deletionTimestamp").type == MP_STR) {

@@ -1,13 +1,14 @@
 #include "bench/run/run_internal.h"
 
-void run_note(struct run *r, const char *format, ...)
+int run_in_parallel(struct run *r, void (*next)(struct api_task *), const void *subject,
+                    size_t count)
 {
-    buf_auto struct buf text = BUF_INIT;
-    va_list args;
-    va_start(args, format);
-    buf_vprintf(&text, format, args);
-    va_end(args);
-    record_list_add(&r->result->notes, FIELD_TEXT(NULL, &text));
+    struct api_job job = {.next = next,
+                          .owner = r,
+                          .subject = subject,
+                          .count = count,
+                          .parallel = r->options->connections};
+    return api_job_run(&r->api, &job);
 }
 
 struct tracked_namespace *run_namespace(struct run *r, struct str name)
@@ -98,18 +99,18 @@ void run_workload(const struct loaded_workload *w, const struct run_options *opt
     if (!run_prepare(&r)) run_steps(&r);
     out->err = r.api.err;
     api_stop_jobs(&r.api);
-    measurement_abandon(&r.measurement);
-    struct record_list warnings = r.api.warnings;
+    measurement_free(&r.measurement);
+    record_list_auto struct record_list warnings = r.api.warnings;
     r.api.warnings = (struct record_list){0};
     for (struct mp_iter it = mp_items(record_list_end(&warnings)); mp_iter_next(&it);)
-        run_note(&r, "the server warned: %.*s", STR_ARGS(it.value.s));
-    record_list_free(&warnings);
+        workload_note(&out->notes, "the server warned: %.*s", STR_ARGS(it.value.s));
     api_begin_cleanup(&r.api);
     if (!cluster->temporary && run_cleanup(&r)) {
-        run_note(&r,
-                 "the cleanup failed (%s); the remaining namespaces, nodes and other objects have "
-                 "the label " BENCH_LABEL,
-                 r.api.err.text);
+        workload_note(
+            &out->notes,
+            "the cleanup failed (%s); the remaining namespaces, nodes and other objects have "
+            "the label " BENCH_LABEL,
+            r.api.err.text);
         if (!out->err.code) error_set(&out->err, E_IO, "the cleanup failed");
     }
     run_free(&r);

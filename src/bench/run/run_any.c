@@ -129,7 +129,7 @@ static void churn_created(struct api_task *t, const char **slot)
     if (t->status == 201 && slot) *slot = arena_text(r->arena, buf_str(&t->name));
     if (t->status / 100 != 4 || r->churn_failed) return;
     mem_auto char *why = api_rejection(t);
-    run_note(r, "churn could not create an object: %s", why);
+    workload_note(&r->result->notes, "churn could not create an object: %s", why);
     r->churn_failed = true;
 }
 

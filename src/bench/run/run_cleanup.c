@@ -44,17 +44,6 @@ static void check_uncertain_next(struct api_task *t)
         pointers_add(&r->created, path);
 }
 
-static int run_in_parallel(struct run *r, void (*next)(struct api_task *), const void *subject,
-                           size_t count)
-{
-    struct api_job job = {.next = next,
-                          .owner = r,
-                          .subject = subject,
-                          .count = count,
-                          .parallel = r->options->connections};
-    return api_job_run(&r->api, &job);
-}
-
 static int remove_pods_of_run(struct run *r)
 {
     struct pointers pods = {0};

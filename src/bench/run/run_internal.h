@@ -71,7 +71,9 @@ struct run {
 };
 
 /* --- run.c --- */
-void run_note(struct run *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Runs `count` tasks on the run's connections, and waits for them. */
+int run_in_parallel(struct run *r, void (*next)(struct api_task *), const void *subject,
+                    size_t count);
 /* Returns a namespace of the workload, or NULL if it has none with this name. */
 struct tracked_namespace *run_namespace(struct run *r, struct str name);
 
@@ -126,7 +128,7 @@ int run_churn(struct run *r, const struct plan_step *step);
 /* --- run_measure.c --- */
 int run_start_measurement(struct run *r, const struct plan_step *step);
 int run_stop_measurement(struct run *r, const struct plan_step *step);
-void measurement_abandon(struct measurement *m);
+void measurement_free(struct measurement *m);
 void measurement_pod_appeared(struct measurement *m, const struct tracked_pod *pod);
 void measurement_pod_reached(struct measurement *m, const struct tracked_pod *pod,
                              enum pod_stage stage);

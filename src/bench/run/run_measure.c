@@ -11,16 +11,6 @@ enum { IDLE_PERIODS_MAX = 20 };
 /* The log's files grow in steps of 1 MiB, so a smaller growth says little about the cost of a pod. */
 enum { DISK_GROWTH_LEAST_MB = 3 };
 
-static double measured_s(const struct measurement *m)
-{
-    return (double)(uv_hrtime() - m->start_ns) / 1e9;
-}
-
-static double client_cpu_s(void)
-{
-    return (double)clock_read_us(CLOCK_PROCESS_CPUTIME_ID) / 1e6;
-}
-
 /* Followers, Events and controllers lag behind the bindings. Waiting for them keeps the work of the setup out of a
  * measurement, and that of the measured pods in it. */
 static int await_idle_servers(struct run *r)
@@ -33,11 +23,6 @@ static int await_idle_servers(struct run *r)
             break;
     }
     return r->api.err.code;
-}
-
-static const char *measurement_name(const struct plan_step *step)
-{
-    return step->collects ? step->ns : step->name;
 }
 
 static void connect_next(struct api_task *t)
@@ -71,8 +56,9 @@ int run_start_measurement(struct run *r, const struct plan_step *step)
     uint32_t earlier = r->result->measurements.count;
     mem_auto char *title =
         earlier ? mem_printf("%s #%u", workload, earlier + 1) : mem_strdup(workload);
-    *m = (struct measurement){
-        .step = step, .before = test_cluster_usage(r->cluster), .client_cpu_s = client_cpu_s()};
+    *m = (struct measurement){.step = step,
+                              .before = test_cluster_usage(r->cluster),
+                              .client_cpu_s = process_cpu_s(uv_os_getpid())};
     m->recorder = bench_recorder_start(r->options->report, title, r->side,
                                        step->collects && !step->steady ? step->count : 0);
     m->start_ns = uv_hrtime();
@@ -93,10 +79,10 @@ void measurement_pod_reached(struct measurement *m, const struct tracked_pod *po
                              enum pod_stage stage)
 {
     if (!is_measured(m, pod) || stage != m->step->stage) return;
-    double waited_s = (double)(uv_hrtime() - pod->since_ns) / 1e9;
+    double waited_s = bench_seconds_since(pod->since_ns);
     mem_grow(m->at_s, m->count, m->at_cap, 1024);
     mem_grow(m->waited_ms, m->count, m->waited_cap, 1024);
-    m->at_s[m->count] = measured_s(m);
+    m->at_s[m->count] = bench_seconds_since(m->start_ns);
     m->waited_ms[m->count++] = waited_s * 1e3;
     bench_recorder_bound(m->recorder, waited_s);
 }
@@ -113,7 +99,7 @@ bool run_has_time(struct api_job *job)
 {
     struct run *r = job->owner;
     struct measurement *m = &r->measurement;
-    double limit_s = r->options->limit_s, elapsed_s = measured_s(m);
+    double limit_s = r->options->limit_s, elapsed_s = bench_seconds_since(m->start_ns);
     if (limit_s <= 0 || !job->started ||
         throughput_has_time(m->requested, m->count, elapsed_s, limit_s))
         return true;
@@ -124,17 +110,12 @@ bool run_has_time(struct api_job *job)
     return false;
 }
 
-static void measurement_free(struct measurement *m)
+void measurement_free(struct measurement *m)
 {
+    if (m->recorder) bench_recorder_finish(m->recorder, FIELD_NONE);
     mem_free(m->at_s);
     mem_free(m->waited_ms);
     *m = (struct measurement){0};
-}
-
-void measurement_abandon(struct measurement *m)
-{
-    if (m->recorder) bench_recorder_finish(m->recorder, FIELD_NONE);
-    measurement_free(m);
 }
 
 struct measured_results {
@@ -144,8 +125,7 @@ struct measured_results {
     struct cluster_usage after;
 };
 
-static void put_measurement(struct run *r, const struct measurement *m,
-                            const struct measured_results *x)
+static void put_measurement(struct run *r, struct measurement *m, const struct measured_results *x)
 {
     const struct plan_threshold *threshold = &r->workload->plan.threshold;
     double pods = (double)m->count, cpu_us = (x->after.cpu_s - m->before.cpu_s) * 1e6 / pods;
@@ -156,7 +136,7 @@ static void put_measurement(struct run *r, const struct measurement *m,
         threshold->is_maximum ? x->compared < threshold->value : x->compared > threshold->value;
     record_list_add(
         &r->result->measurements,
-        RECORD(OMIT_EMPTY(FIELD_TEXT("name", measurement_name(m->step))),
+        RECORD(OMIT_EMPTY(FIELD_TEXT("name", m->step->collects ? m->step->ns : m->step->name)),
                FIELD_TEXT("until", m->step->stage == STAGE_SERVING ? "serving" : "bound"),
                FIELD_UINT("pods", m->count), OMIT_EMPTY(FIELD_BOOL("shortened", m->shortened)),
                FIELD_DOUBLE("seconds", round(x->seconds * 1e3) / 1e3),
@@ -182,6 +162,7 @@ static void put_measurement(struct run *r, const struct measurement *m,
                FIELD_ROUNDED("Median latency (ms)", x->waited.p50_ms),
                FIELD_ROUNDED("99th percentile of latency (ms)", x->waited.p99_ms),
                FIELD_IF(local, FIELD_ROUNDED("CPU time per pod (us)", cpu_us))));
+    m->recorder = NULL;
 }
 
 int run_stop_measurement(struct run *r, const struct plan_step *step)
@@ -190,10 +171,10 @@ int run_stop_measurement(struct run *r, const struct plan_step *step)
     if (!m.count)
         return api_fail(&r->api, E_INVALID, "no pod was scheduled during the measurement");
     r->measurement = (struct measurement){0};
-    double duration_s = measured_s(&m);
+    double duration_s = bench_seconds_since(m.start_ns);
     struct measured_results x = {.seconds = step->steady ? duration_s : m.at_s[m.count - 1],
-                                 .client_us =
-                                     (client_cpu_s() - m.client_cpu_s) * 1e6 / (double)m.count,
+                                 .client_us = (process_cpu_s(uv_os_getpid()) - m.client_cpu_s) *
+                                              1e6 / (double)m.count,
                                  .samples = throughput_sample(m.at_s, m.count, duration_s),
                                  .waited = bench_times_of(m.waited_ms, m.count)};
     unsigned percentile = r->workload->plan.threshold.percentile;
@@ -204,10 +185,7 @@ int run_stop_measurement(struct run *r, const struct plan_step *step)
     x.after = test_cluster_usage(r->cluster);
     if (!rc && r->options->rests && !(rc = api_pause(&r->api, BENCH_REST_S)))
         x.after.memory_mb = test_cluster_usage(r->cluster).memory_mb;
-    if (rc)
-        bench_recorder_finish(m.recorder, FIELD_NONE);
-    else
-        put_measurement(r, &m, &x);
+    if (!rc) put_measurement(r, &m, &x);
     mem_free(x.samples.items);
     measurement_free(&m);
     return rc;

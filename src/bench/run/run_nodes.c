@@ -101,12 +101,7 @@ int run_create_nodes(struct run *r, const struct plan_step *step)
     if (step->runs_pods && step->count && !r->options->client_kubelet &&
         step->allocatable_strategy.type != MP_MAP && test_cluster_can_simulate(r->cluster))
         return simulate_nodes(r, step);
-    struct api_job job = {.next = create_node_next,
-                          .owner = r,
-                          .subject = step,
-                          .count = step->count,
-                          .parallel = r->options->connections};
-    return api_job_run(&r->api, &job);
+    return run_in_parallel(r, create_node_next, step, step->count);
 }
 
 /* --- heartbeats --- */

@@ -87,13 +87,9 @@ static int create_namespaces(struct run *r)
                 rc = api_fail(&r->api, E_INVALID,
                               "step %zu (barrier): no step uses the namespace %.*s",
                               plan->steps[i].number, STR_ARGS(it.value.s));
-    struct api_job job = {.next = check_namespace_next,
-                          .owner = r,
-                          .count = r->namespaces.count,
-                          .parallel = r->options->connections};
-    if (!rc && !r->cluster->temporary) rc = api_job_run(&r->api, &job);
-    job.next = create_namespace_next;
-    return rc ? rc : api_job_run(&r->api, &job);
+    if (!rc && !r->cluster->temporary)
+        rc = run_in_parallel(r, check_namespace_next, NULL, r->namespaces.count);
+    return rc ? rc : run_in_parallel(r, create_namespace_next, NULL, r->namespaces.count);
 }
 
 /* Pods must not reach the cluster's own nodes, where they would start containers and preempt other people's pods. */
@@ -102,15 +98,17 @@ static int check_other_nodes(struct run *r)
     buf_auto struct buf list = BUF_INIT;
     if (r->cluster->temporary) return 0;
     if (!r->workload->creates_nodes) {
-        run_note(r, "the workload creates no nodes, so its pods use those of the cluster");
+        workload_note(&r->result->notes,
+                      "the workload creates no nodes, so its pods use those of the cluster");
         return 0;
     }
     int status = api_call(&r->api, "GET", "/api/v1/nodes?limit=1", FIELD_NONE, &list);
     if (status < 0) return status;
     r->adaptation.confined = status != 200 || mp_get(mp_read_buf(&list), "items").count;
     if (r->adaptation.confined)
-        run_note(r, "the cluster has nodes of its own, so a node selector and a taint keep the "
-                    "workload's pods and the cluster's pods apart");
+        workload_note(&r->result->notes,
+                      "the cluster has nodes of its own, so a node selector and a taint keep the "
+                      "workload's pods and the cluster's pods apart");
     return 0;
 }
 
@@ -133,9 +131,7 @@ static int create_priority_classes(struct run *r, const struct buf *classes, str
     while (classes->len && mp_next(&c, &object) && !r->api.err.code) {
         if (map_get(known, object.raw.p, object.raw.n)) continue;
         map_put(known, arena_text(r->arena, object.raw), object.raw.n, r);
-        struct api_job job = {
-            .next = create_class_next, .owner = r, .subject = &object, .count = 1};
-        api_job_run(&r->api, &job);
+        run_in_parallel(r, create_class_next, &object, 1);
     }
     return r->api.err.code;
 }

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "bench/measure/comparison.h"
+#include "bench/report/report_page.h"
 
 enum { NAME_COLUMN_MAX = 70 };
 
@@ -13,18 +14,24 @@ static void put_remark(const char *prefix, struct str text, struct buf *out)
     buf_putc(out, '\n');
 }
 
-static void put_failure(const struct suite_entry *e, struct buf *out)
+/* Returns a list's items as an array, which lives in `packed`. */
+static struct mp array_of(const struct record_list *list, struct buf *packed)
 {
-    mem_auto char *text = mem_printf("%s%s%s", e->failed_side ? e->failed_side : "",
-                                     e->failed_side ? ": " : "", e->err.text);
-    if (e->err.code) put_remark(suite_verdict(e), str_of(text), out);
+    record_write(packed, FIELD_LIST(NULL, list));
+    return mp_read_buf(packed);
 }
 
-void suite_put_limitations(const struct suite_entry *e, struct buf *out)
+/* Appends a line for each setting that is not applied, for a failure, and for each note. */
+static void put_remarks(const struct suite_entry *e, struct buf *out)
 {
+    buf_auto struct buf notes = BUF_INIT;
+    mem_auto char *failure =
+        mem_printf("%s%s%s", str_not_null(e->failed_side), e->failed_side ? ": " : "", e->err.text);
     for (struct mp_iter it = mp_items(e->loaded.plan.unapplied); mp_iter_next(&it);)
         put_remark("not applied", it.value.s, out);
-    put_failure(e, out);
+    if (e->err.code) put_remark(suite_verdict(e), str_of(failure), out);
+    for (struct mp_iter it = mp_items(array_of(&e->notes, &notes)); mp_iter_next(&it);)
+        put_remark("note", it.value.s, out);
 }
 
 static void put_name_column(const struct suite *s, const char *name, struct buf *out)
@@ -59,7 +66,7 @@ void suite_put_list(const struct suite *s, struct buf *out)
             printable_put(mp_str(it.value), out);
         }
         buf_putc(out, '\n');
-        suite_put_limitations(e, out);
+        put_remarks(e, out);
     }
 }
 
@@ -120,18 +127,10 @@ static void put_comparison(const struct suite_entry *e, const struct mp *here,
     if (count) comparison_table(here, there, count, false, out);
 }
 
-/* Returns a list's items as an array, which lives in `packed`. */
-static struct mp array_of(const struct record_list *list, struct buf *packed)
-{
-    record_write(packed, FIELD_LIST(NULL, list));
-    return mp_read_buf(packed);
-}
-
 void suite_put_results(const struct suite *s, const struct suite_entry *e, struct buf *out)
 {
     mem_auto struct mp *here = mem_alloc(s->rounds * sizeof *here);
     mem_auto struct mp *there = mem_alloc(s->rounds * sizeof *there);
-    buf_auto struct buf notes = BUF_INIT;
     for (uint32_t which = 0;; which++) {
         size_t count = suite_measurements(e, 0, which, here);
         if (which && !count) break;
@@ -140,9 +139,7 @@ void suite_put_results(const struct suite *s, const struct suite_entry *e, struc
         else
             put_comparison(e, here, there, suite_measurements(e, 1, which, there), out);
     }
-    suite_put_limitations(e, out);
-    for (struct mp_iter it = mp_items(array_of(&e->notes, &notes)); mp_iter_next(&it);)
-        put_remark("note", it.value.s, out);
+    put_remarks(e, out);
 }
 
 static void add_entry_json(const struct suite *s, const struct suite_entry *e,
@@ -200,23 +197,15 @@ static void put_markdown_text(struct str text, struct buf *out)
     }
 }
 
-/* Appends a rounded number with thousands separators. */
-static void put_grouped(double value, struct buf *out)
-{
-    mem_auto char *digits = mem_printf("%.0f", value);
-    for (size_t i = 0, n = strlen(digits); i < n; i++)
-        buf_printf(out, "%s%c", i && (n - i) % 3 == 0 ? "," : "", digits[i]);
-}
-
 static void put_range_cell(struct summary x, struct buf *out)
 {
     buf_puts(out, x.known ? " " : " -");
-    if (x.known) put_grouped(x.median, out);
+    if (x.known) report_put_grouped(x.median, out);
     if (x.known && x.min < x.max) {
         buf_puts(out, " (");
-        put_grouped(x.min, out);
+        report_put_grouped(x.min, out);
         buf_puts(out, "–");
-        put_grouped(x.max, out);
+        report_put_grouped(x.max, out);
         buf_putc(out, ')');
     }
     buf_puts(out, " |");
@@ -257,17 +246,15 @@ static void put_markdown_row(const struct suite *s, const struct suite_entry *e,
     }
     for (size_t i = 0; i < s->side_count; i++) {
         buf_puts(out, i ? " / " : " ");
-        put_grouped(side_summary(s, e, i, which, "pods").median, out);
+        report_put_grouped(side_summary(s, e, i, which, "pods").median, out);
     }
     buf_puts(out, " |\n");
 }
 
 static void put_markdown_remarks(const struct suite_entry *e, struct buf *out)
 {
-    buf_auto struct buf remarks = BUF_INIT, notes = BUF_INIT;
-    suite_put_limitations(e, &remarks);
-    for (struct mp_iter it = mp_items(array_of(&e->notes, &notes)); mp_iter_next(&it);)
-        put_remark("note", it.value.s, &remarks);
+    buf_auto struct buf remarks = BUF_INIT;
+    put_remarks(e, &remarks);
     struct str rest = buf_str(&remarks), line;
     while (rest.n && str_split(&rest, '\n', &line)) {
         buf_puts(out, "- ");

@@ -5,8 +5,6 @@
 
 /* Appends each workload's name, threshold and labels, with whatever it asks for that cannot be done. */
 void suite_put_list(const struct suite *s, struct buf *out);
-/* Appends a line for each setting of the workload that is not applied, or for the reason why it cannot run. */
-void suite_put_limitations(const struct suite_entry *e, struct buf *out);
 
 void suite_put_heading(const struct suite *s, struct buf *out);
 /* Appends an entry's results: a row below the heading for one side, and a comparison for two. */

@@ -41,8 +41,7 @@ static const struct workload_field workload_settings[] = {
     {0},
 };
 
-__attribute__((format(printf, 2, 3))) static void add_unapplied(struct record_list *list,
-                                                                const char *format, ...)
+void workload_note(struct record_list *list, const char *format, ...)
 {
     buf_auto struct buf text = BUF_INIT;
     va_list args;
@@ -62,7 +61,7 @@ static int read_threshold(const struct workload_settings *s, const char *topic,
         for (struct mp_iter it = mp_items(s->threshold); mp_iter_next(&it);)
             buf_printf(&topics, "%s%.*s", topics.len ? ", " : "", STR_ARGS(it.key));
         if (topics.len)
-            add_unapplied(unapplied, "the thresholds for the topics %s; choose one with --topic",
+            workload_note(unapplied, "the thresholds for the topics %s; choose one with --topic",
                           topics.data);
     }
     if (value.type == MP_END) return 0;
@@ -70,7 +69,7 @@ static int read_threshold(const struct workload_settings *s, const char *topic,
     if (!(limit >= 0 && limit < 1e15))
         return error_set(err, E_INVALID, "threshold: must be a number that is not negative");
     if (s->metric && strcmp(s->metric, "SchedulingThroughput") != 0) {
-        add_unapplied(unapplied, "the threshold %g for %s, a metric inside kube-scheduler", limit,
+        workload_note(unapplied, "the threshold %g for %s, a metric inside kube-scheduler", limit,
                       s->metric);
         return 0;
     }
@@ -100,17 +99,17 @@ static void list_unapplied(const struct workload_settings *s, const struct setti
     buf_auto struct buf gates = BUF_INIT;
     put_gates(s->case_gates, s->gates, &gates);
     put_gates(s->gates, (struct mp){0}, &gates);
-    if (gates.len) add_unapplied(unapplied, "featureGates %s", gates.data);
+    if (gates.len) workload_note(unapplied, "featureGates %s", gates.data);
     if (s->scheduler_config)
-        add_unapplied(unapplied, "schedulerConfigPath %s", s->scheduler_config);
+        workload_note(unapplied, "schedulerConfigPath %s", s->scheduler_config);
     if (s->collector.type == MP_MAP)
-        add_unapplied(unapplied,
+        workload_note(unapplied,
                       "metricsCollectorConfig, which reads metrics inside kube-scheduler");
     const struct mp given[] = {s->params, r->overrides};
     for (size_t i = 0; i < COUNT_OF(given); i++)
         for (struct mp_iter it = mp_items(given[i]); mp_iter_next(&it);)
             if (!map_get(&r->used, it.key.p, it.key.n))
-                add_unapplied(unapplied, "the parameter %.*s, which no step uses",
+                workload_note(unapplied, "the parameter %.*s, which no step uses",
                               STR_ARGS(it.key));
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "bench/workload/workload_file.h"
+#include "proto/record/record.h"
 
 enum step_opcode {
     STEP_CREATE_NODES,
@@ -66,3 +67,6 @@ struct plan_options {
 /* Plans the workload in the arena. Returns E_UNSUPPORTED for an opcode or field that is not implemented. */
 int workload_plan(struct arena *arena, const struct workload *w, const struct plan_options *options,
                   struct workload_plan *out, struct error *err);
+/* Adds a sentence to a list of unapplied settings, or of notes about a run. */
+void workload_note(struct record_list *list, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
