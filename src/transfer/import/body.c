@@ -15,12 +15,6 @@ static void body_put(struct buf *body, const char *path, struct record_field val
 
 /* --- single types --- */
 
-static void adapt_job(struct import_plan *p, const struct import_item *i, struct buf *body)
-{
-    (void)p;
-    if (manifest_job_is_finished(i->source)) body_put(body, "spec.suspend", FIELD_BOOL(NULL, true));
-}
-
 static void adapt_claim(struct import_plan *p, const struct import_item *i, struct buf *body)
 {
     const struct import_item *volume = import_bound_to(p, i);
@@ -33,9 +27,8 @@ static void adapt_claim(struct import_plan *p, const struct import_item *i, stru
 }
 
 /* The target must never delete or scrub storage that the source still refers to. */
-static void adapt_volume(struct import_plan *p, const struct import_item *i, struct buf *body)
+static void adapt_volume(struct buf *body)
 {
-    (void)p, (void)i;
     manifest_remove(body, "spec.claimRef.uid");
     manifest_remove(body, "spec.claimRef.resourceVersion");
     body_put(body, "spec.persistentVolumeReclaimPolicy", FIELD_TEXT(NULL, "Retain"));
@@ -53,16 +46,6 @@ static void adapt_storage_class(struct import_plan *p, const struct import_item 
     body_put(body, "provisioner", FIELD_TEXT(NULL, LOCAL_PATH_PROVISIONER));
     body_put(body, "volumeBindingMode", FIELD_TEXT(NULL, "WaitForFirstConsumer"));
 }
-
-static const struct {
-    const char *type;
-    void (*adapt)(struct import_plan *p, const struct import_item *i, struct buf *body);
-} adapters[] = {
-    {.type = TYPE_JOBS, .adapt = adapt_job},
-    {.type = TYPE_CLAIMS, .adapt = adapt_claim},
-    {.type = TYPE_VOLUMES, .adapt = adapt_volume},
-    {.type = TYPE_STORAGE_CLASSES, .adapt = adapt_storage_class},
-};
 
 /* --- all types --- */
 
@@ -112,8 +95,11 @@ void import_create_body(struct import_plan *p, const struct import_item *i, stru
     recreate_new_body(&i->type->api, i->source, target_uid, p, out);
     keep_local_annotations(out, (struct mp){0});
     if (i->type->traits & IMPORT_DROPS_FINALIZERS) manifest_remove(out, "metadata.finalizers");
-    for (size_t k = 0; k < COUNT_OF(adapters); k++)
-        if (import_is(i, adapters[k].type)) adapters[k].adapt(p, i, out);
+    if (import_is(i, TYPE_JOBS) && manifest_job_is_finished(i->source))
+        body_put(out, "spec.suspend", FIELD_BOOL(NULL, true));
+    if (import_is(i, TYPE_CLAIMS)) adapt_claim(p, i, out);
+    if (import_is(i, TYPE_VOLUMES)) adapt_volume(out);
+    if (import_is(i, TYPE_STORAGE_CLASSES)) adapt_storage_class(p, i, out);
 }
 
 void import_update_body(struct import_plan *p, const struct import_item *i, struct mp live,

@@ -56,18 +56,11 @@ static bool ends_import(int status, bool is_write)
     return status < 300 || status == 401 || status == 429 || (status == 503 && is_write);
 }
 
-static int request(struct session *s, const struct session_call *call, struct session_answer *out,
-                   struct error *err)
-{
-    int rc = session_fetch(s, call, out, err);
-    return ends_import(out->status, call->body.n) ? rc : 0;
-}
-
 int import_get(struct session *s, const char *path, struct session_answer *out, struct error *err)
 {
     buf_auto struct buf deprecations = BUF_INIT;
-    const struct session_call call = {.method = "GET", .path = path, .warnings = &deprecations};
-    return request(s, &call, out, err);
+    int rc = session_fetch(s, SESSION_CALL(.path = path, .warnings = &deprecations), out, err);
+    return ends_import(out->status, false) ? rc : 0;
 }
 
 int import_get_live(struct session *s, const struct import_item *i, struct session_answer *out,
@@ -118,10 +111,11 @@ int import_send(struct session *s, struct import_write *w, struct session_answer
                                           .body = buf_str(&json),
                                           .quiet = true,
                                           .warnings = &w->warnings};
-        int rc = request(s, &call, out, err);
-        if (rc || out->status < 400 || patches || !import_is(i, "services") ||
+        int rc = session_fetch(s, &call, out, err);
+        if (ends_import(out->status, true)) return rc;
+        if (out->status < 400 || patches || !import_is(i, "services") ||
             !import_drop_address(&w->body, mp_read_buf(&out->packed), &w->dropped))
-            return rc;
+            return 0;
     }
 }
 

@@ -82,11 +82,6 @@ static void need_named(void *ctx, const struct named_reference *r)
     choose(from->chooser, import_find(from->chooser->plan, r->resource, ns, r->name));
 }
 
-static void need_for_claim(struct chooser *c, const struct import_item *i)
-{
-    choose(c, import_bound_to(c->plan, i));
-}
-
 static void need_aggregated_roles(struct chooser *c, struct mp label_selector)
 {
     struct selector *selector = NULL;
@@ -119,11 +114,6 @@ static void choose_released_crd(void *ctx, struct str name)
     if (import_is_wanted(crd)) choose_linked(c, &c->by_type, name);
 }
 
-static void need_for_crd(struct chooser *c, const struct import_item *i)
-{
-    if (import_is_released(c->plan, i->source)) choose_released_crd(c, str_of(i->name));
-}
-
 static void need_for_record(struct chooser *c, const struct import_item *i)
 {
     if (helm_record_release(i->source).n &&
@@ -142,18 +132,6 @@ static void need_referenced(struct chooser *c, struct mp value)
     for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) need_referenced(c, it.value);
 }
 
-static const struct {
-    const char *type;
-    void (*follow)(struct chooser *c, const struct import_item *i);
-} need_rules[] = {
-    {.type = TYPE_CLAIMS, .follow = need_for_claim},
-    {.type = TYPE_ROLES, .follow = need_for_role},
-    {.type = TYPE_CLUSTER_ROLES, .follow = need_for_role},
-    {.type = TYPE_CRDS, .follow = need_for_crd},
-    {.type = "secrets", .follow = need_for_record},
-    {.type = "configmaps", .follow = need_for_record},
-};
-
 static void follow_needs(struct chooser *c, const struct import_item *i)
 {
     choose_named(c, "namespaces", str_of(i->ns));
@@ -162,8 +140,11 @@ static void follow_needs(struct chooser *c, const struct import_item *i)
         choose_named(c, TYPE_CRDS, str_of(i->type->api.key));
         need_referenced(c, mp_get(i->source, "spec"));
     }
-    for (size_t k = 0; k < COUNT_OF(need_rules); k++)
-        if (import_is(i, need_rules[k].type)) need_rules[k].follow(c, i);
+    if (import_is(i, TYPE_CLAIMS)) choose(c, import_bound_to(c->plan, i));
+    if (import_is(i, TYPE_ROLES) || import_is(i, TYPE_CLUSTER_ROLES)) need_for_role(c, i);
+    if (import_is(i, TYPE_CRDS) && import_is_released(c->plan, i->source))
+        choose_released_crd(c, str_of(i->name));
+    if (import_is(i, "secrets") || import_is(i, "configmaps")) need_for_record(c, i);
     for (struct mp_iter it = mp_items(mp_path(i->source, "metadata.ownerReferences"));
          mp_iter_next(&it);) {
         struct import_item *owner = import_find_owner(c->plan, it.value);

@@ -167,10 +167,8 @@ static int try_create(struct inspection *n, struct import_item *i, bool has_name
     session_answer_auto struct session_answer answer = {0};
     import_create_body(n->plan, i, &w.body);
     if (!has_namespace) {
-        buf_auto struct buf own = w.body;
-        w.body = BUF_INIT;
         w.ns = "default";
-        edit_put(&w.body, mp_read_buf(&own), "metadata.namespace", (struct str){0});
+        manifest_remove(&w.body, "metadata.namespace");
     }
     int rc = import_send(n->target, &w, &answer, err);
     if (rc) return rc;

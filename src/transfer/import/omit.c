@@ -63,9 +63,8 @@ bool import_is_built_in(const struct import_item *i)
 
 /* --- the rules of single types --- */
 
-static const char *omit_pod(struct import_plan *p, const struct import_item *i)
+static const char *omit_pod(const struct import_item *i)
 {
-    (void)p;
     struct mp phase = mp_path(i->source, "status.phase");
     if (object_controller(i->source).type != MP_END) return "their controllers create new pods";
     if (release_annotation(i->source, "kubernetes.io/config.mirror").n) return "static pods";
@@ -73,9 +72,8 @@ static const char *omit_pod(struct import_plan *p, const struct import_item *i)
     return NULL;
 }
 
-static const char *omit_job(struct import_plan *p, const struct import_item *i)
+static const char *omit_job(const struct import_item *i)
 {
-    (void)p;
     if (mp_is(mp_get(object_controller(i->source), "kind"), "CronJob"))
         return "runs of a CronJob, which continues with its next one";
     if (i->is_included || manifest_job_is_finished(i->source) ||
@@ -93,9 +91,8 @@ static const char *omit_endpoints(struct import_plan *p, const struct import_ite
     return has_selector || (is_managed && !service) ? "derived from their Services" : NULL;
 }
 
-static const char *omit_slice(struct import_plan *p, const struct import_item *i)
+static const char *omit_slice(const struct import_item *i)
 {
-    (void)p;
     struct str manager = release_label(i->source, "endpointslice.kubernetes.io/managed-by");
     return str_ends(manager, "-controller.k8s.io") ? "derived from their Services" : NULL;
 }
@@ -133,26 +130,19 @@ static const char *omit_volume(struct import_plan *p, const struct import_item *
     return "only one node may mount them; stop their pods in the source, and use --keep-volumes";
 }
 
-static const char *omit_snapshot(struct import_plan *p, const struct import_item *i)
+static const char *omit_by_type(struct import_plan *p, const struct import_item *i)
 {
-    (void)p;
-    return i->is_included ? NULL : "a copy would take a new snapshot";
+    if (import_is(i, "pods")) return omit_pod(i);
+    if (import_is(i, TYPE_JOBS)) return omit_job(i);
+    if (import_is(i, "endpoints")) return omit_endpoints(p, i);
+    if (import_is(i, "endpointslices.discovery.k8s.io")) return omit_slice(i);
+    if (import_is(i, "leases.coordination.k8s.io")) return omit_lease(p, i);
+    if (import_is(i, "secrets")) return omit_secret(p, i);
+    if (import_is(i, TYPE_VOLUMES)) return omit_volume(p, i);
+    bool is_snapshot = import_is(i, "volumesnapshots.snapshot.storage.k8s.io") ||
+                       import_is(i, "volumesnapshotcontents.snapshot.storage.k8s.io");
+    return is_snapshot && !i->is_included ? "a copy would take a new snapshot" : NULL;
 }
-
-static const struct {
-    const char *type;
-    const char *(*reason)(struct import_plan *p, const struct import_item *i);
-} omit_rules[] = {
-    {.type = "pods", .reason = omit_pod},
-    {.type = TYPE_JOBS, .reason = omit_job},
-    {.type = "endpoints", .reason = omit_endpoints},
-    {.type = "endpointslices.discovery.k8s.io", .reason = omit_slice},
-    {.type = "leases.coordination.k8s.io", .reason = omit_lease},
-    {.type = "secrets", .reason = omit_secret},
-    {.type = TYPE_VOLUMES, .reason = omit_volume},
-    {.type = "volumesnapshots.snapshot.storage.k8s.io", .reason = omit_snapshot},
-    {.type = "volumesnapshotcontents.snapshot.storage.k8s.io", .reason = omit_snapshot},
-};
 
 /* --- the rules of all types --- */
 
@@ -178,10 +168,8 @@ static const char *omit_at_depth(struct import_plan *p, const struct import_item
     if (import_matches_pattern(p, i, true)) return "excluded";
     if (import_is_built_in(i)) return "every cluster has its own";
     if (mp_path(i->source, "metadata.deletionTimestamp").type == MP_STR) return "being deleted";
-    for (size_t k = 0; k < COUNT_OF(omit_rules); k++) {
-        const char *reason = import_is(i, omit_rules[k].type) ? omit_rules[k].reason(p, i) : NULL;
-        if (reason) return reason;
-    }
+    const char *reason = omit_by_type(p, i);
+    if (reason) return reason;
     if (belongs_to_pods(i)) return "they belong to pods";
     if (is_system_part(p, i)) return "in kube-system, but in no Helm release; see --include";
     struct mp controller = object_controller(i->source);

@@ -246,9 +246,8 @@ static int create(struct transfer *t, struct import_item *i, struct error *err)
 static int check_service(struct transfer *t, struct mp service, bool *is_ready, bool *exists,
                          struct error *err)
 {
-    static const struct api_type
-        services = {.group = "", .api_version = "v1", .resource = "services", .namespaced = true},
-        endpoints = {.group = "", .api_version = "v1", .resource = "endpoints", .namespaced = true};
+    const struct api_type services = api_type_of_kind(kind_service),
+                          endpoints = api_type_of_kind(kind_by_key(STR("endpoints")));
     session_answer_auto struct session_answer own = {0}, addresses = {0};
     buf_auto struct buf own_path = BUF_INIT, addresses_path = BUF_INIT;
     mem_auto char *ns = object_text(service, "namespace"), *name = object_text(service, "name");

@@ -3,17 +3,13 @@
 #include "base/arena.h"
 #include "proto/record/record.h"
 
-struct listed_object {
-    struct mp value;
-};
-
 static void listing_take(void *ctx, struct mp object)
 {
     struct listing *l = ctx;
     if (!l->memory) l->memory = arena_new();
-    struct listed_object *o = arena_new_of(l->memory, struct listed_object);
-    o->value = mp_read(arena_text(l->memory, object.raw), object.raw.n);
-    struct str name = mp_str(mp_path(o->value, "metadata.name"));
+    struct mp *o = arena_new_of(l->memory, struct mp);
+    *o = mp_read(arena_text(l->memory, object.raw), object.raw.n);
+    struct str name = mp_str(mp_path(*o, "metadata.name"));
     map_put(&l->by_name, name.p, name.n, o);
 }
 
@@ -58,14 +54,14 @@ int listing_each(struct past_cli *past, const char *prefix, const struct api_typ
 
 struct mp listing_get(const struct listing *l, struct str name)
 {
-    const struct listed_object *o = map_get(&l->by_name, name.p, name.n);
-    return o ? o->value : (struct mp){0};
+    const struct mp *o = map_get(&l->by_name, name.p, name.n);
+    return o ? *o : (struct mp){0};
 }
 
 bool listing_next(const struct listing *l, size_t *i, struct mp *out)
 {
-    const struct listed_object *o = map_next(&l->by_name, i);
-    if (o) *out = o->value;
+    const struct mp *o = map_next(&l->by_name, i);
+    if (o) *out = *o;
     return o != NULL;
 }
 
