@@ -31,15 +31,22 @@ struct log_reader {
     bool damaged; /* Damaged entries were skipped. */
 };
 
+/* Counts a line, and returns whether to print it. */
+static bool log_admit(struct log_reader *r)
+{
+    if (r->skip) {
+        r->skip--;
+        return false;
+    }
+    r->shown++;
+    return !r->counts;
+}
+
 static int log_print(void *ctx, const struct entry_head *head, const struct txn *txn,
                      uint64_t revision, const struct event *e)
 {
     struct log_reader *r = ctx;
-    if (!event_filter_wants(&r->filter, revision, txn, e)) return 0;
-    if (r->skip) {
-        r->skip--;
-        return 0;
-    }
+    if (!event_filter_wants(&r->filter, revision, txn, e) || !log_admit(r)) return 0;
     struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&r->callers, txn)};
     buf_clear(&r->line);
     if (r->json)
@@ -48,31 +55,16 @@ static int log_print(void *ctx, const struct entry_head *head, const struct txn 
         event_line_text(&l, &r->line);
     buf_putc(&r->line, '\n');
     fwrite(r->line.data, 1, r->line.len, stdout);
-    r->shown++;
-    return 0;
-}
-
-static int log_count(void *ctx, const struct entry_head *head, const struct txn *txn,
-                     uint64_t revision, const struct event *e)
-{
-    struct log_reader *r = ctx;
-    (void)head;
-    if (event_filter_wants(&r->filter, revision, txn, e)) r->shown++;
     return 0;
 }
 
 /* A membership entry is not an event of an object, but it is shown and counted like one. */
-static void log_masters(struct log_reader *r, entry_event_fn *t, const struct record *record)
+static void log_masters(struct log_reader *r, const struct record *record)
 {
     buf_clear(&r->line);
-    if (!event_line_masters(&r->filter, record, r->json, &r->line)) return;
-    if (t == log_count || r->skip) {
-        t == log_count ? r->shown++ : r->skip--;
-        return;
-    }
+    if (!event_line_masters(&r->filter, record, r->json, &r->line) || !log_admit(r)) return;
     buf_putc(&r->line, '\n');
     fwrite(r->line.data, 1, r->line.len, stdout);
-    r->shown++;
 }
 
 static void log_left_out(void *ctx, const struct error *why)
@@ -83,17 +75,17 @@ static void log_left_out(void *ctx, const struct error *why)
 }
 
 /* Reads from the cursor up to the last committed entry. */
-static int log_read(struct store *s, struct store_cursor *cursor, entry_event_fn *t,
-                    struct log_reader *r, struct error *err)
+static int log_read(struct store *s, struct store_cursor *cursor, struct log_reader *r,
+                    struct error *err)
 {
     struct record record;
     int rc;
     while ((rc = undamaged_next(cursor, &record, log_left_out, r, err)) == 0) {
         if (record.index > store_committed_get(s) && !r->reads_to_end) return 0;
-        log_masters(r, t, &record);
+        log_masters(r, &record);
         bool command = record.type == RAFT_COMMAND;
         if (command && r->filter.until && record.first_revision > r->filter.until) return 0;
-        if (command) rc = entry_read(record.payload, t, r, err);
+        if (command) rc = entry_read(record.payload, log_print, r, err);
         if (rc) return error_wrap(err, rc, "entry %llu", (unsigned long long)record.index);
     }
     return rc == E_NOTFOUND ? 0 : rc;
@@ -117,8 +109,7 @@ static int log_start(struct store *s, const struct log_args *w, struct log_reade
 }
 
 /* Reads the retained changes that are older than the log, and advances *index to the first entry after them. */
-static int log_kept(struct store *s, uint64_t *index, entry_event_fn *t, struct log_reader *r,
-                    struct error *err)
+static int log_kept(struct store *s, uint64_t *index, struct log_reader *r, struct error *err)
 {
     struct kept_past kept;
     struct kept_change c;
@@ -127,22 +118,20 @@ static int log_kept(struct store *s, uint64_t *index, entry_event_fn *t, struct 
     r->not_kept = true;
     buf_clear(&r->line);
     event_line_not_kept(&kept, r->json, &r->line);
-    if (t == log_print && !r->skip) puts(r->line.data);
+    if (!r->counts && !r->skip) puts(r->line.data);
     while (!rc && !(rc = kept_past_next(&kept, &c, err)))
-        rc = kept_change_find(&c, NULL, t, r, err);
+        rc = kept_change_find(&c, NULL, log_print, r, err);
     kept_past_close(&kept);
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-static int log_pass(struct store *s, uint64_t index, entry_event_fn *t, struct log_reader *r,
-                    struct error *err)
+static int log_pass(struct store *s, uint64_t index, struct log_reader *r, struct error *err)
 {
     struct store_cursor *cursor;
-    int rc = log_kept(s, &index, t, r, err);
+    int rc = log_kept(s, &index, r, err);
     if (!rc) rc = store_cursor_open(s, index, &cursor, err);
     if (rc) return rc == E_NOTFOUND ? 0 : rc;
-    r->counts = t == log_count;
-    rc = log_read(s, cursor, t, r, err);
+    rc = log_read(s, cursor, r, err);
     store_cursor_close(cursor);
     if (rc || !r->damaged) return rc;
     return error_set(err, E_CORRUPT, "the log is damaged, and not all of it was shown");
@@ -158,7 +147,7 @@ static int log_follow(struct store *s, uint64_t index, struct log_reader *r, str
         int rc = store_cursor_open(s, index, &cursor, err);
         while (!rc && index <= store_committed_get(s) &&
                (rc = store_cursor_next(cursor, &record, err)) == 0) {
-            log_masters(r, log_print, &record);
+            log_masters(r, &record);
             if (record.type == RAFT_COMMAND) rc = entry_read(record.payload, log_print, r, err);
             index = record.index + 1;
         }
@@ -182,15 +171,17 @@ int log_from_files(const struct log_args *w, struct error *err)
     r.callers.store = s;
     rc = log_start(s, w, &r, &index, err);
     if (!rc && w->last) {
-        rc = log_pass(s, index, log_count, &r, err);
+        r.counts = true;
+        rc = log_pass(s, index, &r, err);
+        r.counts = false;
         if (rc == E_CORRUPT) rc = 0; /* The second pass reports the damage. */
         r.skip = r.shown > w->last ? r.shown - w->last : 0;
     }
-    if (!rc && w->follow) rc = log_kept(s, &index, log_print, &r, err);
+    if (!rc && w->follow) rc = log_kept(s, &index, &r, err);
     if (!rc && w->follow)
         rc = log_follow(s, index, &r, err);
     else if (!rc)
-        rc = log_pass(s, index, log_print, &r, err);
+        rc = log_pass(s, index, &r, err);
     if (!rc && !r.shown)
         fputs(r.not_kept ? "No events found in the past that is kept.\n" : "No events found.\n",
               stderr);
