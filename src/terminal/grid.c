@@ -33,7 +33,8 @@ void grid_end_row(struct grid *g)
 
 void grid_titles(struct grid *g, const char *const *titles, size_t count)
 {
-    for (size_t i = 0; i < count; i++) grid_cell(g, GRID_BOLD, str_of(titles[i]));
+    for (size_t i = 0; i < count; i++)
+        if (titles[i]) grid_cell(g, GRID_BOLD, str_of(titles[i]));
     grid_end_row(g);
 }
 

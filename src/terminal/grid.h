@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/mem.h"
 #include "base/str.h"
 
 enum grid_style { GRID_PLAIN, GRID_DIM, GRID_BOLD, GRID_RED, GRID_GREEN, GRID_YELLOW };
@@ -24,9 +25,14 @@ void grid_cell(struct grid *g, enum grid_style style, struct str text);
 void grid_printf(struct grid *g, enum grid_style style, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void grid_end_row(struct grid *g);
-/* Adds these column titles to the current row, and ends the row. */
+/* Adds the last cell of a row. */
+#define GRID_LAST(g, style, ...) (grid_printf(g, style, __VA_ARGS__), grid_end_row(g))
+/* Adds those column titles that are not NULL to the current row, and ends the row. */
 void grid_titles(struct grid *g, const char *const *titles, size_t count);
+#define GRID_TITLES(g, ...)                                                                        \
+    grid_titles(g, (const char *[]){__VA_ARGS__}, COUNT_OF(((const char *[]){__VA_ARGS__})))
 /* Appends the formatted table. The last cell of a row is not padded, so a row with a single cell may be of any
  * length. */
 void grid_write(const struct grid *g, bool colours, struct buf *out);
 void grid_free(struct grid *g);
+#define grid_auto __attribute__((cleanup(grid_free)))

@@ -180,12 +180,6 @@ static void put_further_step(const struct culprit *c, struct buf *out)
     buf_putc(out, '\n');
 }
 
-static void put_grid(struct grid *g, struct buf *out)
-{
-    grid_write(g, output_has_colors(), out);
-    grid_free(g);
-}
-
 static void bisect_show(const struct bisect_args *w, struct mp answer, struct mp turn,
                         const struct culprit *c)
 {
@@ -193,7 +187,7 @@ static void bisect_show(const struct bisect_args *w, struct mp answer, struct mp
     const struct changes_style style = {
         .zone = p->zone, .wide = p->wide, .namespaces = !w->q.target.name};
     buf_auto struct buf text = BUF_INIT;
-    struct grid change = {0}, chain = {0};
+    grid_auto struct grid change = {0}, chain = {0};
     put_subject(w, &text);
     buf_printf(&text, " is %s since ", mp_bool(mp_get(turn, "holds"), false) ? "true" : "false");
     put_state(p, turn, &text);
@@ -204,10 +198,10 @@ static void bisect_show(const struct bisect_args *w, struct mp answer, struct mp
         buf_puts(&text, "\nThe change:\n");
         changes_put_header(&change, &style);
         changes_put(&change, mp_get(mp_read_buf(&c->changes.packed), "items"), &style);
-        put_grid(&change, &text);
+        grid_write(&change, output_has_colors(), &text);
         buf_puts(&text, "\nIts causes, newest first:\n");
         chain_put(&chain, c->chain, p->zone);
-        put_grid(&chain, &text);
+        grid_write(&chain, output_has_colors(), &text);
         put_further_step(c, &text);
     }
     put_earlier_turns(p, answer, &text);

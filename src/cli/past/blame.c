@@ -85,7 +85,6 @@ static void say_deleted(const struct past_cli *p, struct mp change)
 
 static void blame_show(const struct past_cli *p, struct mp answer)
 {
-    static const char *const titles[] = {"REVISION", "TIME", "WHO", "REQUEST"};
     struct grid g = {0};
     struct mp list = mp_get(answer, "changes");
     mem_auto struct mp *changes = mem_zalloc((list.count + 1) * sizeof *changes);
@@ -95,10 +94,7 @@ static void blame_show(const struct past_cli *p, struct mp answer)
         changes[count++] = it.value;
         releases |= release_id_of(it.value) != 0;
     }
-    for (size_t i = 0; i < COUNT_OF(titles); i++) grid_cell(&g, GRID_BOLD, str_of(titles[i]));
-    if (releases) grid_cell(&g, GRID_BOLD, STR("RELEASE"));
-    grid_cell(&g, GRID_BOLD, STR("MANIFEST"));
-    grid_end_row(&g);
+    GRID_TITLES(&g, "REVISION", "TIME", "WHO", "REQUEST", releases ? "RELEASE" : NULL, "MANIFEST");
     for (struct mp_iter it = mp_items(mp_get(answer, "lines")); mp_iter_next(&it);) {
         uint64_t n = (uint64_t)mp_i64(mp_get(it.value, "change"), count);
         struct mp change = changes[n < count ? n : count];
@@ -111,11 +107,10 @@ static void blame_show(const struct past_cli *p, struct mp answer)
     output_show_grid(&g);
 }
 
-static int blame_work(void *ctx, const struct site *s, struct error *err)
+static int blame_work(void *ctx, struct error *err)
 {
     struct past_cli *p = ctx;
     const struct past_target *t = &p->target;
-    (void)s;
     buf_auto struct buf target = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_put_query(p, "blame", &target, err);
@@ -132,10 +127,7 @@ int cmd_past_blame(struct invocation *c, struct error *err)
 {
     past_cli_auto struct past_cli p = {0};
     const struct option_row rows[] = {
-        {.name = "at",
-         .aliases = "as-of",
-         OPTION_IN(p.at),
-         .help = "TIME  use the state at this time or revision (default: now)"},
+        {PAST_AT_OPTION(p), .help = "TIME  use the state at this time or revision (default: now)"},
     };
     int rc = PAST_PARSE(c, &p, about, rows, NULL);
     if (!rc) rc = past_read_object(c, &p);

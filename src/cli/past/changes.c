@@ -131,26 +131,27 @@ static void mention_details(const struct changes_args *w, struct mp items)
 }
 
 /* Prints the result, or passes it on for merging if there is a site. */
-static int changes_work(void *ctx, const struct site *s, struct error *err)
+static int changes_work(void *ctx, struct error *err)
 {
     struct changes_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
+    bool is_merged = w->past.site;
     int rc = ask_by_shown_name(w, &packed, err);
     if (rc) return rc;
     struct mp list = mp_read_buf(&packed), items = mp_get(list, "items");
-    bool printed = !s && past_cli_print_document(&w->past, buf_str(&packed));
+    bool printed = !is_merged && past_cli_print_document(&w->past, buf_str(&packed));
     if (!printed && !items.count) {
         rc = w->past.target.name ? past_cli_check_existed(&w->past, &w->past.target, err) : 0;
         if (rc) return rc;
         say_nothing_found(w, list);
     }
-    if (s) site_reply(&packed);
-    if (!s && !printed && items.count) changes_show(w, list);
-    if (!s && mp_get(list, "continue").type == MP_STR)
+    if (is_merged) site_reply(&packed);
+    if (!is_merged && !printed && items.count) changes_show(w, list);
+    if (!is_merged && mp_get(list, "continue").type == MP_STR)
         fprintf(stderr, "Only the %s %" PRIu64 " shown: --limit 0 shows all.\n",
                 w->reverse ? "oldest" : "newest", w->shown);
     if (is_condensed(w)) mention_details(w, items);
-    if (!s && !printed) mention_consequences(items);
+    if (!is_merged && !printed) mention_consequences(items);
     return 0;
 }
 

@@ -61,15 +61,13 @@ static void print_section_document(const struct past_cli *p, struct site_list *l
 static void put_section_title(const struct site_list *l, const struct site *s, struct buf *out)
 {
     buf_auto struct buf others = BUF_INIT;
-    struct grid g = {0};
+    grid_auto struct grid g = {0};
     for (const struct site *other = l->items; other < l->items + l->count; other++)
         if (other != s && other->source == s)
             buf_printf(&others, "%s%s", others.len ? ", " : " (the same cluster as ", other->name);
     buf_puts(&others, others.len ? ")" : "");
-    grid_printf(&g, GRID_BOLD, "== %s%.*s ==", s->name, STR_ARGS(buf_str(&others)));
-    grid_end_row(&g);
+    GRID_LAST(&g, GRID_BOLD, "== %s%.*s ==", s->name, STR_ARGS(buf_str(&others)));
     grid_write(&g, output_has_colors(), out);
-    grid_free(&g);
 }
 
 static void print_section_text(const struct site_list *l)
@@ -88,19 +86,16 @@ static void print_section_text(const struct site_list *l)
 int clusters_print_sections(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err)
 {
 
-    struct site_list sites = {0};
-    if (!p->clusters) return work(ctx, NULL, err);
+    sites_auto struct site_list sites = {0};
+    if (!p->clusters) return work(ctx, err);
     int rc = sites_choose(p, &sites, err);
-    if (!rc) {
-        sites_query(p, &sites, work, ctx);
-        if (p->json || p->yaml)
-            print_section_document(p, &sites);
-        else
-            print_section_text(&sites);
-        rc = clusters_report(p, &sites, err);
-    }
-    sites_free(&sites);
-    return rc;
+    if (rc) return rc;
+    sites_query(p, &sites, work, ctx);
+    if (p->json || p->yaml)
+        print_section_document(p, &sites);
+    else
+        print_section_text(&sites);
+    return clusters_report(p, &sites, err);
 }
 
 /* --- merged lists --- */
@@ -145,24 +140,20 @@ int clusters_print_merged(struct past_cli *p, site_work_fn *work, void *ctx,
                           const struct merge_options *o, void (*show)(void *ctx, struct mp list),
                           struct error *err)
 {
-    struct site_list sites = {0};
-    if (!p->clusters) return work(ctx, NULL, err);
+    sites_auto struct site_list sites = {0};
+    if (!p->clusters) return work(ctx, err);
     int rc = sites_choose(p, &sites, err);
-    if (!rc) {
-        sites_query(p, &sites, work, ctx);
-        print_merged(p, ctx, &sites, o, show);
-        rc = clusters_report(p, &sites, err);
-    }
-    sites_free(&sites);
-    return rc;
+    if (rc) return rc;
+    sites_query(p, &sites, work, ctx);
+    print_merged(p, ctx, &sites, o, show);
+    return clusters_report(p, &sites, err);
 }
 
 /* --- watches --- */
 
-static int only_connect(void *ctx, const struct site *s, struct error *err)
+static int only_connect(void *ctx, struct error *err)
 {
     (void)ctx;
-    (void)s;
     (void)err;
     return 0;
 }
@@ -182,19 +173,13 @@ static size_t choose_watched(struct site_list *l)
 
 int clusters_watch(struct past_cli *p, site_work_fn *work, void *ctx, struct error *err)
 {
-    struct site_list sites = {0};
+    sites_auto struct site_list sites = {0};
     int rc = sites_choose(p, &sites, err);
-    if (!rc) {
-        sites_query(p, &sites, only_connect, NULL);
-        print_notes(p, &sites);
-        size_t watched = choose_watched(&sites), failed = sites_stream(p, &sites, work, ctx);
-        if (ferror(stdout))
-            rc = error_set(err, E_IO, "cannot write to stdout");
-        else if (failed == watched)
-            rc = error_set(err, E_INVALID, "no cluster can be watched");
-        else
-            rc = failed ? SITES_EXIT_INCOMPLETE : 0;
-    }
-    sites_free(&sites);
-    return rc;
+    if (rc) return rc;
+    sites_query(p, &sites, only_connect, NULL);
+    print_notes(p, &sites);
+    size_t watched = choose_watched(&sites), failed = sites_stream(p, &sites, work, ctx);
+    if (ferror(stdout)) return error_set(err, E_IO, "cannot write to stdout");
+    if (failed == watched) return error_set(err, E_INVALID, "no cluster can be watched");
+    return failed ? SITES_EXIT_INCOMPLETE : 0;
 }

@@ -6,7 +6,7 @@
 #include "client/clusters/workers.h"
 
 /* Prints the output of each cluster under its name, or in one document. Without --clusters, it just runs the work, with
- * NULL as the site. */
+ * p->site set to NULL. */
 MUST_CHECK int clusters_print_sections(struct past_cli *p, site_work_fn *work, void *ctx,
                                        struct error *err);
 /* Merges the lists that the work passes to site_reply, and calls `show` to print the items unless the user asked for a

@@ -100,10 +100,8 @@ static void put_item(const struct past_cli *p, struct grid *g, struct mp item)
 
 static void diff_show(const struct past_cli *p, struct mp items, bool no_consequences)
 {
-    static const char *const titles[] = {"OBJECT", "CHANGE", "WHO", "FIELD", "OLD", "NEW"};
     struct grid g = {0};
-    if (p->all) grid_cell(&g, GRID_BOLD, STR("NAMESPACE"));
-    grid_titles(&g, titles, COUNT_OF(titles));
+    GRID_TITLES(&g, p->all ? "NAMESPACE" : NULL, "OBJECT", "CHANGE", "WHO", "FIELD", "OLD", "NEW");
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
         if (!no_consequences || was_touched_by_users(it.value)) put_item(p, &g, it.value);
     output_show_grid(&g);
@@ -114,12 +112,11 @@ struct diff_args {
     bool no_consequences;
 };
 
-static int diff_work(void *ctx, const struct site *s, struct error *err)
+static int diff_work(void *ctx, struct error *err)
 {
     struct diff_args *w = ctx;
     struct past_cli *p = &w->past;
     struct past_target *t = &w->past.target;
-    (void)s;
     buf_auto struct buf target = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_put_query(p, "diff", &target, err);
@@ -157,9 +154,7 @@ int cmd_past_diff(struct invocation *c, struct error *err)
         {.name = "no-consequences",
          OPTION_IN(w.no_consequences),
          .help = "omit objects that only controllers and nodes changed"},
-        {.name = "at",
-         .aliases = "as-of",
-         OPTION_IN(w.past.at),
+        {PAST_AT_OPTION(w.past),
          .help = "TIME  compare two clusters as they were at this time (default: now)"},
     };
     int rc = PAST_PARSE(c, &w.past, about, rows, NULL);

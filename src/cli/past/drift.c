@@ -43,9 +43,8 @@ static void put_row(const struct drift_args *w, struct grid *g, struct mp item, 
 
 static void drift_show(const struct drift_args *w, struct mp items)
 {
-    static const char *const titles[] = {"OBJECT", "FIELD", "FILE", "LIVE", "WHO", "TIME"};
     struct grid g = {0};
-    grid_titles(&g, titles, COUNT_OF(titles));
+    GRID_TITLES(&g, "OBJECT", "FIELD", "FILE", "LIVE", "WHO", "TIME");
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
         struct mp fields = mp_get(it.value, "fields");
         if (!fields.count) put_row(w, &g, it.value, (struct mp){0});
@@ -56,11 +55,10 @@ static void drift_show(const struct drift_args *w, struct mp items)
 }
 
 /* Returns an error, or whether there are differences. */
-static int drift_work(void *ctx, const struct site *s, struct error *err)
+static int drift_work(void *ctx, struct error *err)
 {
     struct drift_args *w = ctx;
     buf_auto struct buf all = BUF_INIT;
-    (void)s;
     int rc = drift_find(&w->past, &w->files, w->recursive, &all, err);
     /* A missing file or namespace is a failure here, and not an object that this cluster lacks. */
     if (rc) return rc == E_NOTFOUND ? E_INVALID : rc;

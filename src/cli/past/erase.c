@@ -62,9 +62,8 @@ static int erase_run(struct erase_args *w, struct error *err)
                                       .permission_hint = erase_hint};
     if (!rc) rc = session_fetch(w->past.session, &call, &answer, err);
     if (rc) return rc;
-    struct str packed = {answer.packed.data, answer.packed.len};
-    struct mp document = mp_read(packed.p, packed.n);
-    if (!past_cli_print_document(&w->past, packed)) erase_show(w, document);
+    struct mp document = mp_read_buf(&answer.packed);
+    if (!past_cli_print_document(&w->past, buf_str(&answer.packed))) erase_show(w, document);
     if (!w->dry_run) erase_wait(&w->past, mp_i64(mp_get(document, "revision"), 0));
     erase_warn_of_lost_changes(&w->past);
     return 0;

@@ -36,10 +36,9 @@ static void sort_words(const struct invocation *described, const char *text,
     c->argc = kept;
 }
 
-static int get_work(void *ctx, const struct site *s, struct error *err)
+static int get_work(void *ctx, struct error *err)
 {
     struct get_args *w = ctx;
-    (void)s;
     if (w->output) arg_list_add(&w->kubectl, "--output", w->past.json ? "json" : w->output);
     return past_exec_kubectl(&w->past, &w->kubectl, err);
 }
@@ -56,10 +55,7 @@ static int get_main(struct invocation *c, const char *name, struct error *err)
         "    kubectl --server https://192.0.2.1:6443/logship/at/5m %s pods -A",
         name, name, name);
     const struct option_row own[] = {
-        {.name = "at",
-         .aliases = "as-of",
-         OPTION_IN(w.past.at),
-         .required = true,
+        {PAST_AT_OPTION(w.past), .required = true,
          .help = "TIME  point in time, such as 5m (ago), 00:05, 2026-12-20, or a revision"},
         {.name = "namespace",
          .letter = 'n',

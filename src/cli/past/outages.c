@@ -28,10 +28,7 @@ static void put_time(const struct past_cli *p, struct grid *g, struct mp moment,
 {
     buf_auto struct buf text = BUF_INIT;
     struct str time = mp_str(mp_get(moment, "time"));
-    if (time.n)
-        put_local_text(p->zone, time, &text);
-    else
-        buf_puts(&text, "(still)");
+    put_local_text(p->zone, time.n ? time : STR("(still)"), &text);
     cluster_mark_time(marked, &text);
     grid_cell(g, GRID_PLAIN, buf_str(&text));
 }
@@ -128,11 +125,10 @@ static void put_all_outages(struct mp root, struct buf *out)
 
 static void outages_show(void *ctx, struct mp list)
 {
-    static const char *const titles[] = {"SERVICE", "FROM", "TO", "SECONDS", "WHAT HAPPENED"};
     const struct past_cli *p = ctx;
     struct outage_table t = {.cli = p, .of_all = !p->target.name};
-    if (p->clusters) grid_cell(&t.grid, GRID_BOLD, STR("CLUSTER"));
-    grid_titles(&t.grid, titles + !t.of_all, COUNT_OF(titles) - !t.of_all);
+    GRID_TITLES(&t.grid, p->clusters ? "CLUSTER" : NULL, t.of_all ? "SERVICE" : NULL, "FROM", "TO",
+                "SECONDS", "WHAT HAPPENED");
     for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);)
         put_outage(&t, it.value);
     output_show_grid(&t.grid);
@@ -148,7 +144,7 @@ static void mention_older(struct str before)
 }
 
 /* Prints the result, or passes it on for merging if there is a site. */
-static int outages_work(void *ctx, const struct site *s, struct error *err)
+static int outages_work(void *ctx, struct error *err)
 {
     struct past_cli *p = ctx;
     const struct past_target *service = &p->target;
@@ -161,12 +157,12 @@ static int outages_work(void *ctx, const struct site *s, struct error *err)
     if (!rc) rc = past_cli_moment_param(p, &target, "since", p->since, err);
     if (!rc) rc = past_cli_moment_param(p, &target, "until", p->until, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
-    if (rc || (!s && past_cli_print_document(p, buf_str(&answer.packed)))) return rc;
+    if (rc || (!p->site && past_cli_print_document(p, buf_str(&answer.packed)))) return rc;
     struct mp root = mp_read_buf(&answer.packed);
     put_all_outages(root, &all);
     bool any = mp_get(mp_read_buf(&all), "items").count;
     const char *unfinished = unfinished_search_text(root);
-    if (any && s)
+    if (any && p->site)
         site_reply(&all);
     else if (any)
         outages_show(p, mp_read_buf(&all));

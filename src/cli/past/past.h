@@ -11,6 +11,7 @@ MUST_CHECK int past_parse(struct invocation *c, struct past_cli *p, const char *
                           struct option_rows own, const char *single);
 #define PAST_PARSE(c, p, about, rows, single)                                                      \
     past_parse(c, p, about, (struct option_rows){rows, sizeof(rows) / sizeof(rows)[0]}, single)
+#define PAST_AT_OPTION(p) .name = "at", .aliases = "as-of", OPTION_IN((p).at)
 /* These are the steps of past_parse before and after cli_parse, for a command that passes its arguments on. */
 void past_append_clusters_options(struct past_cli *p, struct buf *rows);
 MUST_CHECK int past_finish_options(const struct invocation *c, struct past_cli *p);

@@ -24,7 +24,7 @@ static const char about[] =
 struct restore_args {
     struct past_cli past;
     bool dry_run, remove_added;
-    unsigned done, failed, left, added;
+    unsigned done, failed, added;
     /* The objects that the user named but that are not restored, each with the reason. */
     struct buf refused;
 };
@@ -70,7 +70,6 @@ static void carry_out(struct restore_args *w, struct restore_run *r, struct rest
     const char *note = NULL;
     if (i->action == RESTORE_ADDED) return;
     if (i->action == RESTORE_SKIP || i->action == RESTORE_SAME) {
-        w->left++;
         put_line(w, i, i->action == RESTORE_SAME ? done[RESTORE_SAME] : "left out", i->reason);
         return;
     }
@@ -220,9 +219,7 @@ int cmd_past_restore(struct invocation *c, struct error *err)
 {
     struct restore_args w = {0};
     const struct option_row rows[] = {
-        {.name = "at",
-         .aliases = "as-of",
-         OPTION_IN(w.past.at),
+        {PAST_AT_OPTION(w.past),
          .help = "TIME  restore the state at this time or revision (default: just before the "
                  "deletion)"},
         {.name = "dry-run",

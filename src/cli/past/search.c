@@ -64,7 +64,7 @@ static void search_show(const struct search_args *w, struct mp answer)
     output_show(buf_str(&text));
 }
 
-static int search_work(void *ctx, const struct site *s, struct error *err)
+static int search_work(void *ctx, struct error *err)
 {
     struct search_args *w = ctx;
     buf_auto struct buf target = BUF_INIT, packed = BUF_INIT;
@@ -82,7 +82,7 @@ static int search_work(void *ctx, const struct site *s, struct error *err)
     fprintf(stderr,
             "The search is not complete: repeat the command%s with %s to resume it, or with "
             "--limit 0 to show all matches.\n",
-            s ? " for this cluster alone" : "", option);
+            w->past.site ? " for this cluster alone" : "", option);
     return 0;
 }
 

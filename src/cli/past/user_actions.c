@@ -73,7 +73,7 @@ static void access_show(void *ctx, struct mp answer)
 }
 
 /* Prints the result, or passes it on for merging if there is a site. */
-static int access_work(void *ctx, const struct site *s, struct error *err)
+static int access_work(void *ctx, struct error *err)
 {
     struct user_actions_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
@@ -85,16 +85,16 @@ static int access_work(void *ctx, const struct site *s, struct error *err)
     if (w->past.target.name && mp_get(answer, "notKept").type == MP_END)
         rc = past_cli_check_existed(&w->past, &w->past.target, err);
     if (rc) return rc;
-    if (s) site_reply(&packed);
-    bool printed = !s && past_cli_print_document(&w->past, buf_str(&packed));
+    if (w->past.site) site_reply(&packed);
+    bool printed = !w->past.site && past_cli_print_document(&w->past, buf_str(&packed));
     bool any = mp_get(answer, "items").count;
-    if (!printed && any && !s) access_show(w, answer);
+    if (!printed && any && !w->past.site) access_show(w, answer);
     if (!printed && !any)
         fprintf(stderr, "No access is recorded%s%s%s.\n", ns ? " in the namespace " : "",
                 ns ? ns : "",
                 mp_get(answer, "notKept").type == MP_STR ? " in the retained history" : "");
     bool secrets = key && strcmp(key, "secrets") == 0;
-    say_what_is_left_out(w, answer, s != NULL);
+    say_what_is_left_out(w, answer, w->past.site != NULL);
     past_cli_warn_unrecorded(&w->past, (secrets || !key ? AUDIT_SECRET_READS : 0) |
                                            (secrets ? 0 : AUDIT_SHELLS | AUDIT_PORT_FORWARDS));
     return 0;
@@ -123,11 +123,10 @@ static void say_steps_left_out(struct mp answer)
                 skipped);
 }
 
-static int trail_work(void *ctx, const struct site *s, struct error *err)
+static int trail_work(void *ctx, struct error *err)
 {
     struct user_actions_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
-    (void)s;
     int rc = ask_user_actions(w, "trail", &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);

@@ -22,7 +22,7 @@ static const char about[] =
 
 static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_all)
 {
-    struct grid g = {0};
+    grid_auto struct grid g = {0};
     buf_auto struct buf text = BUF_INIT;
     struct mp items = mp_get(answer, "items");
     put_symptoms(p->zone, items, of_all, &g);
@@ -37,7 +37,6 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
                    mp_i64(mp_get(answer, "hidden"), 0) ? " in what you may read" : "", cli_program);
     output_show(buf_str(&text));
     mention_limits(p->zone, answer, "symptoms");
-    grid_free(&g);
 }
 
 struct what_broke_args {
@@ -45,7 +44,7 @@ struct what_broke_args {
     struct incident_watch_options watch;
 };
 
-static int what_broke_work(void *ctx, const struct site *s, struct error *err)
+static int what_broke_work(void *ctx, struct error *err)
 {
     struct what_broke_args *w = ctx;
     struct past_cli *p = &w->past;
@@ -53,7 +52,6 @@ static int what_broke_work(void *ctx, const struct site *s, struct error *err)
     buf_auto struct buf target = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     uint64_t started_ms = clock_now_ms();
-    (void)s;
     int rc = past_cli_put_query(p, "what-broke", &target, err);
     if (rc) return rc;
     if (t->name && p->all && !t->cluster_wide)

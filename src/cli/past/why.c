@@ -15,11 +15,10 @@ static const char about[] =
     "    kubectl past why pod/web-0\n"
     "    kubectl past why pod/web-0 --at 00:05";
 
-static int why_work(void *ctx, const struct site *s, struct error *err)
+static int why_work(void *ctx, struct error *err)
 {
     struct past_cli *p = ctx;
     const struct past_target *t = &p->target;
-    (void)s;
     buf_auto struct buf target = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_put_query(p, "why", &target, err);
@@ -40,10 +39,7 @@ int cmd_past_why(struct invocation *c, struct error *err)
 {
     past_cli_auto struct past_cli p = {0};
     const struct option_row rows[] = {
-        {.name = "at",
-         .aliases = "as-of",
-         OPTION_IN(p.at),
-         .help = "TIME  use the state at this time or revision (default: now)"},
+        {PAST_AT_OPTION(p), .help = "TIME  use the state at this time or revision (default: now)"},
     };
     int rc = PAST_PARSE(c, &p, about, rows, NULL);
     if (!rc) rc = past_read_object(c, &p);

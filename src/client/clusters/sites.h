@@ -79,3 +79,4 @@ int sites_exit_status(const struct site_list *l, struct error *err);
 void site_add_record(const struct site_list *l, const struct site *s, struct mp result,
                      struct record_list *out);
 void sites_free(struct site_list *l);
+#define sites_auto __attribute__((cleanup(sites_free)))

@@ -90,7 +90,7 @@ static _Noreturn void run_worker(const struct worker_pool *pool, const struct si
     if (*s->ns) p->ns = s->ns;
     suggestions_set_cluster(p->access.kubeconfig, s->context);
     int rc = pool->streams ? 0 : connect_site(p, &r, reports);
-    if (!rc) rc = pool->work(pool->ctx, s, &r.error);
+    if (!rc) rc = pool->work(pool->ctx, &r.error);
     if (rc >= 0) {
         r.state = SITE_ANSWERED;
         r.exit_status = rc;

@@ -7,7 +7,7 @@
 
 /* Runs in the child process, where the `struct past_cli` is connected to the site. Returns an error, or the exit status
  * of a command that succeeded. It may also execute another program, whose exit status then counts. */
-typedef int site_work_fn(void *ctx, const struct site *s, struct error *err);
+typedef int site_work_fn(void *ctx, struct error *err);
 
 /* Fills in the report, output and messages of each site, and assesses them. A site that has not responded within
  * p->connect_timeout is unreachable. */

@@ -76,13 +76,6 @@ static void follow_references(struct dependency_search *s, struct object_pair *p
 
 /* --- what applies to an object without being named by it --- */
 
-static bool always(const struct candidate *c, struct mp value)
-{
-    (void)c;
-    (void)value;
-    return true;
-}
-
 static bool names_selected(const struct candidate *c, struct str name)
 {
     const struct object_pair *p = pair_list_find(c->search->list, c->to, name);
@@ -196,12 +189,12 @@ static bool is_called(const struct candidate *c, struct mp unused)
  * count, because a policy on other pods can block the workload's connections. */
 static const struct applying_type {
     const char *resource, *path, *to;
-    value_test_fn *test;
+    value_test_fn *test; /* NULL selects every object. */
 } applying_types[] = {
-    {.resource = "namespaces", .test = always},
-    {.resource = "resourcequotas", .test = always},
-    {.resource = "limitranges", .test = always},
-    {.resource = "networkpolicies.networking.k8s.io", .test = always},
+    {.resource = "namespaces"},
+    {.resource = "resourcequotas"},
+    {.resource = "limitranges"},
+    {.resource = "networkpolicies.networking.k8s.io"},
     {.resource = "horizontalpodautoscalers.autoscaling",
      .path = "spec.scaleTargetRef",
      .test = names_workload},
@@ -238,7 +231,7 @@ static void select_applying(struct dependency_search *s, const struct applying_t
         struct object_pair *p = s->list->items[i / SIDES];
         const struct candidate c = {.search = s, .pair = p, .side = (int)(i % SIDES), .to = t->to};
         if (!p->is_selected && !strcmp(p->resource, t->resource) &&
-            any_at(&c, p->objects[c.side], str_of(t->path), t->test))
+            (!t->test || any_at(&c, p->objects[c.side], str_of(t->path), t->test)))
             select_pair(s, p);
     }
 }
@@ -255,11 +248,6 @@ void dependencies_select(struct pair_list *l)
     }
     for (size_t i = 0; i < COUNT_OF(applying_types); i++) select_applying(&s, &applying_types[i]);
     mem_free(s.workloads);
-}
-
-bool dependencies_is_workload(const char *resource)
-{
-    return references_is_workload(resource);
 }
 
 bool dependencies_has_type(const char *resource)

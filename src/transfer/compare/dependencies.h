@@ -4,8 +4,6 @@
 
 #include "transfer/compare/pairs.h"
 
-/* Returns whether the objects of this type, such as "deployments.apps", describe pods. */
-bool dependencies_is_workload(const char *resource);
 /* Returns whether a workload can depend on objects of this type. */
 bool dependencies_has_type(const char *resource);
 /* Also selects what the selected pairs depend on, directly or indirectly. The list must be of one namespace. */

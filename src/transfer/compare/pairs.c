@@ -21,11 +21,6 @@ static void put_pair_key(struct str resource, struct str ns, struct str name, st
     buf_printf(key, "%.*s/%.*s/%.*s", STR_ARGS(resource), STR_ARGS(ns), STR_ARGS(name));
 }
 
-static const char *keep_text(struct pair_list *l, struct str text)
-{
-    return text.n ? arena_text(l->memory, text) : "";
-}
-
 static struct object_pair *find_or_add(struct pair_list *l, int side, struct mp item)
 {
     buf_auto struct buf key = BUF_INIT;
@@ -38,17 +33,15 @@ static struct object_pair *find_or_add(struct pair_list *l, int side, struct mp 
     struct object_pair *p = map_get(&l->by_key, key.data, key.len);
     if (p) return p;
     p = arena_new_of(l->memory, struct object_pair);
-    p->resource = keep_text(l, resource);
+    p->resource = arena_text(l->memory, resource);
     p->is_namespaced = ns.n;
     for (int k = 0; k < SIDES; k++) {
-        p->ns[k] = has_one_namespace && ns.n ? l->ns[k] : keep_text(l, ns);
-        p->name[k] = is_that_namespace ? l->ns[k] : keep_text(l, name);
+        p->ns[k] = has_one_namespace && ns.n ? l->ns[k] : arena_text(l->memory, ns);
+        p->name[k] = is_that_namespace ? l->ns[k] : arena_text(l->memory, name);
     }
-    map_put(&l->by_key, keep_text(l, buf_str(&key)), key.len, p);
-    if (l->count == l->cap) {
-        l->cap = l->cap ? 2 * l->cap : 64;
-        l->items = mem_resize(l->items, l->cap * sizeof(struct object_pair *));
-    }
+    map_put(&l->by_key, arena_text(l->memory, buf_str(&key)), key.len, p);
+    // NOLINTNEXTLINE(bugprone-sizeof-expression)
+    mem_grow(l->items, l->count, l->cap, 64);
     return l->items[l->count++] = p;
 }
 
@@ -83,8 +76,8 @@ static void add_row(void *ctx, const struct difference *d)
     struct pair_walk *w = ctx;
     struct object_pair *p = w->pair;
     mem_grow(p->rows, p->row_count, p->row_cap, 4);
-    p->rows[p->row_count++] =
-        (struct pair_row){.path = keep_text(w->list, d->path), .values = {d->before, d->after}};
+    p->rows[p->row_count++] = (struct pair_row){.path = arena_text(w->list->memory, d->path),
+                                                .values = {d->before, d->after}};
 }
 
 static void compare_pair(struct pair_list *l, struct object_pair *p)

@@ -2,27 +2,27 @@
 
 #include "base/mem.h"
 #include "client/clusters/choose.h"
+#include "kube/references/references.h"
 #include "terminal/print.h"
 #include "transfer/compare/dependencies.h"
 
 #include <fnmatch.h>
 
-static int read_snapshot(void *ctx, const struct site *s, struct error *err)
+static int read_snapshot(void *ctx, struct error *err)
 {
     struct comparison *c = ctx;
     buf_auto struct buf snapshot = BUF_INIT;
-    (void)s;
     int rc = snapshot_read(c->past, &c->past->target, c->past->at, &snapshot, err);
     if (!rc) site_reply(&snapshot);
     return rc;
 }
 
-static int read_authors(void *ctx, const struct site *s, struct error *err)
+static int read_authors(void *ctx, struct error *err)
 {
     struct comparison *c = ctx;
     buf_auto struct buf authors = BUF_INIT;
-    int rc = snapshot_read_authors(c->past, &c->pairs, (int)(s - c->sites.items), c->past->at,
-                                   &authors, err);
+    int side = strcmp(c->past->site, c->sites.items[0].name) != 0;
+    int rc = snapshot_read_authors(c->past, &c->pairs, side, c->past->at, &authors, err);
     if (!rc) site_reply(&authors);
     return rc;
 }
@@ -95,7 +95,7 @@ static int select_pairs(struct comparison *c, struct error *err)
         p->is_selected = t->type ? mp_is(resource, p->resource)
                                  : is_all || p->is_namespaced || !strcmp(p->resource, "namespaces");
         has_any |= p->is_selected;
-        if (t->name && p->is_selected) c->has_dependencies = dependencies_is_workload(p->resource);
+        if (t->name && p->is_selected) c->has_dependencies = references_is_workload(p->resource);
     }
     if (!has_any && t->name)
         return error_set(err, E_NOTFOUND, "neither cluster has %s/%s: check the name and -n",

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "client/past/past_list.h"
+#include "kube/references/references.h"
 #include "terminal/local_time.h"
 #include "transfer/compare/comparable.h"
 #include "transfer/compare/dependencies.h"
@@ -92,7 +93,7 @@ static int read_target(struct snapshot *s, const struct past_target *t, const st
     if (type->namespaced && s->past->all)
         return error_set(err, E_INVALID, "name the namespace of the object, with -n");
     int rc = read_object(s, type, t->name, err);
-    return rc || !dependencies_is_workload(type->key) ? rc : read_types(s, true, err);
+    return rc || !references_is_workload(type->key) ? rc : read_types(s, true, err);
 }
 
 int snapshot_read(struct past_cli *p, const struct past_target *t, const char *as_of,

@@ -28,16 +28,9 @@ void put_object_name(struct mp object, struct buf *out)
 
 void changes_put_header(struct grid *g, const struct changes_style *style)
 {
-    if (style->clusters) grid_cell(g, GRID_BOLD, STR("CLUSTER"));
-    grid_cell(g, GRID_BOLD, STR("REVISION"));
-    grid_cell(g, GRID_BOLD, STR("TIME"));
-    grid_cell(g, GRID_BOLD, STR("WHO"));
-    if (style->namespaces) grid_cell(g, GRID_BOLD, STR("NAMESPACE"));
-    if (!style->one_object) grid_cell(g, GRID_BOLD, STR("OBJECT"));
-    grid_cell(g, GRID_BOLD, STR("FIELD"));
-    grid_cell(g, GRID_BOLD, STR("OLD"));
-    grid_cell(g, GRID_BOLD, STR("NEW"));
-    grid_end_row(g);
+    GRID_TITLES(g, style->clusters ? "CLUSTER" : NULL, "REVISION", "TIME", "WHO",
+                style->namespaces ? "NAMESPACE" : NULL, style->one_object ? NULL : "OBJECT",
+                "FIELD", "OLD", "NEW");
 }
 
 static void put_value(struct mp value, bool hidden, struct buf *out)
@@ -94,16 +87,14 @@ static void put_event(struct grid *g, struct mp item, const struct changes_style
     size_t n = change.n < sizeof word ? change.n : sizeof word - 1;
     for (size_t i = 0; i < n; i++) word[i] = (char)tolower((unsigned char)change.p[i]);
     put_start(g, item, style);
-    grid_printf(g, GRID_BOLD, "(%.*s)", (int)n, word);
-    grid_end_row(g);
+    GRID_LAST(g, GRID_BOLD, "(%.*s)", (int)n, word);
 }
 
 static void put_changers(struct grid *g, struct mp item, const struct changes_style *style)
 {
     for (struct mp_iter it = mp_items(mp_path(item, "caller.changedBy")); mp_iter_next(&it);) {
         put_start(g, item, style);
-        grid_printf(g, GRID_BOLD, "(changed by %.*s)", STR_ARGS(mp_str(it.value)));
-        grid_end_row(g);
+        GRID_LAST(g, GRID_BOLD, "(changed by %.*s)", STR_ARGS(mp_str(it.value)));
     }
 }
 
@@ -128,8 +119,7 @@ static void put_release_note(struct grid *g, struct mp item, const struct change
     struct str text = mp_str(mp_path(item, "release.text"));
     if (!text.n || !style->one_object) return;
     put_start(g, item, style);
-    grid_printf(g, GRID_BOLD, "(%.*s)", STR_ARGS(text));
-    grid_end_row(g);
+    GRID_LAST(g, GRID_BOLD, "(%.*s)", STR_ARGS(text));
 }
 
 struct listed_change {
@@ -175,9 +165,8 @@ static void put_separator(struct grid *g, const struct listed_change *change, st
     }
     if (mp_same(uids->items[at].value, uid)) return;
     uids->items[at].value = uid;
-    grid_printf(g, GRID_BOLD, "-- another object of this name%s%.*s, with uid %.*s:",
-                change->cluster.n ? " in " : "", STR_ARGS(change->cluster), STR_ARGS(uid.s));
-    grid_end_row(g);
+    GRID_LAST(g, GRID_BOLD, "-- another object of this name%s%.*s, with uid %.*s:",
+              change->cluster.n ? " in " : "", STR_ARGS(change->cluster), STR_ARGS(uid.s));
 }
 
 void changes_put(struct grid *g, struct mp items, const struct changes_style *style)
@@ -207,8 +196,7 @@ void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone)
 {
     for (struct mp_iter it = mp_items(chain); mp_iter_next(&it);) {
         buf_auto struct buf time = BUF_INIT, sentence = BUF_INIT;
-        struct str when = mp_str(mp_get(it.value, "time"));
-        put_local_text(zone, when.p ? when : STR(""), &time);
+        put_local_text(zone, text_at(it.value, "time"), &time);
         grid_cell(g, GRID_DIM, buf_str(&time));
         put_local_sentence(zone, mp_str(mp_get(it.value, "text")), &sentence);
         grid_cell(g, GRID_PLAIN, buf_str(&sentence));
@@ -217,8 +205,7 @@ void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone)
                    repository = mp_str(mp_path(it.value, "release.repository"));
         if (!release.n) continue;
         grid_cell(g, GRID_DIM, buf_str(&time));
-        grid_printf(g, GRID_PLAIN, repository.n ? "%.*s (%.*s)" : "%.*s%.*s", STR_ARGS(release),
-                    STR_ARGS(repository));
-        grid_end_row(g);
+        GRID_LAST(g, GRID_PLAIN, repository.n ? "%.*s (%.*s)" : "%.*s%.*s", STR_ARGS(release),
+                  STR_ARGS(repository));
     }
 }

@@ -60,9 +60,8 @@ static void put_field_rows(struct grid *g, struct mp item, struct mp field,
 
 void comparison_put(struct grid *g, struct mp items, const struct changes_style *style)
 {
-    static const char *const titles[] = {"NAMESPACE", "OBJECT", "FIELD", "CLUSTER",
-                                         "VALUE",     "SINCE",  "WHO"};
-    grid_titles(g, titles + !style->namespaces, COUNT_OF(titles) - !style->namespaces);
+    GRID_TITLES(g, style->namespaces ? "NAMESPACE" : NULL, "OBJECT", "FIELD", "CLUSTER", "VALUE",
+                "SINCE", "WHO");
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
         for (struct mp_iter field = mp_items(mp_get(it.value, "fields")); mp_iter_next(&field);)
             put_field_rows(g, it.value, field.value, style);

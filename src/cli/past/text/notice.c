@@ -33,11 +33,8 @@ void notice_put_text(const struct time_zone *zone, const struct incident_notice 
                      struct buf *out)
 {
     record_list_auto struct record_list shown = {0};
-    struct grid g = {0};
-    if (n->cluster) {
-        grid_printf(&g, GRID_BOLD, "== %s ==", n->cluster);
-        grid_end_row(&g);
-    }
+    grid_auto struct grid g = {0};
+    if (n->cluster) GRID_LAST(&g, GRID_BOLD, "== %s ==", n->cluster);
     if (n->ended)
         notice_put_end(zone, n, &g);
     else
@@ -45,7 +42,6 @@ void notice_put_text(const struct time_zone *zone, const struct incident_notice 
     grid_write(&g, colors, out);
     if (n->symptoms.count > NOTICE_SYMPTOMS_MAX)
         buf_printf(out, "Symptoms not shown: %u\n", n->symptoms.count - NOTICE_SYMPTOMS_MAX);
-    grid_free(&g);
 }
 
 /* Writes an ID that is the same for every copy of a notice, even from another process, so that a receiver can

@@ -1,5 +1,6 @@
 #include "cli/past/text/occurrences_text.h"
 
+#include "base/arena.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/printable.h"
@@ -19,7 +20,7 @@ struct stretch {
 };
 
 struct found_object {
-    struct buf key; /* The object as a command line names it, such as "configmaps/a -n shop". */
+    const char *key; /* The object as a command line names it, such as "configmaps/a -n shop". */
     struct stretch *stretches;
     struct found_object *next;
 };
@@ -33,7 +34,7 @@ static void put_object_key(struct mp item, struct buf *key)
     if (ns.n) printable_put_command(key, " -n %.*s", STR_ARGS(ns));
 }
 
-static void add_stretch(struct found_object *o, struct mp item)
+static void add_stretch(struct arena *memory, struct found_object *o, struct mp item)
 {
     struct stretch **at = &o->stretches;
     for (; *at; at = &(*at)->next)
@@ -41,7 +42,7 @@ static void add_stretch(struct found_object *o, struct mp item)
             mp_same(mp_get((*at)->last, "field"), mp_get(item, "field")))
             break;
     if (!*at) {
-        *at = mem_new(struct stretch);
+        *at = arena_new_of(memory, struct stretch);
         (*at)->first = item;
     }
     (*at)->last = item;
@@ -49,7 +50,7 @@ static void add_stretch(struct found_object *o, struct mp item)
 }
 
 /* Groups the items by object, in the order in which the objects first appear. */
-static struct found_object *gather_objects(struct mp items)
+static struct found_object *gather_objects(struct arena *memory, struct mp items)
 {
     struct found_object *first = NULL, **tail = &first;
     struct map by_key = {0};
@@ -58,28 +59,15 @@ static struct found_object *gather_objects(struct mp items)
         put_object_key(it.value, &key);
         struct found_object *o = map_get(&by_key, key.data, key.len);
         if (!o) {
-            *tail = o = mem_new(struct found_object);
+            *tail = o = arena_new_of(memory, struct found_object);
             tail = &o->next;
-            buf_append(&o->key, key.data, key.len);
-            map_put(&by_key, o->key.data, o->key.len, o);
+            o->key = arena_text(memory, buf_str(&key));
+            map_put(&by_key, o->key, key.len, o);
         }
-        add_stretch(o, it.value);
+        add_stretch(memory, o, it.value);
     }
     map_free(&by_key);
     return first;
-}
-
-static void free_objects(struct found_object *o)
-{
-    for (struct found_object *next; o; o = next) {
-        next = o->next;
-        for (struct stretch *s = o->stretches, *after; s; s = after) {
-            after = s->next;
-            mem_free(s);
-        }
-        buf_free(&o->key);
-        mem_free(o);
-    }
 }
 
 /* --- rows --- */
@@ -147,10 +135,9 @@ static void put_command(const struct found_object *o, const char *program, struc
             put_field_option(mp_str(mp_get(s->first, "eraseField")), &fields);
     }
     if (stays)
-        buf_printf(out, "  # %s: names, condition messages and CRDs cannot be erased\n",
-                   o->key.data);
+        buf_printf(out, "  # %s: names, condition messages and CRDs cannot be erased\n", o->key);
     if (!erasable) return;
-    buf_printf(out, "  %s past erase %s", program, o->key.data);
+    buf_printf(out, "  %s past erase %s", program, o->key);
     if (!whole && fields.len) buf_append(out, fields.data, fields.len - 1);
     suggestions_put_cluster(out);
     buf_puts(out, present ? "   # it still holds the text: change or delete it first\n" : "\n");
@@ -159,16 +146,14 @@ static void put_command(const struct found_object *o, const char *program, struc
 void occurrences_put(struct mp items, const struct time_zone *zone, const char *program,
                      bool colours, struct buf *out)
 {
-    static const char *const titles[] = {"NAMESPACE", "OBJECT", "FIELD", "WHO",
-                                         "VERSIONS",  "FROM",   "UNTIL"};
-    struct found_object *objects = gather_objects(items);
-    struct grid g = {0};
-    grid_titles(&g, titles, COUNT_OF(titles));
+    struct arena *memory = arena_new();
+    struct found_object *objects = gather_objects(memory, items);
+    grid_auto struct grid g = {0};
+    GRID_TITLES(&g, "NAMESPACE", "OBJECT", "FIELD", "WHO", "VERSIONS", "FROM", "UNTIL");
     for (const struct found_object *o = objects; o; o = o->next)
         for (const struct stretch *s = o->stretches; s; s = s->next) put_stretch(&g, zone, s);
     grid_write(&g, colours, out);
     buf_puts(out, "\nTo erase it permanently (add --dry-run for a preview):\n");
     for (const struct found_object *o = objects; o; o = o->next) put_command(o, program, out);
-    grid_free(&g);
-    free_objects(objects);
+    arena_free(memory);
 }

@@ -108,8 +108,7 @@ static void put_suspects(struct symptom_page *p, struct mp symptom)
 {
     buf_auto struct buf text = BUF_INIT;
     if (!mp_get(symptom, "possible").count) return;
-    buf_puts(&text, "Suspects, none of which is shown to be the cause:");
-    put_line(p, GRID_PLAIN, &text);
+    GRID_LAST(p->grid, GRID_PLAIN, "Suspects, none of which is shown to be the cause:");
     for (struct mp_iter it = mp_items(mp_get(symptom, "possible")); mp_iter_next(&it);) {
         buf_puts(&text, "  ");
         put_sentence(p, it.value, symptom, &text);
@@ -124,8 +123,7 @@ static void put_other_changes(struct symptom_page *p, struct mp symptom, const c
 {
     buf_auto struct buf text = BUF_INIT;
     if (!mp_get(symptom, key).count) return;
-    buf_puts(&text, title);
-    put_line(p, GRID_PLAIN, &text);
+    GRID_LAST(p->grid, GRID_PLAIN, "%s", title);
     for (struct mp_iter it = mp_items(mp_get(symptom, key)); mp_iter_next(&it);) {
         buf_puts(&text, "  ");
         put_local_text(p->zone, mp_str(mp_get(it.value, "time")), &text);
@@ -153,15 +151,12 @@ static void put_pods(struct mp symptom, struct buf *out)
 
 static void put_log(struct symptom_page *p, struct mp pod)
 {
-    buf_auto struct buf text = BUF_INIT;
     if (!mp_get(pod, "log").count) return;
-    buf_printf(&text, "  last lines of container %.*s in %.*s:",
-               STR_ARGS(mp_str(mp_get(pod, "container"))), STR_ARGS(mp_str(mp_get(pod, "name"))));
-    put_line(p, GRID_PLAIN, &text);
-    for (struct mp_iter it = mp_items(mp_get(pod, "log")); mp_iter_next(&it);) {
-        buf_printf(&text, "    | %.*s", STR_ARGS(mp_str(it.value)));
-        put_line(p, GRID_DIM, &text);
-    }
+    GRID_LAST(p->grid, GRID_PLAIN,
+              "  last lines of container %.*s in %.*s:", STR_ARGS(mp_str(mp_get(pod, "container"))),
+              STR_ARGS(mp_str(mp_get(pod, "name"))));
+    for (struct mp_iter it = mp_items(mp_get(pod, "log")); mp_iter_next(&it);)
+        GRID_LAST(p->grid, GRID_DIM, "    | %.*s", STR_ARGS(mp_str(it.value)));
 }
 
 static void put_symptom(struct symptom_page *p, struct mp symptom)
@@ -230,7 +225,6 @@ static void put_with_repetitions(struct symptom_page *p, struct mp_iter rest, bo
  * flag in an array. The later symptoms of the incident are included, and their flags are set. */
 static void put_paragraph(struct symptom_page *p, struct mp_iter rest, bool *told)
 {
-    buf_auto struct buf text = BUF_INIT;
     struct mp first = rest.value;
     int64_t hidden = mp_i64(mp_get(first, "hidden"), 0);
     put_verdict(p, first);
@@ -243,11 +237,9 @@ static void put_paragraph(struct symptom_page *p, struct mp_iter rest, bool *tol
         put_other_changes(p, first, "sameTime", "Unrelated changes at that time:");
         put_suspects(p, first);
     }
-    if (hidden) {
-        buf_printf(&text, "Not shown: %" PRId64 " change%s that you may not see", hidden,
-                   hidden == 1 ? "" : "s");
-        put_line(p, GRID_DIM, &text);
-    }
+    if (hidden)
+        GRID_LAST(p->grid, GRID_DIM, "Not shown: %" PRId64 " change%s that you may not see", hidden,
+                  hidden == 1 ? "" : "s");
     put_command(p, mp_get(first, "undo"), "To undo it: ");
 }
 

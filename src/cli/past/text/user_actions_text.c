@@ -35,16 +35,9 @@ static void time_cell(struct grid *g, const struct user_actions_style *style, st
 
 static void put_titles(struct grid *g, const struct user_actions_style *style, bool steps)
 {
-    if (style->clusters) grid_cell(g, GRID_BOLD, STR("CLUSTER"));
-    grid_cell(g, GRID_BOLD, STR("REVISION"));
-    grid_cell(g, GRID_BOLD, STR("TIME"));
-    if (steps) grid_cell(g, GRID_BOLD, STR("STEP"));
-    grid_cell(g, GRID_BOLD, STR("WHO"));
-    if (style->wide) grid_cell(g, GRID_BOLD, STR("ADDRESS"));
-    if (style->wide) grid_cell(g, GRID_BOLD, STR("CREDENTIAL"));
-    if (steps) grid_cell(g, GRID_BOLD, STR("NAMESPACE"));
-    grid_cell(g, GRID_BOLD, STR("WHAT"));
-    grid_end_row(g);
+    GRID_TITLES(g, style->clusters ? "CLUSTER" : NULL, "REVISION", "TIME", steps ? "STEP" : NULL,
+                "WHO", style->wide ? "ADDRESS" : NULL, style->wide ? "CREDENTIAL" : NULL,
+                steps ? "NAMESPACE" : NULL, "WHAT");
 }
 
 static void put_user_action(struct grid *g, const struct user_actions_style *style, struct mp item,
@@ -78,12 +71,11 @@ static void put_user_action(struct grid *g, const struct user_actions_style *sty
 
 void accesses_put(struct mp answer, const struct user_actions_style *style, struct buf *out)
 {
-    struct grid g = {0};
+    grid_auto struct grid g = {0};
     put_titles(&g, style, false);
     for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);)
         put_user_action(&g, style, it.value, false);
     grid_write(&g, style->colours, out);
-    grid_free(&g);
 }
 
 /* --- a trail --- */
@@ -107,9 +99,8 @@ static bool step_matters(struct mp answer, struct mp step)
 
 static void put_steps(struct mp answer, const struct user_actions_style *style, struct buf *out)
 {
-    static const char *const titles[] = {"STEP", "FROM", "REVISION", "TIME", "TIE", "EVIDENCE"};
-    struct grid g = {0};
-    grid_titles(&g, titles, COUNT_OF(titles));
+    grid_auto struct grid g = {0};
+    GRID_TITLES(&g, "STEP", "FROM", "REVISION", "TIME", "TIE", "EVIDENCE");
     for (struct mp_iter it = mp_items(mp_get(answer, "steps")); mp_iter_next(&it);) {
         struct mp step = it.value;
         if (!step_matters(answer, step)) continue;
@@ -129,13 +120,12 @@ static void put_steps(struct mp answer, const struct user_actions_style *style, 
         grid_end_row(&g);
     }
     grid_write(&g, style->colours, out);
-    grid_free(&g);
 }
 
 static void put_user_actions(struct mp answer, const struct user_actions_style *style, bool certain,
                              struct buf *out)
 {
-    struct grid g = {0};
+    grid_auto struct grid g = {0};
     unsigned count = 0;
     put_titles(&g, style, true);
     for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);) {
@@ -149,7 +139,6 @@ static void put_user_actions(struct mp answer, const struct user_actions_style *
         buf_puts(out, certain ? ":\n" : ", but somebody else may hold the same credential:\n");
         grid_write(&g, style->colours, out);
     }
-    grid_free(&g);
 }
 
 void trail_put(struct mp answer, const struct user_actions_style *style, struct buf *out)

@@ -23,13 +23,12 @@ static void cut(struct buf *b, size_t from, size_t width)
 {
     size_t to = b->len - from > width ? from + width : b->len;
     while (is_inside_character(b, to)) to++;
-    buf_auto struct buf out = BUF_INIT;
+    struct buf out = BUF_INIT;
     if (from) buf_puts(&out, "...");
     buf_append(&out, b->data + from, to - from);
     if (to < b->len) buf_puts(&out, "...");
-    struct buf whole = *b;
+    buf_free(b);
     *b = out;
-    out = whole;
 }
 
 void values_shorten(struct buf *old, struct buf *new, size_t width)

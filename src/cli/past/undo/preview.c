@@ -59,10 +59,9 @@ static void put_field_row(void *ctx, struct mp field)
 
 static void put_table(const struct undo_steps *s, const struct undo_style *style, struct buf *out)
 {
-    static const char *const titles[] = {"OBJECT", "UNDO", "DONE BY", "FIELD", "NOW", "AFTER"};
-    struct grid g = {0};
-    if (style->namespaces) grid_cell(&g, GRID_BOLD, STR("NAMESPACE"));
-    grid_titles(&g, titles, COUNT_OF(titles));
+    grid_auto struct grid g = {0};
+    GRID_TITLES(&g, style->namespaces ? "NAMESPACE" : NULL, "OBJECT", "UNDO", "DONE BY", "FIELD",
+                "NOW", "AFTER");
     for (size_t i = 0; i < s->count; i++) {
         struct step_rows rows = {&g, &s->items[i], style, 0};
         undo_step_fields(rows.step, put_field_row, &rows);
@@ -73,7 +72,6 @@ static void put_table(const struct undo_steps *s, const struct undo_style *style
         grid_end_row(&g);
     }
     grid_write(&g, style->colours, out);
-    grid_free(&g);
 }
 
 /* ---- Skipped objects and fields */
