@@ -241,7 +241,6 @@ FOLDERS = {
         "machine",
         "machine/checks",
         "machine/reset",
-        "join",
         "confinement",
         "procedures",
         "sites",

@@ -1,15 +1,26 @@
-/* `logship fork` starts a sandbox cluster from the state that another cluster had at an earlier point in time. */
-#include "cli/commands/commands.h"
-
+/* `logship fork` and its subcommands experiment with the state that a cluster had at an earlier point in time. */
 #include "base/mem.h"
 #include "base/printable.h"
+#include "cli/commands/commands.h"
+#include "cli/fork/placements.h"
 #include "cli/fork/report.h"
+#include "history/replay/log_source.h"
+#include "history/replay/replay.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/fork/rule_trial.h"
 #include "setup/fork/sandbox.h"
+#include "setup/local/cluster_dir.h"
 #include "setup/local/passed_options.h"
+#include "store/store.h"
 #include "terminal/print.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+
+/* The help of the option that sets `from`. */
+#define FORK_FROM_MEANING                                                                          \
+    "PATH  read from a local cluster, a master's data directory, a backup, or a capsule "          \
+    "(default: query the cluster in the kubeconfig)"
 
 static const char about[] =
     "Start a sandbox: a separate cluster on this machine that begins with the state that\n"
@@ -100,4 +111,145 @@ int cmd_fork(struct invocation *c, struct error *err)
     struct forked f = {0};
     rc = sandbox_create(&w, &f, err);
     return rc ? rc : fork_start(&w, &f);
+}
+
+static const char about_fork_compare[] =
+    "Show which pods have moved to other nodes since a sandbox was created. The output lists\n"
+    "each workload's pods per node before and now, the number of missing pods, and the number\n"
+    "of nodes in use if it changed (not counting DaemonSet pods). With --with, compare the\n"
+    "sandbox with the current state of another sandbox or of the original cluster. The command\n"
+    "reads files directly and does not contact a master.\n\n"
+    "  logship fork compare --dir /tmp/fork\n"
+    "  logship fork compare --dir /tmp/fork --with /tmp/other";
+
+static int compare_read(const char *dir, const char *until, unsigned side, struct placements *p,
+                        struct error *err)
+{
+    struct store *s;
+    struct replay *r = NULL;
+    int rc = log_source_open(dir, NULL, &s, err);
+    if (rc) return rc;
+    rc = log_source_replay(&r, s, until, err);
+    if (!rc) placements_add(p, replay_world(r), side);
+    replay_close(r);
+    store_close(s);
+    return rc;
+}
+
+static int compare_with_beginning(const char *dir, struct placements *p, struct error *err)
+{
+    struct cluster_dir d;
+    int rc = cluster_dir_open(&d, dir, NULL, err);
+    if (rc) return rc;
+    if (!d.settings.forked)
+        return error_set(
+            err, E_INVALID,
+            "%s is not a sandbox from 'logship fork'; --with compares any two clusters", dir);
+    mem_auto char *begin = mem_printf("%llu", d.settings.forked);
+    return compare_read(dir, begin, 0, p, err);
+}
+
+int cmd_fork_compare(struct invocation *c, struct error *err)
+{
+    const char *dir = NULL, *with = NULL;
+    const struct option_row rows[] = {
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  sandbox directory", .required = true},
+        {.name = "with",
+         OPTION_IN(with),
+         .help = "DIR  another sandbox or local cluster to compare with (default: the sandbox's "
+                 "initial state)"},
+    };
+    int rc = CLI_PARSE(c, about_fork_compare, rows);
+    if (rc) return rc;
+    struct placements p = {0};
+    buf_auto struct buf text = BUF_INIT;
+    rc = with ? compare_read(with, NULL, 0, &p, err) : compare_with_beginning(dir, &p, err);
+    if (!rc) rc = compare_read(dir, NULL, 1, &p, err);
+    if (!rc) {
+        placements_merge(&p);
+        const char *const names[] = {with ? with : "BEGIN", with ? dir : "NOW"};
+        size_t before = placements_nodes(&p, 0), now = placements_nodes(&p, 1);
+        placements_write(&p, names, &text);
+        size_t missing = placements_put_missing(&p, &text);
+        if (missing) buf_printf(&text, "%zu pods are missing\n", missing);
+        if (before != now)
+            buf_printf(&text, "nodes in use: %s %zu, %s %zu\n", names[0], before, names[1], now);
+        printf("%s%zu pods are on other nodes\n", text.len ? text.data : "", placements_moved(&p));
+    }
+    placements_free(&p);
+    return rc;
+}
+
+static const char about_fork_replay[] =
+    "Replay the changes that the cluster accepted during a period against different rules, and\n"
+    "list what would have been rejected, modified or scheduled elsewhere. Requests that were\n"
+    "rejected at the time are not replayed. The command starts no sandbox, calls no webhooks,\n"
+    "and does not modify the original cluster.\n\n"
+    "  logship fork replay --since 7d -f quota.yaml\n"
+    "  logship fork replay --since 7d -n shop -f policy.yaml -f binding.yaml\n"
+    "  logship fork replay --since 24h --scoring-strategy MostAllocated\n\n"
+    "The manifests apply to the whole period. They can contain ResourceQuotas, LimitRanges,\n"
+    "PriorityClasses, RuntimeClasses, and admission policies with their bindings and\n"
+    "parameters. A Namespace or Node is merged into the real object, so that you can test Pod\n"
+    "Security labels, taints or allocatable resources.\n\n"
+    "'logship fork --replay 7d' is short for 'logship fork replay --since 7d'.";
+
+struct trial_output {
+    bool is_json;
+    unsigned long long limit;
+};
+
+static void show_trial(void *ctx, const struct trial_report *report)
+{
+    const struct trial_output *o = ctx;
+    buf_auto struct buf text = BUF_INIT;
+    if (o->is_json)
+        trial_report_json(report, &text);
+    else
+        trial_report_text(report, o->limit, &text);
+    printable_escape(&text, 0, o->is_json ? PRINTABLE_JSON : PRINTABLE_LINES);
+    fputs(text.data, stdout);
+}
+
+int cmd_fork_replay(struct invocation *c, struct error *err)
+{
+    struct trial_output output = {.limit = 200};
+    struct rule_trial a = {
+        .wanted = {.access = &c->access, .secret_names = true}, .show = show_trial, .ctx = &output};
+    const struct option_row rows[] = {
+        {.name = "since",
+         .aliases = "replay",
+         OPTION_IN(a.wanted.since),
+         .help = "TIME  start of the period, such as 7d (ago), 03:12, or a revision",
+         .required = true},
+        {.name = "until",
+         .aliases = "at",
+         OPTION_IN(a.wanted.until),
+         .help = "TIME  end of the period (default: now)"},
+        {.name = "filename",
+         .letter = 'f',
+         OPTION_IN(a.files),
+         .help = "PATH  manifests to test: a file, a directory, or - for standard input; may be "
+                 "repeated"},
+        {.name = "scoring-strategy",
+         OPTION_IN(a.strategy),
+         .help = "NAME  scoring strategy to test: LeastAllocated or MostAllocated"},
+        {.name = "namespace",
+         .letter = 'n',
+         OPTION_IN(a.wanted.ns),
+         .help = "NAME  replay only this namespace, limited to what you have permission "
+                 "to list (default: the whole cluster, for administrators)"},
+        {.name = "from", OPTION_IN(a.wanted.from), .help = FORK_FROM_MEANING},
+        {.name = "limit",
+         OPTION_IN(output.limit),
+         .help = "N  maximum number of table rows (default: 200)"},
+    };
+    int rc = CLI_PARSE(c, about_fork_replay, rows);
+    if (!rc && a.strategy && strcmp(a.strategy, "MostAllocated") != 0 &&
+        strcmp(a.strategy, "LeastAllocated") != 0)
+        rc = cli_usage(c, "--scoring-strategy must be LeastAllocated or MostAllocated");
+    output.is_json = c->output == OUTPUT_JSON;
+    if (!rc) rc = rule_trial_run(&a, err);
+    mem_free((void *)a.files.items);
+    return rc;
 }

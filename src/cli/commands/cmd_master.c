@@ -1,13 +1,14 @@
 /* `logship master` runs one master process. `logship up` starts several of them. */
-#include "cli/commands/commands.h"
-
 #include "base/mem.h"
-#include "cli/commands/large_pages.h"
+#include "cli/commands/commands.h"
 #include "master/master.h"
 #include "setup/confinement/confinement.h"
 #include "setup/master/master_args.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -20,6 +21,34 @@ static const char about[] =
     "master uses the ID that 'logship master replace' printed.\n\n"
     "The unit logship-master.service runs the master without root, with the help of\n"
     "'logship master prepare' and 'logship master broker'. Only systemd runs these.";
+
+/* Replaces the process by the same program with the arguments of a subcommand. It returns only if that fails. */
+static void program_start_again(int argc, char **argv)
+{
+    mem_auto char **again = mem_zalloc((size_t)(argc + 2) * sizeof *again);
+    again[0] = program_invocation_name;
+    memcpy(again + 1, argv, (size_t)argc * sizeof *argv);
+    execv("/proc/self/exe", again);
+}
+
+/* With huge pages (2 MiB), a master needs about 10% less CPU time per pod.
+ *
+ * Re-executes the program once, with the same arguments and with huge pages enabled, and does not return in that case.
+ * This is necessary because the allocator reads the setting only from the environment at startup. Call it before
+ * anything else. `argv` starts with the subcommand.
+ *
+ * An administrator's own setting takes precedence: with glibc.malloc.hugetlb=0 in GLIBC_TUNABLES, normal pages are
+ * used. */
+static void large_pages_use(int argc, char **argv)
+{
+    static const char variable[] = "GLIBC_TUNABLES", name[] = "glibc.malloc.hugetlb";
+    const char *others = getenv(variable);
+    if (others && strstr(others, name)) return;
+    mem_auto char *all = mem_printf("%s%s%s=1", others ? others : "", others ? ":" : "", name);
+    setenv(variable, all, 1);
+    /* If this fails, the process continues with normal pages. */
+    program_start_again(argc, argv);
+}
 
 /* The master replaces its own process, so that it changes its role also where nothing would restart it. LMDB opens its
  * files without O_CLOEXEC. */

@@ -6,7 +6,7 @@
 #include "history/backup/rehearsal.h"
 #include "history/replay/log_source.h"
 #include "history/replay/replay.h"
-#include "setup/local/cluster_key.h"
+#include "setup/local/cluster_dir.h"
 
 #include <inttypes.h>
 

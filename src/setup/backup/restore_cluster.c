@@ -11,7 +11,7 @@
 #include "setup/backup/old_masters_ask.h"
 #include "setup/backup/restored_keys.h"
 #include "setup/local/cluster_create.h"
-#include "setup/local/cluster_key.h"
+#include "setup/local/cluster_dir.h"
 #include "setup/local/processes.h"
 
 #include <inttypes.h>

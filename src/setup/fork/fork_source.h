@@ -35,8 +35,3 @@ int fork_source_period(const struct fork_source *s, struct period *out, struct e
 
 /* Extracts the requested namespace from a directory or from a master, and returns it as a capsule in *out. */
 int fork_source_extract(const struct fork_request *wanted, struct capsule **out, struct error *err);
-
-/* The help of the option that sets `from`. */
-#define FORK_FROM_MEANING                                                                          \
-    "PATH  read from a local cluster, a master's data directory, a backup, or a capsule "          \
-    "(default: query the cluster in the kubeconfig)"

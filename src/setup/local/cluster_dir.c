@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "base/text_file.h"
+#include "master/keys/seal_key.h"
 #include "setup/local/cluster_create.h"
 #include "setup/local/pod_range.h"
 
@@ -177,4 +178,12 @@ int cluster_dir_open(struct cluster_dir *out, const char *path,
         return error_set(err, rc, "%s has no cluster; '%s' creates one", path, up);
     }
     return rc;
+}
+
+struct fingerprint cluster_key_fingerprint(const char *dir, const char *cluster)
+{
+    mem_auto char *path = mem_printf("%s/seal.key", dir);
+    struct seal_file f;
+    if (seal_key_read(path, true, &f, NULL)) return (struct fingerprint){{0}};
+    return fingerprint_of((struct str){(const char *)f.keys.keys[0], SEAL_KEY_BYTES}, cluster);
 }

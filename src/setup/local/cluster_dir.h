@@ -13,6 +13,7 @@
  *   logs/          The output of each process. */
 #pragma once
 
+#include "master/members/peer_status.h"
 #include "setup/local/passed_options.h"
 
 #include <stdbool.h>
@@ -76,3 +77,6 @@ char *cluster_node_port_address(const struct cluster_dir *d, unsigned k);
 /* Returns the absolute path of a file in the cluster's directory. The caller frees the result. */
 char *cluster_file(const struct cluster_dir *d, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Returns the fingerprint of DIR/seal.key, or all zeros if that file cannot be read. `cluster` is the cluster's ID. */
+struct fingerprint cluster_key_fingerprint(const char *dir, const char *cluster);

@@ -10,7 +10,6 @@
 #include "client/polling.h"
 #include "proto/object/condition.h"
 #include "proto/scalar/timefmt.h"
-#include "setup/local/awaited_nodes.h"
 #include "setup/local/cluster_status.h"
 
 #include <stdio.h>
@@ -242,4 +241,14 @@ void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started 
                w.some_may_come ? " within 30 s, but still trying" : "", w.missing.data,
                w.count > 5 ? ", ..." : "", d->path);
     buf_free(&w.missing);
+}
+
+void awaited_nodes_put_path(const struct cluster_settings *s, struct buf *out)
+{
+    buf_puts(out, "/api/v1/nodes");
+    if (s->sim_nodes <= AWAITED_SIMULATED_MAX) return;
+    buf_puts(out, "?labelSelector=kubernetes.io/hostname%20in%20(sim-0");
+    for (unsigned i = 1; i < AWAITED_SIMULATED_MAX; i++) buf_printf(out, ",sim-%u", i);
+    for (unsigned k = 1; k <= s->nodes; k++) buf_printf(out, ",n%u", k);
+    buf_putc(out, ')');
 }

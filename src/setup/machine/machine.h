@@ -128,3 +128,7 @@ const char *machine_file(const struct machine *m, const char *name);
  * in the config directory. */
 const char *machine_file_of(const struct machine *m, const struct service *s, const char *option,
                             const char *name);
+
+/* Returns 0 if the machine advertises no other address, or if the master's ports at that address lead to it.
+ * The machine's own node, pods and kubectl also use that address (hairpinning). */
+int nat_check(const struct machine *m, struct error *err);

@@ -12,7 +12,7 @@
 #include "master/keys/renewal.h"
 #include "node/identity/join_call.h"
 #include "proto/node/join_token.h"
-#include "setup/machine/nat_check.h"
+#include "setup/machine/machine.h"
 #include "setup/machine/service.h"
 #include "setup/master/master_args.h"
 #include "store/store.h"

@@ -3,11 +3,12 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "history/archive/key_bundle.h"
 #include "master/master.h"
 #include "proto/node/join_token.h"
 #include "proto/object/legacy_behavior.h"
-#include "setup/master/backed_up_args.h"
 #include "setup/master/setting_args.h"
+#include "terminal/options.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -203,6 +204,33 @@ static const char *const *shared_options(void)
     return shared.words.items;
 }
 
+static void backed_up_add(struct arg_list *list, const char *option)
+{
+    const char *value = option_text(options_find(master_rows, str_of(option + strlen("--"))));
+    if (value && *value) arg_list_add(list, option, value);
+}
+
+/* Returns the options that scheduled backups contain (history/archive/key_bundle.h): the `shared` ones, those that name
+ * files, and others that do not depend on the machine. */
+static const char *const *backed_up_args(const char *const *shared)
+{
+    static const char *const plain[] = {"--audit-log-path",
+                                        "--audit-log-maxsize",
+                                        "--audit-log-maxage",
+                                        "--audit-log-maxbackup",
+                                        "--audit-webhook-batch-max-size",
+                                        "--audit-webhook-batch-max-wait",
+                                        "--audit-webhook-batch-buffer-size",
+                                        "--history-compression",
+                                        "--history-query-ms"};
+    static struct arg_list list;
+    for (; shared && *shared; shared++) arg_list_add(&list, *shared, NULL);
+    for (const struct bundled_file *f = bundled_files; f->option; f++)
+        backed_up_add(&list, f->option);
+    for (size_t i = 0; i < COUNT_OF(plain); i++) backed_up_add(&list, plain[i]);
+    return list.words.items;
+}
+
 bool master_args_complete(void)
 {
     if (!key_options_are_valid()) return false;
@@ -212,7 +240,7 @@ bool master_args_complete(void)
         return false;
     }
     o.shared = shared_options();
-    o.backed_up = backed_up_args(master_rows, o.shared);
+    o.backed_up = backed_up_args(o.shared);
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;
     if (!id_is_valid() || !advertised_address_is_valid() || !setting_args_read(&o)) return false;
     if (w.debug) trace_level = TRACE_DEBUG;

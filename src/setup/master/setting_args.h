@@ -18,3 +18,8 @@ bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, 
 void setting_args_put_shared(struct arg_list *out);
 /* Returns the path that the option of a setting names, or NULL if it names none. It does not open the file. */
 const char *setting_args_file(enum setting which);
+
+/* Appends the content of the file, in the form that settings_parse takes. The audit webhook's kubeconfig is made
+ * self-contained, for which the files that it names are read and its credential plugin is run. */
+MUST_CHECK int setting_file_read(enum setting which, const char *path, struct buf *out,
+                                 struct error *err);

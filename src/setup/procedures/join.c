@@ -1,14 +1,95 @@
 #include "setup/procedures/join.h"
 
+#include "base/clock.h"
+#include "base/files.h"
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "client/polling.h"
+#include "history/sites/site_file.h"
 #include "node/identity/join_call.h"
-#include "setup/join/join_steps.h"
+#include "setup/machine/checks/machine_checks.h"
+#include "setup/machine/joining.h"
 #include "setup/machine/master_setup.h"
 #include "setup/machine/service.h"
+#include "setup/master/received_args.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+
+int join_read_token(const char *word, const char *verb, struct join_token *out, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *command = mem_printf(" %s ", verb);
+    int rc = strcmp(word, "-") == 0 ? text_file_read("/dev/stdin", &text, err) : 0;
+    struct str given = text_trim(strcmp(word, "-") == 0 ? buf_str(&text) : str_of(word));
+    /* The command has several spellings, such as `logship site follow` and `logship follow`. */
+    const char *found =
+        str_starts(given, "logship ") ? memmem(given.p, given.n, command, strlen(command)) : NULL;
+    size_t skipped = found ? (size_t)(found - given.p) + strlen(command) : 0;
+    if (skipped) given = (struct str){given.p + skipped, given.n - skipped};
+    if (!rc && given.n) rc = join_token_parse(given, out, err);
+    if (rc || (given.n && out->address[0])) return rc;
+    return error_set(err, E_INVALID,
+                     "give TOKEN@ADDRESS, as 'logship token create' prints it on a master");
+}
+
+/* Checks that the master could start with these options. This must happen before the token is consumed, or the cluster
+ * would wait for a master that never starts. */
+static int join_check_master(const struct machine *m, struct error *err)
+{
+    struct machine trial = *m;
+    trial.master.options = (struct options_file){.variable = m->master.options.variable};
+    master_setup_member(&trial, "trial", 1);
+    master_setup_files(&trial);
+    options_file_merge(&trial.master.options, &m->master_words);
+    int rc = master_setup_check(&trial, err);
+    options_file_free(&trial.master.options);
+    return rc;
+}
+
+/* Sets j->tls, which the caller frees, finds the machine's address, and checks the machine. Unless only the checks were
+ * asked for, it then locks the machine. */
+static int join_prepare(struct machine *m, struct joining *j, struct error *err)
+{
+    const struct join_token *token = j->token;
+    int rc = joining_trust(token, &j->tls, err);
+    if (rc) machine_checks_explain(token, rc);
+    if (!rc) rc = machine_find_address(m, token->address, err);
+    if (!rc && token->master) rc = join_check_master(m, err);
+    if (!rc) rc = machine_checks_for_join(m, token, j->tls, err);
+    return rc || m->checks_only ? rc : machine_lock(m, err);
+}
+
+/* Moves existing data out of the directory for the master with this ID. Such data belongs to a removed master or an
+ * earlier standby master, or predates a restore. */
+static int join_clear_dir(const struct machine *m, uint64_t id, struct error *err)
+{
+    const char *dir = master_setup_dir(m, id), *old = master_setup_option(m, "--dir");
+    mem_auto char *identity = mem_printf("%s/identity", dir),
+                  *aside = mem_printf("%s.before-%lld", dir, (long long)clock_wall_s());
+    if (files_exists(identity)) {
+        if (rename(dir, aside)) return files_errno(err, "rename", dir);
+        old = aside;
+    }
+    if (old && old != dir && files_exists(old))
+        printf("  %s is not used any more, and can be deleted\n", old);
+    return 0;
+}
+
+/* Sets the master's options from the cluster's response and from the command line. */
+static void join_take_options(struct machine *m, struct mp answer, bool is_new)
+{
+    struct option_list words = {0};
+    /* The response includes --peer options if this master replaces one in a cluster that still uses its original list
+     * of masters. */
+    bool has_peers = false;
+    if (is_new) received_args_add(mp_get(answer, "options"), &words);
+    for (size_t i = 0; i < words.count; i++) has_peers |= strcmp(words.items[i], "--peer") == 0;
+    options_file_merge(&m->master.options, &words);
+    if (is_new && !has_peers) options_file_set(&m->master.options, "--join", NULL);
+    options_file_merge(&m->master.options, &m->master_words);
+    mem_free((void *)words.items);
+}
 
 static int join_start_master(struct machine *m, struct mp answer, struct error *err)
 {
@@ -163,4 +244,62 @@ int join_move(struct machine *m, struct error *err)
     if (m->address_is_given || options_file_get(&m->node.options, "--address"))
         options_file_set(&m->node.options, "--address", m->address);
     return m->master.exists ? joining_own_node(m, err) : service_start(m, &m->node, true, err);
+}
+
+/* The file in the master's directory that holds the ID of the token with which it was set up. */
+#define TOKEN_FILE "follower-token"
+
+/* A repeated command keeps the entries that were copied so far. */
+static int standby_prepare_dir(const struct standby_setup *w, struct mp sites, struct error *err)
+{
+    const struct machine *m = &w->machine;
+    const char *dir = master_setup_dir(m, 1);
+    mem_auto char *token_file = mem_printf("%s/" TOKEN_FILE, dir);
+    mem_auto struct site_file *f = mem_new(struct site_file);
+    buf_auto struct buf earlier = BUF_INIT;
+    if (!files_read_all(token_file, &earlier, NULL) && str_is(buf_str(&earlier), w->token.id))
+        return 0;
+    f->follows = true;
+    int rc = site_view_read(sites, &f->view, err);
+    if (!rc) rc = join_clear_dir(m, 1, err);
+    if (!rc) rc = files_make_dir(dir, err);
+    if (!rc) rc = site_file_save(dir, f, err);
+    return rc ? rc : files_update(token_file, str_of(w->token.id), 0600, err);
+}
+
+static int standby_start(struct standby_setup *w, struct mp answer, struct error *err)
+{
+    struct machine *m = &w->machine;
+    int rc = service_stop(m, &m->master, err);
+    if (!rc) rc = standby_prepare_dir(w, mp_get(answer, "sites"), err);
+    if (rc) return rc;
+    master_setup_member(m, istr_get(mp_str(mp_get(answer, "cluster"))), 1);
+    master_setup_files(m);
+    join_take_options(m, answer, true);
+    rc = master_setup_save_keys(m, mp_get(answer, "keys"), err);
+    if (!rc) rc = master_setup_certify(m, true, err);
+    return rc ? rc : master_setup_start(m, false, err);
+}
+
+int standby_setup_run(struct standby_setup *w, struct error *err)
+{
+    struct machine *m = &w->machine;
+    buf_auto struct buf answer = BUF_INIT;
+    struct joining j = {.master = w->token.address,
+                        .token = &w->token,
+                        .as_master = true,
+                        .site = w->site,
+                        .leading_site = w->leading_site};
+    int rc = machine_open(m, err);
+    if (!rc && master_setup_data(m).id)
+        return error_set(err, E_EXISTS,
+                         "this machine has the data of a voting master. To make it a standby "
+                         "master, run 'logship reset' first");
+    if (!rc) rc = join_prepare(m, &j, err);
+    if (!rc && !m->checks_only) rc = joining_ask(m, &j, &answer, err);
+    if (!rc && !m->checks_only) rc = standby_start(w, mp_read_buf(&answer), err);
+    if (!rc && !m->checks_only)
+        printf("%s follows the cluster as a master of site %s.\n", m->name, w->site);
+    tls_config_free(j.tls);
+    return rc;
 }

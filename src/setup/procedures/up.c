@@ -4,22 +4,65 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "base/str.h"
 #include "node/node.h"
 #include "setup/local/cluster_create.h"
-#include "setup/local/cluster_open.h"
 #include "setup/local/cluster_start.h"
 #include "setup/local/cluster_stop.h"
 #include "setup/local/cluster_wait.h"
 #include "setup/local/pod_range.h"
 #include "setup/local/ports.h"
 #include "setup/local/processes.h"
-#include "setup/machine/checks/firewall_check.h"
+#include "setup/local/settings_change.h"
+#include "setup/machine/checks/node_checks.h"
 #include "setup/master/setting_args.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+static struct settings_in_use nodes_in_use(const struct processes *p)
+{
+    struct settings_in_use used = {.sim_nodes = processes_find(p, "sim") != 0};
+    for (size_t i = 0; i < p->count; i++) {
+        uint64_t k = 0;
+        const char *name = p->items[i].name;
+        if (name[0] == 'n' && str_to_u64(str_of(name + 1), &k) && k > used.last_node)
+            used.last_node = k;
+    }
+    return used;
+}
+
+/* Applies the options to an existing cluster, and checks the ports of the masters that are about to be started. */
+static int open_existing(struct cluster_dir *d, const struct settings_given *given,
+                         struct error *err)
+{
+    struct processes p;
+    bool changed = false;
+    processes_read(d, &p);
+    struct settings_in_use used = nodes_in_use(&p);
+    int rc = settings_change(&d->settings, given, &used, d->path, &changed, err);
+    if (!rc) rc = ports_check(d, &p, err);
+    if (!rc && changed) rc = cluster_dir_save(d, err);
+    processes_free(&p);
+    return rc;
+}
+
+/* The ports are checked before the directory is created, because a cluster's port cannot be changed afterwards.
+ * Creates the cluster if it does not exist, and otherwise applies the options that can still be changed. Returns
+ * E_CONFLICT if an option is rejected or a port is in use. In that case, nothing is created, changed or started. */
+static int cluster_open(struct cluster_dir *d, const char *path, const struct settings_given *given,
+                        struct error *err)
+{
+    int rc = cluster_dir_open(d, path, NULL, err);
+    if (rc != E_NOTFOUND) return rc ? rc : open_existing(d, given, err);
+    static const struct processes none;
+    struct cluster_settings wanted = settings_new(given);
+    struct cluster_dir planned = {.path = (char *)path, .settings = wanted};
+    rc = ports_check(&planned, &none, err);
+    return rc ? rc : cluster_dir_open(d, path, &wanted, err);
+}
 
 static void node_argv(const struct cluster_dir *d, unsigned k, struct arg_list *a)
 {

@@ -6,7 +6,7 @@
 #include "proto/codec/yaml_documents.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/record/record.h"
-#include "setup/master/setting_files.h"
+#include "setup/master/setting_args.h"
 
 void settings_manifest_free(struct settings_manifest *f)
 {

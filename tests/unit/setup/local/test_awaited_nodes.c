@@ -1,5 +1,5 @@
 /* Which nodes `logship up` asks for while it waits. */
-#include "setup/local/awaited_nodes.h"
+#include "setup/local/cluster_wait.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
