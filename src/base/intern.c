@@ -1,5 +1,6 @@
 #include "base/intern.h"
 
+#include "base/buf.h"
 #include "base/map.h"
 #include "base/mem.h"
 
@@ -38,6 +39,16 @@ istr istr_get(struct str text)
 istr istr_of(const char *z)
 {
     return istr_get(str_of(z));
+}
+
+istr istr_printf(const char *format, ...)
+{
+    buf_auto struct buf text = BUF_INIT;
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    return istr_get(buf_str(&text));
 }
 
 istr istr_find(struct str text)

@@ -7,6 +7,8 @@
 
 #include "base/str.h"
 
+/* Works like istr_get for formatted text. The result is never freed, so it suits the paths and names of a command. */
+istr istr_printf(const char *format, ...) __attribute__((format(printf, 1, 2), returns_nonnull));
 istr istr_hold(struct str text);
 /* Adds a holder to a string that is already held or interned, and returns it. */
 istr istr_retain(istr s);

@@ -25,10 +25,9 @@ static unsigned find_masters(const struct cluster_dir *d, struct control_plane *
 {
     cluster_client_auto struct cluster_client client = {.dir = d};
     struct cluster_status status = {0};
-    struct processes running;
     unsigned leader = 0;
     bool responds = !cluster_status_get(&client, &status);
-    processes_read(d, &running);
+    processes_auto struct processes running = processes_read(d);
     out->count = 0;
     for (unsigned k = 1; k <= d->settings.masters; k++) {
         mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
@@ -39,7 +38,6 @@ static unsigned find_masters(const struct cluster_dir *d, struct control_plane *
         out->pids[0] = pid;
         leader = k;
     }
-    processes_free(&running);
     return leader;
 }
 
@@ -51,7 +49,7 @@ static int connect_to_dir(struct test_cluster *c, const char *dir, struct error 
     if (!tls) return err->code;
     for (struct polling p = polling_start(LEADER_WAIT_MS, LEADER_POLL_MS); polling_next(&p);) {
         unsigned leader = find_masters(&c->logship, &c->control_plane);
-        mem_auto char *address = leader ? cluster_api_address(&c->logship, leader) : NULL;
+        istr address = leader ? cluster_api_address(&c->logship, leader) : NULL;
         if (address) return session_open_at(address, tls, BENCH_AGENT, &c->session, err);
         if (!c->control_plane.count || bench_interrupts) break;
     }
@@ -132,7 +130,7 @@ static bool stop_logship(struct test_cluster *c)
     const char *const argv[] = {"logship", "down", "--dir", dir, NULL};
     struct error err = {0};
     struct processes running = {0};
-    if (c->logship.path) processes_read(&c->logship, &running);
+    if (c->logship.path) running = processes_read(&c->logship);
     for (size_t i = 0; i < running.count; i++) kill(running.items[i].pid, SIGKILL);
     processes_free(&running);
     if (!files_exists(pids) || !child_run(cluster_choice_program(c->choice), argv, log, &err))
@@ -182,9 +180,9 @@ int test_clusters_alternate(struct cluster_choice *sides, size_t side_count, siz
     return rc;
 }
 
-static double directory_mb(char *path)
+static double directory_mb(const char *path)
 {
-    char *const roots[] = {path, NULL};
+    char *const roots[] = {(char *)path, NULL};
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     double bytes = 0;
     for (const FTSENT *entry; walk && (entry = fts_read(walk));)
@@ -197,7 +195,7 @@ static double masters_disk_mb(const struct cluster_dir *d)
 {
     double total = 0;
     for (unsigned k = 1; k <= d->settings.masters; k++) {
-        mem_auto char *dir = cluster_file(d, "m%llu", cluster_master(d, k));
+        istr dir = cluster_file(d, "m%llu", cluster_master(d, k));
         if (cluster_has_master(d, k)) total += directory_mb(dir);
     }
     return total / cluster_master_count(d);

@@ -1,5 +1,5 @@
 /* `logship backup` copies a cluster, which may be running. `logship restore` creates new masters from such a copy. */
-#include "base/mem.h"
+#include "base/intern.h"
 #include "cli/commands/commands.h"
 #include "net/tls/tls.h"
 #include "proto/scalar/timefmt.h"
@@ -23,12 +23,6 @@ static const char about[] =
     "without seal.key, no Secret can be decrypted.\n\n"
     "Scheduled backups are encrypted, contain the keys, and can be restored to any second. The\n"
     "commands below manage them.";
-
-static const char *backup_pki_file(const char *dir, const char *name)
-{
-    mem_auto char *path = mem_printf("%s/pki/%s", dir, name);
-    return istr_of(path);
-}
 
 /* Connects to the master that `logship init` set up on this machine, or else as kubectl does. */
 static int backup_connect_by_default(struct invocation *c, struct error *err)
@@ -62,9 +56,9 @@ static int backup_connect(struct invocation *c, const char *dir, struct error *e
     if (!a->server) return dir ? 0 : backup_connect_by_default(c, err);
     bool is_secure = str_starts(str_of(a->server), "https://");
     if (dir && is_secure && !has_certificate) {
-        a->ca = backup_pki_file(dir, "ca.crt");
-        if (!a->token) a->cert = backup_pki_file(dir, "admin.crt");
-        if (!a->token) a->key = backup_pki_file(dir, "admin.key");
+        a->ca = istr_printf("%s/pki/ca.crt", dir);
+        if (!a->token) a->cert = istr_printf("%s/pki/admin.crt", dir);
+        if (!a->token) a->key = istr_printf("%s/pki/admin.key", dir);
     }
     /* The command line is complete, so the kubeconfig of an unrelated cluster must not add to it. */
     if (dir || has_certificate || !is_secure) a->kubeconfig = "/dev/null";

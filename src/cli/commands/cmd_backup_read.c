@@ -7,7 +7,7 @@
 #include "history/archive/listing.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/time_zone.h"
-#include "setup/backup/backups_call.h"
+#include "setup/backup/backup_take.h"
 #include "setup/backup/fetch_args.h"
 #include "setup/backup/rehearse.h"
 #include "setup/backup/restored_keys.h"

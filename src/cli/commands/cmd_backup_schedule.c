@@ -2,14 +2,12 @@
  * unschedule. */
 #include "cli/commands/commands.h"
 
-#include "base/mem.h"
 #include "history/archive/schedule.h"
 #include "proto/scalar/duration.h"
 #include "proto/scalar/moment.h"
 #include "setup/backup/archive_args.h"
-#include "setup/backup/backups_call.h"
+#include "setup/backup/backup_take.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 enum { PASSPHRASE_MIN_BYTES = 12 };
@@ -58,7 +56,7 @@ static int schedule_derive_key(struct session *s, struct str passphrase, struct 
                                struct error *err)
 {
     session_answer_auto struct session_answer status = {0};
-    int rc = backups_get_status(s, &status, err);
+    int rc = session_fetch(s, SESSION_CALL(.path = "/logship/status"), &status, err);
     if (rc) return rc;
     envelope_key_set_salt(out, mp_str(mp_get(mp_read_buf(&status.packed), "cluster")));
     return envelope_key_derive(out, passphrase, err);

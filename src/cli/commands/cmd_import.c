@@ -113,11 +113,6 @@ static void print_report(struct buf *text)
     buf_clear(text);
 }
 
-static bool is_import_confirmed(size_t objects, const char *server)
-{
-    return confirm("\nWrite %zu object%s to %s", objects, objects == 1 ? "" : "s", server);
-}
-
 /* Fails if the target does not, or would not, have everything that was requested. */
 static int check_complete(const struct import_args *a, struct error *err)
 {
@@ -157,7 +152,8 @@ static int run_import(const struct invocation *c, struct import_args *a, struct 
         buf_puts(&text, writes ? "\nThis was a dry run.\n" : "\nThere is nothing to write.\n");
     print_report(&text);
     if (a->dry_run || !writes) return check_complete(a, err);
-    if (!c->yes && !is_import_confirmed(writes, session_server(a->to)))
+    if (!c->yes && !confirm("\nWrite %zu object%s to %s", writes, writes == 1 ? "" : "s",
+                            session_server(a->to)))
         return error_set(
             err, E_DENIED,
             "not confirmed, so nothing was changed; in a script, pass --yes or --dry-run");

@@ -2,6 +2,7 @@
  * `logship move` tells the cluster that the machine's address has changed. */
 #include "cli/commands/commands.h"
 #include "history/sites/site_file.h"
+#include "setup/machine/checks/machine_checks.h"
 #include "setup/procedures/join.h"
 
 static const char about_join[] =

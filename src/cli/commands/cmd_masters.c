@@ -1,8 +1,8 @@
 /* `logship master list`, `add`, `remove`, `move` and `replace` manage the masters of a running cluster. */
-#include "cli/commands/commands.h"
-
+#include "base/intern.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "cli/commands/commands.h"
 #include "setup/procedures/members.h"
 
 static const char about_list[] =
@@ -60,9 +60,8 @@ static int masters_parse(struct invocation *c, const char *about)
          .help = "DIR  directory of a local cluster; overrides --kubeconfig"}};
     int rc = CLI_PARSE(c, about, rows);
     if (rc || !dir) return rc;
-    mem_auto char *kubeconfig = mem_printf("%s/kubeconfig", dir);
     c->dir = dir;
-    c->access.kubeconfig = istr_of(kubeconfig);
+    c->access.kubeconfig = istr_printf("%s/kubeconfig", dir);
     return 0;
 }
 

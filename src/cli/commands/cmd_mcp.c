@@ -1,7 +1,6 @@
 /* `logship mcp` is a Model Context Protocol server on stdin and stdout. */
 #include "cli/commands/commands.h"
 
-#include "base/mem.h"
 #include "client/mcp/backend.h"
 #include "client/mcp/protocol.h"
 

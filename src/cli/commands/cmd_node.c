@@ -1,5 +1,4 @@
 /* `logship node` runs a node agent, which runs pods. `logship simnodes` runs agents that only simulate their pods. */
-#include "base/mem.h"
 #include "base/printable.h"
 #include "cli/commands/commands.h"
 #include "node/network/dns/dns_process.h"

@@ -2,7 +2,6 @@
 #include "cli/commands/commands.h"
 
 #include "base/digest.h"
-#include "base/mem.h"
 #include "base/str.h"
 #include "history/replay/log_source.h"
 #include "history/replay/replay.h"

@@ -48,7 +48,7 @@ int cmd_status(struct invocation *c, struct error *err)
     if (rc) return rc;
     unsigned timeout_ms = timeout.ms && timeout.ms < INT32_MAX ? (unsigned)timeout.ms : INT32_MAX;
     if (status_ask(c->session, &c->access, timeout_ms, &answer, &message)) {
-        status_answer_free(&answer);
+        session_answer_free(&answer.document);
         fprintf(stderr, "logship status: %s", message.data);
         return 1;
     }
@@ -56,6 +56,6 @@ int cmd_status(struct invocation *c, struct error *err)
     status_print(c, &answer, message.len > 0);
     const struct buf *packed = &answer.document.packed;
     bool good = !message.len && status_is_good(mp_read_buf(packed));
-    status_answer_free(&answer);
+    session_answer_free(&answer.document);
     return good ? 0 : 1;
 }

@@ -1,6 +1,7 @@
 #include "cli/fork/placements.h"
 
 #include "actors/controllers/common/object_body.h"
+#include "base/intern.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/printable.h"
@@ -14,7 +15,7 @@ enum { OWNERS_MAX = 8 };
 
 /* Returns the pod's top-level controller, such as "Deployment/web". That is the object that the user created, as
  * opposed to an intermediate one such as a ReplicaSet. */
-static char *workload_of(struct world *w, const struct object *pod)
+static istr workload_of(struct world *w, const struct object *pod)
 {
     const struct object *o = pod;
     struct mp top = {0};
@@ -28,8 +29,8 @@ static char *workload_of(struct world *w, const struct object *pod)
         o = a ? a->object : NULL;
     }
     struct str kind = mp_str(mp_get(top, "kind")), name = mp_str(mp_get(top, "name"));
-    if (!name.n) return mem_printf("Pod/%s", pod->id->name);
-    return mem_printf("%.*s/%.*s", STR_ARGS(kind), STR_ARGS(name));
+    if (!name.n) return istr_printf("Pod/%s", pod->id->name);
+    return istr_printf("%.*s/%.*s", STR_ARGS(kind), STR_ARGS(name));
 }
 
 void placements_add(struct placements *p, struct world *w, unsigned side)
@@ -39,9 +40,9 @@ void placements_add(struct placements *p, struct world *w, unsigned side)
         if (pod_is_finished(pod)) continue;
         mem_grow(p->items, p->count, p->cap, 64);
         struct placement *one = &p->items[p->count++];
-        *one = (struct placement){.ns = mem_strdup(pod->id->ns),
+        *one = (struct placement){.ns = istr_of(pod->id->ns),
                                   .workload = workload_of(w, pod),
-                                  .node = mem_strdup(pod->node ? pod->node : "")};
+                                  .node = istr_of(pod->node ? pod->node : "")};
         one->pods[side] = 1;
     }
 }
@@ -59,13 +60,6 @@ static int compare(const void *x, const void *y)
     return order ? order : strcmp(a->node, b->node);
 }
 
-static void placement_free(struct placement *one)
-{
-    mem_free(one->ns);
-    mem_free(one->workload);
-    mem_free(one->node);
-}
-
 void placements_merge(struct placements *p)
 {
     size_t kept = 0;
@@ -78,7 +72,6 @@ void placements_merge(struct placements *p)
         }
         last->pods[0] += one->pods[0];
         last->pods[1] += one->pods[1];
-        placement_free(one);
     }
     p->count = kept;
 }
@@ -137,14 +130,12 @@ size_t placements_nodes(const struct placements *p, unsigned side)
 
 void placements_write(const struct placements *p, const char *const names[2], struct buf *out)
 {
-    static const char *const titles[] = {"NAMESPACE", "WORKLOAD", "NODE"};
+    const char *const titles[] = {"NAMESPACE", "WORKLOAD", "NODE", names[0], names[1]};
     struct grid g = {0};
     bool differ = false;
     for (size_t i = 0; i < p->count; i++) differ |= p->items[i].pods[0] != p->items[i].pods[1];
     if (!differ) return;
-    for (size_t i = 0; i < 5; i++)
-        grid_cell(&g, GRID_PLAIN, str_of(i < 3 ? titles[i] : names[i - 3]));
-    grid_end_row(&g);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (size_t i = 0; i < p->count; i++) {
         const struct placement *one = &p->items[i];
         if (one->pods[0] == one->pods[1]) continue;
@@ -161,6 +152,5 @@ void placements_write(const struct placements *p, const char *const names[2], st
 
 void placements_free(struct placements *p)
 {
-    for (size_t i = 0; i < p->count; i++) placement_free(&p->items[i]);
     mem_free(p->items);
 }

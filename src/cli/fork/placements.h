@@ -5,7 +5,7 @@
 #include "actors/objects/world/world.h"
 
 struct placement { /* The pods of one workload on one node. */
-    char *ns, *workload, *node;
+    istr ns, workload, node;
     size_t pods[2]; /* The number of pods in each of the two states. */
 };
 struct placements {

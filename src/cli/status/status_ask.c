@@ -65,12 +65,12 @@ static void ask_others(struct session *s, struct access_options o, unsigned time
         out->asked++;
         if (!ask_one(s, timeout_ms, &answer, &err) &&
             (!out->best.document.status || has_leader(&answer))) {
-            status_answer_free(&out->best);
+            session_answer_free(&out->best.document);
             out->best = answer;
             continue;
         }
         if (err.code && is_distrust(&answer, &err)) out->distrust = err;
-        status_answer_free(&answer);
+        session_answer_free(&answer.document);
     }
 }
 
@@ -119,16 +119,11 @@ int status_ask(struct session *s, const struct access_options *o, unsigned timeo
            : has_leader(&others.best) && status_lacks_majority(mp_read_buf(&out->document.packed));
     if (is_better) {
         explain_detour(out, &err, &others.best, message);
-        status_answer_free(out);
+        session_answer_free(&out->document);
         *out = others.best;
         return 0;
     }
     if (rc) explain_failure(out, &err, &others, message);
-    status_answer_free(&others.best);
+    session_answer_free(&others.best.document);
     return rc;
-}
-
-void status_answer_free(struct status_answer *a)
-{
-    session_answer_free(&a->document);
 }

@@ -13,4 +13,3 @@ struct status_answer {
  * a line break. */
 MUST_CHECK int status_ask(struct session *s, const struct access_options *o, unsigned timeout_ms,
                           struct status_answer *out, struct buf *message);
-void status_answer_free(struct status_answer *a);

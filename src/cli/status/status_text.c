@@ -102,12 +102,8 @@ bool status_is_good(struct mp status)
 static void put_state(struct grid *g, struct mp master)
 {
     bool answers = is_up(master), serves = mp_bool(mp_get(master, "serves"), answers);
-    if (!answers)
-        grid_cell(g, GRID_RED, STR("Down"));
-    else if (!serves)
-        grid_cell(g, GRID_RED, STR("NotReady"));
-    else
-        grid_cell(g, GRID_PLAIN, STR("Ready"));
+    const char *state = !answers ? "Down" : serves ? "Ready" : "NotReady";
+    grid_cell(g, answers && serves ? GRID_PLAIN : GRID_RED, str_of(state));
 }
 
 /* A master without data has revision 0. */
@@ -187,13 +183,9 @@ static void put_master(struct grid *g, struct mp status, struct mp master)
     struct str name = mp_str(mp_get(master, "name"));
     grid_cell(g, GRID_PLAIN, name);
     put_state(g, master);
-    if (!is_up(master))
-        grid_cell(g, GRID_PLAIN, STR("<none>"));
-    else if (str_eq(name, mp_str(mp_get(status, "leader"))))
-        grid_cell(g, GRID_PLAIN, STR("leader"));
-    else
-        grid_cell(g, GRID_PLAIN,
-                  str_of(mp_get(status, "sites").type == MP_MAP ? "voter" : "follower"));
+    const char *role = mp_get(status, "sites").type == MP_MAP ? "voter" : "follower";
+    if (str_eq(name, mp_str(mp_get(status, "leader")))) role = "leader";
+    grid_cell(g, GRID_PLAIN, str_of(is_up(master) ? role : "<none>"));
     put_revision(g, master);
     put_clock(g, master);
     put_disk(g, master);

@@ -1,9 +1,9 @@
 #include "setup/backup/restore_cluster.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
-#include "base/real_host.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/restore.h"
 #include "master/backups/bundled_seal_keys.h"
@@ -26,15 +26,13 @@ static int restore_open_cluster(const char *dir, struct cluster_dir *d, struct e
     int rc = cluster_dir_open(d, dir, NULL, err);
     if (rc) return rc;
     mem_auto char *down = printable_command("logship down --dir %s", dir);
-    struct processes p;
-    processes_read(d, &p);
+    processes_auto struct processes p = processes_read(d);
     for (size_t i = 0; !rc && i < p.count; i++)
         if (p.items[i].name[0] == 'm')
             rc = error_set(err, E_LOCKED,
                            "%s is running; stop the masters first ('%s' also "
                            "stops the nodes)",
                            p.items[i].name, down);
-    processes_free(&p);
     return rc;
 }
 
@@ -56,10 +54,8 @@ static int restore_check_cluster(const struct cluster_dir *d, const struct backu
 static uint64_t restore_last_master(const struct cluster_dir *d)
 {
     uint64_t last = 0;
-    for (unsigned k = 1; k <= SOURCE_MASTERS; k++) {
-        mem_auto char *path = cluster_file(d, "m%u", k);
-        if (files_exists(path)) last = k;
-    }
+    for (unsigned k = 1; k <= SOURCE_MASTERS; k++)
+        if (files_exists(cluster_file(d, "m%u", k))) last = k;
     for (unsigned k = 1; k <= d->settings.masters; k++)
         if (cluster_master(d, k) > last) last = cluster_master(d, k);
     return last;
@@ -71,15 +67,14 @@ static int restore_certificate(const struct cluster_dir *d, unsigned long long o
                                unsigned long long new, struct error *err)
 {
     static const char *const types[] = {"crt", "key"};
-    mem_auto char *ca_key = cluster_file(d, "pki/ca.key");
-    if (files_exists(ca_key)) return cluster_create_certificate(d, new, err);
+    if (files_exists(cluster_file(d, "pki/ca.key"))) return cluster_create_certificate(d, new, err);
     int rc = 0;
     for (size_t i = 0; !rc && i < COUNT_OF(types); i++) {
         buf_auto struct buf text = BUF_INIT;
-        mem_auto char *from = cluster_file(d, "pki/m%llu.%s", old, types[i]);
-        mem_auto char *to = cluster_file(d, "pki/m%llu.%s", new, types[i]);
-        rc = files_read_all(from, &text, err);
-        if (!rc) rc = files_replace(to, text.data, text.len, 0600, true, err);
+        rc = files_read_all(cluster_file(d, "pki/m%llu.%s", old, types[i]), &text, err);
+        if (!rc)
+            rc = files_replace(cluster_file(d, "pki/m%llu.%s", new, types[i]), text.data, text.len,
+                               0600, true, err);
     }
     return rc;
 }
@@ -193,7 +188,6 @@ static int restore_run(const struct restore_args *w, struct error *err)
     struct cluster_dir d;
     struct backup_source from;
     struct restore_result result;
-    struct host host = real_host();
     int rc = restore_open_cluster(w->dir, &d, err);
     bool local = rc == 0;
     if (rc && rc != E_NOTFOUND) return rc;
@@ -206,10 +200,8 @@ static int restore_run(const struct restore_args *w, struct error *err)
     if (rc == E_CORRUPT) return restore_explain_damage(w, err);
     if (rc) return rc;
     if (local) rc = restore_check_cluster(&d, &from, err);
-    struct restore_options options = {.into = w->dir,
-                                      .now_ms = host.wall_ms(&host),
-                                      .check = restore_check_state,
-                                      .ctx = (void *)w};
+    struct restore_options options = {
+        .into = w->dir, .now_ms = clock_wall_ms(), .check = restore_check_state, .ctx = (void *)w};
     if (local) options.masters = cluster_master_count(&d);
     if (local) options.last_master = restore_last_master(&d);
     mem_auto char *keys = mem_printf("%s/keys", w->dir);

@@ -6,7 +6,7 @@
 #include "client/kubeconfig.h"
 #include "history/archive/key_bundle.h"
 #include "master/backups/bundled_seal_keys.h"
-#include "setup/master/received_args.h"
+#include "setup/master/master_args.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,6 @@
 #include "setup/fork/fork_source.h"
 
 #include "base/clock.h"
-#include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "history/backup/backup_folder.h"
@@ -70,10 +69,8 @@ static int load_capsule(const char *path, struct capsule **out, struct error *er
 {
     struct stat st;
     buf_auto struct buf file = BUF_INIT;
-    bool regular = stat(path, &st) == 0 && S_ISREG(st.st_mode);
-    /* A pipe has a lower limit, because it must be read up to the limit before it can be rejected. */
-    size_t max = (regular ? 4 : 1) * (size_t)CAPSULE_BYTES_MAX;
-    if (regular && (uint64_t)st.st_size > max)
+    const size_t max = 4 * (size_t)CAPSULE_BYTES_MAX;
+    if (stat(path, &st) == 0 && (uint64_t)st.st_size > max)
         return error_set(err, E_TOOBIG, "%s is too large for a capsule", path);
     int rc = text_file_read_bytes(path, max, &file, err);
     if (rc) return rc;

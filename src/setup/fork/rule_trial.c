@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -97,15 +96,6 @@ static int replay_from(const struct rule_trial *a, const char *copy, struct erro
     return fork_source_close(&source, rc, err);
 }
 
-/* Checks the arguments up front, because copying a long history takes time. */
-static int replay_check_args(const struct rule_trial *a, struct error *err)
-{
-    for (size_t i = 0; i < a->files.count; i++)
-        if (strcmp(a->files.items[i], "-") != 0 && access(a->files.items[i], R_OK) != 0)
-            return files_errno(err, "read", a->files.items[i]);
-    return 0;
-}
-
 /* Removes `dir` when this process exits. The directory holds a copy of the cluster's history, so it must not be left
  * behind even if the process is interrupted or killed. A child process therefore waits for EOF on a pipe that only this
  * process holds open. */
@@ -131,12 +121,14 @@ int rule_trial_run(const struct rule_trial *a, struct error *err)
 {
     const char *tmp = getenv("TMPDIR");
     mem_auto char *dir = mem_printf("%s/logship-replay-XXXXXX", tmp && *tmp ? tmp : "/tmp");
-    int rc = replay_check_args(a, err);
-    if (rc) return rc;
+    /* The files are checked up front, because copying a long history takes time. */
+    for (size_t i = 0; i < a->files.count; i++)
+        if (strcmp(a->files.items[i], "-") != 0 && access(a->files.items[i], R_OK) != 0)
+            return files_errno(err, "read", a->files.items[i]);
     if (!mkdtemp(dir)) return files_errno(err, "make", dir);
     remove_at_end(dir);
     mem_auto char *copy = mem_printf("%s/past", dir);
-    rc = replay_from(a, copy, err);
+    int rc = replay_from(a, copy, err);
     (void)rmdir(dir);
     return rc;
 }

@@ -1,12 +1,11 @@
 #include "setup/fork/sandbox.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
-#include "base/real_host.h"
 #include "history/backup/backup_folder.h"
 #include "history/replay/log_source.h"
 #include "history/sandbox/capsule/unpack.h"
-#include "proto/codec/json.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
 #include "setup/local/local_settings.h"
@@ -57,7 +56,6 @@ static int fork_write_nodes(const struct cluster_dir *d, struct world *w, struct
 {
     buf_auto struct buf node = BUF_INIT, json = BUF_INIT;
     record_list_auto struct record_list list = {0};
-    mem_auto char *path = cluster_file(d, CLUSTER_FORKED_NODES);
     for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL)) {
         buf_clear(&node);
         object_put_doc(a->object, NULL, &node);
@@ -68,15 +66,15 @@ static int fork_write_nodes(const struct cluster_dir *d, struct world *w, struct
     }
     if (!f->nodes) return 0;
     record_write_json(&json, RECORD(FIELD_LIST("items", &list)));
-    return files_replace(path, json.data, json.len, 0600, true, err);
+    return files_replace(cluster_file(d, CLUSTER_FORKED_NODES), json.data, json.len, 0600, true,
+                         err);
 }
 
 /* Returns the time that is forked and the current time. The forked time is that of the last change, or the requested
  * time if that is later. */
 static struct fork_times fork_times_of(const struct fork_source *s, const struct world *world)
 {
-    struct host host = real_host();
-    struct fork_times times = {world->time_ms, host.wall_ms(&host)};
+    struct fork_times times = {world->time_ms, clock_wall_ms()};
     uint64_t revision;
     int64_t asked_ms = s->capsule && !s->until ? s->capsule->head.until_ms : 0;
     if (s->until)
@@ -99,8 +97,7 @@ static int fork_create(const struct fork_args *w, const struct fork_source *s, s
     snprintf(f->cluster, sizeof f->cluster, "%s", world->cluster);
     int rc = fork_make_cluster(w, s->capsule, &d, err);
     if (rc) return rc;
-    mem_auto char *path = cluster_file(&d, "m1"), *address = cluster_peer_address(&d, 1);
-    const struct fork_options options = {path, address};
+    const struct fork_options options = {cluster_file(&d, "m1"), cluster_peer_address(&d, 1)};
     if (s->capsule)
         rc = capsule_fork(s->capsule, world, times, &options, err);
     else if (!(rc = fork_detach(world, d.settings.id, times, err)))

@@ -6,11 +6,11 @@
 #include "net/tls/jwt.h"
 #include "net/tls/key_list.h"
 #include "net/tls/pki.h"
+#include "proto/codec/base64.h"
 #include "setup/local/pod_range.h"
 
 #include <sodium.h>
 #include <stdio.h>
-#include <unistd.h>
 
 enum { CERTIFICATE_DAYS = 3650, TOKEN_BYTES = 24 };
 
@@ -35,10 +35,8 @@ static void make_token(char out[TOKEN_BYTES * 2 + 1])
 static int issue(const struct cluster_dir *d, const char *name, const struct pki_request *request,
                  struct error *err)
 {
-    mem_auto char *ca = cluster_file(d, "pki/ca.crt"), *ca_key = cluster_file(d, "pki/ca.key");
-    mem_auto char *cert = cluster_file(d, "pki/%s.crt", name);
-    mem_auto char *key = cluster_file(d, "pki/%s.key", name);
-    return pki_issue(ca, ca_key, request, cert, key, err);
+    return pki_issue(cluster_file(d, "pki/ca.crt"), cluster_file(d, "pki/ca.key"), request,
+                     cluster_file(d, "pki/%s.crt", name), cluster_file(d, "pki/%s.key", name), err);
 }
 
 static const char *const master_groups[] = {"system:masters", NULL};
@@ -76,15 +74,14 @@ static int make_master(const struct cluster_dir *d, unsigned long long id, struc
 int cluster_create_certificate(const struct cluster_dir *d, unsigned long long id,
                                struct error *err)
 {
-    mem_auto char *path = cluster_file(d, "pki/m%llu.crt", id);
-    return access(path, F_OK) == 0 ? 0 : make_master(d, id, err);
+    return files_exists(cluster_file(d, "pki/m%llu.crt", id)) ? 0 : make_master(d, id, err);
 }
 
 /* Like the key for service accounts, one that is already in place is used. */
 static int make_administrator(const struct cluster_dir *d, struct error *err)
 {
     key_list_auto struct key_list own = {0};
-    mem_auto char *path = cluster_file(d, "pki/admin.key");
+    istr path = cluster_file(d, "pki/admin.key");
     int rc = files_exists(path) ? key_list_load(&own, path, err) : 0;
     if (rc) return rc;
     if (!own.key_count) key_list_make_key(&own, KEY_RSA);
@@ -97,8 +94,8 @@ static int make_administrator(const struct cluster_dir *d, struct error *err)
 
 static int make_certificates(const struct cluster_dir *d, struct error *err)
 {
-    mem_auto char *ca = cluster_file(d, "pki/ca.crt"), *ca_key = cluster_file(d, "pki/ca.key");
-    int rc = pki_make_ca(ca, ca_key, "logship-ca", err);
+    int rc = pki_make_ca(cluster_file(d, "pki/ca.crt"), cluster_file(d, "pki/ca.key"), "logship-ca",
+                         err);
     for (unsigned k = 1; !rc && k <= d->settings.masters; k++) rc = make_master(d, k, err);
     return rc ? rc : make_administrator(d, err);
 }
@@ -106,8 +103,7 @@ static int make_certificates(const struct cluster_dir *d, struct error *err)
 static int write_text(const struct cluster_dir *d, const char *name, const char *text,
                       struct error *err)
 {
-    mem_auto char *path = cluster_file(d, "%s", name);
-    return files_replace(path, text, strlen(text), 0600, true, err);
+    return files_replace(cluster_file(d, "%s", name), text, strlen(text), 0600, true, err);
 }
 
 static int make_secrets(const struct cluster_dir *d, struct error *err)
@@ -121,21 +117,16 @@ static int make_secrets(const struct cluster_dir *d, struct error *err)
     if (!rc) rc = write_text(d, "join-token", join, err);
     unsigned char key[32];
     randombytes_buf(key, sizeof key);
-    mem_auto char *path = cluster_file(d, "seal.key");
-    return rc ? rc : files_replace(path, key, sizeof key, 0600, true, err);
+    return rc ? rc : files_replace(cluster_file(d, "seal.key"), key, sizeof key, 0600, true, err);
 }
 
 static int put_base64(struct buf *out, const struct cluster_dir *d, const char *file,
                       struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
-    mem_auto char *path = cluster_file(d, "pki/%s", file);
-    int rc = files_read_all(path, &text, err);
+    int rc = files_read_all(cluster_file(d, "pki/%s", file), &text, err);
     if (rc) return rc;
-    size_t n = sodium_base64_encoded_len(text.len, sodium_base64_VARIANT_ORIGINAL);
-    sodium_bin2base64(buf_reserve(out, n), n, (unsigned char *)text.data, text.len,
-                      sodium_base64_VARIANT_ORIGINAL);
-    out->len += n - 1;
+    base64_encode(buf_str(&text), out);
     return 0;
 }
 
@@ -151,11 +142,10 @@ int cluster_create_kubeconfig(const struct cluster_dir *d, struct error *err)
     buf_printf(&out, "apiVersion: v1\nkind: Config\ncurrent-context: m%u\nclusters:\n", first);
     for (unsigned k = 1; k <= d->settings.masters; k++) {
         if (!cluster_has_master(d, k)) continue;
-        mem_auto char *address = cluster_api_address(d, k);
         buf_printf(&out,
                    "- name: m%u\n  cluster:\n    server: https://%s\n"
                    "    certificate-authority-data: %s\n",
-                   k, address, ca.data);
+                   k, cluster_api_address(d, k), ca.data);
     }
     buf_puts(&out, "contexts:\n");
     for (unsigned k = 1; k <= d->settings.masters; k++)
@@ -166,25 +156,20 @@ int cluster_create_kubeconfig(const struct cluster_dir *d, struct error *err)
     buf_puts(&out, "\n    client-key-data: ");
     if (!rc) rc = put_base64(&out, d, "admin.key", err);
     buf_putc(&out, '\n');
-    mem_auto char *path = cluster_file(d, "kubeconfig");
-    return rc ? rc : files_replace(path, out.data, out.len, 0600, true, err);
+    return rc ? rc : write_text(d, "kubeconfig", out.data, err);
 }
 
 int cluster_create_account_key(const struct cluster_dir *d, struct error *err)
 {
-    mem_auto char *path = cluster_file(d, "pki/accounts.key");
-    return access(path, F_OK) == 0 ? 0 : jwt_key_make(path, err);
+    istr path = cluster_file(d, "pki/accounts.key");
+    return files_exists(path) ? 0 : jwt_key_make(path, err);
 }
 
 int cluster_create(struct cluster_dir *d, struct error *err)
 {
-    static const char *const folders[] = {"pki", "logs"};
     if (!d->settings.id[0]) cluster_make_id(d->settings.id);
-    int rc = 0;
-    for (size_t i = 0; !rc && i < COUNT_OF(folders); i++) {
-        mem_auto char *path = cluster_file(d, "%s", folders[i]);
-        rc = files_make_dirs(path, err);
-    }
+    int rc = files_make_dirs(cluster_file(d, "pki"), err);
+    if (!rc) rc = files_make_dirs(cluster_file(d, "logs"), err);
     if (!rc) rc = make_certificates(d, err);
     if (!rc) rc = make_secrets(d, err);
     if (!rc) rc = cluster_create_kubeconfig(d, err);

@@ -11,24 +11,28 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 /* These offsets are added to a master's API port. */
 enum { PEER_PORTS = 100, NODE_PORTS = 200 };
 
-char *cluster_file(const struct cluster_dir *d, const char *format, ...)
+istr cluster_file(const struct cluster_dir *d, const char *format, ...)
 {
     char tail[512];
     va_list args;
     va_start(args, format);
     vsnprintf(tail, sizeof tail, format, args);
     va_end(args);
-    return mem_printf("%s/%s", d->path, tail);
+    return istr_printf("%s/%s", d->path, tail);
 }
 
 unsigned long long cluster_master(const struct cluster_dir *d, unsigned k)
 {
     return d->settings.successors[k - 1] ? d->settings.successors[k - 1] : k;
+}
+
+istr cluster_master_name(const struct cluster_dir *d, unsigned k)
+{
+    return istr_printf("m%llu", cluster_master(d, k));
 }
 
 bool cluster_has_master(const struct cluster_dir *d, unsigned k)
@@ -43,24 +47,19 @@ unsigned cluster_master_count(const struct cluster_dir *d)
     return n;
 }
 
-static char *loopback(unsigned long long port)
+istr cluster_api_address(const struct cluster_dir *d, unsigned k)
 {
-    return mem_printf("127.0.0.1:%llu", port);
+    return istr_printf("127.0.0.1:%llu", d->settings.api_port + k - 1);
 }
 
-char *cluster_api_address(const struct cluster_dir *d, unsigned k)
+istr cluster_peer_address(const struct cluster_dir *d, unsigned k)
 {
-    return loopback(d->settings.api_port + k - 1);
+    return istr_printf("127.0.0.1:%llu", d->settings.api_port + PEER_PORTS + k - 1);
 }
 
-char *cluster_peer_address(const struct cluster_dir *d, unsigned k)
+istr cluster_node_port_address(const struct cluster_dir *d, unsigned k)
 {
-    return loopback(d->settings.api_port + PEER_PORTS + k - 1);
-}
-
-char *cluster_node_port_address(const struct cluster_dir *d, unsigned k)
-{
-    return loopback(d->settings.api_port + NODE_PORTS + k - 1);
+    return istr_printf("127.0.0.1:%llu", d->settings.api_port + NODE_PORTS + k - 1);
 }
 
 #define NUMBER(member) .offset = offsetof(struct cluster_settings, member)
@@ -113,7 +112,7 @@ static void settings_line(struct cluster_settings *s, struct str name, struct st
 static int cluster_file_read(struct cluster_dir *d, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
-    mem_auto char *path = cluster_file(d, "cluster");
+    istr path = cluster_file(d, "cluster");
     int rc = text_file_read(path, &text, err);
     if (rc) return rc;
     struct str rest = {text.data, text.len}, line;
@@ -154,8 +153,7 @@ int cluster_dir_save(const struct cluster_dir *d, struct error *err)
     }
     for (unsigned k = 1; k <= CLUSTER_MASTERS_MAX; k++)
         if (s->successors[k - 1]) buf_printf(&text, "m%u=%llu\n", k, s->successors[k - 1]);
-    mem_auto char *path = cluster_file(d, "cluster");
-    return files_replace(path, text.data, text.len, 0644, true, err);
+    return files_replace(cluster_file(d, "cluster"), text.data, text.len, 0644, true, err);
 }
 
 int cluster_dir_open(struct cluster_dir *out, const char *path,

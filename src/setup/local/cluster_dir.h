@@ -13,6 +13,7 @@
  *   logs/          The output of each process. */
 #pragma once
 
+#include "base/intern.h"
 #include "master/members/peer_status.h"
 #include "setup/local/passed_options.h"
 
@@ -67,15 +68,17 @@ int cluster_dir_save(const struct cluster_dir *d, struct error *err);
 /* Returns the ID of the master in member slot K, counted from 1. The slot first belongs to master K, and after a
  * replacement to a master with another ID (raft/members/membership.h). */
 unsigned long long cluster_master(const struct cluster_dir *d, unsigned k);
+/* Returns the name of that master, such as "m2". */
+istr cluster_master_name(const struct cluster_dir *d, unsigned k);
 /* Returns false if slot K does not exist or its master was removed. */
 bool cluster_has_master(const struct cluster_dir *d, unsigned k);
 unsigned cluster_master_count(const struct cluster_dir *d);
-/* These three functions return the loopback addresses of the master in slot K. The caller frees the result. */
-char *cluster_api_address(const struct cluster_dir *d, unsigned k);
-char *cluster_peer_address(const struct cluster_dir *d, unsigned k);
-char *cluster_node_port_address(const struct cluster_dir *d, unsigned k);
-/* Returns the absolute path of a file in the cluster's directory. The caller frees the result. */
-char *cluster_file(const struct cluster_dir *d, const char *format, ...)
+/* These three functions return the loopback addresses of the master in slot K. */
+istr cluster_api_address(const struct cluster_dir *d, unsigned k);
+istr cluster_peer_address(const struct cluster_dir *d, unsigned k);
+istr cluster_node_port_address(const struct cluster_dir *d, unsigned k);
+/* Returns the absolute path of a file in the cluster's directory. */
+istr cluster_file(const struct cluster_dir *d, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Returns the fingerprint of DIR/seal.key, or all zeros if that file cannot be read. `cluster` is the cluster's ID. */

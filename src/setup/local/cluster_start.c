@@ -6,7 +6,6 @@
 #include "setup/local/pod_range.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
 void cluster_join_options(const struct cluster_dir *d, struct arg_list *a)
 {
@@ -24,16 +23,15 @@ static void advertise_node(const struct cluster_dir *d, const char *certificate,
     mem_auto char *address = pod_range_node_address(&d->settings, 1);
     if (d->settings.nodes && !strcmp(d->settings.runtime, "oci") &&
         pki_names_ip(certificate, address))
-        arg_list_add(a, "--advertise-node", mem_strdup("n1"));
+        arg_list_add(a, "--advertise-node", "n1");
 }
 
 /* Returns whether the master was down when a master was first added or removed. Its data then still refers to the
  * original list of masters. */
 static bool missed_first_change(const struct cluster_dir *d, unsigned long long id)
 {
-    mem_auto char *identity = cluster_file(d, "m%llu/identity", id),
-                  *members = cluster_file(d, "m%llu/members", id);
-    return id <= d->settings.last_founder && files_exists(identity) && !files_exists(members);
+    return id <= d->settings.last_founder && files_exists(cluster_file(d, "m%llu/identity", id)) &&
+           !files_exists(cluster_file(d, "m%llu/members", id));
 }
 
 static void add_masters(const struct cluster_dir *d, unsigned k, struct arg_list *a)
@@ -62,7 +60,7 @@ static void master_argv(const struct cluster_dir *d, const struct passed_options
     arg_list_add(a, "--api", cluster_api_address(d, k));
     arg_list_add(a, "--node", cluster_node_port_address(d, k));
     arg_list_add(a, "--ca", cluster_file(d, "pki/ca.crt"));
-    char *certificate = cluster_file(d, "pki/m%llu.crt", id);
+    istr certificate = cluster_file(d, "pki/m%llu.crt", id);
     arg_list_add(a, "--cert", certificate);
     advertise_node(d, certificate, a);
     arg_list_add(a, "--key", cluster_file(d, "pki/m%llu.key", id));
@@ -77,8 +75,8 @@ static void master_argv(const struct cluster_dir *d, const struct passed_options
     arg_list_add(a, "--seal-key", cluster_file(d, "seal.key"));
     arg_list_add(a, "--account-key", cluster_file(d, "pki/accounts.key"));
     /* The administrator may have moved the CA key to a safe place. */
-    mem_auto char *ca_key = cluster_file(d, "pki/ca.key");
-    if (files_exists(ca_key)) arg_list_add(a, "--ca-key", mem_strdup(ca_key));
+    istr ca_key = cluster_file(d, "pki/ca.key");
+    if (files_exists(ca_key)) arg_list_add(a, "--ca-key", ca_key);
 }
 
 int cluster_start(const struct cluster_dir *d, struct processes *p, const char *name,
@@ -97,14 +95,13 @@ int cluster_start_master(const struct cluster_dir *d, const struct passed_option
                          struct processes *p, unsigned k, struct error *err)
 {
     struct arg_list a = {0};
-    mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
     master_argv(d, given, k, &a);
-    return cluster_start(d, p, name, &a, err);
+    return cluster_start(d, p, cluster_master_name(d, k), &a, err);
 }
 
 bool cluster_master_is_lost(const struct cluster_dir *d, unsigned k)
 {
     unsigned long long id = cluster_master(d, k);
-    mem_auto char *path = cluster_file(d, "m%llu/identity", id);
-    return d->settings.started && d->settings.joining != id && access(path, F_OK) != 0;
+    return d->settings.started && d->settings.joining != id &&
+           !files_exists(cluster_file(d, "m%llu/identity", id));
 }

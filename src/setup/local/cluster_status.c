@@ -16,20 +16,18 @@ struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *
     static struct map loaded;
     struct tls_config *tls = map_get(&loaded, d->path, strlen(d->path));
     if (tls) return tls;
-    mem_auto char *ca = cluster_file(d, "pki/ca.crt"), *cert = cluster_file(d, "pki/admin.crt"),
-                  *key = cluster_file(d, "pki/admin.key");
-    if (tls_config_load(&tls, cert, key, ca, TLS_PEER_REQUIRED, err)) return NULL;
+    if (tls_config_load(&tls, cluster_file(d, "pki/admin.crt"), cluster_file(d, "pki/admin.key"),
+                        cluster_file(d, "pki/ca.crt"), TLS_PEER_REQUIRED, err))
+        return NULL;
     map_put(&loaded, mem_strdup(d->path), strlen(d->path), tls);
     return tls;
 }
 
 struct access_options cluster_admin_access(const struct cluster_dir *d)
 {
-    mem_auto char *kubeconfig = cluster_file(d, "kubeconfig"),
-                  *cert = cluster_file(d, "pki/admin.crt"), *key = cluster_file(d, "pki/admin.key");
-    return (struct access_options){.kubeconfig = istr_of(kubeconfig),
-                                   .cert = istr_of(cert),
-                                   .key = istr_of(key),
+    return (struct access_options){.kubeconfig = cluster_file(d, "kubeconfig"),
+                                   .cert = cluster_file(d, "pki/admin.crt"),
+                                   .key = cluster_file(d, "pki/admin.key"),
                                    .proxy = ACCESS_PROXY_IGNORED};
 }
 
@@ -44,9 +42,10 @@ static int master_get(struct cluster_client *c, unsigned k, struct session_call 
 {
     struct session **master = &c->masters[k - 1];
     struct tls_config *tls = cluster_admin_tls(c->dir, &(struct error){0});
-    mem_auto char *address = cluster_api_address(c->dir, k);
     if (!tls || !cluster_has_master(c->dir, k)) return 0;
-    if (!*master && session_open_at(address, tls, "logship-up", master, NULL)) return 0;
+    if (!*master &&
+        session_open_at(cluster_api_address(c->dir, k), tls, "logship-up", master, NULL))
+        return 0;
     call.once = true;
     if (!call.silence_ms) call.silence_ms = STATUS_CALL_MS;
     return session_request(*master, &call, a, NULL) ? 0 : a->status;

@@ -1,6 +1,6 @@
 #include "setup/local/cluster_stop.h"
 
-#include "base/mem.h"
+#include "base/files.h"
 #include "client/polling.h"
 #include "node/node.h"
 #include "setup/local/processes.h"
@@ -32,8 +32,7 @@ static void stop_wait(const struct process *p)
 
 void cluster_stop_one(const struct cluster_dir *d, const char *name)
 {
-    struct processes p;
-    processes_read(d, &p);
+    processes_auto struct processes p = processes_read(d);
     for (size_t i = 0; i < p.count; i++) {
         if (strcmp(p.items[i].name, name) != 0) continue;
         kill(p.items[i].pid, SIGTERM);
@@ -42,18 +41,6 @@ void cluster_stop_one(const struct cluster_dir *d, const char *name)
         processes_write(d, &p, NULL);
         break;
     }
-    processes_free(&p);
-}
-
-static void stop_processes(const struct cluster_dir *d)
-{
-    struct processes p;
-    processes_read(d, &p);
-    for (size_t i = p.count; i-- > 0;) kill(p.items[i].pid, SIGTERM);
-    for (size_t i = p.count; i-- > 0;) stop_wait(&p.items[i]);
-    p.count = 0;
-    processes_write(d, &p, NULL);
-    processes_free(&p);
 }
 
 /* Containers keep running when their agent stops, so they must be removed when the whole cluster is stopped. The loop
@@ -62,17 +49,18 @@ static void stop_containers(const struct cluster_dir *d)
 {
     for (unsigned k = 1;; k++) {
         struct error err = {0};
-        mem_auto char *path = cluster_file(d, "n%u", k);
-        if (access(path, F_OK) != 0) {
-            if (k > d->settings.nodes) return;
-            continue;
-        }
-        if (node_wipe(path, &err)) fprintf(stderr, "logship down: %s: %s\n", path, err.text);
+        istr path = cluster_file(d, "n%u", k);
+        if (!files_exists(path) && k > d->settings.nodes) return;
+        if (files_exists(path) && node_wipe(path, &err))
+            fprintf(stderr, "logship down: %s: %s\n", path, err.text);
     }
 }
 
 void cluster_stop(const struct cluster_dir *d, bool leave_containers)
 {
-    stop_processes(d);
+    processes_auto struct processes p = processes_read(d);
+    for (size_t i = p.count; i-- > 0;) kill(p.items[i].pid, SIGTERM);
+    for (size_t i = p.count; i-- > 0;) stop_wait(&p.items[i]);
+    processes_write(d, &(struct processes){0}, NULL);
     if (!leave_containers) stop_containers(d);
 }

@@ -35,9 +35,8 @@ static const char *disk_note(const struct cluster_dir *d)
 static void tell_ended(const struct cluster_dir *d, const char *name)
 {
     buf_auto struct buf log = BUF_INIT;
-    mem_auto char *path = mem_printf("%s/logs/%s.log", d->path, name);
     struct str rest = {0}, line, last = {0};
-    if (!files_read_all(path, &log, NULL)) rest = buf_str(&log);
+    if (!files_read_all(cluster_file(d, "logs/%s.log", name), &log, NULL)) rest = buf_str(&log);
     while (str_split(&rest, '\n', &line))
         if (line.n) last = line;
     mem_auto char *verify = printable_command("logship verify --dir %s", d->path);
@@ -56,7 +55,7 @@ static void look_for_ended_masters(struct cluster_client *c, const struct proces
     const struct cluster_dir *d = c->dir;
     uint64_t until_ms = clock_now_ms() + MOST_MS;
     for (unsigned k = 1; k <= d->settings.masters; k++) {
-        mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
+        istr name = cluster_master_name(d, k);
         pid_t pid = processes_find(p, name);
         /* If the master was not started, that has already been reported. */
         if (!pid || !cluster_has_master(d, k)) continue;
@@ -82,8 +81,7 @@ static bool masters_are_loading(struct masters_wait *w, struct cluster_client *c
     w->revision = status->revision;
     for (unsigned k = 1; k <= c->dir->settings.masters; k++) {
         if (!cluster_has_master(c->dir, k) || w->has_responded[k - 1]) continue;
-        mem_auto char *name = mem_printf("m%llu", cluster_master(c->dir, k));
-        uint64_t cpu_ms = process_cpu_ms(processes_find(p, name));
+        uint64_t cpu_ms = process_cpu_ms(processes_find(p, cluster_master_name(c->dir, k)));
         w->has_responded[k - 1] = cluster_master_responds(c, k);
         is_loading |= !w->has_responded[k - 1] && cpu_ms > w->cpu_ms[k - 1];
         w->cpu_ms[k - 1] = cpu_ms;
@@ -135,10 +133,9 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
             return 0;
         }
         unsigned alive = 0;
-        for (unsigned k = 1; k <= d->settings.masters; k++) {
-            mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
-            alive += cluster_has_master(d, k) && process_alive(processes_find(p, name));
-        }
+        for (unsigned k = 1; k <= d->settings.masters; k++)
+            alive += cluster_has_master(d, k) &&
+                     process_alive(processes_find(p, cluster_master_name(d, k)));
         if (alive * 2 <= cluster_master_count(d)) {
             look_for_ended_masters(&client, p);
             return error_set(err, E_IO,
@@ -157,15 +154,11 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
 struct nodes_wait {
     const struct cluster_dir *d;
     const struct nodes_started *started;
-    /* Maps the name of each ready Node to a struct node_seen with its last heartbeat. */
+    /* Maps the name of each ready Node to the time of its last heartbeat. */
     struct map ready;
     struct buf missing; /* The names of the first few missing nodes. */
     unsigned count;     /* The number of missing nodes. */
     bool some_may_come; /* Whether the process of any missing node is still running. */
-};
-
-struct node_seen {
-    int64_t heartbeat_s;
 };
 
 /* Records the last heartbeat of each ready Node. The Ready condition alone is not enough, because it stays true for a
@@ -176,9 +169,9 @@ static void see_nodes(struct nodes_wait *w, struct mp list, struct arena *memory
         struct mp conditions = mp_path(it.value, "status.conditions"),
                   ready = condition_find(conditions, STR("Ready"));
         struct str name = mp_str(mp_path(it.value, "metadata.name"));
-        struct node_seen *seen = arena_new_of(memory, struct node_seen);
+        int64_t *seen = arena_new_of(memory, int64_t);
         if (!mp_is(mp_get(ready, "status"), "True")) continue;
-        seen->heartbeat_s = time_parse_s(mp_str(mp_get(ready, "lastHeartbeatTime")));
+        *seen = time_parse_s(mp_str(mp_get(ready, "lastHeartbeatTime")));
         map_put(&w->ready, name.p, name.n, seen);
     }
 }
@@ -190,8 +183,8 @@ static void look_for(struct nodes_wait *w, const char *node, const char *process
     bool is_new = false;
     for (size_t i = w->started->first; i < p->count; i++)
         is_new |= strcmp(p->items[i].name, process) == 0;
-    const struct node_seen *seen = map_get(&w->ready, node, strlen(node));
-    if (seen && (!is_new || seen->heartbeat_s >= w->started->at_s)) return;
+    const int64_t *seen = map_get(&w->ready, node, strlen(node));
+    if (seen && (!is_new || *seen >= w->started->at_s)) return;
     if (w->count++ < NAMED) buf_printf(&w->missing, "%s%s", w->missing.len ? ", " : "", node);
     w->some_may_come = w->some_may_come || process_alive(processes_find(p, process));
 }
@@ -207,15 +200,11 @@ static void look(struct nodes_wait *w, struct cluster_client *c)
     awaited_nodes_put_path(&w->d->settings, &path);
     if (!cluster_get(c, path.data, &list)) see_nodes(w, mp_read_buf(&list), memory);
     for (unsigned k = 1; k <= w->d->settings.nodes; k++) {
-        char name[32];
-        snprintf(name, sizeof name, "n%u", k);
+        istr name = istr_printf("n%u", k);
         look_for(w, name, name);
     }
-    for (unsigned i = 0; i < w->d->settings.sim_nodes && i < AWAITED_SIMULATED_MAX; i++) {
-        char name[32];
-        snprintf(name, sizeof name, "sim-%u", i);
-        look_for(w, name, "sim");
-    }
+    for (unsigned i = 0; i < w->d->settings.sim_nodes && i < AWAITED_SIMULATED_MAX; i++)
+        look_for(w, istr_printf("sim-%u", i), "sim");
     map_free(&w->ready);
     arena_free(memory);
 }

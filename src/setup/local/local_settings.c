@@ -4,7 +4,6 @@
 #include "master/cluster_settings/settings_file.h"
 #include "master/keys/seal_key.h"
 #include "setup/local/cluster_status.h"
-#include "setup/settings/settings_call.h"
 #include "setup/settings/settings_start.h"
 
 #include <stdio.h>
@@ -31,10 +30,9 @@ int local_settings_read(struct local_settings *s, const char *dir, struct passed
     s->is_new_cluster = is_new_cluster(dir);
     if (rc || !s->path) return rc;
     rc = settings_manifest_read(s->path, &s->file, err);
-    if (!rc) rc = settings_start_check(&s->file, &s->options, s->is_new_cluster, err);
     if (!rc)
-        rc = settings_start_choose_legacy(&s->file, passed_options_get(passed, LEGACY_KEY),
-                                          s->is_new_cluster, err);
+        rc = settings_start_check(&s->file, &s->options, passed_options_get(passed, LEGACY_KEY),
+                                  s->is_new_cluster, err);
     if (rc) return rc;
     settings_start_put_words(&s->file, s->is_new_cluster, &passed->words);
     if (s->is_new_cluster && !*service_range)
@@ -137,14 +135,6 @@ int local_settings_apply(struct local_settings *s, struct cluster_dir *d, struct
     return rc ? rc : forget_pending(d, &s->file, err);
 }
 
-void local_settings_note_legacy(const struct local_settings *s, const struct cluster_dir *d,
-                                const struct passed_options *passed)
-{
-    const struct access_options access = cluster_admin_access(d);
-    if (s->file.legacy_behavior || passed_options_get(passed, LEGACY_KEY)) return;
-    settings_call_note_legacy(&access);
-}
-
 int local_settings_note_applied(const struct access_options *access,
                                 const struct settings_manifest *f, struct error *err)
 {
@@ -160,13 +150,12 @@ int local_settings_note_applied(const struct access_options *access,
 
 static void read_newest_copy(const struct cluster_dir *d, struct stored_settings *out)
 {
-    mem_auto char *key = cluster_file(d, "seal.key");
     struct seal_file seal;
-    if (seal_key_read(key, true, &seal, NULL)) return;
+    if (seal_key_read(cluster_file(d, "seal.key"), true, &seal, NULL)) return;
     for (unsigned k = 1; k <= d->settings.masters; k++) {
-        mem_auto char *dir = cluster_file(d, "m%llu", cluster_master(d, k));
         struct settings_file copy = {0};
-        if (!settings_file_read(dir, &seal.keys, &copy, NULL) &&
+        if (!settings_file_read(cluster_file(d, "m%llu", cluster_master(d, k)), &seal.keys, &copy,
+                                NULL) &&
             copy.stored.version > out->version) {
             stored_settings_free(out);
             *out = copy.stored;

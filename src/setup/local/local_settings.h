@@ -26,9 +26,6 @@ int local_settings_save(struct local_settings *s, struct cluster_dir *d,
                         const struct passed_options *passed, bool masters_run, struct error *err);
 /* Applies the file, and those options that an earlier file would otherwise keep from taking effect. */
 int local_settings_apply(struct local_settings *s, struct cluster_dir *d, struct error *err);
-/* Prints one line if nobody has chosen whether the cluster has legacy behavior. */
-void local_settings_note_legacy(const struct local_settings *s, const struct cluster_dir *d,
-                                const struct passed_options *passed);
 /* Tells the local cluster to which the kubeconfig belongs, if there is one, that a file has been applied. */
 MUST_CHECK int local_settings_note_applied(const struct access_options *access,
                                            const struct settings_manifest *f, struct error *err);

@@ -11,6 +11,10 @@
     .name = (option), .setting = (option),                                                         \
     .meanings = {placeholder "  as for 'logship master'. Saved for later starts; '' clears it"}
 
+/* Declares an option of `logship up` and `logship master replace` that is never saved. */
+#define TUNING(option, placeholder, text)                                                          \
+    .name = (option), .meanings = {placeholder "  " text, placeholder "  as for 'logship up'"}
+
 static const struct passed_option {
     const char *name;
     /* The --help text for each command, or NULL if that command does not accept the option. */
@@ -22,23 +26,16 @@ static const struct passed_option {
     bool is_file;   /* The value is a file name, which is saved as an absolute path. */
     bool inherited; /* A fork inherits the option from the original cluster. */
 } table[] = {
-    {.name = "election-ms",
-     .meanings = {"MS  Raft election timeout (default: 1000)", "MS  as for 'logship up'"}},
-    {.name = "node-grace-ms",
-     .meanings = {"MS  time without a heartbeat before a node is marked not ready (default: 40000)",
-                  "MS  as for 'logship up'"}},
-    {.name = "autoscaler-sync-ms",
-     .meanings = {"MS  interval between evaluations of a HorizontalPodAutoscaler (default: 15000)",
-                  "MS  as for 'logship up'"}},
-    {.name = "history-query-ms",
-     .meanings = {"MS  time for which a history query may search (default: 8000)",
-                  "MS  as for 'logship up'"}},
-    {.name = "keyframe-entries",
-     .meanings = {"N  write a keyframe (a snapshot of the state) every N log entries",
-                  "N  as for 'logship up'"}},
-    {.name = "edges",
-     .meanings = {"N  number of threads per master that serve clients and nodes (default: 1)",
-                  "N  as for 'logship up'"}},
+    {TUNING("election-ms", "MS", "Raft election timeout (default: 1000)")},
+    {TUNING("node-grace-ms", "MS",
+            "time without a heartbeat before a node is marked not ready (default: 40000)")},
+    {TUNING("autoscaler-sync-ms", "MS",
+            "interval between evaluations of a HorizontalPodAutoscaler (default: 15000)")},
+    {TUNING("history-query-ms", "MS", "time for which a history query may search (default: 8000)")},
+    {TUNING("keyframe-entries", "N",
+            "write a keyframe (a snapshot of the state) every N log entries")},
+    {TUNING("edges", "N",
+            "number of threads per master that serve clients and nodes (default: 1)")},
     {.name = "authorization",
      .meanings = {"MODE  rbac (the default): role-based access control; open: allow every API "
                   "client to do everything. Saved for later starts"},

@@ -1,6 +1,5 @@
 #include "setup/local/pod_range.h"
 
-#include "base/buf.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "setup/local/processes.h"

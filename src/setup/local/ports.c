@@ -5,10 +5,9 @@
 #include "base/str.h"
 #include "client/polling.h"
 #include "net/conn/outgoing_ports.h"
+#include "node/host/interface.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -16,18 +15,30 @@
 /* A port is tried repeatedly, because a killed master may not have exited yet. */
 enum { PORT_WAIT_MS = 1000, PAUSE_MS = 50 };
 
-/* Tests the port by binding it with the same socket options as a master. */
+int ports_try_bind(struct ip ip, unsigned port, int *listener)
+{
+    struct sockaddr_storage at = ip_to_socket(ip, (uint16_t)port);
+    int fd = socket(at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
+    if (fd < 0) return errno;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    int number = bind(fd, (struct sockaddr *)&at, sizeof at) || (listener && listen(fd, SOMAXCONN))
+                     ? errno
+                     : 0;
+    if (listener && !number)
+        *listener = fd;
+    else
+        close(fd);
+    return number;
+}
+
+bool ports_is_bound(struct ip ip, unsigned port)
+{
+    return ports_try_bind(ip, port, NULL) == EADDRINUSE;
+}
+
 static bool port_is_free(unsigned port)
 {
-    struct sockaddr_in at = {.sin_family = AF_INET,
-                             .sin_port = htons((uint16_t)port),
-                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
-    if (fd < 0) return true;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    bool taken = bind(fd, (struct sockaddr *)&at, sizeof at) != 0 && errno == EADDRINUSE;
-    close(fd);
-    return !taken;
+    return !ports_is_bound((struct ip){.size = 4, .bytes = {127, 0, 0, 1}}, port);
 }
 
 unsigned ports_find_free(unsigned seed)
@@ -63,14 +74,6 @@ static bool find_owner(void *ctx, pid_t pid, struct str command_line)
     return !o->dir;
 }
 
-/* Returns the data directory of the master that uses this address, or NULL if no master does. */
-static char *address_owner(const char *address)
-{
-    struct port_owner o = {address, NULL};
-    processes_each_command(find_owner, &o);
-    return o.dir;
-}
-
 /* Shortens a master's directory to its parent if that is the directory of a cluster started by `logship up`. */
 static void cut_to_cluster(char *dir)
 {
@@ -85,7 +88,9 @@ static int port_check(const char *address, const char *purpose, struct error *er
     unsigned port = (unsigned)strtoul(strrchr(address, ':') + 1, NULL, 10);
     for (struct polling p = polling_start(PORT_WAIT_MS, PAUSE_MS); polling_next(&p);)
         if (port_is_free(port)) return 0;
-    mem_auto char *owner = address_owner(address);
+    struct port_owner found = {.address = address};
+    processes_each_command(find_owner, &found);
+    mem_auto char *owner = found.dir;
     if (owner) cut_to_cluster(owner);
     mem_auto char *whose =
         owner ? mem_printf("the Logship cluster in %s", owner)
@@ -101,13 +106,13 @@ int ports_check(const struct cluster_dir *d, const struct processes *running, st
 {
     int rc = 0;
     for (unsigned k = 1; !rc && k <= d->settings.masters; k++) {
-        mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
-        mem_auto char *api = cluster_api_address(d, k), *peer = cluster_peer_address(d, k),
-                      *node = cluster_node_port_address(d, k);
-        if (!cluster_has_master(d, k) || processes_find(running, name)) continue;
-        rc = port_check(api, "the API", err);
-        if (!rc) rc = port_check(peer, "between masters: the API port + 100", err);
-        if (!rc) rc = port_check(node, "for nodes: the API port + 200", err);
+        if (!cluster_has_master(d, k) || processes_find(running, cluster_master_name(d, k)))
+            continue;
+        rc = port_check(cluster_api_address(d, k), "the API", err);
+        if (!rc)
+            rc = port_check(cluster_peer_address(d, k), "between masters: the API port + 100", err);
+        if (!rc)
+            rc = port_check(cluster_node_port_address(d, k), "for nodes: the API port + 200", err);
     }
     return rc;
 }

@@ -1,6 +1,7 @@
 /* Checks the ports of a local cluster's masters before any master is started. */
 #pragma once
 
+#include "proto/scalar/address.h"
 #include "setup/local/processes.h"
 
 /* Returns E_CONFLICT if a port of a master that is not running is in use. The error message names the port and its
@@ -13,3 +14,7 @@ bool ports_are_ephemeral(const struct cluster_dir *d, unsigned *first, unsigned 
  * 100, because people tend to choose those. Clusters that start at the same time with different seeds rarely get the
  * same ports. */
 unsigned ports_find_free(unsigned seed);
+/* Binds a TCP port with the same socket options as a master, and returns 0 or the errno. The socket is closed again,
+ * unless `listener` is given to receive it. */
+int ports_try_bind(struct ip ip, unsigned port, int *listener);
+bool ports_is_bound(struct ip ip, unsigned port);

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
-#include "base/str.h"
 #include "client/polling.h"
 
 #include <dirent.h>
@@ -22,8 +21,7 @@
  * files, locks and ports are released only after the last thread. */
 static bool process_is_zombie(pid_t pid)
 {
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    mem_auto char *path = mem_printf("/proc/%d/status", (int)pid);
     buf_auto struct buf text = BUF_INIT;
     if (files_read_all(path, &text, NULL)) return false;
     return strstr(text.data, "\nState:\tZ") && strstr(text.data, "\nThreads:\t1\n");
@@ -45,8 +43,7 @@ uint64_t process_cpu_ms(pid_t pid)
  * exec. */
 static void process_command(pid_t pid, struct buf *line)
 {
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
+    mem_auto char *path = mem_printf("/proc/%d/cmdline", (int)pid);
     for (struct polling p = polling_start(1000, 1); polling_next(&p) && process_alive(pid);)
         if (files_read_all(path, line, NULL) || line->len) return;
 }
@@ -91,20 +88,20 @@ static void processes_add(struct processes *p, const char *name, pid_t pid)
     item->pid = pid;
 }
 
-void processes_read(const struct cluster_dir *d, struct processes *out)
+struct processes processes_read(const struct cluster_dir *d)
 {
-    *out = (struct processes){0};
+    struct processes found = {0};
     buf_auto struct buf text = BUF_INIT;
-    mem_auto char *path = cluster_file(d, "pids");
-    if (files_read_all(path, &text, NULL)) return;
+    if (files_read_all(cluster_file(d, "pids"), &text, NULL)) return found;
     struct str rest = {text.data, text.len}, line;
     while (str_split(&rest, '\n', &line)) {
         struct str name;
         uint64_t pid;
         if (!str_split(&line, ' ', &name) || !str_to_u64(line, &pid)) continue;
         mem_auto char *z = mem_strndup(name.p, name.n);
-        if (process_is_ours(d, (pid_t)pid)) processes_add(out, z, (pid_t)pid);
+        if (process_is_ours(d, (pid_t)pid)) processes_add(&found, z, (pid_t)pid);
     }
+    return found;
 }
 
 int processes_write(const struct cluster_dir *d, const struct processes *p, struct error *err)
@@ -112,8 +109,8 @@ int processes_write(const struct cluster_dir *d, const struct processes *p, stru
     buf_auto struct buf text = BUF_INIT;
     for (size_t i = 0; i < p->count; i++)
         buf_printf(&text, "%s %d\n", p->items[i].name, (int)p->items[i].pid);
-    mem_auto char *path = cluster_file(d, "pids");
-    return files_replace(path, text.data ? text.data : "", text.len, 0644, true, err);
+    return files_replace(cluster_file(d, "pids"), text.data ? text.data : "", text.len, 0644, true,
+                         err);
 }
 
 pid_t processes_find(const struct processes *p, const char *name)
@@ -169,7 +166,7 @@ static pid_t process_fork(const struct cluster_dir *d, const char *const *argv, 
 int process_start(const struct cluster_dir *d, struct processes *p, const char *name,
                   const char *const *argv, struct error *err)
 {
-    mem_auto char *log = cluster_file(d, "logs/%s.log", name);
+    istr log = cluster_file(d, "logs/%s.log", name);
     int out = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644), go = -1;
     if (out < 0) return files_errno(err, "open", log);
     pid_t pid = process_fork(d, argv, out, &go);

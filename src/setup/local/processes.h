@@ -15,11 +15,12 @@ struct processes {
     size_t count;
 };
 /* Reads the processes in DIR/pids that are alive and still belong to this cluster. */
-void processes_read(const struct cluster_dir *d, struct processes *out);
+struct processes processes_read(const struct cluster_dir *d);
 int processes_write(const struct cluster_dir *d, const struct processes *p, struct error *err);
 /* Returns 0 if the process is not running. */
 pid_t processes_find(const struct processes *p, const char *name);
 void processes_free(struct processes *p);
+#define processes_auto __attribute__((cleanup(processes_free)))
 
 /* Runs this program in a new session, and adds the process to `p` and to DIR/pids. `argv` is NULL-terminated, and
  * argv[0] is the subcommand. The output is appended to DIR/logs/NAME.log.

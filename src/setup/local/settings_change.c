@@ -18,8 +18,7 @@ struct cluster_settings settings_new(const struct settings_given *given)
                                  .sim_nodes = given_or(given->sim_nodes, 0),
                                  .api_port = given_or(given->api_port, 6443)};
     snprintf(s.runtime, sizeof s.runtime, "%s", given->runtime ? given->runtime : "oci");
-    snprintf(s.service_range, sizeof s.service_range, "%s",
-             given->service_range ? given->service_range : "");
+    snprintf(s.service_range, sizeof s.service_range, "%s", str_not_null(given->service_range));
     return s;
 }
 
@@ -34,16 +33,16 @@ static int check_masters(unsigned long long has, unsigned long long wanted, cons
                      dir, has, add);
 }
 
-/* Rejects a change of an option that is fixed at creation, such as the port: the masters identify each other by
- * address. */
-static int check_fixed(const char *option, unsigned long long has, unsigned long long wanted,
-                       const char *dir, struct error *err)
+/* The port is fixed at creation, because the masters identify each other by address. */
+static int check_port(unsigned long long has, unsigned long long wanted, const char *dir,
+                      struct error *err)
 {
     if (has == wanted) return 0;
-    return error_set(err, E_CONFLICT,
-                     "the cluster in %s was made with --%s %llu, which cannot be changed to %llu; "
-                     "leave the option out, or make another cluster with another --dir",
-                     dir, option, has, wanted);
+    return error_set(
+        err, E_CONFLICT,
+        "the cluster in %s was made with --api-port %llu, which cannot be changed to %llu; "
+        "leave the option out, or make another cluster with another --dir",
+        dir, has, wanted);
 }
 
 static int refuse_while_running(const char *option, const char *has, const char *wanted,
@@ -59,10 +58,9 @@ static int refuse_while_running(const char *option, const char *has, const char 
 static int check_number(const char *option, unsigned long long has, unsigned long long wanted,
                         bool in_use, const char *dir, struct error *err)
 {
-    char old[24], new[24];
-    snprintf(old, sizeof old, "%llu", has);
-    snprintf(new, sizeof new, "%llu", wanted);
-    return in_use && has != wanted ? refuse_while_running(option, old, new, dir, err) : 0;
+    if (!in_use || has == wanted) return 0;
+    return refuse_while_running(option, istr_printf("%llu", has), istr_printf("%llu", wanted), dir,
+                                err);
 }
 
 int settings_change(struct cluster_settings *s, const struct settings_given *given,
@@ -76,8 +74,7 @@ int settings_change(struct cluster_settings *s, const struct settings_given *giv
     if (given->service_range)
         snprintf(next.service_range, sizeof next.service_range, "%s", given->service_range);
     int rc = check_masters(s->masters, given_or(given->masters, s->masters), dir, err);
-    if (!rc)
-        rc = check_fixed("api-port", s->api_port, given_or(given->api_port, s->api_port), dir, err);
+    if (!rc) rc = check_port(s->api_port, given_or(given->api_port, s->api_port), dir, err);
     /* Nodes can be added at any time. */
     if (!rc)
         rc = check_number("nodes", s->nodes, next.nodes, next.nodes < used->last_node, dir, err);

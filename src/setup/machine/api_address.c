@@ -80,7 +80,7 @@ static int view_read(struct session *s, struct address_view *v, struct error *er
  * whose certificate is not verified: the masters' certificates do not have the new name yet. */
 static int balancer_check(struct session *s, const char *address, struct error *err)
 {
-    struct session_answer session_answer_auto own = {0}, answer = {0};
+    session_answer_auto struct session_answer own = {0}, answer = {0};
     struct tls_config *any = NULL;
     struct session *balancer = NULL;
     const struct session_call probe = {
@@ -106,7 +106,7 @@ static int balancer_check(struct session *s, const char *address, struct error *
 static int setting_store(struct session *s, const struct address_view *v,
                          const struct address_setting *wanted, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
+    session_answer_auto struct session_answer a = {0};
     buf_auto struct buf json = BUF_INIT;
     mem_auto char *path =
         mem_printf(ADDRESS_PATH "?revision=%" PRId64, mp_i64(mp_get(v->root, "revision"), 0));
@@ -209,14 +209,11 @@ static bool address_leads_to(const struct access_options *access, const char *ma
 {
     const struct session_call call = {
         .path = "/logship/status", .total_ms = RESTORED_CALL_MS, .once = true};
-    struct session_answer session_answer_auto a = {0};
-    struct session *s = NULL;
-    struct error ignored;
-    bool leads = !session_open(access, "logship-init", &s, &ignored) &&
-                 !session_request(s, &call, &a, &ignored) &&
-                 mp_is(mp_get(mp_read_buf(&a.packed), "self"), master);
-    session_close(s);
-    return leads;
+    session_answer_auto struct session_answer a = {0};
+    session_auto struct session *s = NULL;
+    return !session_open(access, "logship-init", &s, NULL) &&
+           !session_request(s, &call, &a, NULL) &&
+           mp_is(mp_get(mp_read_buf(&a.packed), "self"), master);
 }
 
 int api_address_restored(struct session *s, const char *kubeconfig, const char *id,

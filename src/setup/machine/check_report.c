@@ -1,6 +1,5 @@
 #include "setup/machine/check_report.h"
 
-#include "base/mem.h"
 #include "base/text_file.h"
 
 #include <stdarg.h>

@@ -8,6 +8,7 @@
 #include "node/identity/join_call.h"
 #include "node/link/masters_seen.h"
 #include "node/link/node_token.h"
+#include "proto/object/condition.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 #include "setup/machine/master_node.h"
@@ -91,24 +92,18 @@ int joining_trust(const struct join_token *token, struct tls_config **out, struc
     return trust_as(token, (struct str){0}, out, err);
 }
 
-static const char *node_certificate(const struct machine *m)
-{
-    return machine_file_of(m, &m->node, "--certificate", "node.pem");
-}
-
 static const char *node_dir(const struct machine *m)
 {
     const char *given = options_file_get(&m->node.options, "--dir");
-    mem_auto char *usual = mem_printf("%s/node", m->data_dir);
-    return istr_of(given ? given : usual);
+    return given ? istr_of(given) : istr_printf("%s/node", m->data_dir);
 }
 
 static int load_key(const struct machine *m, struct key_list *own, struct error *err)
 {
-    int rc = key_list_load(own, node_certificate(m), err);
+    int rc = key_list_load(own, machine_node_certificate(m), err);
     if ((rc && rc != E_NOTFOUND) || own->key_count) return rc;
     key_list_make_key(own, KEY_EC);
-    return key_list_save(own, node_certificate(m), err);
+    return key_list_save(own, machine_node_certificate(m), err);
 }
 
 static int put_request(const struct machine *m, const struct joining *j, struct buf *json,
@@ -177,7 +172,7 @@ int joining_ask(const struct machine *m, const struct joining *j, struct buf *an
     struct error ignored;
     int rc = ask_until_answered(m, j, answer, err);
     if (rc != E_DENIED || !j->token || !m->node.exists ||
-        files_read_all(node_certificate(m), &own, NULL) ||
+        files_read_all(machine_node_certificate(m), &own, NULL) ||
         trust_as(j->token, buf_str(&own), &as_node.tls, &ignored))
         return rc;
     if (!ask_until_answered(m, &as_node, answer, &ignored)) rc = 0;
@@ -195,22 +190,19 @@ static bool node_is_ready(const struct machine *m, struct error *why)
     buf_auto struct buf answer = BUF_INIT;
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", m->name);
     struct tls_config *tls = NULL;
-    int rc = tls_config_load(&tls, node_certificate(m), node_certificate(m),
+    int rc = tls_config_load(&tls, machine_node_certificate(m), machine_node_certificate(m),
                              options_file_get(&m->node.options, "--ca"), TLS_PEER_REQUIRED, why);
     if (!rc)
         rc = join_call(ready_master, tls, path, (struct str){0}, JOINING_CALL_MS, &answer, why);
     tls_config_free(tls);
     if (!rc || rc == E_INVALID) error_set(why, E_BUSY, "it has not reached the masters yet");
-    struct mp conditions = mp_path(mp_read_buf(&answer), "status.conditions");
-    for (struct mp_iter it = mp_items(conditions); !rc && mp_iter_next(&it);) {
-        if (!mp_is(mp_get(it.value, "type"), "Ready")) continue;
-        last_report_s = time_parse_s(mp_str(mp_get(it.value, "lastHeartbeatTime")));
-        if (old_report_s && last_report_s == old_report_s) return false;
-        struct str message = mp_str(mp_get(it.value, "message"));
-        error_set(why, E_BUSY, "%.*s", STR_ARGS(message));
-        return mp_is(mp_get(it.value, "status"), "True");
-    }
-    return false;
+    struct mp ready =
+        condition_find(mp_path(mp_read_buf(&answer), "status.conditions"), STR("Ready"));
+    if (rc || ready.type != MP_MAP) return false;
+    last_report_s = time_parse_s(mp_str(mp_get(ready, "lastHeartbeatTime")));
+    if (old_report_s && last_report_s == old_report_s) return false;
+    error_set(why, E_BUSY, "%.*s", STR_ARGS(mp_str(mp_get(ready, "message"))));
+    return mp_is(mp_get(ready, "status"), "True");
 }
 
 static void set_node_options(struct machine *m)
@@ -222,7 +214,7 @@ static void set_node_options(struct machine *m)
     options_file_set(o, "--dir", node_dir(m));
     if (m->address_is_given || (m->master.exists && !m->node.exists))
         options_file_set(o, "--address", m->address);
-    options_file_set(o, "--certificate", node_certificate(m));
+    options_file_set(o, "--certificate", machine_node_certificate(m));
     /* The node does not share the master's ca.crt, because each of the two processes keeps its own file up to date. */
     options_file_set(o, "--ca", machine_file(m, "node-ca.crt"));
     options_file_set(o, "--masters-file", machine_file(m, "masters"));
@@ -262,7 +254,7 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
         rc = join_save_masters(mp_read_buf(&public), j->token ? j->master : NULL,
                                options_file_get(&m->node.options, "--masters-file"), err);
     if (!rc) rc = load_key(m, &own, err);
-    if (!rc) rc = join_save_certificate(&own, answer, node_certificate(m), err);
+    if (!rc) rc = join_save_certificate(&own, answer, machine_node_certificate(m), err);
     if (!rc && !m->keeps_proxy)
         rc = proxy_variables_import(m, mp_get(mp_read_buf(&public), "masters"), err);
     ready_master = j->master;

@@ -19,17 +19,12 @@ struct key_rotation {
     const struct access_options *access;
     struct session *session;
     enum key_kind kind;
-    struct session_answer masters;
+    struct mp masters;
 };
-
-static struct mp_iter keys_masters(const struct key_rotation *c)
-{
-    return mp_items(mp_get(mp_read_buf(&c->masters.packed), "masters"));
-}
 
 static int keys_check_masters(const struct key_rotation *c, struct error *err)
 {
-    for (struct mp_iter it = keys_masters(c); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(c->masters); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         mem_auto char *removal = printable_command("logship master remove %.*s", STR_ARGS(name));
         if (!mp_bool(mp_get(it.value, "up"), false))
@@ -69,7 +64,7 @@ static int keys_step(const struct key_rotation *c, const char *step, struct str 
                                      key.n ? "&key=" : "", STR_ARGS(key));
     const struct session_call call = {
         .method = "POST", .path = path, .body = body, .content_type = "text/plain"};
-    for (struct mp_iter it = keys_masters(c); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(c->masters); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name")), api = mp_str(mp_get(it.value, "api"));
         session_auto struct session *s = NULL;
         int rc = managed_open(c->access, api, "logship-keys", &s, err);
@@ -81,7 +76,7 @@ static int keys_step(const struct key_rotation *c, const char *step, struct str 
 
 static int keys_rewrite_secret(struct session *s, struct mp secret, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
+    session_answer_auto struct session_answer a = {0};
     struct str ns = mp_str(mp_get(secret, "namespace")), name = mp_str(mp_get(secret, "name"));
     mem_auto char *path =
         mem_printf("/api/v1/namespaces/%.*s/secrets/%.*s", STR_ARGS(ns), STR_ARGS(name));
@@ -103,7 +98,7 @@ static int keys_reencrypt(const struct key_rotation *c, struct error *err)
     const struct session_call call = {.path = "/logship/keys?secrets=old"};
     buf_auto struct buf before = BUF_INIT;
     for (size_t count = 0;;) {
-        struct session_answer session_answer_auto a = {0};
+        session_answer_auto struct session_answer a = {0};
         int rc = keys_ask(c->session, &call, &a, err);
         struct mp secrets = mp_get(mp_read_buf(&a.packed), "secrets");
         if (!rc && !secrets.count && count) printf("  %zu Secrets were re-encrypted\n", count);
@@ -121,7 +116,7 @@ static int keys_reencrypt(const struct key_rotation *c, struct error *err)
 
 static int keys_rotate(const struct key_rotation *c, struct error *err)
 {
-    struct session_answer session_answer_auto added = {0}, used = {0};
+    session_answer_auto struct session_answer added = {0}, used = {0};
     buf_auto struct buf text = BUF_INIT;
     const char *kind = key_kind_names[c->kind];
     key_change_generate(c->kind, &text);
@@ -140,7 +135,7 @@ static int keys_rotate(const struct key_rotation *c, struct error *err)
 
 static int keys_retire(const struct key_rotation *c, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
+    session_answer_auto struct session_answer a = {0};
     int rc = c->kind == KEYS_SEAL ? keys_reencrypt(c, err) : 0;
     if (!rc) rc = keys_step(c, "retire", (struct str){0}, (struct str){0}, &a, err);
     if (!rc)
@@ -157,9 +152,10 @@ int key_rotation_run(struct session *s, const struct access_options *access, enu
                      enum key_rotation_phase phase, struct error *err)
 {
     struct key_rotation c = {.access = access, .session = s, .kind = kind};
-    int rc = key_rotation_list(s, &c.masters, err);
+    session_answer_auto struct session_answer a = {0};
+    int rc = key_rotation_list(s, &a, err);
+    c.masters = mp_get(mp_read_buf(&a.packed), "masters");
     if (!rc) rc = keys_check_masters(&c, err);
     if (!rc) rc = phase == KEY_ROTATION_USE_NEW ? keys_rotate(&c, err) : keys_retire(&c, err);
-    session_answer_free(&c.masters);
     return rc;
 }

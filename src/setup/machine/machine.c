@@ -6,6 +6,7 @@
 #include "node/host/interface.h"
 #include "proto/node/join_token.h"
 #include "proto/scalar/names.h"
+#include "setup/local/ports.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -21,8 +22,7 @@
 
 const char *machine_file(const struct machine *m, const char *name)
 {
-    mem_auto char *path = mem_printf("%s/%s", m->config_dir, name);
-    return istr_of(path);
+    return istr_printf("%s/%s", m->config_dir, name);
 }
 
 const char *machine_file_of(const struct machine *m, const struct service *s, const char *option,
@@ -32,12 +32,16 @@ const char *machine_file_of(const struct machine *m, const struct service *s, co
     return given && *given ? istr_of(given) : machine_file(m, name);
 }
 
+const char *machine_node_certificate(const struct machine *m)
+{
+    return machine_file_of(m, &m->node, "--certificate", "node.pem");
+}
+
 static const char *absolute(const char *path)
 {
     char here[PATH_MAX];
     if (*path == '/' || !getcwd(here, sizeof here)) return path;
-    mem_auto char *whole = mem_printf("%s/%s", here, path);
-    return istr_of(whole);
+    return istr_printf("%s/%s", here, path);
 }
 
 static int service_open(const struct machine *m, struct service *s, const char *verb,
@@ -106,21 +110,9 @@ int machine_lock_existing(const struct machine *m, struct error *err)
                      m->config_dir);
 }
 
-/* Binds the address with the same socket options as a master. Returns 0 on success, and otherwise the errno. */
-static int try_to_bind(struct ip ip, unsigned port)
-{
-    struct sockaddr_storage at = ip_to_socket(ip, (uint16_t)port);
-    int fd = socket(at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
-    if (fd < 0) return errno;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    int result = bind(fd, (struct sockaddr *)&at, sizeof at) ? errno : 0;
-    close(fd);
-    return result;
-}
-
 int machine_check_port(const struct machine *m, unsigned port, struct error *err)
 {
-    int number = try_to_bind(m->ip, port);
+    int number = ports_try_bind(m->ip, port, NULL);
     if (!number) return 0;
     return error_set(err, E_LOCKED,
                      "the master cannot listen on port %u of %s: %s. 'ss -ltnp' shows which "
@@ -183,7 +175,8 @@ static struct ip address_by_default(void)
 static bool is_own_address(struct str text, struct ip *ip)
 {
     static const uint8_t any[16];
-    return ip_parse(text, ip) && memcmp(ip->bytes, any, sizeof any) != 0 && !try_to_bind(*ip, 0);
+    return ip_parse(text, ip) && memcmp(ip->bytes, any, sizeof any) != 0 &&
+           !ports_try_bind(*ip, 0, NULL);
 }
 
 /* Without the option, a master keeps the address that it advertises. Giving the machine's own address ends that. */
@@ -224,24 +217,13 @@ int machine_find_address(struct machine *m, const char *other, struct error *err
 
 enum { NAT_WAIT_S = 3 };
 
-/* Returns the socket, or -1 if the port is in use, which is the case while the master runs. */
-static int nat_listen(struct ip ip, uint16_t port)
-{
-    struct sockaddr_storage at = ip_to_socket(ip, port);
-    int fd = socket(at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
-    if (fd < 0) return -1;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    if (!bind(fd, (struct sockaddr *)&at, sizeof at) && !listen(fd, SOMAXCONN)) return fd;
-    close(fd);
-    return -1;
-}
-
 /* Returns why a connection to the public address does not arrive at the machine's own one, or NULL if it does. */
 static const char *nat_try_port(struct ip own, struct ip public, uint16_t port)
 {
     const struct timeval patience = {.tv_sec = NAT_WAIT_S};
     struct sockaddr_storage to = ip_to_socket(public, port);
-    struct pollfd listener = {.fd = nat_listen(own, port), .events = POLLIN};
+    struct pollfd listener = {.fd = -1, .events = POLLIN};
+    ports_try_bind(own, port, &listener.fd); /* This fails while the master itself listens. */
     int fd = socket(to.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const char *why = NULL;
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) ||
@@ -257,12 +239,10 @@ static const char *nat_try_port(struct ip own, struct ip public, uint16_t port)
 int nat_check(const struct machine *m, struct error *err)
 {
     const unsigned ports[] = {m->api_port, MACHINE_PEER_PORT, MACHINE_NODE_PORT};
-    struct ip own, public;
-    if (!m->advertised || !ip_parse(str_of(m->address), &own) ||
-        !ip_parse(str_of(m->advertised), &public))
-        return 0;
+    struct ip public;
+    if (!m->advertised || !ip_parse(str_of(m->advertised), &public)) return 0;
     for (size_t i = 0; i < COUNT_OF(ports); i++) {
-        const char *why = nat_try_port(own, public, (uint16_t)ports[i]);
+        const char *why = nat_try_port(m->ip, public, (uint16_t)ports[i]);
         if (why)
             return error_set(
                 err, E_INVALID,

@@ -2,6 +2,7 @@
  * docs/operations/install.md lists the machine's files. All strings stay valid until the program exits. */
 #pragma once
 
+#include "base/intern.h"
 #include "setup/machine/check_report.h"
 #include "setup/machine/options_file.h"
 #include "setup/machine/range_conflict.h"
@@ -132,3 +133,6 @@ const char *machine_file_of(const struct machine *m, const struct service *s, co
 /* Returns 0 if the machine advertises no other address, or if the master's ports at that address lead to it.
  * The machine's own node, pods and kubectl also use that address (hairpinning). */
 int nat_check(const struct machine *m, struct error *err);
+
+/* Returns the file with the node's certificate and key. */
+const char *machine_node_certificate(const struct machine *m);

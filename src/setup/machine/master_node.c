@@ -86,7 +86,7 @@ int master_node_find_master(struct session *s, struct mp members, const char *ma
 int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
                               struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
+    session_answer_auto struct session_answer a = {0};
     int rc = session_fetch(s, SESSION_CALL(.path = ROLE_NODES), &a, err);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&a.packed), "items"));
          !rc && mp_iter_next(&it);) {

@@ -16,8 +16,7 @@
 
 static const char *fetch_directory(const struct machine *m)
 {
-    mem_auto char *dir = mem_printf("%s/fetched-backup", m->data_dir);
-    return istr_of(dir);
+    return istr_printf("%s/fetched-backup", m->data_dir);
 }
 
 static int refuse_seal_key(const char *file, struct error *err)
@@ -84,21 +83,16 @@ static int check_old_masters(const struct machine *m, const struct restore_previ
 }
 
 /* Tries the seal key on the restored Secrets, since not every backup records the key's fingerprint. */
-static int check_secrets(const struct machine *m, struct world *restored, struct error *err)
-{
-    const char *file = master_setup_option(m, "--seal-key");
-    struct seal_file seal;
-    int rc = seal_key_read(file, true, &seal, err);
-    if (rc || key_check_secrets(restored, seal_can_decrypt, &seal.keys) != EVIDENCE_CANNOT_DECRYPT)
-        return rc;
-    return refuse_seal_key(file, err);
-}
-
-/* Also checks the masters that the backup lists: a saved admin.conf may predate them. */
 static int check_restored(void *machine, const struct restore_preview *p, struct error *err)
 {
+    const char *file = master_setup_option(machine, "--seal-key");
+    struct seal_file seal;
+    /* A saved admin.conf may predate the masters that the backup lists. */
     int rc = check_old_masters(machine, p, err);
-    return rc ? rc : check_secrets(machine, p->world, err);
+    if (!rc) rc = seal_key_read(file, true, &seal, err);
+    if (rc || key_check_secrets(p->world, seal_can_decrypt, &seal.keys) != EVIDENCE_CANNOT_DECRYPT)
+        return rc;
+    return refuse_seal_key(file, err);
 }
 
 /* A backup is checked while the master is still running. A master's data directory can be read only after the master
@@ -107,9 +101,10 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
                         struct restore_result *out, struct error *err)
 {
     struct backup_source from;
-    mem_auto char *mark = mem_printf("%s/%s", path, BACKUP_FILE),
-                  *identity = mem_printf("%s/identity", path);
-    int rc = files_exists(mark) || !files_exists(identity) ? 0 : service_stop(m, &m->master, err);
+    int rc = files_exists(istr_printf("%s/%s", path, BACKUP_FILE)) ||
+                     !files_exists(istr_printf("%s/identity", path))
+                 ? 0
+                 : service_stop(m, &m->master, err);
     /* The path of a fetched backup is interned, so an equal path that the user gave does not count. */
     if (!rc)
         rc = path == fetch_directory(m) ? backup_source_take(&from, path, err)

@@ -12,7 +12,6 @@
 #include "master/keys/renewal.h"
 #include "node/identity/join_call.h"
 #include "proto/node/join_token.h"
-#include "setup/machine/machine.h"
 #include "setup/machine/service.h"
 #include "setup/master/master_args.h"
 #include "store/store.h"
@@ -48,16 +47,14 @@ const char *master_setup_api(const struct machine *m)
 
 struct access_options master_setup_access(const struct machine *m)
 {
-    mem_auto char *server = mem_printf("https://%s", master_setup_api(m));
     return (struct access_options){.kubeconfig = master_setup_option(m, "--admin-kubeconfig"),
-                                   .server = istr_of(server),
+                                   .server = istr_printf("https://%s", master_setup_api(m)),
                                    .proxy = ACCESS_PROXY_IGNORED};
 }
 
 const char *master_setup_dir(const struct machine *m, uint64_t id)
 {
-    mem_auto char *dir = mem_printf("%s/m%" PRIu64, m->data_dir, id);
-    return istr_of(dir);
+    return istr_printf("%s/m%" PRIu64, m->data_dir, id);
 }
 
 /* Returns the ID of the machine's master, or 0 if it follows another site. A switch or promotion gives a master a new
@@ -78,22 +75,15 @@ bool master_setup_follows(const struct machine *m)
 
 const char *master_setup_name(const struct machine *m)
 {
-    mem_auto char *name = mem_printf("m%" PRIu64, current_id(m));
-    return master_setup_follows(m) ? "follower" : istr_of(name);
-}
-
-static uint64_t master_setup_id(const struct machine *m)
-{
-    const char *dir = master_setup_option(m, "--dir");
-    mem_auto char *identity = mem_printf("%s/identity", dir ? dir : "");
-    return dir && files_exists(identity) ? current_id(m) : 0;
+    return master_setup_follows(m) ? "follower" : istr_printf("m%" PRIu64, current_id(m));
 }
 
 struct master_data master_setup_data(const struct machine *m)
 {
     const struct store_options options = {
         .dir = master_setup_option(m, "--dir"), .check_only = true, .read_only = true};
-    struct master_data d = {.id = master_setup_id(m)};
+    bool has_data = options.dir && files_exists(istr_printf("%s/identity", options.dir));
+    struct master_data d = {.id = has_data ? current_id(m) : 0};
     struct stale_disk_evidence evidence;
     struct store *s;
     if (!d.id || store_open(&s, &options, NULL)) return d;
@@ -258,13 +248,6 @@ static int save_account_keys(const struct machine *m, struct str text, struct er
     return files_update(master_setup_option(m, "--account-key"), text, 0600, err);
 }
 
-static int save_authority(const struct machine *m, struct str trusted, struct str signing,
-                          struct error *err)
-{
-    int rc = files_update(master_setup_option(m, "--ca"), trusted, 0644, err);
-    return rc ? rc : files_update(master_setup_option(m, "--ca-key"), signing, 0600, err);
-}
-
 static int make_authority(const struct machine *m, struct str text, struct error *err)
 {
     key_list_auto struct key_list made = {0};
@@ -272,7 +255,8 @@ static int make_authority(const struct machine *m, struct str text, struct error
     int rc = key_list_read(&made, text, err);
     key_list_put_certificates(&made, &certificate);
     key_list_put_keys(&made, &key);
-    return rc ? rc : save_authority(m, buf_str(&certificate), buf_str(&key), err);
+    if (!rc) rc = files_update(master_setup_option(m, "--ca"), buf_str(&certificate), 0644, err);
+    return rc ? rc : files_update(master_setup_option(m, "--ca-key"), buf_str(&key), 0600, err);
 }
 
 int master_setup_make_keys(const struct machine *m, struct error *err)

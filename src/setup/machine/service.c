@@ -18,8 +18,7 @@ enum { SERVICE_LOOK_MS = 100, SERVICE_STOP_MS = 60 * 1000, SERVICE_LOG_BYTES = 1
 
 static const char *unit_name(const struct service *s)
 {
-    mem_auto char *name = mem_printf("logship-%s.service", s->verb);
-    return istr_of(name);
+    return istr_printf("logship-%s.service", s->verb);
 }
 
 static const char *own_program(void)
@@ -43,15 +42,9 @@ static const char *unit_to_enable(const struct machine *m, const struct service 
     return realpath(beside, path) ? istr_of(path) : NULL;
 }
 
-bool service_is_unit(const struct machine *m, const struct service *s)
-{
-    return unit_to_enable(m, s) != NULL;
-}
-
 static const char *data_file(const struct machine *m, const struct service *s, const char *type)
 {
-    mem_auto char *path = mem_printf("%s/%s.%s", m->data_dir, s->verb, type);
-    return istr_of(path);
+    return istr_printf("%s/%s.%s", m->data_dir, s->verb, type);
 }
 
 /* Returns the PID of the background process, or 0 if it is not running. The command line is checked because the PID may
@@ -117,7 +110,7 @@ static int background_start(const struct machine *m, const struct service *s, st
 bool service_runs(const struct machine *m, const struct service *s)
 {
     if (background_pid(m, s)) return true;
-    return service_is_unit(m, s) &&
+    return unit_to_enable(m, s) &&
            exec_run(EXEC("systemctl", "is-active", "--quiet", unit_name(s)), NULL, NULL, NULL) == 0;
 }
 
@@ -130,7 +123,7 @@ int service_stop(const struct machine *m, const struct service *s, struct error 
         if (!polling_next(&p))
             return error_set(err, E_TIMEOUT, "the %s (pid %d) did not stop within a minute",
                              s->verb, (int)pid);
-    if (!s->exists || !service_is_unit(m, s)) return 0;
+    if (!s->exists || !unit_to_enable(m, s)) return 0;
     return exec_run(EXEC("systemctl", "stop", unit_name(s)), NULL, NULL, err);
 }
 
@@ -181,7 +174,7 @@ int service_start(const struct machine *m, struct service *s, bool again, struct
 static void show_log(const struct machine *m, const struct service *s)
 {
     buf_auto struct buf log = BUF_INIT;
-    if (service_is_unit(m, s))
+    if (unit_to_enable(m, s))
         exec_run(EXEC("journalctl", "--no-pager", "-o", "cat", "-n", "12", "-u", unit_name(s)),
                  NULL, &log, NULL);
     else if (files_read_all(data_file(m, s, "log"), &log, NULL))

@@ -14,7 +14,6 @@ int service_start(const struct machine *m, struct service *s, bool again, struct
 bool service_is_current(const struct machine *m, const struct service *s);
 int service_stop(const struct machine *m, const struct service *s, struct error *err);
 bool service_runs(const struct machine *m, const struct service *s);
-bool service_is_unit(const struct machine *m, const struct service *s);
 
 /* Polls `is_ready` until it returns true. Until then, `is_ready` describes in `why` what is still missing. If the
  * service exits or the timeout expires, prints the last lines of its log and returns an error. */

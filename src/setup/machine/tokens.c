@@ -1,6 +1,7 @@
 #include "setup/machine/tokens.h"
 
 #include "base/clock.h"
+#include "base/intern.h"
 #include "base/mem.h"
 #include "proto/node/join_token.h"
 #include "proto/record/record.h"
@@ -17,9 +18,8 @@ int managed_open(const struct access_options *access, struct str api, const char
                  struct session **out, struct error *err)
 {
     struct access_options at = *access;
-    mem_auto char *server = mem_printf("https://%.*s", STR_ARGS(api));
     at.keeps_proxy_url = !access->server;
-    at.server = istr_of(server);
+    at.server = istr_printf("https://%.*s", STR_ARGS(api));
     return session_open(&at, agent, out, err);
 }
 
@@ -40,7 +40,7 @@ int managed_ask(struct session *s, const struct session_call *call, struct sessi
 int tokens_create(struct session *s, const char *role, uint64_t seconds, const char *indent,
                   struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
+    session_answer_auto struct session_answer a = {0};
     mem_auto char *path =
         mem_printf("/logship/join-tokens?role=%s&seconds=%" PRIu64, role, seconds);
     int rc = managed_ask(s, &(struct session_call){.method = "POST", .path = path}, &a, err);
@@ -101,7 +101,7 @@ void tokens_print(struct mp list)
 
 int tokens_revoke(struct session *s, const char *id, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
+    session_answer_auto struct session_answer a = {0};
     mem_auto char *path = mem_printf(TOKEN_SECRETS "/" JOIN_TOKEN_PREFIX "%s", id);
     int rc = managed_ask(s, &(struct session_call){.method = "DELETE", .path = path}, &a, err);
     if (a.status == 404)

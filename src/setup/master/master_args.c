@@ -4,14 +4,18 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "history/archive/key_bundle.h"
+#include "master/audit/audit_path.h"
+#include "master/broker/broker_rules.h"
 #include "master/master.h"
 #include "proto/node/join_token.h"
 #include "proto/object/legacy_behavior.h"
 #include "setup/master/setting_args.h"
-#include "terminal/options.h"
+#include "terminal/print.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static struct master_options o;
 /* The option values that must be converted before they go into struct master_options. */
@@ -145,6 +149,13 @@ const struct master_options *master_args(void)
     return &o;
 }
 
+/* Prints a mistake in the options, and returns false. */
+static bool reject_options(const char *text)
+{
+    fprintf(stderr, "logship master: %s\n", text);
+    return false;
+}
+
 static bool id_is_valid(void)
 {
     mem_auto char *identity = mem_printf("%s/identity", o.dir);
@@ -174,24 +185,17 @@ static bool advertised_address_is_valid(void)
                             address_with_host(o.api.address, str_of(o.advertised_address)));
         return true;
     }
-    fputs("logship master: --advertise-address must be the IP address in this master's --peer and "
-          "--node-port-of\n",
-          stderr);
-    return false;
+    return reject_options("--advertise-address must be the IP address in this master's --peer and "
+                          "--node-port-of");
 }
 
 static bool key_options_are_valid(void)
 {
-    if (!o.manages_keys && !o.join_token_file) {
-        fputs("logship master: option --join-tokens is required\nTry 'logship master --help'.\n",
-              stderr);
-        return false;
-    }
+    if (!o.manages_keys && !o.join_token_file)
+        return reject_options("option --join-tokens is required\nTry 'logship master --help'.");
     if (o.manages_keys ? o.ca_key_file && o.account_key_file : !o.admin_kubeconfig) return true;
-    fputs(o.manages_keys ? "logship master: --manage-keys needs --ca-key and --account-key\n"
-                         : "logship master: --admin-kubeconfig needs --manage-keys\n",
-          stderr);
-    return false;
+    return reject_options(o.manages_keys ? "--manage-keys needs --ca-key and --account-key"
+                                         : "--admin-kubeconfig needs --manage-keys");
 }
 
 /* Returns the options that a joining master inherits: those that should be the same on all masters and do not name a
@@ -234,11 +238,8 @@ static const char *const *backed_up_args(const char *const *shared)
 bool master_args_complete(void)
 {
     if (!key_options_are_valid()) return false;
-    if (w.audit_log_format && strcmp(w.audit_log_format, "json") != 0) {
-        fputs("logship master: --audit-log-format must be json, the only supported format\n",
-              stderr);
-        return false;
-    }
+    if (w.audit_log_format && strcmp(w.audit_log_format, "json") != 0)
+        return reject_options("--audit-log-format must be json, the only supported format");
     o.shared = shared_options();
     o.backed_up = backed_up_args(o.shared);
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;
@@ -256,4 +257,53 @@ bool master_args_complete(void)
     o.core.api_count = (unsigned)w.api_addresses.count;
     o.core.keyframe_bytes = (uint64_t)w.keyframe_mib << 20;
     return true;
+}
+
+/* A master sends each value as a word of its own. "--name=value" would be split later, and the value could then be
+ * another option. */
+static bool word_may_name_a_path(const char *word)
+{
+    if (!str_starts(str_of(word), "--")) return false;
+    if (strchr(word, '=')) return true;
+    const struct option_row *row = options_find(master_rows, str_of(word + 2));
+    return row && (str_starts(str_of(row->help), "FILE ") || str_starts(str_of(row->help), "DIR "));
+}
+
+static bool log_path_is_harmless(const char *path)
+{
+    if (strcmp(path, "-") == 0 || strcmp(path, "/dev/stdout") == 0) return true;
+    mem_auto char *real = audit_path_resolve(path);
+    if (*path != '/' || strstr(path, "//") || broker_check_new_place(path) ||
+        broker_check_new_place(real))
+        return false;
+    /* With any other name, the file could be one that root runs, such as a package's script. */
+    if (broker_classify((struct str){0}, path) != BROKER_AUDIT_LOG) return false;
+    int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) return errno == ENOENT;
+    struct stat st;
+    bool is_log = !fstat(fd, &st) && S_ISREG(st.st_mode) && audit_path_holds_events(fd);
+    close(fd);
+    return is_log;
+}
+
+void received_args_add(struct mp words, struct option_list *out)
+{
+    for (struct mp_iter it = mp_items(words); mp_iter_next(&it);) {
+        istr word = istr_get(mp_str(it.value));
+        if (!word_may_name_a_path(word)) {
+            option_list_add(out, word);
+            continue;
+        }
+        istr path = !strchr(word, '=') && mp_iter_next(&it) ? istr_get(mp_str(it.value)) : "";
+        bool is_log = strcmp(word, "--audit-log-path") == 0;
+        if (!is_log || !log_path_is_harmless(path))
+            print_line(stderr,
+                       "warning: the option %s %s of another master is not used, because it would "
+                       "expose that path. If you want it, add it to the master's options",
+                       word, path);
+        /* A master with an audit policy needs some place for the log, so it gets standard output. */
+        if (!is_log) continue;
+        option_list_add(out, word);
+        option_list_add(out, log_path_is_harmless(path) ? path : "-");
+    }
 }

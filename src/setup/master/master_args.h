@@ -7,6 +7,7 @@
 #pragma once
 
 #include "master/settings/settings.h"
+#include "proto/codec/mp.h"
 #include "terminal/options.h"
 
 extern const struct option_rows master_rows;
@@ -16,3 +17,10 @@ const struct master_options *master_args(void);
 /* Checks that the options are consistent, and fills in the values derived from them. Call it after all rows have been
  * parsed. Prints an error and returns false if the options are invalid. */
 bool master_args_complete(void);
+
+/* Takes over the options that another master has sent, in a response or in a backup. The file broker trusts every path
+ * among a master's options, so a compromised master must not choose one for this machine.
+ *
+ * Appends the array `words` to `out`. An option that names a path is left out with a warning, except for an audit log
+ * that does no harm there. The strings stay valid until the program exits. */
+void received_args_add(struct mp words, struct option_list *out);

@@ -1,5 +1,6 @@
 #include "setup/master/setting_args.h"
 
+#include "base/intern.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "client/credentials.h"
@@ -125,8 +126,7 @@ static istr full_log_path(const char *path)
     mem_auto char *directory = getcwd(NULL, 0);
     if (*path == '/' || strcmp(path, "-") == 0) return istr_of(path);
     if (!*path || !directory) return NULL;
-    mem_auto char *full = mem_printf("%s/%s", directory[1] ? directory : "", path);
-    return istr_of(full);
+    return istr_printf("%s/%s", directory[1] ? directory : "", path);
 }
 
 static int read_log_path(struct settings *s, const char *path, struct error *err)
@@ -202,14 +202,13 @@ bool setting_args_read(struct master_options *out)
     return false;
 }
 
-bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, const char *name),
-                        const void *ctx)
+bool setting_args_check(const char *verb, const char *const given[SETTING_COUNT])
 {
     const char *texts[SETTING_COUNT] = {0};
     struct master_options o = {0};
     struct error err = {0};
     for (enum setting which = 0; which < SETTING_COUNT; which++) {
-        const char *text = value(ctx, setting_rows[which].option);
+        const char *text = given[which];
         if (text && *text && (is_about_authentication(which) || which == SETTING_AUDIT_POLICY))
             texts[which] = text;
     }
@@ -227,12 +226,11 @@ void setting_args_put_shared(struct arg_list *out)
         if (!text || !(setting_rows[which].traits & SETTING_IS_INHERITED) ||
             (!*text && is_about_authentication(which)))
             continue;
-        mem_auto char *name = mem_printf("--%s", setting_rows[which].option);
         const struct option_list one = {&text, 1};
         const struct option_list *values =
             setting_options[which].type == OPTION_LIST ? &setting_values[which].list : &one;
         for (size_t i = 0; i < values->count; i++)
-            arg_list_add(out, istr_of(name), values->items[i]);
+            arg_list_add(out, istr_printf("--%s", setting_rows[which].option), values->items[i]);
     }
 }
 

@@ -11,9 +11,8 @@ extern struct option_rows setting_option_rows;
 /* Checks the parsed options, reads their files, and fills in out->given, out->spelled and out->setting_files. Prints an
  * error and returns false if they are invalid. */
 MUST_CHECK bool setting_args_read(struct master_options *out);
-/* Checks the options for logins and the audit policy that `value` returns by name, in the same way. */
-bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, const char *name),
-                        const void *ctx);
+/* Checks the options for logins and the audit policy among `given`, in the same way. */
+bool setting_args_check(const char *verb, const char *const given[SETTING_COUNT]);
 /* Appends the options that a joining master inherits, as they were given. */
 void setting_args_put_shared(struct arg_list *out);
 /* Returns the path that the option of a setting names, or NULL if it names none. It does not open the file. */

@@ -11,7 +11,6 @@
 #include "setup/machine/api_address.h"
 #include "setup/machine/checks/machine_checks.h"
 #include "setup/machine/joining.h"
-#include "setup/machine/machine.h"
 #include "setup/machine/master_restore.h"
 #include "setup/machine/master_setup.h"
 #include "setup/machine/range_check.h"
@@ -19,7 +18,6 @@
 #include "setup/machine/tokens.h"
 #include "setup/settings/settings_apply.h"
 #include "setup/settings/settings_call.h"
-#include "setup/settings/settings_manifest.h"
 #include "setup/settings/settings_start.h"
 
 #include <glob.h>
@@ -89,10 +87,9 @@ static int init_settings_read(struct machine *m, const char *path, const struct 
     int rc = settings_manifest_read(path, out, err);
     for (enum setting which = 0; !rc && which < SETTING_COUNT; which++)
         rc = read_option(&given->words, which, &options, err);
-    if (!rc) rc = settings_start_check(out, &options, is_new_cluster, err);
     if (!rc)
-        rc = settings_start_choose_legacy(out, options_file_get(given, "--" LEGACY_KEY),
-                                          is_new_cluster, err);
+        rc = settings_start_check(out, &options, options_file_get(given, "--" LEGACY_KEY),
+                                  is_new_cluster, err);
     if (rc || !(settings_manifest_keys(out) & setting_bit(SETTING_NODE_MTU))) return rc;
     unsigned mtu = (unsigned)settings_number(&out->values, SETTING_NODE_MTU);
     if (m->mtu && m->mtu != mtu)
@@ -149,7 +146,7 @@ static int init_print_tokens(const struct init_args *w, struct error *err)
 {
     const struct address_change change = init_address_change(w);
     const struct access_options access = master_setup_access(&w->machine);
-    struct session *s = NULL;
+    session_auto struct session *s = NULL;
     int rc = session_open(&access, "logship-init", &s, err);
     if (!rc && w->backup && !change.address)
         rc = api_address_restored(s, access.kubeconfig, master_setup_option(&w->machine, "--id"),
@@ -163,15 +160,7 @@ static int init_print_tokens(const struct init_args *w, struct error *err)
     for (unsigned i = 1; !rc && i < w->masters; i++)
         rc = tokens_create(s, "master", MASTER_TOKEN_S, "  ", err);
     if (!rc) printf("For more tokens:  logship token create [--master]\n");
-    session_close(s);
     return rc;
-}
-
-static void init_note_legacy(const struct init_args *w)
-{
-    const struct access_options access = master_setup_access(&w->machine);
-    if (!w->settings.legacy_behavior && !master_setup_option(&w->machine, "--legacy-behavior"))
-        settings_call_note_legacy(&access);
 }
 
 static int init_start(struct init_args *w, struct error *err)
@@ -186,10 +175,12 @@ static int init_start(struct init_args *w, struct error *err)
     if (rc) return rc;
     /* A restore is finished even if the settings fail, because repeating it would discard what was written since. */
     struct error refusal = {0};
+    const struct access_options access = master_setup_access(m);
     int refused = init_apply_settings(w, &refusal);
     if (!refused || w->backup) {
         if (!m->no_node) rc = joining_own_node(m, err);
-        if (!rc) init_note_legacy(w);
+        if (!rc && !w->settings.legacy_behavior && !master_setup_option(m, "--legacy-behavior"))
+            settings_call_note_legacy(&access);
         if (!rc) rc = init_print_tokens(w, err);
     }
     return rc || !refused ? rc : error_set(err, refused, "%s", refusal.text);
@@ -243,10 +234,9 @@ static int init_check_keys(const struct machine *m, const char *remedy, struct e
 static int init_check_api_address(const struct machine *m, struct error *err)
 {
     const char *api = master_setup_option(m, "--api");
-    struct ip own = {0}, given = {0};
+    struct ip own = {0};
     if (!api || !m->address_is_given || address_is_wildcard(api) ||
-        !ip_parse(address_host(api), &own) || !ip_parse(str_of(m->address), &given) ||
-        ip_equal(own, given))
+        !ip_parse(address_host(api), &own) || ip_equal(own, m->ip))
         return 0;
     return error_set(err, E_INVALID,
                      "the master listens at %s, not at --address %s. To change its address, adopt "

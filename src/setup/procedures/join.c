@@ -11,7 +11,7 @@
 #include "setup/machine/joining.h"
 #include "setup/machine/master_setup.h"
 #include "setup/machine/service.h"
-#include "setup/master/received_args.h"
+#include "setup/master/master_args.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -65,9 +65,8 @@ static int join_prepare(struct machine *m, struct joining *j, struct error *err)
 static int join_clear_dir(const struct machine *m, uint64_t id, struct error *err)
 {
     const char *dir = master_setup_dir(m, id), *old = master_setup_option(m, "--dir");
-    mem_auto char *identity = mem_printf("%s/identity", dir),
-                  *aside = mem_printf("%s.before-%lld", dir, (long long)clock_wall_s());
-    if (files_exists(identity)) {
+    mem_auto char *aside = mem_printf("%s.before-%lld", dir, (long long)clock_wall_s());
+    if (files_exists(istr_printf("%s/identity", dir))) {
         if (rename(dir, aside)) return files_errno(err, "rename", dir);
         old = aside;
     }

@@ -94,21 +94,17 @@ static unsigned local_place(const struct cluster_dir *d, unsigned long long id)
 
 /* Adds the master to the cluster first, and then records it in the directory. If the command is interrupted in between,
  * the next run requests the same address and gets the same ID. */
-static int local_admit(struct session *session, struct cluster_dir *d, unsigned *out_place,
-                       struct error *err)
+static int local_admit(struct session *session, struct cluster_dir *d, struct error *err)
 {
     struct cluster_settings *s = &d->settings;
     /* The slot is nonzero if an earlier run was interrupted. */
-    unsigned k = local_place(d, s->joining);
-    unsigned long long id = s->joining;
-    *out_place = k;
-    if (k) return 0;
-    k = local_free_place(d);
+    if (local_place(d, s->joining)) return 0;
+    unsigned long long id = 0;
+    unsigned k = local_free_place(d);
     if (k > CLUSTER_MASTERS_MAX)
         return error_set(err, E_FULL, "a local cluster has at most %d masters",
                          CLUSTER_MASTERS_MAX);
-    mem_auto char *address = cluster_peer_address(d, k);
-    int rc = members_send_change(session, "add", address, NULL, &id, err);
+    int rc = members_send_change(session, "add", cluster_peer_address(d, k), NULL, &id, err);
     if (!rc) rc = cluster_create_certificate(d, id, err);
     if (rc) return rc;
     cluster_mark_membership_changed(d);
@@ -116,7 +112,6 @@ static int local_admit(struct session *session, struct cluster_dir *d, unsigned 
     s->vacant &= ~(1ull << (k - 1));
     s->successors[k - 1] = id;
     s->joining = id;
-    *out_place = k;
     return cluster_dir_save(d, err);
 }
 
@@ -137,12 +132,10 @@ static int local_await_vote(const struct cluster_dir *d, unsigned k, const char 
 static int local_start_member(struct cluster_dir *d, unsigned k, const struct passed_options *given,
                               struct error *err)
 {
-    mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
-    struct processes p;
-    processes_read(d, &p);
+    istr name = cluster_master_name(d, k);
+    processes_auto struct processes p = processes_read(d);
     int rc = cluster_start_master(d, given, &p, k, err);
     if (!rc) rc = local_await_vote(d, k, name, processes_find(&p, name), err);
-    processes_free(&p);
     d->settings.joining = 0;
     if (!rc) rc = cluster_dir_save(d, err);
     if (!rc) printf("  %s has caught up and votes\n", name);
@@ -153,11 +146,12 @@ int members_add_local(const struct access_options *access, const char *dir, stru
 {
     struct cluster_dir d;
     session_auto struct session *s = NULL;
-    unsigned k = 0;
     int rc = cluster_dir_open(&d, dir, NULL, err);
     if (!rc) rc = members_connect(access, "", &s, err);
-    if (!rc) rc = local_admit(s, &d, &k, err);
-    if (!rc) rc = local_start_member(&d, k, &(struct passed_options){0}, err);
+    if (!rc) rc = local_admit(s, &d, err);
+    if (!rc)
+        rc = local_start_member(&d, local_place(&d, d.settings.joining),
+                                &(struct passed_options){0}, err);
     return rc ? rc : cluster_create_kubeconfig(&d, err);
 }
 
@@ -176,10 +170,8 @@ static int replace_request(const struct cluster_dir *d, unsigned long long lost,
     mem_auto char *name = mem_printf("m%llu", lost);
     const struct access_options access = cluster_admin_access(d);
     session_auto struct session *s = NULL;
-    struct processes p;
-    processes_read(d, &p);
+    processes_auto struct processes p = processes_read(d);
     pid_t pid = processes_find(&p, name);
-    processes_free(&p);
     if (pid)
         return error_set(
             err, E_CONFLICT,

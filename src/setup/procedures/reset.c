@@ -30,7 +30,6 @@ static int reset_open_machine(struct reset_args *w, struct error *err)
         return rc == E_INVALID ? error_wrap(err, rc, "repair this file, or give --force") : rc;
     if (!m->name) m->name = options_file_get(&m->node.options, "--name");
     if (!m->name) m->name = "this machine";
-    if (!m->node.verb) m->node = (struct service){.verb = "node"};
     const char *configured = reset_files_data_dir(m);
     if (!has_data_dir && configured) m->data_dir = configured;
     /* The default data directory may belong to another installation than this config directory. */

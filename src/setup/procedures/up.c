@@ -8,19 +8,19 @@
 #include "node/node.h"
 #include "setup/local/cluster_create.h"
 #include "setup/local/cluster_start.h"
+#include "setup/local/cluster_status.h"
 #include "setup/local/cluster_stop.h"
 #include "setup/local/cluster_wait.h"
 #include "setup/local/pod_range.h"
 #include "setup/local/ports.h"
 #include "setup/local/processes.h"
-#include "setup/local/settings_change.h"
 #include "setup/machine/checks/node_checks.h"
 #include "setup/master/setting_args.h"
+#include "setup/settings/settings_call.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 static struct settings_in_use nodes_in_use(const struct processes *p)
 {
@@ -38,14 +38,12 @@ static struct settings_in_use nodes_in_use(const struct processes *p)
 static int open_existing(struct cluster_dir *d, const struct settings_given *given,
                          struct error *err)
 {
-    struct processes p;
     bool changed = false;
-    processes_read(d, &p);
+    processes_auto struct processes p = processes_read(d);
     struct settings_in_use used = nodes_in_use(&p);
     int rc = settings_change(&d->settings, given, &used, d->path, &changed, err);
     if (!rc) rc = ports_check(d, &p, err);
     if (!rc && changed) rc = cluster_dir_save(d, err);
-    processes_free(&p);
     return rc;
 }
 
@@ -83,8 +81,7 @@ static void node_argv(const struct cluster_dir *d, unsigned k, struct arg_list *
 /* Returns whether the cluster is a fork in which simulated nodes replace the original's nodes. */
 static bool up_is_fork_with_nodes(const struct cluster_dir *d)
 {
-    mem_auto char *nodes = cluster_file(d, CLUSTER_FORKED_NODES);
-    return files_exists(nodes);
+    return files_exists(cluster_file(d, CLUSTER_FORKED_NODES));
 }
 
 static void sim_argv(const struct cluster_dir *d, const struct up_args *w, struct arg_list *a)
@@ -130,8 +127,7 @@ static bool up_nodes_can_run(const struct cluster_dir *d, const struct processes
     }
     if (!names.len || strcmp(d->settings.runtime, "oci") != 0) return true;
     struct error err = {0};
-    mem_auto char *probe = cluster_file(d, "probe");
-    if (node_check_machine(probe, &err) == 0) return true;
+    if (node_check_machine(cluster_file(d, "probe"), &err) == 0) return true;
     mem_auto char *simulate = printable_command("logship up --dir %s --runtime sim", d->path);
     fflush(stdout);
     fprintf(
@@ -207,8 +203,7 @@ static void up_note_ports(const struct cluster_dir *d)
 
 static int up_start(struct up_args *w, struct cluster_dir *d, struct error *err)
 {
-    struct processes p;
-    processes_read(d, &p);
+    processes_auto struct processes p = processes_read(d);
     int rc = local_settings_save(&w->settings, d, &w->passed, up_masters_run(&p), err);
     printf("cluster in %s%s\n", d->path, d->created ? " (new)" : "");
     up_note_tuning(w, &p);
@@ -230,17 +225,13 @@ static int up_start(struct up_args *w, struct cluster_dir *d, struct error *err)
             err, E_NOTFOUND,
             "%u of %llu masters have lost their data and were not started; the others are running",
             lost, (unsigned long long)cluster_master_count(d));
-    if (!rc) local_settings_note_legacy(&w->settings, d, &w->passed);
+    const struct access_options access = cluster_admin_access(d);
+    if (!rc && !w->settings.file.legacy_behavior && !passed_options_get(&w->passed, LEGACY_KEY))
+        settings_call_note_legacy(&access);
     mem_auto char *example =
         printable_command("kubectl --kubeconfig %s/kubeconfig get nodes", d->path);
     if (!rc) printf("try:  %s\n", example);
-    processes_free(&p);
     return rc;
-}
-
-static const char *up_option_value(const void *options, const char *name)
-{
-    return passed_options_get(options, name);
 }
 
 bool up_passed_are_valid(const struct up_args *w)
@@ -253,7 +244,10 @@ bool up_passed_are_valid(const struct up_args *w)
     /* Running masters keep their last valid policy, so the saved file must not keep nodes from being added. */
     passed_options_set(&merged, "audit-policy-file", NULL);
     passed_options_save(&merged, &w->passed, true);
-    return setting_args_check("up", up_option_value, &merged);
+    const char *texts[SETTING_COUNT];
+    for (enum setting which = 0; which < SETTING_COUNT; which++)
+        texts[which] = passed_options_get(&merged, setting_rows[which].option);
+    return setting_args_check("up", texts);
 }
 
 int up_run(struct up_args *w, struct error *err)

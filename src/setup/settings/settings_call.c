@@ -67,13 +67,11 @@ void settings_call_note_legacy(const struct access_options *access)
     enum { NOTE_MS = 5000 };
     const struct session_call call = {.path = LEGACY_PATH, .total_ms = NOTE_MS, .once = true};
     session_answer_auto struct session_answer a = {0};
-    struct session *s = NULL;
-    struct error err = {0};
-    int rc = session_open(access, SETTINGS_AGENT, &s, &err);
-    if (!rc) rc = session_request(s, &call, &a, &err);
-    session_close(s);
+    session_auto struct session *s = NULL;
+    if (session_open(access, SETTINGS_AGENT, &s, NULL) || session_request(s, &call, &a, NULL))
+        return;
     /* A new cluster may not have created the namespace yet. */
-    if (rc || (a.status != 200 && a.status != 404)) return;
+    if (a.status != 200 && a.status != 404) return;
     struct mp labels = mp_path(mp_read_buf(&a.packed), "metadata.labels");
     if (mp_get(labels, LEGACY_BEHAVIOR_LABEL).type != MP_END) return;
     mem_auto char *command =

@@ -22,8 +22,8 @@ static int check_values(const struct settings_manifest *f, const struct settings
     return rc ? error_wrap(err, rc, "%s does not fit the options", f->name) : 0;
 }
 
-int settings_start_check(const struct settings_manifest *f, const struct settings *options,
-                         bool is_new_cluster, struct error *err)
+int settings_start_check(struct settings_manifest *f, const struct settings *options,
+                         const char *legacy, bool is_new_cluster, struct error *err)
 {
     buf_auto struct buf request = BUF_INIT;
     uint64_t different = settings_differences(&f->values, options) & settings_manifest_keys(f);
@@ -31,18 +31,14 @@ int settings_start_check(const struct settings_manifest *f, const struct setting
         if (options->of[which] && different & setting_bit(which))
             return refuse_option(f, setting_rows[which].option, setting_rows[which].name, err);
     /* A new cluster has no values for hidden settings, whereas an existing one must check the file itself. */
-    if (f->hidden)
-        return is_new_cluster ? settings_manifest_put_request(f, (struct mp){0}, &request, err) : 0;
-    return check_values(f, options, err);
-}
-
-int settings_start_choose_legacy(struct settings_manifest *f, const char *option,
-                                 bool is_new_cluster, struct error *err)
-{
-    if (option && f->legacy_behavior && strcmp(option, f->legacy_behavior) != 0)
+    int rc = f->hidden ? 0 : check_values(f, options, err);
+    if (f->hidden && is_new_cluster)
+        rc = settings_manifest_put_request(f, (struct mp){0}, &request, err);
+    if (rc) return rc;
+    if (legacy && f->legacy_behavior && strcmp(legacy, f->legacy_behavior) != 0)
         return refuse_option(f, LEGACY_KEY, LEGACY_KEY, err);
     if (is_new_cluster && !f->legacy_behavior)
-        f->legacy_behavior = option ? istr_of(option) : LEGACY_BEHAVIOR_DISABLED;
+        f->legacy_behavior = legacy ? istr_of(legacy) : LEGACY_BEHAVIOR_DISABLED;
     return 0;
 }
 

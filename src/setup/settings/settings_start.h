@@ -14,13 +14,10 @@
         .help = "do not ask before changed settings drop history"                                  \
     }
 
-/* Checks that masters can run with the file, and that none of the command's `options` contradicts it. */
-int settings_start_check(const struct settings_manifest *f, const struct settings *options,
-                         bool is_new_cluster, struct error *err);
-/* Checks the value of --legacy-behavior, which may be NULL, against the file. For a new cluster, it also decides
- * f->legacy_behavior. */
-int settings_start_choose_legacy(struct settings_manifest *f, const char *option,
-                                 bool is_new_cluster, struct error *err);
+/* Checks that masters can run with the file, and that none of the command's `options` contradicts it, nor `legacy`,
+ * the value of --legacy-behavior or NULL. For a new cluster, it also decides f->legacy_behavior. */
+int settings_start_check(struct settings_manifest *f, const struct settings *options,
+                         const char *legacy, bool is_new_cluster, struct error *err);
 /* Appends the options for those settings that a running master could not take up. The ranges of an existing cluster
  * must be left out, because only applying them checks that the change is allowed. */
 void settings_start_put_words(const struct settings_manifest *f, bool with_ranges,

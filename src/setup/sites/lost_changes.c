@@ -1,6 +1,7 @@
 #include "setup/sites/lost_changes.h"
 
 #include "base/files.h"
+#include "base/intern.h"
 #include "history/sites/site_file.h"
 #include "setup/sites/site_access.h"
 #include "setup/sites/sites_text.h"
@@ -48,8 +49,7 @@ int lost_changes_find_master(const struct access_options *access, const char **s
                    STR_ARGS(site),
                    best.type == MP_END ? "the lost changes are not known" : "more may be lost");
     if (best.type == MP_END) return error_set(err, E_CLOSED, "%s", why);
-    mem_auto char *url = mem_printf("https://%.*s", STR_ARGS(site_master_api(best)));
-    *server = istr_of(url);
+    *server = istr_printf("https://%.*s", STR_ARGS(site_master_api(best)));
     *doubt = is_complete ? NULL : istr_of(why);
     return 0;
 }

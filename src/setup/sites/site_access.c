@@ -4,6 +4,7 @@
 #include "client/polling.h"
 #include "net/http_client/http_client.h"
 #include "setup/machine/tokens.h"
+#include "setup/sites/sites_text.h"
 
 #define SITES_PATH "/logship/sites"
 
@@ -109,8 +110,7 @@ bool sites_majority_is_back(struct mp sites, struct str site)
     for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
         if (!str_eq(mp_str(mp_get(it.value, "site")), site)) continue;
         listed++;
-        back += mp_bool(mp_get(it.value, "serves"), false) &&
-                mp_bool(mp_get(it.value, "sameBranch"), false);
+        back += sites_master_is_ready(it.value);
     }
     return back > listed / 2;
 }

@@ -11,14 +11,13 @@ static int check_not_promoted(struct session *s, const struct access_options *ac
                               const char *name, struct error *err)
 {
     session_answer_auto struct session_answer own = {0}, other = {0};
-    struct error ignored;
     int rc = sites_fetch(s, &own, err);
     if (rc) return rc;
     struct mp sites = mp_read_buf(&own.packed);
     for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
         struct str api = site_master_api(it.value);
         if ((!str_is(api, name) && !mp_is(mp_get(it.value, "site"), name)) ||
-            sites_describe_at(access, api, &other, &ignored))
+            sites_describe_at(access, api, &other, NULL))
             continue;
         struct mp theirs = mp_read_buf(&other.packed);
         if (mp_i64(mp_path(theirs, "view.origin"), 0) == mp_i64(mp_path(sites, "view.origin"), 0) &&

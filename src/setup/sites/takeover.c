@@ -51,8 +51,7 @@ static bool was_up_at(struct mp master, struct str site)
 static bool knows_new_leader(const struct access_options *access, struct mp before,
                              struct mp master, struct session_answer *out)
 {
-    struct error ignored;
-    return !sites_describe_at(access, site_master_api(master), out, &ignored) &&
+    return !sites_describe_at(access, site_master_api(master), out, NULL) &&
            has_new_leader(before, mp_read_buf(&out->packed), text_at(master, "site"));
 }
 
@@ -152,9 +151,8 @@ static void await_old_site(const struct access_options *access, struct mp after,
 {
     session_answer_auto struct session_answer a = {0};
     struct str leader = site_master_api(sites_find_master(after, "role", "leader"));
-    struct error ignored;
     for (struct polling p = polling_start(STANDBY_PATIENCE_MS, LOOK_MS); polling_next(&p);) {
-        if (sites_describe_at(access, leader, &a, &ignored) ||
+        if (sites_describe_at(access, leader, &a, NULL) ||
             !sites_majority_is_back(mp_read_buf(&a.packed), old))
             continue;
         mem_auto char *back = printable_command("logship site switch --to %.*s", STR_ARGS(old));
@@ -321,13 +319,12 @@ static void list_own_side(const struct access_options *access, struct mp sites, 
                           struct buf *silent)
 {
     session_answer_auto struct session_answer a = {0};
-    struct error ignored;
     for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
         struct str api = site_master_api(it.value);
         if (!mp_bool(mp_get(it.value, "sameBranch"), false) &&
             !str_eq(text_at(it.value, "site"), text_at(sites, "leading")))
             continue;
-        struct buf *list = sites_describe_at(access, api, &a, &ignored) ? silent : side;
+        struct buf *list = sites_describe_at(access, api, &a, NULL) ? silent : side;
         if (list == silent || branch_of(mp_read_buf(&a.packed)) == branch_of(sites))
             buf_printf(list, "%s%.*s", list->len ? " " : "", STR_ARGS(api));
     }

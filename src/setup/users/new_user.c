@@ -51,14 +51,13 @@ static int request_create(struct session *s, const struct buf *csr, int64_t seco
 static int request_approve(struct session *s, const char *path, struct mp created,
                            struct error *err)
 {
-    session_answer_auto struct session_answer a = {0};
     mem_auto char *approval = mem_printf("%s/approval", path);
     struct record_field approved =
         RECORD(FIELD_TEXT("type", "Approved"), FIELD_TEXT("status", "True"),
                FIELD_TEXT("reason", "LogshipKubeconfig"));
     return send_record(
         s, "PUT", approval,
-        FIELD_EDIT(NULL, created, FIELD_MAP("status", FIELD_ARRAY("conditions", approved))), &a,
+        FIELD_EDIT(NULL, created, FIELD_MAP("status", FIELD_ARRAY("conditions", approved))), NULL,
         err);
 }
 
@@ -136,7 +135,6 @@ static void put_binding_name(const char *user, const char *role, struct buf *out
 int new_user_bind(struct session *s, const char *user, const char *role, const char *ns,
                   struct buf *removal, struct error *err)
 {
-    session_answer_auto struct session_answer a = {0};
     buf_auto struct buf name = BUF_INIT, path = BUF_INIT;
     const char *resource = ns ? "rolebinding" : "clusterrolebinding";
     put_binding_name(user, role, &name);
@@ -156,5 +154,5 @@ int new_user_bind(struct session *s, const char *user, const char *role, const c
                FIELD_MAP("roleRef", FIELD_TEXT("apiGroup", RBAC_GROUP),
                          FIELD_TEXT("kind", "ClusterRole"), FIELD_TEXT("name", role)),
                FIELD_ARRAY("subjects", subject)),
-        &a, err);
+        NULL, err);
 }

@@ -1,7 +1,7 @@
 #include "setup/users/user_kubeconfig.h"
 
 #include "base/files.h"
-#include "base/mem.h"
+#include "base/intern.h"
 #include "base/text_file.h"
 #include "client/kubeconfig_text.h"
 #include "master/keys/renewal.h"
@@ -17,14 +17,13 @@ enum { KUBECONFIG_SERVERS_MAX = 16 };
 /* Sets *out to the URL of the cluster's address, or to NULL if it has none. */
 static int cluster_url(struct session *s, const char **out, struct error *err)
 {
-    struct session_answer session_answer_auto a = {0};
+    session_answer_auto struct session_answer a = {0};
     int rc = session_fetch(s, SESSION_CALL(.path = JOIN_PATH), &a, err);
     /* A cluster that was not created with `logship init` rejects this path. */
     if (rc && (a.status / 100 != 4 || a.status == 429))
         return error_wrap(err, rc, "cannot look up the cluster's address (--address specifies it)");
     struct str address = mp_str(mp_get(mp_read_buf(&a.packed), "address"));
-    mem_auto char *url = mem_printf("https://%.*s", STR_ARGS(address));
-    *out = address.n ? istr_of(url) : NULL;
+    *out = address.n ? istr_printf("https://%.*s", STR_ARGS(address)) : NULL;
     return 0;
 }
 

@@ -1,4 +1,5 @@
 /* The part of `logship verify` that compares logs with signed heads that were stored elsewhere. */
+#include "base/intern.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "history/verify/data/verify.h"
@@ -32,33 +33,11 @@ int anchors_load(struct anchors *out, const char *file, const char *public_key, 
     return rc;
 }
 
-static void put_head(const struct chain_head *h, struct buf *out)
+static istr describe_head(const struct chain_head *h)
 {
     char time[TIME_TEXT];
     time_format_ms(h->time_ms, time);
-    buf_printf(out, "revision %" PRIu64 " of %s", h->revision, time);
-}
-
-static void tell_changed(const char *name, const struct anchors_result *r, struct buf *line)
-{
-    buf_printf(line, "  DAMAGED %s was changed: its history up to ", name);
-    put_head(r->changed, line);
-    buf_puts(line, " does not match the signed head");
-    if (r->held) buf_puts(line, "; it still matches up to ");
-    if (r->held) put_head(r->held, line);
-    buf_putc(line, '\n');
-}
-
-static void tell_missing(const char *name, const struct anchors_result *r,
-                         const struct chain_head *end, bool behind, struct buf *line)
-{
-    buf_printf(
-        line, behind ? "  %s is behind: it ends with " : "  DAMAGED %s is truncated: it ends with ",
-        name);
-    put_head(end, line);
-    buf_puts(line, ", and the last signed head is at ");
-    put_head(r->missing, line);
-    buf_putc(line, '\n');
+    return istr_printf("revision %" PRIu64 " of %s", h->revision, time);
 }
 
 /* Prints the result of comparing the signed heads with a log that ends at `end`. `behind` means that other masters have
@@ -67,29 +46,32 @@ static void tell_missing(const char *name, const struct anchors_result *r,
 static bool tell_result(const char *name, const struct anchors_result *r,
                         const struct chain_head *end, bool behind, bool damaged, FILE *to)
 {
-    buf_auto struct buf line = BUF_INIT;
     if (r->foreign)
-        buf_printf(&line,
-                   "  DAMAGED %s belongs to cluster %s, but a signed head belongs to cluster %s\n",
-                   name, end->cluster, r->foreign->cluster);
-    if (r->changed) tell_changed(name, r, &line);
-    if (r->missing) tell_missing(name, r, end, behind, &line);
+        fprintf(to, "  DAMAGED %s belongs to cluster %s, but a signed head belongs to cluster %s\n",
+                name, end->cluster, r->foreign->cluster);
+    if (r->changed)
+        fprintf(
+            to,
+            "  DAMAGED %s was changed: its history up to %s does not match the signed head%s%s\n",
+            name, describe_head(r->changed), r->held ? "; it still matches up to " : "",
+            r->held ? describe_head(r->held) : "");
+    if (r->missing)
+        fprintf(to, "  %s%s is %s: it ends with %s, and the last signed head is at %s\n",
+                behind ? "" : "DAMAGED ", name, behind ? "behind" : "truncated", describe_head(end),
+                describe_head(r->missing));
     if (r->unknown)
-        buf_printf(&line,
-                   "  %s: %zu of %zu signed heads cannot be compared: the log begins later, or "
-                   "is damaged there\n",
-                   name, r->unknown, r->count);
+        fprintf(to,
+                "  %s: %zu of %zu signed heads cannot be compared: the log begins later, or "
+                "is damaged there\n",
+                name, r->unknown, r->count);
     if (r->dropped)
-        buf_printf(&line,
-                   "  %s: %zu of %zu signed heads cover history that is not kept (--keep-past)%s\n",
-                   name, r->dropped, r->count,
-                   r->dropped == r->count ? ", so none was compared: sign more often" : "");
-    if (r->held && !r->changed) {
-        buf_printf(&line, "  %s matches the signed history up to ", name);
-        put_head(r->held, &line);
-        buf_puts(&line, damaged ? ", apart from the damage above\n" : "\n");
-    }
-    fputs(line.len ? line.data : "", to);
+        fprintf(to,
+                "  %s: %zu of %zu signed heads cover history that is not kept (--keep-past)%s\n",
+                name, r->dropped, r->count,
+                r->dropped == r->count ? ", so none was compared: sign more often" : "");
+    if (r->held && !r->changed)
+        fprintf(to, "  %s matches the signed history up to %s%s\n", name, describe_head(r->held),
+                damaged ? ", apart from the damage above" : "");
     return !r->foreign && !r->changed &&
            (behind || r->dropped == r->count || (r->held && !r->missing));
 }
@@ -127,9 +109,7 @@ bool verify_anchors(const struct anchors *a, struct verified *masters, size_t n,
 int verify_report_server(const char *server, const struct chain_head *end,
                          const struct anchors_result *r, FILE *to, struct error *err)
 {
-    buf_auto struct buf line = BUF_INIT;
-    put_head(end, &line);
-    fprintf(to, "%s\n  cluster %s, up to %s\n", server, end->cluster, line.data);
+    fprintf(to, "%s\n  cluster %s, up to %s\n", server, end->cluster, describe_head(end));
     if (!r->count || tell_result("the log", r, end, false, false, to)) return 0;
     return error_set(err, E_CORRUPT, "the log does not match the signed head");
 }

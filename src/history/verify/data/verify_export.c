@@ -8,7 +8,6 @@
  *
  * The chain starts as 32 zero bytes. The last line is the signed head of the log, together with the number of events
  * and the final chain value. The salts prevent anyone from guessing redacted text. */
-#include "base/mem.h"
 #include "base/printable.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"

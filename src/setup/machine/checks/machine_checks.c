@@ -6,6 +6,7 @@
 #include "node/host/interface.h"
 #include "node/identity/join_call.h"
 #include "node/node.h"
+#include "setup/local/ports.h"
 #include "setup/machine/checks/check_rules.h"
 #include "setup/machine/checks/network_probe.h"
 #include "setup/machine/checks/node_checks.h"
@@ -33,12 +34,6 @@ struct examination {
     struct check_report report;
 };
 
-static void pass_option(struct option_list *words, const char *name, unsigned value)
-{
-    mem_auto char *word = mem_printf("%s=%u", name, value);
-    option_list_add(words, istr_of(word));
-}
-
 int machine_checks_take_options(struct machine *m, bool creates_cluster, struct error *err)
 {
     int rc = check_report_ignore(&(struct check_report){0}, &m->ignored_checks, err);
@@ -49,8 +44,8 @@ int machine_checks_take_options(struct machine *m, bool creates_cluster, struct 
                          m->mtu, NODE_MTU_MIN, NODE_MTU_MAX);
     if (m->no_node && !creates_cluster)
         return error_set(err, E_INVALID, "--mtu is for this machine's pods; omit it or --no-node");
-    pass_option(&m->node_words, "--mtu", m->mtu);
-    if (creates_cluster) pass_option(&m->master_words, "--node-mtu", m->mtu);
+    option_list_add(&m->node_words, istr_printf("--mtu=%u", m->mtu));
+    if (creates_cluster) option_list_add(&m->master_words, istr_printf("--node-mtu=%u", m->mtu));
     return 0;
 }
 
@@ -82,14 +77,13 @@ static void check_address(struct examination *e)
     const char *peer = istr_get(mp_str(cluster_field(e, "peer"))), *port = strrchr(peer, ':');
     struct address_state *s = &e->address;
     uint64_t number = 0;
-    struct error ignored;
     s->as_master = e->as_master;
     s->is_guessed = e->occasion == RANGE_CHECK_INIT && !e->m->address_is_given;
     /* If the master's port is free here, that master runs on another machine. */
     s->belongs_to_master = port && str_to_u64(str_of(port + 1), &number) &&
                            str_is(address_host(peer), e->m->address) &&
-                           !network_probe_is_bound(s->chosen, (unsigned)number, SOCK_STREAM);
-    network_items_each(note_address, e, &ignored);
+                           !ports_is_bound(s->chosen, (unsigned)number);
+    network_items_each(note_address, e, NULL);
     check_rules_address(s, &e->report);
 }
 
@@ -173,7 +167,7 @@ static void check_mtu(struct examination *e)
                                          ? configured
                                          : mtu_value(mp_i64(cluster_field(e, "interfaceMtu"), 0))};
     if (!s.given && configured && (!s.interface || configured <= s.interface)) {
-        pass_option(&e->m->node_words, "--mtu", configured);
+        option_list_add(&e->m->node_words, istr_printf("--mtu=%u", configured));
         s.given = configured;
     }
     if (ip_is_loopback(e->address.chosen)) return;
@@ -267,7 +261,7 @@ void machine_checks_for_restored_options(struct machine *m)
     options_file_merge(&e.node, &m->node_words);
     if (mtu_value(mtu) && node_checks_has_own_network(&e.node) &&
         !options_file_get(&e.node, "--mtu"))
-        pass_option(&m->node_words, "--mtu", mtu_value(mtu));
+        option_list_add(&m->node_words, istr_printf("--mtu=%u", mtu_value(mtu)));
     range_check(m, RANGE_CHECK_MEMBER, &e.report);
     examination_end(&e);
 }
@@ -319,12 +313,11 @@ void machine_checks_explain(const struct join_token *token, int failure)
 {
     struct examination e = {.master = token->address};
     struct tls_config *any = NULL;
-    struct error ignored;
     if (failure == E_CLOSED) explain_silence(&e);
     /* The master's certificate was rejected, so this time is not authenticated. It serves only as a hint. */
     if (failure == E_CORRUPT &&
-        !tls_config_from_texts(&any, &(struct tls_client_texts){.insecure = true}, &ignored) &&
-        !ask_cluster(&e, any, &ignored))
+        !tls_config_from_texts(&any, &(struct tls_client_texts){.insecure = true}, NULL) &&
+        !ask_cluster(&e, any, NULL))
         check_rules_clock(&e.clock, &e.report);
     tls_config_free(any);
     examination_end(&e);

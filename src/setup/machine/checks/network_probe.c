@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "node/host/interface.h"
 #include "proto/node/join_token.h"
 
 #include <errno.h>
@@ -123,15 +122,4 @@ unsigned network_probe_path_mtu(const char *address, unsigned most)
         if (number == ECONNREFUSED && sizes[i] > best) best = sizes[i];
     close_all(fds, sent);
     return best;
-}
-
-bool network_probe_is_bound(struct ip ip, unsigned port, int type)
-{
-    struct sockaddr_storage at = ip_to_socket(ip, (uint16_t)port);
-    int fd = socket(at.ss_family, type | SOCK_CLOEXEC, 0), yes = 1;
-    if (fd < 0) return false;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    bool bound = bind(fd, (struct sockaddr *)&at, sizeof at) && errno == EADDRINUSE;
-    close(fd);
-    return bound;
 }

@@ -15,5 +15,3 @@ void network_probe_ports(struct port_probe *probes, size_t count);
 /* Returns the size of the largest IP packet, among common sizes up to `most`, that reaches the host of `address`.
  * Returns 0 if that cannot be measured, as behind a firewall that drops UDP. */
 unsigned network_probe_path_mtu(const char *address, unsigned most);
-/* Returns whether another program has bound the port. `type` is SOCK_STREAM or SOCK_DGRAM. */
-bool network_probe_is_bound(struct ip ip, unsigned port, int type);

@@ -8,51 +8,40 @@
 #include "node/host/exec.h"
 #include "node/network/packet_check/firewall.h"
 #include "proto/node/join_token.h"
+#include "setup/local/ports.h"
 #include "setup/machine/checks/check_rules.h"
 #include "setup/machine/checks/network_probe.h"
 #include "setup/machine/proxy_variables.h"
 
 #include <stdio.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 static const struct needed_program {
     const char *name, *package, *consequence;
-    enum finding_severity severity;
+    bool is_optional;
     bool
         for_network; /* The cluster's own pod network needs it. Otherwise, the node's containerd does. */
 } needed_programs[] = {
-    {.name = "containerd",
-     .package = "containerd",
-     .consequence = "no container can run",
-     .severity = FINDING_ERROR},
-    {.name = "ctr",
-     .package = "containerd",
-     .consequence = "no container can run",
-     .severity = FINDING_ERROR},
-    {.name = "setsid",
-     .package = "util-linux",
-     .consequence = "containerd cannot be started",
-     .severity = FINDING_ERROR},
+    {.name = "containerd", .package = "containerd", .consequence = "no container can run"},
+    {.name = "ctr", .package = "containerd", .consequence = "no container can run"},
+    {.name = "setsid", .package = "util-linux", .consequence = "containerd cannot be started"},
     {.name = "ip",
      .package = "iproute2",
      .consequence = "pods get no network",
-     .severity = FINDING_ERROR,
      .for_network = true},
     {.name = "iptables",
      .package = "iptables",
      .consequence = "pods get no network",
-     .severity = FINDING_ERROR,
      .for_network = true},
     {.name = "nft",
      .package = "nftables",
      .consequence = "pods cannot reach nodes in other networks",
-     .severity = FINDING_WARNING,
+     .is_optional = true,
      .for_network = true},
     {.name = "haproxy",
      .package = "haproxy",
      .consequence = "this node cannot serve Ingresses and Gateways",
-     .severity = FINDING_WARNING,
+     .is_optional = true,
      .for_network = true},
 };
 
@@ -85,10 +74,9 @@ static void check_cni_plugins(const char *given_dir, struct check_report *r)
     static const char *const plugins[] = {"loopback", "ptp", "host-local", "portmap"};
     const char *dir = containerd_cni_bin(given_dir);
     buf_auto struct buf missing = BUF_INIT;
-    for (size_t i = 0; i < COUNT_OF(plugins); i++) {
-        mem_auto char *path = mem_printf("%s/%s", dir, plugins[i]);
-        if (!files_exists(path)) buf_printf(&missing, "%s%s", missing.len ? ", " : "", plugins[i]);
-    }
+    for (size_t i = 0; i < COUNT_OF(plugins); i++)
+        if (!files_exists(istr_printf("%s/%s", dir, plugins[i])))
+            buf_printf(&missing, "%s%s", missing.len ? ", " : "", plugins[i]);
     if (missing.len)
         check_report_add(r, CHECK_PROGRAMS, FINDING_ERROR,
                          "%s lacks the CNI plugins %s, so pods get no network. Install them "
@@ -120,7 +108,7 @@ void node_checks_programs(const struct options_file *node, struct check_report *
     for (size_t i = 0; i < COUNT_OF(needed_programs); i++) {
         const struct needed_program *p = &needed_programs[i];
         if ((p->for_network && !own_network) || is_installed(p->name)) continue;
-        check_report_add(r, CHECK_PROGRAMS, p->severity,
+        check_report_add(r, CHECK_PROGRAMS, p->is_optional ? FINDING_WARNING : FINDING_ERROR,
                          "%s is not installed, so %s. Install it (Debian: apt install %s)", p->name,
                          p->consequence, p->package);
     }
@@ -135,18 +123,18 @@ void node_checks_ports(const struct machine *m, const struct options_file *node,
     /* Only a server that listens on all addresses holds a port at this unusual one. */
     const struct ip unusual = {.size = 4, .bytes = {127, 76, 0, 53}};
     uint64_t given = options_file_number(node, "--port");
-    if (given && given <= UINT16_MAX && network_probe_is_bound(m->ip, (unsigned)given, SOCK_STREAM))
+    if (given && given <= UINT16_MAX && ports_is_bound(m->ip, (unsigned)given))
         check_report_add(r, CHECK_PORTS, FINDING_ERROR,
                          "the node's --port %u is in use. Stop the program that 'ss -ltnp' shows, "
                          "or choose another port",
                          (unsigned)given);
-    if (!given && network_probe_is_bound(m->ip, KUBELET_PORT, SOCK_STREAM))
+    if (!given && ports_is_bound(m->ip, KUBELET_PORT))
         check_report_add(r, CHECK_PORTS, FINDING_WARNING,
                          "port %d is in use, probably by a kubelet, so the node would take a "
                          "random port. Stop the program that 'ss -ltnp' shows, or give "
                          "--node-arg=--port=PORT",
                          KUBELET_PORT);
-    if (node_checks_has_own_network(node) && network_probe_is_bound(unusual, DNS_PORT, SOCK_STREAM))
+    if (node_checks_has_own_network(node) && ports_is_bound(unusual, DNS_PORT))
         check_report_add(r, CHECK_PORTS, FINDING_WARNING,
                          "a name server uses port %d on all addresses, so the node cannot serve "
                          "DNS and Services to pods. Bind the program that 'ss -ltnp' shows to "
@@ -160,7 +148,7 @@ bool firewall_check(const struct ip_range *pods, unsigned count, struct check_re
     /* Only root can read the rules. Other checks tell other users that a node needs root. */
     for (unsigned i = 0; geteuid() == 0 && i < count; i++) {
         struct dropping_program found[WAYS];
-        struct buf buf_auto advice = BUF_INIT;
+        buf_auto struct buf advice = BUF_INIT;
         struct error err;
         if (firewall_find(pods[i], found, &err) < 0)
             check_report_add(r, CHECK_FIREWALL, FINDING_WARNING,

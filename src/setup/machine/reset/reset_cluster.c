@@ -78,10 +78,7 @@ static void candidate_add(struct api_candidates *list, struct str text)
     istr address = istr_get(text);
     const char *port = strrchr(address, ':');
     if (!port) return;
-    if (address_is_wildcard(address)) {
-        mem_auto char *local = mem_printf("127.0.0.1%s", port);
-        address = istr_of(local);
-    }
+    if (address_is_wildcard(address)) address = istr_printf("127.0.0.1%s", port);
     for (size_t i = 0; i < list->count; i++)
         if (list->items[i].address == address) return;
     if (list->count < PORT_PROBES_MAX) list->items[list->count++].address = address;
@@ -216,11 +213,11 @@ static void assess_master(struct reset_cluster *c, struct api_candidates *list)
     struct option_list hosts = {0};
     buf_auto struct buf members = BUF_INIT;
     const char *name = master_setup_name(m);
-    mem_auto char *identity =
-        mem_printf("%s/identity", str_not_null(master_setup_option(m, "--dir")));
-    struct membership_view view = {.name = name,
-                                   .has_data = files_exists(identity),
-                                   .knows_others = candidates_of_master(m, list)};
+    struct membership_view view = {
+        .name = name,
+        .has_data =
+            files_exists(istr_printf("%s/identity", str_not_null(master_setup_option(m, "--dir")))),
+        .knows_others = candidates_of_master(m, list)};
     option_list_add(&hosts, str_not_null(master_setup_option(m, "--advertise-address")));
     for (size_t i = 0; i + 1 < words->count; i++)
         if (strcmp(words->items[i], "--peer") == 0)
@@ -237,14 +234,9 @@ static void assess_master(struct reset_cluster *c, struct api_candidates *list)
     mem_free((void *)hosts.items);
 }
 
-static const char *node_certificate_file(const struct machine *m)
-{
-    return machine_file_of(m, &m->node, "--certificate", "node.pem");
-}
-
 static void assess_node(struct reset_cluster *c, struct api_candidates *list)
 {
-    const char *certificate = node_certificate_file(c->m);
+    const char *certificate = machine_node_certificate(c->m);
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
     session_answer_auto struct session_answer node = {0};
     if (tls_config_load(&c->tls, certificate, certificate,
@@ -317,7 +309,7 @@ static bool node_release_name(const struct reset_cluster *c)
     key_list_auto struct key_list own = {0};
     char key[KEY_ID_TEXT];
     int64_t now_s = clock_wall_s();
-    if (key_list_load(&own, node_certificate_file(c->m), NULL) || !own.key_count) return false;
+    if (key_list_load(&own, machine_node_certificate(c->m), NULL) || !own.key_count) return false;
     key_list_id(own.keys[0], key);
     struct record_field not_ready = RECORD(
         FIELD_TIME("lastHeartbeatTime", now_s), FIELD_TIME("lastTransitionTime", now_s),

@@ -65,8 +65,7 @@ static const char *const master_names[] = {"log",
 
 static istr path_in(const char *dir, const char *name)
 {
-    mem_auto char *path = mem_printf("%s/%s", dir, name);
-    return istr_of(path);
+    return istr_printf("%s/%s", dir, name);
 }
 
 static bool has_type(const char *path, mode_t type)

@@ -1,7 +1,7 @@
 /* Another master cannot choose the files that the file broker opens on this machine. */
 #include "base/mem.h"
 #include "proto/codec/json.h"
-#include "setup/master/received_args.h"
+#include "setup/master/master_args.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
