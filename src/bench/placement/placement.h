@@ -5,7 +5,7 @@
 #include "base/error.h"
 
 #include <stdbool.h>
-#include <stdint.h>
+#include <stddef.h>
 
 struct placement_request {
     unsigned long long nodes, pods;
@@ -22,7 +22,3 @@ void placement_measure(const struct placement_request *b);
 /* Lets this program and another build run the benchmark in turn, and prints the comparison. */
 int placement_compare(const struct placement_request *b, const char *other, size_t rounds,
                       struct error *err);
-
-/* These variants return pods per second. */
-double bench_preempt(uint64_t nodes, uint64_t pods);
-double bench_rules(const struct placement_request *b);

@@ -1,13 +1,19 @@
 /* Collects the runs of a report and writes its file. */
 #include "bench/report/bench_report.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "bench/report/pod_timeline.h"
 #include "bench/report/report_page.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 struct bench_report {
@@ -70,4 +76,130 @@ int bench_report_close(struct bench_report *report, struct error *err)
     mem_free(report->path);
     mem_free(report);
     return rc;
+}
+
+/* --- recorders --- */
+
+/* Records one run and shows its progress. A separate thread prints the progress, so that it continues while the
+ * benchmark is blocked or no pod changes. */
+
+enum { PROGRESS_TERMINAL_AFTER_MS = 2000, PROGRESS_TERMINAL_MS = 500, PROGRESS_PLAIN_MS = 5000 };
+
+struct bench_recorder {
+    struct bench_report *report;
+    struct buf name, side; /* Both are escaped for display. */
+    uint64_t pods, start_us;
+    atomic_uint_least64_t created, bound;
+    struct pod_timeline *timeline; /* NULL if there is no report. */
+    struct record_list series;
+    pthread_t thread;
+    pthread_mutex_t lock;
+    pthread_cond_t wake;
+    bool has_thread, finished;
+};
+
+static double recorder_elapsed_s(const struct bench_recorder *r)
+{
+    return (double)(clock_now_us() - r->start_us) / 1e6;
+}
+
+static void progress_print(const struct bench_recorder *r, uint64_t bound, double per_s,
+                           bool terminal)
+{
+    buf_auto struct buf line = BUF_INIT;
+    buf_printf(&line, "  %.0f s: %" PRIu64 " created, %" PRIu64, recorder_elapsed_s(r),
+               (uint64_t)r->created, bound);
+    if (r->pods) buf_printf(&line, " of %" PRIu64, r->pods);
+    buf_printf(&line, " bound, now %.0f/s (%.*s)", per_s, STR_ARGS(buf_str(&r->name)));
+    if (!terminal) {
+        fprintf(stderr, "%s\n", line.data);
+        return;
+    }
+    /* A line that wraps could not be overwritten. The cursor returns to the first column, so that any other message
+     * replaces the line. */
+    struct winsize size = {0};
+    int columns = ioctl(STDERR_FILENO, TIOCGWINSZ, &size) || !size.ws_col ? 80 : size.ws_col;
+    fprintf(stderr, "%.*s\x1b[K\r", columns - 1, line.data);
+}
+
+static void *progress_run(void *arg)
+{
+    struct bench_recorder *r = arg;
+    const char *term = getenv("TERM");
+    bool terminal = isatty(STDERR_FILENO) && !(term && strcmp(term, "dumb") == 0), shown = false;
+    uint64_t last_bound = 0;
+    double last_s = 0;
+    pthread_mutex_lock(&r->lock);
+    while (!r->finished) {
+        struct timespec until = clock_deadline(!terminal ? PROGRESS_PLAIN_MS
+                                               : shown   ? PROGRESS_TERMINAL_MS
+                                                         : PROGRESS_TERMINAL_AFTER_MS);
+        if (!pthread_cond_clockwait(&r->wake, &r->lock, CLOCK_MONOTONIC, &until)) continue;
+        uint64_t bound = r->bound;
+        double now_s = recorder_elapsed_s(r);
+        progress_print(r, bound, (double)(bound - last_bound) / (now_s - last_s), terminal);
+        last_bound = bound;
+        last_s = now_s;
+        shown = true;
+    }
+    pthread_mutex_unlock(&r->lock);
+    if (terminal && shown) fputs("\x1b[K", stderr);
+    return NULL;
+}
+
+struct bench_recorder *bench_recorder_start(struct bench_report *report, const char *name,
+                                            const char *side, uint64_t pods)
+{
+    struct bench_recorder *r = mem_new(struct bench_recorder);
+    r->report = report;
+    r->pods = pods;
+    printable_put(str_of(name), &r->name);
+    printable_put(str_of(side), &r->side);
+    if (report) r->timeline = mem_new(struct pod_timeline);
+    pthread_mutex_init(&r->lock, NULL);
+    pthread_cond_init(&r->wake, NULL);
+    r->start_us = clock_now_us();
+    r->has_thread = pthread_create(&r->thread, NULL, progress_run, r) == 0;
+    return r;
+}
+
+void bench_recorder_created(struct bench_recorder *r)
+{
+    r->created++;
+    if (r->timeline) pod_timeline_created(r->timeline, recorder_elapsed_s(r));
+}
+
+void bench_recorder_bound(struct bench_recorder *r, double waited_s)
+{
+    r->bound++;
+    if (r->timeline) pod_timeline_bound(r->timeline, recorder_elapsed_s(r), waited_s);
+}
+
+void bench_recorder_series(struct bench_recorder *r, const char *key, const double *xy,
+                           size_t points)
+{
+    report_series_add(&r->series, key, xy, points);
+}
+
+void bench_recorder_finish(struct bench_recorder *r, struct record_field figures)
+{
+    pthread_mutex_lock(&r->lock);
+    r->finished = true;
+    pthread_cond_signal(&r->wake);
+    pthread_mutex_unlock(&r->lock);
+    if (r->has_thread) pthread_join(r->thread, NULL);
+    if (r->timeline && figures.type != RECORD_ABSENT) {
+        pod_timeline_series(r->timeline, &r->series);
+        figures.name = "figures";
+        bench_report_add(r->report,
+                         RECORD(FIELD_TEXT("name", &r->name), FIELD_TEXT("side", &r->side), figures,
+                                FIELD_MAP("series", FIELD_PAIRS(&r->series))));
+    }
+    pthread_cond_destroy(&r->wake);
+    pthread_mutex_destroy(&r->lock);
+    record_list_free(&r->series);
+    buf_free(&r->name);
+    buf_free(&r->side);
+    mem_free(r->timeline);
+    mem_free(r);
 }

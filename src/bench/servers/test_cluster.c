@@ -3,7 +3,6 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "bench/servers/children.h"
-#include "bench/servers/directory.h"
 #include "client/polling.h"
 #include "node/host/paths.h"
 #include "setup/local/cluster_start.h"
@@ -12,9 +11,31 @@
 #include "terminal/print.h"
 
 #include <fts.h>
+#include <linux/magic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
+
+static bool is_in_memory(const char *path)
+{
+    struct statfs fs;
+    return !statfs(path, &fs) && (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC);
+}
+
+/* Without $TMPDIR, the data goes to /tmp, or to /var/tmp if /tmp is in memory, where syncs would cost nothing. */
+static const char *parent_directory(void)
+{
+    const char *chosen = getenv("TMPDIR");
+    if (chosen && *chosen) return chosen;
+    return is_in_memory("/tmp") && !access("/var/tmp", W_OK) ? "/var/tmp" : "/tmp";
+}
+
+bool bench_directory_is_in_memory(void)
+{
+    return is_in_memory(parent_directory());
+}
 
 #define BENCH_AGENT "logship-bench"
 
@@ -115,8 +136,8 @@ int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, boo
     if (choice->source == CLUSTER_IN_DIR) return connect_to_dir(c, choice->dir, err);
     if (choice->source == CLUSTER_IN_KUBECONFIG)
         return connect_to_kubeconfig(c, &choice->access, err);
-    int rc = bench_directory_create(&c->dir, err);
-    if (rc) return rc;
+    c->dir = mem_printf("%s/logship-bench-XXXXXX", parent_directory());
+    if (!mkdtemp(c->dir)) return files_errno(err, "create a directory in", parent_directory());
     c->temporary = true;
     return choice->source == CLUSTER_NEW_LOGSHIP ? start_logship(c, err)
                                                  : start_kubernetes(c, controllers, err);

@@ -3,7 +3,7 @@
 #include "base/files.h"
 #include "base/text_file.h"
 #include "bench/servers/children.h"
-#include "bench/servers/directory.h"
+#include "bench/servers/test_cluster.h"
 
 #include <sys/utsname.h>
 #include <unistd.h>

@@ -2,6 +2,7 @@
  * does no I/O. */
 #pragma once
 
+#include "base/buf.h"
 #include "proto/codec/mp.h"
 #include "terminal/grid.h"
 
@@ -28,3 +29,26 @@ void field_put(struct grid *g, struct str resource, struct mp field, bool wide);
 void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone);
 /* Appends the object's resource and name, such as "configmaps/web-config" or "deployments.apps/web". */
 void put_object_name(struct mp object, struct buf *out);
+
+/* Formats the old and new value of a field so that they fit on one line. */
+
+/* Appends a string as it is, any other value as JSON, and "<none>" for a missing value. */
+void value_text(struct mp value, struct buf *out);
+/* Shortens both texts to about `width` bytes around the point where they first differ. For two long configuration
+ * files, this shows the changed line. "..." marks the omitted parts. */
+void values_shorten(struct buf *old, struct buf *new, size_t width);
+
+/* The cells that tables gain with --clusters, whose items have the members `cluster` and `orderUncertain`. */
+
+/* Adds a cell with the item's cluster, if it has one. */
+static inline void cluster_put_cell(struct grid *g, struct mp item)
+{
+    struct mp cluster = mp_get(item, "cluster");
+    if (cluster.type == MP_STR) grid_cell(g, GRID_BOLD, cluster.s);
+}
+
+/* Appends a mark to the item's time if it is too close to a time of another cluster to tell their order. */
+static inline void cluster_mark_time(struct mp item, struct buf *time)
+{
+    if (mp_bool(mp_get(item, "orderUncertain"), false)) buf_putc(time, '~');
+}

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/past/text/cluster_column.h"
+#include "cli/past/text/changes_text.h"
 #include "terminal/grid.h"
 #include "terminal/local_time.h"
 #include "terminal/who.h"

@@ -10,7 +10,6 @@
 
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/symptoms_text.h"
-#include "cli/past/text/values.h"
 #include "client/past/past_cli.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/time_zone.h"

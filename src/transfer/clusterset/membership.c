@@ -1,10 +1,12 @@
-/* Checks that clusters can form a cluster set, and writes the objects that connect them. */
+#include "transfer/clusterset/membership.h"
+
 #include "base/mem.h"
+#include "client/polling.h"
 #include "kube/multicluster/import.h"
+#include "proto/object/condition.h"
 #include "proto/scalar/names.h"
 #include "terminal/print.h"
 #include "transfer/clusterset/definitions.h"
-#include "transfer/clusterset/membership.h"
 
 #include <sodium.h>
 
@@ -245,4 +247,106 @@ int clusterset_join(struct member_cluster *all, const struct str *wanted_ids, si
     for (size_t i = 0; !rc && i < count; i++)
         rc = warn_about_unnamed_members(&all[i], all, count, err);
     return rc ? error_wrap(err, rc, "interrupted; run this command again to continue") : 0;
+}
+
+/* --- leaving --- */
+
+/* Removes members and their tokens. The controller then removes what it has imported from them. */
+
+/* The Secret goes first, so that a repeated command still finds the member and finishes the work. */
+static int remove_member(struct member_cluster *m, struct str id, bool *existed, struct error *err)
+{
+    session_answer_auto struct session_answer answer = {0};
+    int rc = member_cluster_call(m, "DELETE", &answer, err,
+                                 TOKENS_PATH "/" CLUSTERSET_SECRET_PREFIX "%.*s", STR_ARGS(id));
+    if (!rc)
+        rc = member_cluster_call(m, "DELETE", &answer, err, MEMBERS_PATH "/%.*s", STR_ARGS(id));
+    *existed = answer.status != 404;
+    return rc;
+}
+
+static int remove_all_members(struct member_cluster *m, struct error *err)
+{
+    session_answer_auto struct session_answer answer = {0};
+    bool existed;
+    int rc = member_cluster_call(m, "GET", &answer, err, MEMBERS_PATH);
+    struct mp members = mp_get(mp_read_buf(&answer.packed), "items");
+    for (struct mp_iter it = mp_items(members); !rc && mp_iter_next(&it);) {
+        struct str name = mp_str(mp_path(it.value, "metadata.name"));
+        if (!str_is(name, m->id)) rc = remove_member(m, name, &existed, err);
+    }
+    if (!rc) rc = remove_member(m, str_of(m->id), &existed, err);
+    if (!rc)
+        print_line(
+            stdout,
+            "%s has left the cluster set. Its imports are removed, and its ServiceExports remain.",
+            m->id);
+    return rc;
+}
+
+int clusterset_leave(struct member_cluster *m, const char *id, struct error *err)
+{
+    bool existed = false;
+    if (name_check_dns_label(str_of(id)))
+        return error_set(
+            err, E_INVALID,
+            "'%s' is not the ID of a cluster; 'logship clusterset status' lists the IDs", id);
+    if (strcmp(m->id, id) == 0) return remove_all_members(m, err);
+    int rc = m->id[0] ? remove_member(m, str_of(id), &existed, err) : 0;
+    if (!rc && existed)
+        print_line(stdout, "%s no longer exchanges Services with %s.", m->id, id);
+    else if (!rc)
+        print_line(stdout, "%s has no member %s, so nothing was changed there.", m->place, id);
+    return rc;
+}
+
+/* --- status --- */
+
+/* Reads the state of the members as each cluster sees it. */
+
+/* Adds a record for each member of the cluster, and counts those that are not ready. */
+static int add_member_records(struct member_cluster *m, struct record_list *out, size_t *unready,
+                              struct error *err)
+{
+    session_answer_auto struct session_answer answer = {0};
+    if (!m->id[0])
+        return error_set(err, E_NOTFOUND,
+                         "%s is not a member of a cluster set; see 'logship clusterset --help'",
+                         m->place);
+    int rc = member_cluster_call(m, "GET", &answer, err, MEMBERS_PATH);
+    struct mp members = mp_get(mp_read_buf(&answer.packed), "items");
+    for (struct mp_iter it = mp_items(members); !rc && mp_iter_next(&it);) {
+        struct mp conditions = mp_path(it.value, "status.conditions");
+        struct mp ready = condition_find(conditions, STR("Ready"));
+        bool is_current = mp_same(mp_path(it.value, "status.observedGeneration"),
+                                  mp_path(it.value, "metadata.generation"));
+        bool is_ready = is_current && condition_is_true(conditions, STR("Ready"));
+        record_list_add(
+            out, RECORD(FIELD_TEXT("cluster", str_of(m->id)),
+                        FIELD_TEXT("member", mp_path(it.value, "metadata.name")),
+                        FIELD_TEXT("podRange", mp_at(mp_path(it.value, "spec.podRanges"), 0)),
+                        FIELD_TEXT("state",
+                                   is_current ? mp_str(mp_get(ready, "reason")) : STR("Pending")),
+                        FIELD_TEXT("message", is_current ? mp_str(mp_get(ready, "message"))
+                                                         : STR("no response yet")),
+                        FIELD_BOOL("ready", is_ready)));
+        *unready += !is_ready;
+    }
+    return rc;
+}
+
+int clusterset_list_members(struct member_cluster *all, size_t count, uint64_t wait_ms,
+                            struct record_list *out, struct error *err)
+{
+    enum { PAUSE_MS = 200 };
+    size_t unready = 1;
+    int rc = 0;
+    for (struct polling p = polling_start(wait_ms, PAUSE_MS); !rc && unready && polling_next(&p);) {
+        unready = 0;
+        record_list_free(out);
+        *out = (struct record_list){0};
+        for (size_t i = 0; !rc && i < count; i++)
+            rc = add_member_records(&all[i], out, &unready, err);
+    }
+    return rc;
 }
