@@ -1,7 +1,6 @@
 /* Measures the throughput, latency and cost of the pods between the start and the end of a measurement. */
 #include "bench/run/run_internal.h"
 
-#include "base/clock.h"
 #include "bench/measure/latencies.h"
 #include "bench/workload/throughput.h"
 

@@ -10,7 +10,6 @@
 
 #include <netinet/in.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <unistd.h>
 
 enum { KUBE_START_MS = 180 * 1000, KUBE_POLL_MS = 100, KUBE_FLAGS_MAX = 24 };

@@ -5,7 +5,6 @@
 #include "bench/servers/children.h"
 #include "client/polling.h"
 #include "node/host/paths.h"
-#include "setup/local/cluster_start.h"
 #include "setup/local/cluster_status.h"
 #include "setup/local/ports.h"
 #include "terminal/print.h"

@@ -1,7 +1,5 @@
 #include "bench/suite/table_caption.h"
 
-#include "base/files.h"
-#include "base/text_file.h"
 #include "bench/servers/children.h"
 #include "bench/servers/test_cluster.h"
 

@@ -1,5 +1,4 @@
 /* Evaluates the syntax tree of a template. */
-#include "base/mem.h"
 #include "bench/workload/go_template_internal.h"
 
 enum { VARIABLES_MAX = 256, OPERATIONS_MAX = 1000000 };

@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 #include "bench/workload/workload_steps.h"
-#include "proto/record/record.h"
 
 /* The fields of a test case, its workload and its threshold selector. The workload is read last, so that its selector
  * replaces the test case's default. */

@@ -13,7 +13,6 @@
 #include "terminal/who.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 static const char about[] =
     "Find the change that made a condition false between a good and a bad point in time, and\n"

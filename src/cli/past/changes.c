@@ -1,9 +1,7 @@
 /* `logship past changes` and `logship past audit` show what was changed, field by field. */
-#include "base/mem.h"
 #include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
-#include "cli/past/text/releases_text.h"
 #include "client/past/past_list.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"

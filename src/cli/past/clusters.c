@@ -1,11 +1,9 @@
 #include "cli/past/clusters.h"
 
-#include "base/mem.h"
 #include "client/clusters/choose.h"
 #include "proto/codec/json.h"
 #include "terminal/grid.h"
 #include "terminal/pager.h"
-#include "terminal/print.h"
 
 #include <inttypes.h>
 

@@ -1,5 +1,4 @@
 /* `logship past diff` shows what differs between two points in time or two clusters, and who changed it. */
-#include "base/mem.h"
 #include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"

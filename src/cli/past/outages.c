@@ -5,7 +5,6 @@
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/symptoms_text.h"
-#include "client/catalog.h"
 #include "client/past/past_list.h"
 #include "history/replay/event_line.h"
 #include "proto/schema/schema.h"

@@ -1,5 +1,4 @@
 /* `logship past restore` brings objects back to the state that they had at an earlier time. */
-#include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"

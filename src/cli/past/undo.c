@@ -6,7 +6,6 @@
 #include "cli/past/undo/preview.h"
 #include "client/past/past_list.h"
 #include "terminal/confirm.h"
-#include "terminal/grid.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"
 #include "transfer/undo/plan_query.h"

@@ -9,8 +9,6 @@
 #include "client/past/pod_logs.h"
 #include "terminal/pager.h"
 
-#include <stdio.h>
-
 static const char about[] =
     "Show problems that are ongoing or occurred in the last hour, when each began, and which\n"
     "change caused it. The first line gives the likely cause, or says that the cause is\n"

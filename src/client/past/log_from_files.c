@@ -1,14 +1,12 @@
 /* Prints the log in a data directory. */
 #include "client/past/log_print.h"
 
-#include "base/mem.h"
 #include "client/polling.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
 #include "history/replay/log_source.h"
 #include "history/replay/replay.h"
 #include "history/replay/undamaged.h"
-#include "raft/wire/wire.h"
 #include "terminal/print.h"
 
 #include <raft.h>

@@ -3,7 +3,6 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "proto/log/audit_words.h"
-#include "terminal/grid.h"
 
 #include <inttypes.h>
 #include <stdio.h>

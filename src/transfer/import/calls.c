@@ -1,6 +1,5 @@
 #include "transfer/import/calls.h"
 
-#include "base/mem.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "transfer/import/body.h"

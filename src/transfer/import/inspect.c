@@ -1,6 +1,5 @@
 #include "transfer/import/inspect.h"
 
-#include "base/mem.h"
 #include "history/versions/undo/restore_plan.h"
 #include "kube/cel/rules/rules.h"
 #include "kube/crd/definition_read.h"

@@ -1,7 +1,5 @@
 #include "cli/past/text/comparison_text.h"
 
-#include "base/mem.h"
-#include "cli/past/text/changes_text.h"
 #include "cli/past/text/releases_text.h"
 #include "terminal/local_time.h"
 #include "terminal/who.h"

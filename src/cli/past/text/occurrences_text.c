@@ -2,7 +2,6 @@
 
 #include "base/arena.h"
 #include "base/map.h"
-#include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/text/changes_text.h"
 #include "client/past/suggestions.h"

@@ -1,6 +1,5 @@
 #include "cli/past/text/user_actions_text.h"
 
-#include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/text/changes_text.h"
 #include "terminal/grid.h"

@@ -1,6 +1,5 @@
 #include "cli/past/undo/preview.h"
 
-#include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/text/changes_text.h"
 #include "proto/record/record.h"
