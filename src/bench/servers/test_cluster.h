@@ -2,12 +2,9 @@
 #pragma once
 
 #include "base/arena.h"
-#include "base/error.h"
 #include "bench/servers/kubernetes.h"
 #include "client/concurrent/api_client.h"
 #include "setup/local/cluster_dir.h"
-
-#include <stdbool.h>
 
 enum cluster_source {
     CLUSTER_NEW_LOGSHIP,
@@ -77,6 +74,9 @@ int test_clusters_alternate(struct cluster_choice *sides, size_t side_count, siz
                                        struct error *err),
                             void *ctx, struct error *err);
 
+/* Returns whether the data of temporary clusters is in memory. */
+bool bench_directory_is_in_memory(void);
+
 /* Each total is 0 if it is unknown. */
 struct cluster_usage {
     double cpu_s;
@@ -95,6 +95,3 @@ char *initial_node_name(const struct initial_nodes *nodes, uint64_t k);
 bool test_cluster_can_simulate(const struct test_cluster *c);
 /* Starts simulated nodes like those in a JSON NodeList. They run until the cluster is closed. */
 int test_cluster_simulate(struct test_cluster *c, struct str nodes, struct error *err);
-
-/* Returns whether the data of temporary clusters is in memory. */
-bool bench_directory_is_in_memory(void);

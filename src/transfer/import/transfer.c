@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "client/polling.h"
 #include "proto/record/record.h"
+#include "proto/schema/schema.h"
 #include "terminal/print.h"
 #include "transfer/import/body.h"
 #include "transfer/import/choose.h"
