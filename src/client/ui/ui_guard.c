@@ -84,6 +84,6 @@ static bool is_one_object(struct str path)
 const char *ui_guard_method(struct str method, struct str path)
 {
     bool passes = str_is(method, "GET") || str_is(method, "POST") || str_is(method, "PUT") ||
-                  (str_is(method, "DELETE") && is_one_object(path));
-    return passes ? NULL : "The web UI only reads, creates, replaces and deletes single objects.";
+                  ((str_is(method, "DELETE") || str_is(method, "PATCH")) && is_one_object(path));
+    return passes ? NULL : "The web UI only reads, creates, updates and deletes single objects.";
 }

@@ -85,7 +85,8 @@ static void only_single_objects_are_deleted(void **state)
         bool passes;
     } requests[] = {
         {"GET", "/api/v1/pods", true},
-        {"PATCH", POD, false},
+        {"PATCH", POD, true},
+        {"PATCH", POD "/status", false},
         {"DELETE", POD, true},
         {"DELETE", "/api/v1/namespaces/shop", true},
         {"DELETE", "/apis/apps/v1/namespaces/shop/deployments/web", true},
