@@ -17,6 +17,9 @@ static int cluster_get(struct mcp_backend *b, const char *path, struct buf *pack
     struct cluster_backend *c = container_of(b, struct cluster_backend, backend);
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_ask(&c->past, path, &answer, err);
+    /* This process may outlive the CA file that it read at its start. */
+    if (rc && !answer.status && !session_renew_credentials(c->past.session, NULL))
+        rc = past_cli_ask(&c->past, path, &answer, err);
     if (!rc) buf_append(packed, answer.packed.data, answer.packed.len);
     return rc;
 }
