@@ -22,6 +22,9 @@ struct access_options {
     /* `server` is another master of the kubeconfig's cluster, so its proxy-url applies. */
     bool keeps_proxy_url;
     bool no_failover; /* The session does not use the other masters of the kubeconfig. */
+    /* Writes fail over even from a context that the user has named. They normally do not, because a context with the
+     * same CA may be a restored copy of the cluster. */
+    bool writes_to_any_master;
     enum access_proxy proxy;
 };
 

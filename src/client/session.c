@@ -149,6 +149,7 @@ int session_open(const struct access_options *o, const char *agent, struct sessi
     if (!rc) rc = session_add_master(s, &chosen, o->proxy, err);
     if (!rc) rc = session_renew_credentials(s, err);
     if (rc) return rc;
+    s->writes_only_to_first = (o->context || o->cluster) && !o->writes_to_any_master;
     if (!o->server && !o->no_failover) session_add_other_masters(s, o->proxy);
     *out = s;
     s = NULL;
@@ -190,6 +191,20 @@ void session_close(struct session *s)
     buf_free(&s->expired);
     buf_free(&s->headers);
     mem_free(s);
+}
+
+bool session_shares_master(const struct session *a, const struct session *b)
+{
+    for (size_t i = 0; i < a->master_count; i++)
+        for (size_t k = 0; k < b->master_count; k++)
+            if (!strcmp(a->masters[i].access.server, b->masters[k].access.server)) return true;
+    return false;
+}
+
+void session_stop_failover(struct session *s)
+{
+    session_use_master(s, 0);
+    s->master_count = 1;
 }
 
 size_t session_master_count(const struct session *s)

@@ -26,6 +26,10 @@ static inline void session_release(struct session **s)
 
 /* Returns the number of masters that the session can use. It is 1 with --server. */
 size_t session_master_count(const struct session *s);
+/* Returns whether one session could fail over to a server of the other. */
+bool session_shares_master(const struct session *a, const struct session *b);
+/* Makes the session use only the master that the options selected. */
+void session_stop_failover(struct session *s);
 /* Sends later requests to the next master, as the same user. Only a caller that compares masters needs this. */
 void session_next_master(struct session *s);
 /* Loads the credentials again, which runs the exec plugin. It changes nothing on failure. */

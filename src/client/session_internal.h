@@ -26,7 +26,7 @@ struct session {
     struct kubeconfig *files; /* It is NULL after session_open_at. */
     struct session_master masters[SESSION_MASTERS_MAX];
     size_t master_count, current;
-    bool has_logship_ca;
+    bool has_logship_ca, writes_only_to_first;
     struct credentials credentials;
     /* The earlier credentials, as an array. Clients from session_new_http_client may still use them. */
     struct buf expired;

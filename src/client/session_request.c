@@ -23,11 +23,16 @@ struct session_round {
     struct error first_error;
 };
 
+static bool session_is_pinned_write(const struct session *s, const struct session_call *call)
+{
+    return s->writes_only_to_first && call->method && strcmp(call->method, "GET") != 0;
+}
+
 /* Kubernetes clusters of one company may share a CA and a user, so an equal CA identifies only a Logship cluster. */
 size_t session_usable_masters(const struct session *s, const struct session_call *call)
 {
     bool is_logship = s->has_logship_ca || str_starts(str_of(call->path), "/logship/");
-    return is_logship && !call->once ? s->master_count : 1;
+    return is_logship && !call->once && !session_is_pinned_write(s, call) ? s->master_count : 1;
 }
 
 static enum retry_action session_try_master(struct session *s, const struct session_call *call,
@@ -43,6 +48,15 @@ static enum retry_action session_try_master(struct session *s, const struct sess
     return action == RETRY_WITH_NEW_CREDENTIALS ? RETRY_NEVER : action;
 }
 
+/* An optional proxy gets half of this time, so that the direct connection has the rest. */
+static unsigned session_connect_limit(const struct session *s, const struct session_call *call,
+                                      bool is_last)
+{
+    if (is_last && !s->masters[s->current].proxy.is_optional) return 0;
+    return call->total_ms && call->total_ms < FAILOVER_CONNECT_MS ? call->total_ms
+                                                                  : FAILOVER_CONNECT_MS;
+}
+
 static void session_try_masters(struct session *s, const struct session_call *call,
                                 struct session_round *best)
 {
@@ -51,7 +65,7 @@ static void session_try_masters(struct session *s, const struct session_call *ca
         session_answer_auto struct session_answer answer = {0};
         struct session_outcome outcome;
         if (i) session_next_master(s);
-        http_client_limit_connect(s->client, i + 1 < count ? FAILOVER_CONNECT_MS : 0);
+        http_client_limit_connect(s->client, session_connect_limit(s, call, i + 1 == count));
         enum retry_action action = session_try_master(s, call, &answer, &outcome);
         bool is_final = action == RETRY_NEVER || action == RETRY_LATER;
         if (!best->first_error.code) best->first_error = outcome.err;
@@ -70,6 +84,7 @@ int session_request(struct session *s, const struct session_call *call, struct s
                     struct error *err)
 {
     struct session_round round = {0};
+    if (session_is_pinned_write(s, call)) session_use_master(s, 0);
     size_t first = s->current;
     for (struct polling p = polling_start(0, 0); polling_next(&p);) {
         session_try_masters(s, call, &round);

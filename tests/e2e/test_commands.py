@@ -4,11 +4,12 @@ import json
 import os
 import pathlib
 import shlex
+import socket
 import subprocess
 import unittest
 
 from api_gateway import ApiGateway
-from cluster import CHEAP_KUBECTL, LOGSHIP, config_map, eventually, exchange, kubectl_current
+from cluster import CHEAP_KUBECTL, LOGSHIP, Cluster, config_map, eventually, exchange, kubectl_current
 from machines import Machines
 from site_machines import CONFIG_MAPS, add_site, create_leading_site
 
@@ -35,7 +36,7 @@ READS = {
     "past bisect": "--good {good} 'cm/settings .data.mode == safe'", "past outages": "", "past access": "",
     "past drift": "-f settings.json", "past audit": "--user admin", "past trail": "admin", "past search": "safe",
     "past undo": "cm/settings --since {good} --dry-run", "past restore": "cm/settings --at {good} --dry-run",
-    "import": "--from-kubeconfig c/etc/admin.conf default --dry-run", "backup": "--to backup-{run}",
+    "import": "--from-kubeconfig source/kubeconfig default --dry-run --keep-existing", "backup": "--to backup-{run}",
     "capsule": "--since {good} -n default --out capsule-{run}", "fork replay": "--since {good} --scoring-strategy MostAllocated",
     "verify": "--sign gateway.key",
 }
@@ -58,7 +59,8 @@ WITHOUT_IMPERSONATION = ("token create", "keys", "settings", "address", "backup 
 # In this cluster, the right result of these commands is a refusal that depends on a master's response.
 REFUSALS = {
     "status": "m1 +Down", "master move": "there is no master m9", "keys rotate": "m1 is down",
-    "keys retire": "m1 is down",
+    "keys retire": "m1 is down", "site promote": "a master of the leading site", "site yield": "no other site",
+    "backup delete": "there is no backup none",
 }
 # The last request of these commands is optional. If it fails, they say what they do not know.
 CAVEATS = {"past access": "--audit", "past trail": "--audit", "past undo": "Pods could not be listed"}
@@ -120,12 +122,15 @@ class Walk(unittest.TestCase):
         eventually(lambda: third.address in first.kubeconfig.read_text())
         cls.gateway = ApiGateway(machines.all, cls.addClassCleanup)
         add_site(first, [standby], "west")
+        machines.add("node").set_up("join", first.token())
         cls.token = first.token().partition("@")[0]
         cls.good = first.call("POST", CONFIG_MAPS, config_map("settings", mode="safe"))[1]["metadata"]["resourceVersion"]
         first.call("PUT", SETTINGS, config_map("settings", mode="fast"))
         for name, text in FILES.items():
             (cls.dir / name).write_text(text)
         (cls.dir / "archive").mkdir()
+        cls.source = Cluster("--nodes", "0", "--runtime", "sim", masters=1, dir=cls.dir / "source")
+        cls.addClassCleanup(cls.source.close)
         first.kill()
         for master in cls.master, third:
             eventually(lambda: master.get(SETTINGS)["data"], equals={"mode": "fast"})
@@ -217,6 +222,23 @@ class Walk(unittest.TestCase):
         self.assertIn("may have taken effect", output)
         self.assertEqual((succeeded, len(self.gateway.requests)), (False, 1))
         eventually(tokens, equals=before + 2)
+
+    def test_a_context_that_may_be_a_restored_copy_gets_no_write(self):
+        for command, arguments in (("past erase", "cm/settings --context m1"),
+                                   ("import", "--from-context m1 --context m2 default --yes")):
+            succeeded, output = self.run_command(command, arguments)
+            self.assertFalse(succeeded, output)
+            self.assertIn("does not answer", output)
+            self.assertLessEqual({request.method for request in self.gateway.requests}, {"GET"})
+
+    def test_a_silent_proxy_from_the_environment_is_bypassed(self):
+        """Loopback is exempt from HTTPS_PROXY, but not in the short spelling 127.1."""
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            done = logship("address", "--kubeconfig", self.source.kubeconfig, "--tls-server-name", "127.0.0.1",
+                           "--server", f"https://127.1:{self.source.port}",
+                           env={"HTTPS_PROXY": f"http://127.0.0.1:{silent.getsockname()[1]}"})
+        self.assertIn("directly", done.stderr)
+        self.assertIn("does not manage the API's address", done.stderr)
 
     def test_a_read_goes_to_another_master_after_a_damaged_response(self):
         succeeded, output = self.run_command("past changes", fault=lambda request: request.master == "b" and "shorten")

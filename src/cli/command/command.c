@@ -80,6 +80,7 @@ static void add_shared_options(struct invocation *c, const char **output, const 
     const bool is_used[] = {c->command->outputs, uses & USES_CONFIRMATION, uses & USES_LOCAL_DIR};
     for (size_t i = 0; i < COUNT_OF(own); i++)
         if (is_used[i]) options_append((struct option_rows){&own[i], 1}, rows);
+    c->access.writes_to_any_master = uses & USES_ANY_MASTER;
     if (uses & USES_CLUSTER) access_append_options(&c->access, rows);
 }
 

@@ -30,6 +30,7 @@ enum cli_use {
     USES_CLUSTER = 1,      /* These are kubectl's connection options. */
     USES_LOCAL_DIR = 2,    /* --dir selects the kubeconfig of a local cluster. */
     USES_CONFIRMATION = 4, /* This is --yes. */
+    USES_ANY_MASTER = 8,   /* Writes fail over even with --context; see struct access_options. */
 };
 
 enum cli_output { OUTPUT_TEXT = 0, OUTPUT_JSON = 1, OUTPUT_YAML = 2, OUTPUT_WIDE = 4 };

@@ -41,6 +41,11 @@ int import_open_clusters(struct access_options source, struct access_options tar
     if (rc) return error_wrap(err, rc, "the source");
     rc = session_open(&target, IMPORT_MANAGER, to, err);
     if (rc) return error_wrap(err, rc, "the target");
+    /* A restored copy has the CA of the original, so either side could otherwise fail over to the other. */
+    if (session_shares_master(*from, *to)) {
+        session_stop_failover(*from);
+        session_stop_failover(*to);
+    }
     if (!source_is_target(*from, *to)) return 0;
     return error_set(err, E_INVALID,
                      "the source and the target are both %s; name the target with --context or "
