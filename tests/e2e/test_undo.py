@@ -320,6 +320,18 @@ class Undo(ClusterTest):
                 self.write("dave", "POST", collection, item["body"])
             yield self.cluster.get(f"{collection}/{name}")
 
+    def test_a_token_secret_gets_the_users_own_keys_back(self):
+        path = f"{self.core}/secrets/token"
+        eventually(lambda: self.exists(f"{self.core}/serviceaccounts/default"))
+        self.write("dave", "POST", f"{self.core}/secrets", {
+            "metadata": {"name": "token", "annotations": {"kubernetes.io/service-account.name": "default"}},
+            "type": "kubernetes.io/service-account-token", "stringData": {"extra": "one"}})
+        eventually(lambda: self.cluster.get(path)["data"]["token"])
+        before = self.cluster.get(path)
+        self.write("bob", "PATCH", path, {"stringData": {"extra": "two"}})
+        self.past("restore", "secret/token", "--at", before["metadata"]["resourceVersion"])
+        self.assertEqual(self.cluster.get(path)["data"], before["data"])
+
     def test_a_recreated_pod_keeps_its_chosen_node(self):
         pods, container = f"{self.core}/pods", {"name": "c", "image": "web:1"}
         eventually(lambda: self.exists(f"{self.core}/serviceaccounts/default"))

@@ -136,15 +136,34 @@ static void set_account_secrets(struct mp past, struct mp live, struct buf *out)
                                  : (struct mp){0});
 }
 
+static void list_token_data(struct mp secret, bool generated, struct record_list *out)
+{
+    for (struct mp_iter it = mp_items(mp_get(secret, "data")); it.map && mp_iter_next(&it);)
+        if (generated ==
+            (str_is(it.key, "token") || str_is(it.key, "ca.crt") || str_is(it.key, "namespace")))
+            record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
+}
+
+/* A service account token contains the account's UID, so an old token may no longer be valid. The user's own keys in
+ * such a Secret are restored. */
+static void set_token_data(struct mp past, struct mp live, struct buf *out)
+{
+    record_list_auto struct record_list pairs = {0};
+    buf_auto struct buf data = BUF_INIT;
+    list_token_data(past, false, &pairs);
+    list_token_data(live, true, &pairs);
+    if (pairs.count) record_write(&data, RECORD(FIELD_PAIRS(&pairs)));
+    manifest_set(out, "data", mp_read_buf(&data));
+}
+
 /* Takes the content that the cluster generates from `live`, which is MP_END for a new object. */
 static void keep_generated(const struct api_type *t, struct mp past, struct mp live,
                            struct buf *out)
 {
     if (strcmp(t->key, "serviceaccounts") == 0) set_account_secrets(past, live, out);
-    /* A service account token contains the account's UID, so an old token may no longer be valid. */
     if (strcmp(t->key, "secrets") == 0 &&
         mp_is(mp_get(past, "type"), "kubernetes.io/service-account-token"))
-        manifest_set(out, "data", mp_get(live, "data"));
+        set_token_data(past, live, out);
     if (strcmp(t->key, "clusterroles.rbac.authorization.k8s.io") == 0 && live.type != MP_END &&
         mp_get(past, "aggregationRule").count)
         manifest_set(out, "rules", mp_get(live, "rules"));
