@@ -1,5 +1,4 @@
 #include "base/mem.h"
-#include "base/trace.h"
 #include "kube/network/network_record.h"
 #include "proto/record/layout.h"
 
@@ -77,9 +76,8 @@ bool network_port_read(struct mp port, struct network_port *out)
 static void slice_next_record(struct network_slice *s)
 {
     s->record = (struct network_endpoint){.index = UINT32_MAX};
-    if (mp_iter_next(&s->records) &&
-        record_read(&network_endpoint_layout, s->records.value, &s->record, NULL))
-        trace_debug("network", "using defaults for the fields that an endpoint's record lacks");
+    if (mp_iter_next(&s->records))
+        record_read_with_defaults(&network_endpoint_layout, s->records.value, &s->record);
 }
 
 bool network_slice_read(struct mp body, struct network_slice *out)

@@ -98,10 +98,12 @@ struct record_layout {
  * ignored.
  *
  * Returns E_INVALID with a message that names the first member that could not be read, such as "votes is missing" or
- * "votes has the wrong type". A number that is out of range counts as the wrong type. All other members are still read,
- * so a lenient caller can ignore the result. `err` may be NULL. */
+ * "votes has the wrong type". A number that is out of range counts as the wrong type. All other members are still read.
+ * `err` may be NULL. */
 MUST_CHECK int record_read(const struct record_layout *layout, struct mp value, void *to,
                            struct error *err);
+/* Reads a record in which every member is optional, so that one which cannot be read keeps its default. */
+void record_read_with_defaults(const struct record_layout *layout, struct mp value, void *to);
 
 /* --- for the macros above --- */
 

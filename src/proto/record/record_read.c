@@ -146,6 +146,11 @@ static bool read_struct(struct first_problem *r, const struct record_layout *lay
     return true;
 }
 
+void record_read_with_defaults(const struct record_layout *layout, struct mp value, void *to)
+{
+    read_struct(&(struct first_problem){0}, layout, value, to);
+}
+
 int record_read(const struct record_layout *layout, struct mp value, void *to, struct error *err)
 {
     struct first_problem r = {0};
