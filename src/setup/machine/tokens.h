@@ -17,6 +17,6 @@ MUST_CHECK int tokens_revoke(struct session *s, const char *id, struct error *er
 /* Sends a request that only masters with --manage-keys serve. Returns E_BUSY if the request is worth retrying. */
 MUST_CHECK int managed_ask(struct session *s, const struct session_call *call,
                            struct session_answer *out, struct error *err);
-/* Opens a session with the one master whose API is at "host:port", with the user and the proxy that `access` selects. */
+/* Opens a session with the one master at "host:port", with the user and the proxy that `access` selects. */
 MUST_CHECK int managed_open(const struct access_options *access, struct str api, const char *agent,
                             struct session **out, struct error *err);
