@@ -207,7 +207,7 @@ class Logins(WithProvider):
             return self.cluster.kubectl("--kubeconfig", path, "auth", "can-i", *words, check=False).returncode == 0
         eventually(lambda: may("list", "pods"))
         self.assertFalse(may("list", "pods", "-n", "kube-system"))
-        self.cluster.kubectl(*shlex.split(made.stderr.split("To take it back: kubectl ")[1].splitlines()[0]))
+        self.cluster.kubectl(*shlex.split(made.stderr.split("To revoke it: kubectl ")[1].splitlines()[0]))
         eventually(lambda: not may("list", "pods"))
         for args, why in ((("--out", path), "nothing is overwritten"), (("--role", "veiw"), "no 'veiw' among"),
                           (("--group", "system:masters"), "--role cluster-admin"), (("--ttl", "1s"), "from 10m")):

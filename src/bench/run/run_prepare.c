@@ -44,11 +44,11 @@ static void check_namespace_next(struct api_task *t)
     if (!t->stage)
         api_request(t, "GET", TOLERATE_MISSING, FIELD_NONE, "/api/v1/namespaces/%s", ns->name);
     else if (t->status == 200)
-        api_fail(&r->api, E_EXISTS,
-                 "the workload needs the namespace %s for itself, but it exists already; if an "
-                 "aborted run has left it, run 'kubectl delete namespaces,nodes -l " BENCH_LABEL
-                 "'",
-                 ns->name);
+        api_fail(
+            &r->api, E_EXISTS,
+            "the workload needs exclusive use of the namespace %s, but it exists already; if an "
+            "aborted run has left it, run 'kubectl delete namespaces,nodes -l " BENCH_LABEL "'",
+            ns->name);
 }
 
 /* The ServiceAccount is created here because a cluster may have no controller for that, or a slow one. */

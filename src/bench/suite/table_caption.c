@@ -50,8 +50,9 @@ void table_caption(const struct suite *s, unsigned rounds, struct buf *out)
     buf_puts(out, bench_directory_is_in_memory()
                       ? " The data is in memory (tmpfs), so syncs cost nothing."
                       : " All sync their writes to disk.");
-    buf_puts(out, " CPU time is the total of all server processes. "
-                  "Where pods must serve, the client acts as the kubelet on every side.");
+    buf_puts(out,
+             " CPU time is the total of all server processes. "
+             "In workloads that need ready pods, the client acts as the kubelet on every side.");
     if (s->options.limit_s > 0)
         buf_printf(
             out,

@@ -167,7 +167,8 @@ int cmd_backup_rehearse(struct invocation *c, struct error *err)
 {
     static const char about[] =
         "Rehearse a restore: restore a backup into a scratch directory, open the result as a\n"
-        "master would, and report what came back and how long that took. The command only reads\n"
+        "master would, and report what was restored and how long that took. The command only "
+        "reads\n"
         "the backups, contacts nothing else, writes no keys and needs no root, so it is safe\n"
         "while the cluster runs.\n\n"
         "  logship backup rehearse --from s3://backups/prod --passphrase-file passphrase --at 20m\n"
@@ -185,7 +186,7 @@ int cmd_backup_rehearse(struct invocation *c, struct error *err)
                  "keep nothing)"},
         {.name = "seal-key",
          OPTION_IN(w.seal_key),
-         .help = "FILE  key to try on the Secrets, besides those in scheduled backups"},
+         .help = "FILE  key for decrypting Secrets, in addition to those in scheduled backups"},
         FETCH_OPTIONS(w.fetch),
     };
     int rc = CLI_PARSE(c, about, rows);

@@ -98,7 +98,8 @@ int cmd_capsule(struct invocation *c, struct error *err)
          .help = "TEXT  also mask this text wherever it appears as a whole word; may be repeated"},
         {.name = "keep",
          OPTION_IN(keep),
-         .help = "WHAT  let values through: KEY, TYPE/NAME, TYPE/NAME:KEY or all; may be repeated"},
+         .help = "WHAT  leave these values unmasked: KEY, TYPE/NAME, TYPE/NAME:KEY or all; may be "
+                 "repeated"},
         {.name = "from",
          OPTION_IN(w.from),
          .help = "DIR  read from a local cluster, a master's data directory, or a backup (default: "

@@ -49,7 +49,7 @@ static void fork_tell(const struct forked *f)
     else
         printf("forked cluster %s as it was at revision %" PRIu64 " of %s\n", f->cluster,
                f->revision, time);
-    printf("  %u nodes are simulated, %u were not ready and stay so; %zu pods\n", f->nodes,
+    printf("  %u nodes are simulated, %u were not ready and remain NotReady; %zu pods\n", f->nodes,
            f->absent, f->pods);
     if (f->extensions)
         printf(

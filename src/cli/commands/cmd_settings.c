@@ -17,7 +17,7 @@ const char about_settings[] =
     "stored in the log, so all masters of all sites use them. Only administrators have access.";
 static const char about_show[] =
     "Print the cluster's settings, as a file that 'logship settings apply' accepts. Settings that\n"
-    "are not listed have their defaults. Masters that deviate are named in comments, or with\n"
+    "are not listed have their defaults. Masters that differ are named in comments, or with\n"
     "-o json on standard error. Secret values appear as " SETTING_HIDDEN
     ", which 'apply' leaves unchanged.";
 static const char about_apply[] =

@@ -84,7 +84,7 @@ int cmd_past_erase(struct invocation *c, struct error *err)
          .help = "show what would be erased, without erasing it"},
     };
     int rc = PAST_PARSE(c, &w.past, about, rows,
-                        "an erasure is permanent, so each cluster must be named on its own");
+                        "an erasure is permanent, so it must be run on one cluster at a time");
     if (!rc) rc = past_read_object(c, &w.past);
     if (!rc && w.past.all) rc = cli_usage(c, "-A is not supported; specify the namespace with -n");
     if (!rc) rc = erase_run(&w, err);

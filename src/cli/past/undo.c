@@ -173,7 +173,7 @@ static int carry_out_all(struct undo_args *w, struct error *err)
         missed += (size_t)mp_i64(mp_get(w->steps.plan, "remade"), 0);
     if (done) undo_add_take_back(&w->past, &w->past.target, &w->steps, before, &take_back);
     struct mp words = done ? record_list_end(&take_back) : (struct mp){0};
-    if (done && is_for_people(w)) undo_print_command("To take this undo back", words);
+    if (done && is_for_people(w)) undo_print_command("To reverse this undo", words);
     bool recovered = !done || finish_incident(w, before);
     print_report(w, words);
     fflush(stdout);

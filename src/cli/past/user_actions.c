@@ -114,7 +114,7 @@ static void say_steps_left_out(struct mp answer)
             skipped = mp_i64(mp_get(answer, "stepsSkippedFrom"), 0);
     past_cli_warn_hidden(answer, "hiddenSteps", "Not shown: steps that use objects");
     if (left_out)
-        fprintf(stderr, "Steps that were not followed, since there are too many: %" PRId64 ".\n",
+        fprintf(stderr, "Steps that were not traced, since there are too many: %" PRId64 ".\n",
                 left_out);
     if (skipped)
         fprintf(stderr,

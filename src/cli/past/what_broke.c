@@ -32,7 +32,10 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
         buf_printf(&text,
                    "No symptoms found%s. If you know of a problem, name its object: %s past "
                    "what-broke TYPE/NAME\n",
-                   mp_i64(mp_get(answer, "hidden"), 0) ? " in what you may read" : "", cli_program);
+                   mp_i64(mp_get(answer, "hidden"), 0)
+                       ? " in the objects that you have permission to read"
+                       : "",
+                   cli_program);
     output_show(buf_str(&text));
     mention_limits(p->zone, answer, "symptoms");
 }

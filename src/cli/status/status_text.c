@@ -216,7 +216,7 @@ static void put_health_problems(struct mp status, bool is_detour, const struct t
     buf_auto struct buf problems = BUF_INIT;
     unsigned count = put_problems(status, zone, &problems);
     if (!count && is_detour) {
-        put_problem(STR("another master had to be asked; the warning says why"), zone, &problems);
+        put_problem(STR("this status is from a fallback master; see the warning"), zone, &problems);
         count++;
     }
     if (!count) {

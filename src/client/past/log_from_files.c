@@ -181,7 +181,7 @@ int log_from_files(const struct log_args *w, struct error *err)
     else if (!rc)
         rc = log_pass(s, index, &r, err);
     if (!rc && !r.shown)
-        fputs(r.not_kept ? "No events found in the past that is kept.\n" : "No events found.\n",
+        fputs(r.not_kept ? "No events found in the retained history.\n" : "No events found.\n",
               stderr);
     buf_free(&r.line);
     caller_finder_clear(&r.callers);

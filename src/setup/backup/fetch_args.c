@@ -105,7 +105,7 @@ int fetch_args_run(const struct fetch_args *f, const char *source, const char *t
                 "warning: the keys in the newer backup %s cannot be read, so older keys are "
                 "restored. They may include a retired CA, which current kubeconfigs and nodes "
                 "reject. If the passphrase was changed, restore again with the new one, which also "
-                "reaches earlier times. Otherwise repeat any key rotation since then\n",
+                "works for earlier times. Otherwise repeat any key rotation since then\n",
                 out->has_newer_keys.text);
     if (out->passed_over.text[0])
         fprintf(stderr,

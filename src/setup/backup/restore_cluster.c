@@ -46,7 +46,7 @@ static int restore_check_cluster(const struct cluster_dir *d, const struct backu
     if (fingerprint_is_set(&from->info.seal_key) && !fingerprint_equal(&key, &from->info.seal_key))
         return error_set(err, E_CONFLICT,
                          "%s/seal.key is missing, or is not the key that encrypts the Secrets of "
-                         "this backup: put back the one that belongs to it",
+                         "this backup: restore the key file that matches the backup",
                          d->path);
     return 0;
 }
@@ -142,7 +142,7 @@ static int restore_explain_damage(const struct restore_args *w, struct error *er
         return error_set(err, E_CORRUPT, "this backup is damaged, so use another one: %.300s",
                          why.text);
     return error_set(err, E_CORRUPT,
-                     "%.200s. Files that were copied while their master ran may not fit together: "
+                     "%.200s. Files that were copied while their master ran may be inconsistent: "
                      "take a copy with 'logship backup', or stop the masters before you copy",
                      why.text);
 }

@@ -103,7 +103,7 @@ static int source_get_capsule(struct fork_source *s, const struct fork_request *
     }
     int rc = load_capsule(w->from, &s->capsule, err);
     if (!rc && w->ns && strcmp(w->ns, s->capsule->head.ns) != 0)
-        return error_set(err, E_INVALID, "%s holds the namespace %s, and no other", w->from,
+        return error_set(err, E_INVALID, "%s contains only the namespace %s", w->from,
                          s->capsule->head.ns);
     return rc;
 }

@@ -99,7 +99,7 @@ static int balancer_check(struct session *s, const char *address, struct error *
     if (str_eq(mp_str(mp_get(mp_read_buf(&answer.packed), "authority")),
                mp_str(mp_get(mp_read_buf(&own.packed), "authority"))))
         return 0;
-    return error_set(err, E_INVALID, "%s does not lead to the masters of this cluster", address);
+    return error_set(err, E_INVALID, "%s does not forward to the masters of this cluster", address);
 }
 
 /* Returns E_BUSY if only another read can show whether the setting was stored. */
@@ -233,10 +233,10 @@ int api_address_restored(struct session *s, const char *kubeconfig, const char *
             printable_command(v.setting.floating ? "logship address set %s"
                                                  : "logship address set --load-balancer %s",
                               v.setting.address);
-        printf(
-            "  %s does not lead to this master, so the cluster stops using it. To use it again:\n"
-            "    %s\n",
-            server, command);
+        printf("  %s does not forward to this master, so the cluster stops using it. To use it "
+               "again:\n"
+               "    %s\n",
+               server, command);
         rc = change_store(s, &(struct address_change){.unsets = true}, &v, err);
         if (!rc) rc = change_await(s, &v, err);
     }

@@ -246,8 +246,8 @@ int nat_check(const struct machine *m, struct error *err)
         if (why)
             return error_set(
                 err, E_INVALID,
-                "port %u of --advertise-address %s does not lead from this machine back "
-                "to %s: %s. Correct the address, or let the NAT and the firewall pass "
+                "port %u of --advertise-address %s does not forward this machine's connections "
+                "back to %s: %s. Correct the address, or let the NAT and the firewall pass "
                 "such connections (hairpinning)",
                 ports[i], m->advertised, m->address, why);
     }

@@ -19,7 +19,7 @@ static int check_values(const struct settings_manifest *f, const struct settings
     if (!rc) rc = settings_check_limits(&f->values, NULL, err);
     if (rc) return error_wrap(err, rc, "%s", f->name);
     rc = settings_check(&both, err);
-    return rc ? error_wrap(err, rc, "%s does not fit the options", f->name) : 0;
+    return rc ? error_wrap(err, rc, "%s conflicts with the command-line options", f->name) : 0;
 }
 
 int settings_start_check(struct settings_manifest *f, const struct settings *options,

@@ -85,7 +85,7 @@ int lost_changes_find_on_disk(const struct access_options *access, const char *d
     }
     if (rc)
         return error_wrap(err, E_CLOSED,
-                          "this master has not heard of a promotion, so --kubeconfig "
-                          "must lead to the site that has taken over");
+                          "this master has no record of a promotion, so --kubeconfig must point to "
+                          "the site that has taken over");
     return error_set(err, E_NOTFOUND, "This master keeps no lost changes.");
 }

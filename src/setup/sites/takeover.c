@@ -251,7 +251,7 @@ static void print_risks(struct mp sites, struct mp plan)
         "- Nodes that are cut off keep their pods running, while this site starts replacements.\n"
         "  Such pods, and their volumes, may then be in use twice.\n"
         "- Only the cluster's objects were copied. Data in volumes, container images, and DNS\n"
-        "  names and load balancers in front of the cluster are yours to move.\n\n",
+        "  names and load balancers in front of the cluster must be moved separately.\n\n",
         STR_ARGS(old));
     if (text_at(plan, "warning").n)
         print_line(stdout, "Warning: this site may be unable to accept changes: %.*s.",
@@ -343,7 +343,7 @@ static int yield_masters(const struct access_options *access, struct str side, s
         failed += !yields;
     }
     for (struct str api; silent.n && str_split(&silent, ' ', &api); failed++)
-        print_line(stdout, "  %.*s does not yield: it does not answer", STR_ARGS(api));
+        print_line(stdout, "  %.*s cannot be made a standby: it does not answer", STR_ARGS(api));
     return failed
                ? error_set(
                      err, E_CLOSED,

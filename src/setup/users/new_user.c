@@ -78,7 +78,7 @@ static int request_await(struct session *s, const char *path, struct buf *certif
     }
     return error_set(
         err, E_TIMEOUT,
-        "the request was approved, but nobody signed it within 30 s; the masters need --ca-key");
+        "the request was approved, but was not signed within 30 s; the masters need --ca-key");
 }
 
 int new_user_certificate(struct session *s, const char *user, const char *const *groups,

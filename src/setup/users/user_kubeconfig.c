@@ -63,8 +63,7 @@ static void print_summary(const struct user_kubeconfig *w, const struct kubeconf
         print_line(stderr, "The certificate of %s is valid until %s.", w->user, until);
     }
     if (removal->len)
-        print_line(stderr, "%s has the role %s. To take it back: %s", w->user, w->role,
-                   removal->data);
+        print_line(stderr, "%s has the role %s. To revoke it: %s", w->user, w->role, removal->data);
     else if (!w->issuer)
         print_line(
             stderr,

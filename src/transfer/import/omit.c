@@ -75,7 +75,7 @@ static const char *omit_pod(const struct import_item *i)
 static const char *omit_job(const struct import_item *i)
 {
     if (mp_is(mp_get(object_controller(i->source), "kind"), "CronJob"))
-        return "runs of a CronJob, which continues with its next one";
+        return "created by a CronJob, which will create new Jobs on schedule";
     if (i->is_included || manifest_job_is_finished(i->source) ||
         mp_bool(mp_path(i->source, "spec.suspend"), false))
         return NULL;

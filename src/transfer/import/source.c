@@ -112,8 +112,8 @@ static int resolve_patterns(struct import_plan *p, const struct catalog *source,
         const struct import_type *t = map_get(&p->types, api->key, strlen(api->key));
         if (!pattern->excludes && (!t || t->traits & IMPORT_NEVER))
             return error_set(err, E_INVALID,
-                             "'%s': %s describe one cluster, and cannot be imported", pattern->text,
-                             api->key);
+                             "'%s': %s are specific to their cluster, and cannot be imported",
+                             pattern->text, api->key);
         pattern->type = api->key;
     }
     return 0;

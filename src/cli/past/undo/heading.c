@@ -132,7 +132,7 @@ enum undo_doubt undo_put_doubt(const struct undo_times *t, struct buf *out)
     put_span(ago_s, out);
     buf_puts(out, ", to YESTERDAY (");
     put_local_time(t->zone, unix_s, out);
-    buf_puts(out, "), because the next such time is still ");
+    buf_puts(out, "), because its next occurrence is still ");
     put_span(ago_s < DAY_S ? DAY_S - ago_s : 0, out);
     buf_puts(out, " ahead.");
     if (time_zone_offset(t->zone, unix_s) && !t->since[strspn(t->since, "0123456789:.")])

@@ -166,7 +166,7 @@ static void ask_about_sites(const struct reset_cluster *c, const struct site_vie
     if (relation == BRANCH_UNRELATED && call_master(c, api, &read, &answer, NULL) == 200)
         heard->restored = api;
     if (relation == BRANCH_ANCESTOR || relation == BRANCH_SIBLING)
-        candidate->failure = "it is on another branch";
+        candidate->failure = "its log has diverged from this master's";
     if (relation != BRANCH_SAME && relation != BRANCH_DESCENDANT) return;
     bool follows = mp_bool(mp_get(sites, "follows"), false);
     for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
