@@ -42,7 +42,8 @@ static int log_file_parse(const struct log_span *span, struct log_file *out, str
     out->records = mp_at(root, 1);
     if (chain.type != MP_BIN || chain.s.n != sizeof out->chain || out->records.type != MP_ARRAY ||
         out->records.count != span->end.index - span->first + 1)
-        return error_set(err, E_CORRUPT, "%s does not hold the entries that its name says", file);
+        return error_set(err, E_CORRUPT,
+                         "%s does not contain the range of log entries given in its name", file);
     memcpy(&out->chain, chain.s.p, sizeof out->chain);
     return 0;
 }

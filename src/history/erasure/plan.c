@@ -139,7 +139,8 @@ static int plan_event(struct erasure_walk *w, const struct past_event *e, struct
     w->now = now;
     w->then = then;
     if (!fits)
-        return error_set(err, E_UNSUPPORTED, "revision %" PRIu64 " needs the version before it",
+        return error_set(err, E_UNSUPPORTED,
+                         "revision %" PRIu64 " depends on the previous version of the object",
                          e->revision);
     if (w->versions.len <= BODY_MAX) return 0;
     return error_set(err, E_TOOBIG,

@@ -160,7 +160,8 @@ static int read_range(struct bisection *b, struct past_log *log, bool of_object)
                                                                    &b->filter);
     b->bad.revision = b->filter.until;
     if (!rc && b->good.revision > b->bad.revision)
-        return error_set(&q->err, E_INVALID, "the good moment must be before the bad one");
+        return error_set(&q->err, E_INVALID,
+                         "the last known good time must be before the known bad time");
     if (!rc) rc = find_time(b, &b->good);
     return rc ? rc : find_time(b, &b->bad);
 }

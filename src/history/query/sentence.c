@@ -167,7 +167,7 @@ static bool put_failure(const struct object *o, struct buf *out)
     static const struct {
         const char *type, *status, *words;
     } failures[] = {{.type = "ReplicaFailure", .status = "True", .words = "lacks pods"},
-                    {.type = "Progressing", .status = "False", .words = "does not come up"},
+                    {.type = "Progressing", .status = "False", .words = "is not progressing"},
                     {.type = "Failed", .status = "True", .words = "failed"}};
     enum { FAILURES = COUNT_OF(failures) };
     for (struct mp_iter it = mp_items(o ? status_path(o->status, "conditions") : (struct mp){0});
@@ -289,7 +289,7 @@ void sentence_put(const struct described_change *c, struct buf *out)
         put_condition(e, out);
         break;
     case EVENT_ERASED:
-        buf_puts(out, " lost old values: they were erased by ");
+        buf_puts(out, " had old values that were erased by ");
         put_actor(c, out);
         break;
     case EVENT_PAST_DROPPED:

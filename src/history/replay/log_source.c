@@ -32,7 +32,7 @@ static bool source_is_further(struct store *a, struct store *b)
 static int source_open_furthest(const char *dir, struct store **out, struct error *err)
 {
     struct store *best = NULL;
-    int rc = error_set(err, E_NOTFOUND, "%s has no data of a master", dir);
+    int rc = error_set(err, E_NOTFOUND, "%s does not contain a master's data", dir);
     for (unsigned k = 1; k <= MASTER_IDS; k++) {
         mem_auto char *path = mem_printf("%s/m%u", dir, k);
         struct store *s;

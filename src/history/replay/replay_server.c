@@ -38,11 +38,12 @@ int replay_serving_check(const struct replay_serving *w, struct error *err)
         return error_set(err, E_INVALID,
                          "clients can only log in over TLS: give --ca, --cert and --key too");
     if (!all && !is_loopback(w->address))
-        return error_set(err, E_DENIED,
-                         "whoever reaches %s could read the whole cluster: give an address on "
-                         "loopback, such as 127.0.0.1:8001, or --ca, --cert and --key, so that "
-                         "clients have to log in",
-                         w->address);
+        return error_set(
+            err, E_DENIED,
+            "anyone who can connect to %s could read the whole cluster: give an address on "
+            "loopback, such as 127.0.0.1:8001, or --ca, --cert and --key, so that "
+            "clients have to log in",
+            w->address);
     return 0;
 }
 

@@ -136,7 +136,7 @@ static const char *holder_objection(const struct floating_holder *h, uint64_t no
     uint64_t election_ms =
         core->options.election_ms ? core->options.election_ms : DEFAULT_ELECTION_MS;
     if (h->stop_ms && (now_ms >= h->stop_ms || !h->added_ms)) return "the master is stopping";
-    if (!h->checked_ms) return "the machine has not been checked";
+    if (!h->checked_ms) return "this machine's network has not been checked yet";
     if (h->obstacle.code) return h->obstacle.text;
     if (atomic_load(&core->gate.gate.not_serving)) return "the master does not serve clients";
     if (!(h->lease.voters >> (h->lease.self - 1) & 1)) return "the master does not vote";

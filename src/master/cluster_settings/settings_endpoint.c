@@ -76,9 +76,10 @@ static int settings_check_cluster(const struct cluster_settings *c, struct error
                              "%s runs a version without cluster settings; upgrade it", m->name);
     if (!settings_secret_find(w) &&
         world_get(w, kind_secret, istr_of(SETTINGS_NAMESPACE), STR(SETTINGS_SECRET)))
-        return error_set(err, E_CONFLICT,
-                         "the Secret " SETTINGS_NAMESPACE "/" SETTINGS_SECRET
-                         " is needed for the cluster's settings: give yours another name");
+        return error_set(
+            err, E_CONFLICT,
+            "the Secret " SETTINGS_NAMESPACE "/" SETTINGS_SECRET
+            " is needed for the cluster's settings: use a different name for your own Secret");
     return 0;
 }
 

@@ -83,7 +83,9 @@ bool keyframe_job_turn(struct core *core)
     }
     if (!world_image_step(job->image, most)) return true;
     if (job->image->lost) {
-        keyframe_job_end(job, error_set(&job->err, E_CLOSED, "another state was loaded"));
+        keyframe_job_end(
+            job, error_set(&job->err, E_CLOSED,
+                           "the master's state was replaced while the snapshot was being written"));
         return true;
     }
     job->step = KEYFRAME_WRITTEN;

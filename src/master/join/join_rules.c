@@ -127,7 +127,8 @@ static int decide_master(const struct join_request *q, const struct join_state *
                          q->id);
     if (there && there->up)
         return error_set(err, E_CONFLICT,
-                         "m%" PRIu64 " runs at %s already: give this machine's own --address",
+                         "m%" PRIu64
+                         " already runs at %s: set --address to this machine's own address",
                          there->id, there->peer);
     *heir = there != NULL;
     plan->verb = there && there->votes ? MEMBER_REPLACE : MEMBER_ADD;

@@ -148,9 +148,10 @@ static int draft_first_view(struct sites *s, const char *first_site, struct site
     const struct object *secret =
         world_get(core->world, kind_secret, istr_of(SITES_NAMESPACE), STR(SITES_SECRET));
     if (secret && !sites_secret_find(core->world))
-        return error_set(err, E_CONFLICT,
-                         "the Secret " SITES_NAMESPACE "/" SITES_SECRET
-                         " is needed for the list of sites: give yours another name");
+        return error_set(
+            err, E_CONFLICT,
+            "the Secret " SITES_NAMESPACE "/" SITES_SECRET
+            " is needed for the list of sites: use a different name for your own Secret");
     if (!level_has_feature(members_supported_level(&core->members), FEATURE_SITES))
         return error_set(err, E_CONFLICT,
                          "not all masters are known to support sites: upgrade them all, and check "

@@ -189,8 +189,9 @@ static int check_command(const struct record *r, uint64_t *revision, struct erro
     if (rc) return error_wrap(err, rc, "entry %" PRIu64, r->index);
     if (head.first_revision != r->first_revision || head.first_revision <= *revision ||
         (head.event_count && head.first_revision != *revision + 1))
-        return error_set(err, E_CORRUPT, "entry %" PRIu64 " does not continue revision %" PRIu64,
-                         r->index, *revision);
+        return error_set(err, E_CORRUPT,
+                         "entry %" PRIu64 " does not directly follow revision %" PRIu64, r->index,
+                         *revision);
     *revision = head.first_revision + head.event_count - 1;
     return 0;
 }

@@ -43,7 +43,7 @@ static void remove_run(uv_work_t *work)
     char *uid;
     for (size_t i = 0; (uid = map_next(&o->uids, &i));) {
         struct error err = {0};
-        trace_info("node", "removing the remains of the unknown pod %s", uid);
+        trace_info("node", "removing leftover containers and files of the unknown pod %s", uid);
         if (runtime_remove_pod(o->agent->runtime, uid, &err) < 0)
             trace_warn("node", "pod %s: %s", uid, err.text);
     }

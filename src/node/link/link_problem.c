@@ -20,7 +20,7 @@ static const struct {
     {.reason = "is not authenticated",
      .remedy = "a load balancer must pass TLS through, and the node's certificate must be valid"},
     {.reason = "through the API address",
-     .remedy = "check that this address leads to the API port of running masters, that their "
+     .remedy = "check that this address points to the API port of running masters, that their "
                "certificates name it (--tls-san), and the network and firewalls"},
     {.reason = "certificate required",
      .remedy = "this port does not accept node connections: " NODE_PORT},

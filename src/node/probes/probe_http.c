@@ -58,7 +58,7 @@ static int stream_open(struct stream *s, const struct probe_url *url, struct err
     if (!url->tls) return 0;
     pthread_once(&once, tls_context_make);
     s->tls = tls_context ? SSL_new(tls_context) : NULL;
-    if (!s->tls) return error_set(err, E_IO, "tls: cannot be used here");
+    if (!s->tls) return error_set(err, E_IO, "tls: cannot create a TLS session");
     unsigned char address[sizeof(struct in6_addr)];
     bool name =
         inet_pton(AF_INET, url->host, address) != 1 && inet_pton(AF_INET6, url->host, address) != 1;

@@ -173,8 +173,9 @@ static int set_seccomp(const struct container_plan *plan, struct arena *arena,
                          "localhostProfile must be set if seccompProfile type is Localhost.");
     if (name_check_inner_path(file) || !plan->seccomp_dir)
         return error_set(err, E_INVALID, "the seccomp profile \"%.*s\" %s", STR_ARGS(file),
-                         plan->seccomp_dir ? "must be inside the node's seccomp profile directory"
-                                           : "cannot be used: the node has no such profiles");
+                         plan->seccomp_dir
+                             ? "must be inside the node's seccomp profile directory"
+                             : "cannot be used: the node has no seccomp profile directory");
     struct buf buf_auto path = BUF_INIT;
     buf_printf(&path, "%s/%.*s", plan->seccomp_dir, STR_ARGS(file));
     s->seccomp = profile_new(arena, CRI__PROFILE_TYPE__PROFILE_LOCALHOST);

@@ -109,7 +109,7 @@ static int archive_read(struct archive *one, int cancel, struct error *err)
     if (rc) trace_warn("node", "%s: %s", one->path, why.text);
     one->problem =
         mem_printf("%s %s", one->path,
-                   rc ? "is not a complete image archive" : "has only images without a name");
+                   rc ? "is not a complete image archive" : "contains only untagged images");
     /* The file is read again at the next lookup, because the missing decompressor may be installed by then. */
     if (rc && strstr(why.text, "Cannot exec")) {
         mem_free(one->problem);

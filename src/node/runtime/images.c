@@ -145,7 +145,9 @@ static int image_from_archives(struct images *im, const struct image_params *w, 
     if (rc < 0)
         return error_wrap(err, rc, "image %s in %s", w->full, archive ? archive : im->layout);
     rc = image_lookup(im, there.id, out, err);
-    return rc == E_NOTFOUND ? error_set(err, rc, "%s was removed just now", w->full) : rc;
+    return rc == E_NOTFOUND
+               ? error_set(err, rc, "image %s was removed while it was being prepared", w->full)
+               : rc;
 }
 
 static int image_find(struct images *im, const struct image_params *w, struct image *out,
@@ -159,7 +161,9 @@ static int image_find(struct images *im, const struct image_params *w, struct im
     if (rc == E_GONE) return rc;
     if (rc < 0) return error_wrap(err, rc, "image %s of the layout %s", w->full, im->layout);
     rc = image_lookup(im, there.id, out, err);
-    return rc == E_NOTFOUND ? error_set(err, rc, "%s was removed just now", w->full) : rc;
+    return rc == E_NOTFOUND
+               ? error_set(err, rc, "image %s was removed while it was being prepared", w->full)
+               : rc;
 }
 
 /* Applies the same default as the API server, for pods that arrive without an imagePullPolicy. */

@@ -42,7 +42,7 @@ static int identity_read_format(const char *dir, struct store_identity *out, uin
     char bytes[IDENTITY_MAX];
     size_t n;
     int rc = files_read(path, bytes, sizeof bytes, &n, err);
-    if (rc == E_NOTFOUND) return error_set(err, rc, "%s has no identity yet", dir);
+    if (rc == E_NOTFOUND) return error_set(err, rc, "%s has no identity file yet", dir);
     if (rc) return rc;
     if (!mp_valid(bytes, n)) return error_set(err, E_CORRUPT, "identity: the file is damaged");
     struct identity_file file = {0};

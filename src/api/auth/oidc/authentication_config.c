@@ -158,7 +158,7 @@ static int read_audiences(const struct section *s, struct jwt_authenticator *out
                               "must list the client IDs for which tokens are issued");
     if ((policy.n || out->audiences.count > 1) && !str_is(policy, "MatchAny"))
         return section_refuse(s, "audienceMatchPolicy",
-                              "must be MatchAny; only a single audience needs none");
+                              "must be MatchAny; it may be omitted only with a single audience");
     return 0;
 }
 

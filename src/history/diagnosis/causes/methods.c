@@ -84,7 +84,7 @@ static void follow_parts(struct analysis *a)
         if (!is_part || (hangs && other->reason == SYMPTOM_DELETED) ||
             !analysis_coincides(a, other, hangs ? s->to : s->from))
             continue;
-        const char *why = window_printf(a->window, "it follows from a symptom of %s",
+        const char *why = window_printf(a->window, "it is caused by a problem with %s",
                                         timeline_title(a->window, other->subject));
         analysis_inherit(a, other,
                          other->minor && other->trigger ? EVIDENCE_RECEIVED : EVIDENCE_NAMED, why);

@@ -191,7 +191,7 @@ static struct suspect judge_template(void *ctx, const struct changed_field *f)
     /* Pods with the same inputs can exhaust something that they share, such as the connections of a database. */
     if (p->good && p->is_own && str_is(f->path, "spec.replicas") && is_large_scale_up(f->change))
         return graded(p, EVIDENCE_INDIRECT,
-                      "it asked for many more pods than have ever worked together");
+                      "it requested many more pods than have ever run successfully at once");
     bool is_pod = f->change->of->kind == kind_pod;
     struct str path = is_pod ? f->path : text_after(f->path, ".template.");
     if (p->good && !is_pod && !paths_overlap(buf_str(&p->differing), path)) return NO_EVIDENCE;
@@ -229,8 +229,8 @@ static void see_admitted_field(void *ctx, const struct difference *d)
     if (!m.suspect.evidence || paths_overlap(buf_str(&p->explained), d->path)) return;
     if (text_has(d->path, ".env") && m.suspect.evidence == EVIDENCE_WEAK)
         m.suspect = graded(p, EVIDENCE_INDIRECT, NULL);
-    m.suspect.why =
-        window_printf(w, "admission gave the failing pod another %.*s", STR_ARGS(d->path));
+    m.suspect.why = window_printf(w, "admission control gave the failing pod a different %.*s",
+                                  STR_ARGS(d->path));
     timelines_add(&m.suspect.via, p->analysis->symptom->source);
     struct str field = d->path;
     for (struct str rest = d->path, word; text_next_word(&rest, "-_", &word);) field = word;
@@ -278,7 +278,7 @@ static struct suspect judge_config(void *ctx, const struct changed_field *f)
         for (struct mp_iter it = mp_items(mp_path(p.pod, "spec.imagePullSecrets"));
              mp_iter_next(&it);)
             if (str_eq(mp_str(mp_get(it.value, "name")), t->name))
-                return graded(&p, EVIDENCE_RECEIVED, "the pods pull their image with it");
+                return graded(&p, EVIDENCE_RECEIVED, "the pods use it as an image pull Secret");
         return NO_EVIDENCE;
     }
     if (str_is(f->path, "data")) field.key = (struct str){0};

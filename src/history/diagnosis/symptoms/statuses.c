@@ -109,8 +109,7 @@ static void failure_end(struct symptoms *all, struct symptom *s)
         add_draining_nodes(w, s);
         s->minor = !s->affected.count;
         s->doubtful = false;
-        s->text =
-            s->minor ? "allows no eviction" : "allows no eviction, and keeps pods from leaving";
+        s->text = s->minor ? "allows no eviction" : "allows no eviction, and blocks a node drain";
         if (s->minor && (s->to.revision || all->focus != s->subject)) return;
     }
     symptoms_add(all, s);

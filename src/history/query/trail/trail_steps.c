@@ -321,8 +321,8 @@ static void take_certificate(struct trail_steps *t, const struct noted_object *r
     buf_printf(&evidence, "%s requested the certificate %.12s for %s (csr/%s)", r->made.by,
                holder->fingerprint, holder->common_name, r->name);
     if (r->approved.by) buf_printf(&evidence, ", %s approved it", r->approved.by);
-    if (signer.n) buf_printf(&evidence, ", %.*s says that it is this one", STR_ARGS(signer));
-    if (first) buf_puts(&evidence, "; nobody had this name before");
+    if (signer.n) buf_printf(&evidence, ", %.*s claims to have issued it", STR_ARGS(signer));
+    if (first) buf_puts(&evidence, "; it is the first certificate with this user name");
     const struct trail_step s = {.type = requested  ? STEP_CERTIFICATE
                                          : approved ? STEP_APPROVAL
                                          : first    ? STEP_FIRST_CERTIFICATE

@@ -113,7 +113,8 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
         return "its Service manages it";
     if (strcmp(key, "configmaps") == 0 && is_named(i->past, "kube-root-ca.crt"))
         return "the cluster creates it in every namespace";
-    if (strcmp(key, "leases.coordination.k8s.io") == 0) return "its holder renews it";
+    if (strcmp(key, "leases.coordination.k8s.io") == 0)
+        return "Leases are renewed by their holders";
     if (is_own_token(i->past)) return "its ServiceAccount gets a new token";
     if (mp_is(mp_get(i->past, "type"), SETTINGS_SECRET_TYPE) ||
         mp_is(mp_get(i->past, "type"), SITES_SECRET_TYPE))

@@ -104,7 +104,8 @@ static enum explain_result put_targets(struct explaining *x, const struct target
     char text[IP_TEXT];
     buf_printf(x->out, "  from ");
     put_place(x, x->from, x->out);
-    buf_printf(x->out, " (%s), one of these takes the connection:\n", ip_text(x->from, text));
+    buf_printf(x->out, " (%s), the connection goes to one of these endpoints:\n",
+               ip_text(x->from, text));
     for (unsigned i = 0; i < t->count; i++) {
         buf_printf(x->out, "    %s port %u, ", ip_text(t->at[i].ip, text), t->at[i].port);
         put_place(x, t->at[i].ip, x->out);
