@@ -12,6 +12,10 @@
 #define BENCH_ABOUT_KUBECONFIG                                                                     \
     "\nWith --kubeconfig, it measures any Kubernetes cluster. It first deletes the pods of an\n"   \
     "earlier run, which are those with the label app=bench in the namespace 'default'."
+#define BENCH_ABOUT_EXCLUDED                                                                       \
+    "\n\nUnlike 'bench schedule', it does not accept --kubeconfig, --context, --report, "          \
+    "--memory,\n"                                                                                  \
+    "--fail-pods or --lose-nodes."
 
 const char about_bench[] =
     "Measure the performance of a cluster." BENCH_ABOUT_CLUSTER "\n"
@@ -228,14 +232,16 @@ int cmd_bench_rollout(struct invocation *c, struct error *err)
 int cmd_bench_list(struct invocation *c, struct error *err)
 {
     static const char about[] =
-        "List all pods several times, as JSON and as a table." BENCH_ABOUT_CLUSTER;
+        "List all pods several times, as JSON and as a table." BENCH_ABOUT_CLUSTER
+            BENCH_ABOUT_EXCLUDED;
     return builtin_command(c, about, &builtin_list, err);
 }
 
 int cmd_bench_watch(struct invocation *c, struct error *err)
 {
     static const char about[] =
-        "Open many watches on one namespace, and write to it." BENCH_ABOUT_CLUSTER;
+        "Open many watches on one namespace, and write to it." BENCH_ABOUT_CLUSTER
+            BENCH_ABOUT_EXCLUDED;
     return builtin_command(c, about, &builtin_watch, err);
 }
 
@@ -245,7 +251,7 @@ int cmd_bench_place(struct invocation *c, struct error *err)
     int rc = builtin_parse(
         c,
         "Run only the scheduler, inside this process. The options that describe a cluster\n"
-        "or its API requests have no effect.",
+        "or its API requests have no effect." BENCH_ABOUT_EXCLUDED,
         NULL, err);
     if (rc) return rc;
     const char *strategy = passed_options_get(&a->shared.sides->passed, "scoring-strategy");

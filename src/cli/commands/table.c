@@ -91,7 +91,7 @@ static const struct cli_command all_commands[] = {
     {.path = "address remove-name", .operands = "NAME...", .run = cmd_address_remove_name,
      .uses = USES_CLUSTER | USES_ANY_MASTER,
      .summary = "Remove names from the masters' certificates"},
-    {.path = "site", .group = CLI_GROUP_RECOVERY, .run = cmd_site_list, .uses = USES_CLUSTER,
+    {.path = "site", .group = CLI_GROUP_CLUSTERS, .run = cmd_site_list, .uses = USES_CLUSTER,
      .outputs = OUTPUT_DOCUMENTS,
      .summary = "Manage standby sites, and fail over to one"},
     {.path = "site list", .run = cmd_site_list, .uses = USES_CLUSTER, .outputs = OUTPUT_DOCUMENTS,
