@@ -176,7 +176,7 @@ class Incident(ClusterTest):
     def test_get_the_namespace_back(self):
         eventually(lambda: self.cluster.call("GET", "/api/v1/namespaces/old")[0] == 404)
         self.assertIn("configmaps/notes created (dry run)", self.past("restore", "ns/old", "--dry-run"))
-        for result in ("created", "is as it was"):  # it can be repeated
+        for result in ("created", "unchanged"):  # it can be repeated
             self.assertIn(f"configmaps/notes {result}\n", self.past("restore", "ns/old"))
         self.assertEqual(self.cluster.get("/api/v1/namespaces/old/configmaps/notes")["data"], {"a": "1"})
 

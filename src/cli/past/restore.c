@@ -62,9 +62,8 @@ static void show_fields(const struct restore_item *i, struct mp body)
 
 static void carry_out(struct restore_args *w, struct restore_run *r, struct restore_item *i)
 {
-    static const char *const done[] = {[RESTORE_CREATE] = "created",
-                                       [RESTORE_CHANGE] = "changed",
-                                       [RESTORE_SAME] = "is as it was"};
+    static const char *const done[] = {
+        [RESTORE_CREATE] = "created", [RESTORE_CHANGE] = "changed", [RESTORE_SAME] = "unchanged"};
     struct error err = {0};
     const char *note = NULL;
     if (i->action == RESTORE_ADDED) return;

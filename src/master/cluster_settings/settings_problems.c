@@ -64,7 +64,7 @@ void settings_put_differences(const struct stored_settings *s, const struct sett
         put_masters_by_value(s, all, i, &masters);
         advice_put_problem(lines, ADVICE(ADVICE_AGREE_ON_SETTING),
                            "the masters differ in the setting %s (%s)%s", row->name, masters.data,
-                           held & setting_bit(i) ? ", so it removes nothing" : "");
+                           held & setting_bit(i) ? ", so it removes nothing until they agree" : "");
     }
     if (older && has_applied)
         advice_put_problem(lines, NULL, "%s ignores the applied settings until it is upgraded",

@@ -218,7 +218,8 @@ void log_endpoint_stream(const struct endpoints *edge, struct http_exchange *x,
     const struct lost_log *lost = str_is(http_param(x, "lost"), "true") ? edge->lost : NULL;
     if (str_is(http_param(x, "lost"), "true") &&
         (!lost || !lost->store || !files_exists(lost->dir))) {
-        plain_path_refuse(x, 410, "this master keeps no lost changes");
+        plain_path_refuse(x, 410,
+                          "this master has no record of changes that a site promotion has lost");
         viewer_free(viewer);
         return;
     }

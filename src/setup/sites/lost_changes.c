@@ -87,5 +87,6 @@ int lost_changes_find_on_disk(const struct access_options *access, const char *d
         return error_wrap(err, E_CLOSED,
                           "this master has no record of a promotion, so --kubeconfig must point to "
                           "the site that has taken over");
-    return error_set(err, E_NOTFOUND, "This master keeps no lost changes.");
+    return error_set(err, E_NOTFOUND,
+                     "This master has no record of changes that a site promotion has lost.");
 }

@@ -28,8 +28,9 @@ void analysis_follow_service(struct analysis *a, struct timeline *service, uint6
         if (has_recovered || other->ready) evidence = EVIDENCE_WEAK;
         if (is_down && !has_recovered && text_has(s->message, "failed calling webhook"))
             evidence = EVIDENCE_PROVEN;
-        const char *why = window_printf(w, "it depends on %s, which %s", timeline_title(w, service),
-                                        other->named ? "does not serve it as before" : other->text);
+        const char *why =
+            window_printf(w, "it depends on %s, which %s", timeline_title(w, service),
+                          other->named ? "has changed in a way that affects it" : other->text);
         analysis_inherit(a, other, evidence, why);
     }
 }

@@ -174,9 +174,10 @@ unsigned verify_masters(struct verified *masters, size_t n, FILE *to)
     bool damaged = false;
     for (size_t i = 0; i < c.n; i++) damaged |= c.masters[i].damaged;
     if (with && same == c.n && !c.found)
-        fputs(damaged    ? "  all have the same log, apart from the damage above\n"
-              : c.behind ? "  as far as each goes, all have the same log and state\n"
-                         : "  all have the same log and state\n",
+        fputs(damaged ? "  all have the same log, apart from the damage above\n"
+              : c.behind
+                  ? "  up to the last entry of each master, all have the same log and state\n"
+                  : "  all have the same log and state\n",
               to);
     mem_free(c.masters);
     return c.found;

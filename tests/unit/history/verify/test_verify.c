@@ -260,9 +260,11 @@ static void an_older_copy_is_named(void **state)
         master_close(&m2);
         check(*state, 2, &v);
         assert_int_equal(v.found, starts > 3);
-        assert_text(&v, starts > 3 ? "DAMAGED m2 is an older copy of its data: it is from start "
-                                     "number 3 of this master, and m1 has seen number 4. "
-                                   : "  as far as each goes, all have the same log and state");
+        assert_text(&v,
+                    starts > 3
+                        ? "DAMAGED m2 is an older copy of its data: it is from start "
+                          "number 3 of this master, and m1 has seen number 4. "
+                        : "  up to the last entry of each master, all have the same log and state");
         verdict_free(&v);
     }
 }
