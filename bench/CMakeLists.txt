@@ -1,4 +1,4 @@
-# Programs that measure single parts; docs/reference/performance.md names them.
+# Programs that measure single parts.
 file(GLOB benches CONFIGURE_DEPENDS bench_*.c)
 foreach(source ${benches})
   get_filename_component(name ${source} NAME_WE)

@@ -118,7 +118,7 @@ int main(int argc, char **argv)
     reader.unborn = x.revision;
     report("a master makes all records, once (ms)", (now() - start) * 1e3, 1, "ms", 0);
     start = now();
-    record_index_read(&x, &reader, SIZE_MAX / 2, &bytes);
+    if (!record_index_read(&x, &reader, SIZE_MAX / 2, &bytes)) abort();
     report("and puts them into a node's stream", (now() - start) * 1e3, 1, "ms", (double)bytes.len);
 
     struct view *v = view_new(istr_of("node-1"));
@@ -135,7 +135,7 @@ int main(int argc, char **argv)
         buf_clear(&bytes);
         start = now();
         record_index_change(&x, o->id, o, x.revision + 1);
-        record_index_read(&x, &reader, SIZE_MAX / 2, &bytes);
+        if (!record_index_read(&x, &reader, SIZE_MAX / 2, &bytes)) abort();
         master += now() - start;
         start = now();
         record_index_change(&x, o->id, o, x.revision + 1);
