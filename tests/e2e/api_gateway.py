@@ -1,4 +1,4 @@
-"""An HTTP proxy that looks into its tunnels to a cluster's masters. It records the requests, and can damage responses."""
+"""An HTTP proxy that looks into its tunnels to the masters. It records the requests, and can damage responses."""
 import base64
 import contextlib
 import dataclasses

@@ -231,7 +231,8 @@ class Audit(ClusterTest):
         entry = f"m{self.cluster.entry}"
         self.webhook.works, self.webhook.refusal = False, 400
         self.list_maps(200)
-        advised(self.cluster, "REPAIR_AUDIT_WEBHOOK", rf"{entry}.*: its audit webhook has lost \d+ events: .* with 400")
+        advised(self.cluster, "REPAIR_AUDIT_WEBHOOK",
+                rf"{entry}.*: its audit webhook has lost \d+ events: .* with HTTP status 400")
         self.webhook.works, self.webhook.refusal = True, 503
         self.list_maps(200)
         eventually(lambda: "nodes are ready" in (shown := status(self.cluster).stdout)

@@ -313,7 +313,8 @@ class Membership(unittest.TestCase):
                      "stringData": {"token": "t"}}, "kube-system")
         east.create({"apiVersion": "logship.io/v1alpha1", "kind": "ClusterSetMember", "metadata": {"name": "west"},
                      "spec": {"addresses": [f"127.0.0.1:{server.server_port}"]}}, namespace=None)
-        for body, trusted, complaint in ((b"", east, "is not signed by spec.caBundle"), (b"\xc1", west, "not a feed of exports"),
+        for body, trusted, complaint in ((b"", east, "is not signed by spec.caBundle"),
+                                         (b"\xc1", west, "not a feed of exports"),
                                          (bytes(9 << 20), west, "larger than 8 MiB")):
             bodies.append(body)
             east.change("PATCH", f"{MEMBERS}/west", {"spec": {"caBundle": (trusted.dir / "pki/ca.crt").read_text(),

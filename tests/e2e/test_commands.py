@@ -20,7 +20,8 @@ FILES = {
     "settings.json": json.dumps(config_map("settings", mode="fast")),
     "cluster.yaml": "terminated-pod-gc-threshold: 900\n",
     "trace.csv": "name,creation_time,cpu\na,0,1\n",
-    "workload.yaml": "- name: Tiny\n  workloads: [{name: w}]\n  workloadTemplate:\n  - {opcode: createNodes, count: 1}\n"
+    "workload.yaml": "- name: Tiny\n  workloads: [{name: w}]\n  workloadTemplate:\n"
+                     "  - {opcode: createNodes, count: 1}\n"
                      "  - {opcode: createPods, count: 1, collectMetrics: true}\n",
 }
 MCP_INPUT = "".join(json.dumps({"jsonrpc": "2.0", **message}) + "\n" for message in (
@@ -36,22 +37,25 @@ READS = {
     "past bisect": "--good {good} 'cm/settings .data.mode == safe'", "past outages": "", "past access": "",
     "past drift": "-f settings.json", "past audit": "--user admin", "past trail": "admin", "past search": "safe",
     "past undo": "cm/settings --since {good} --dry-run", "past restore": "cm/settings --at {good} --dry-run",
-    "import": "--from-kubeconfig source/kubeconfig default --dry-run --keep-existing", "backup": "--to backup-{run}",
-    "capsule": "--since {good} -n default --out capsule-{run}", "fork replay": "--since {good} --scoring-strategy MostAllocated",
-    "verify": "--sign gateway.key",
+    "import": "--from-kubeconfig source/kubeconfig default --dry-run --keep-existing",
+    "backup": "--to backup-{run}",
+    "capsule": "--since {good} -n default --out capsule-{run}",
+    "fork replay": "--since {good} --scoring-strategy MostAllocated", "verify": "--sign gateway.key",
 }
-# These run in this order. The first response of each is damaged before the master has seen the request.
+# These run in this order. Their damaged responses come from the gateway, so that nothing is written twice.
 WRITES = {
     "fork": "--dir fork", "token create": "", "token revoke": "{token}", "settings apply": "-f cluster.yaml --yes",
     "kubeconfig": "bob --role view --out bob.conf", "address add-name": "api.test", "address remove-name": "api.test",
-    "address set": "--load-balancer 127.0.0.1:1 --force", "address unset": "", "keys rotate": "account",
-    "keys retire": "account", "site switch": "--to west --dry-run", "site promote": "--yes", "site remove": "west --yes",
+    "address set": "--load-balancer 127.0.0.1:1 --force", "address unset": "",
+    "keys rotate": "account", "keys retire": "account",
+    "site switch": "--to west --dry-run", "site promote": "--yes", "site remove": "west --yes",
     "site yield": "--yes", "clusterset join": "east=gateway.conf", "clusterset status": "", "clusterset leave": "east",
     "backup schedule": "--to {dir}/archive --passphrase-file passphrase", "backup now": "", "backup list": "",
     "backup delete": "none", "backup resume": "--passphrase-file passphrase", "backup unschedule": "",
     "bench run": "workload.yaml", "bench replay": "trace.csv --node-shape 1:cpu=8,memory=32Gi",
     "bench schedule": "--pods 2 --nodes 1", "bench rollout": "--pods 2 --nodes 1",
-    "past erase": "cm/settings --dry-run", "master move": "m9 127.0.0.1:1", "master add": "127.0.0.1:1", "master remove": "m1",
+    "past erase": "cm/settings --dry-run", "master move": "m9 127.0.0.1:1",
+    "master add": "127.0.0.1:1", "master remove": "m1",
 }
 # Masters refuse these commands to an impersonated user.
 WITHOUT_IMPERSONATION = ("token create", "keys", "settings", "address", "backup ", "site switch", "site remove",
@@ -63,7 +67,7 @@ REFUSALS = {
     "backup delete": "there is no backup none",
 }
 # The last request of these commands is optional. If it fails, they say what they do not know.
-CAVEATS = {"past access": "--audit", "past trail": "--audit", "past undo": "Pods could not be listed"}
+CAVEATS = {"past access": "--audit", "past trail": "--audit"}
 
 
 def logship(*args, **kwargs):
@@ -98,7 +102,8 @@ class Table(unittest.TestCase):
             self.assertTrue("output" in options or not command.endswith(" list"), command)
 
     def test_mistakes_get_advice(self):
-        for line, advice in (("backup lst", "did you mean 'logship backup list'"), ("node list", "unknown command 'list'"),
+        for line, advice in (("backup lst", "did you mean 'logship backup list'"),
+                             ("node list", "unknown command 'list'"),
                              ("what-broke", "'logship past what-broke'"), ("status --kubconfig x", "mean --kubeconfig"),
                              ("past -n shop changes -o xml", "use one of"), ("past blame", "missing argument"),
                              ("bench place -o xml", "use one of"), ("token --context x lst", "'logship token list'")):
@@ -124,7 +129,8 @@ class Walk(unittest.TestCase):
         add_site(first, [standby], "west")
         machines.add("node").set_up("join", first.token())
         cls.token = first.token().partition("@")[0]
-        cls.good = first.call("POST", CONFIG_MAPS, config_map("settings", mode="safe"))[1]["metadata"]["resourceVersion"]
+        _, created = first.call("POST", CONFIG_MAPS, config_map("settings", mode="safe"))
+        cls.good = created["metadata"]["resourceVersion"]
         first.call("PUT", SETTINGS, config_map("settings", mode="fast"))
         for name, text in FILES.items():
             (cls.dir / name).write_text(text)

@@ -241,7 +241,8 @@ class Tokens(MachinesTest):
         self.assertEqual(self.first.call("POST", "/logship/keys?add=ca", "x", tls=tls)[0], 401)
         for query in ("add=ca", "add=account", "add=seal", "add=other", "use=ca&key=zz"):
             self.assertEqual(self.first.call("POST", f"/logship/keys?{query}", "x")[0], 400, query)
-        self.assert_refused(self.machines.add("cut").set_up("join", self.token[:60], check=False), "invalid or incomplete")
+        self.assert_refused(self.machines.add("cut").set_up("join", self.token[:60], check=False),
+                            "invalid or incomplete")
 
 
 class Masters(MachinesTest):

@@ -202,7 +202,7 @@ class KeepPast(unittest.TestCase):
                             "spec": {"group": "example.com", "scope": "Cluster", "versions": [version],
                                      "names": {"plural": "gadgets", "kind": "Gadget"}}})
         self.restart("1s,gadget.example.com=1y", "m1")
-        eventually(lambda: "Write gadgets.example.com there" in str(c.status()["concerns"]))
+        eventually(lambda: "Use the name gadgets.example.com" in str(c.status()["concerns"]))
         c.get(f"/logship/at/{first - 1}{MAPS}")
         right = advised(c, "CORRECT_RESOURCE").subject
         self.restart("1y,gadgets.exmple.com=2y", "m1")

@@ -329,7 +329,7 @@ class Masters(Story):
         words[words.index("--dir") + 1] = str(c.dir / "new")
         status, said = run(*words)
         self.assertEqual(status, 1, said)
-        self.assertIn("exactly", said)
+        self.assertIn("the exact size", said)
 
 
 class Keys(Story):

@@ -1,4 +1,4 @@
-"""Requires MUST_CHECK on the declaration of every parser and request, so that the compiler rejects an ignored result."""
+"""Requires MUST_CHECK on every parser and request, so that the compiler rejects an ignored result."""
 import re
 import sys
 from collections.abc import Iterator
@@ -8,13 +8,14 @@ from pages import TOP, line_of, tracked
 UNMARKED = re.compile(r"(?<!MUST_CHECK\n)^(?:static inline )?(?:int|bool)\s(\w+)\(([^;{]*)", re.MULTILINE)
 # The names of functions that turn outside bytes into values, or that fetch such bytes.
 READS_INPUT = re.compile(
-    r"(^|_)(parse|decode|unpack|read|load|fetch|fetcher_call|inflate|decompress|str_to|from_(doc|texts?|json|hex))(_|$)")
+    r"(^|_)(parse|decode|unpack|read|load|fetch|fetcher_call|"
+    r"inflate|decompress|str_to|from_(doc|texts?|json|hex))(_|$)")
 
 
 def unmarked(header: str) -> Iterator[re.Match[str]]:
     for found in UNMARKED.finditer(header):
-        name, parameters = found.groups()
-        is_request = "struct error" in parameters and re.search(r"struct (session|past_cli|access_options) ", parameters)
+        name, params = found.groups()
+        is_request = "struct error" in params and re.search(r"struct (session|past_cli|access_options) ", params)
         if is_request or READS_INPUT.search(name):
             yield found
 

@@ -11,7 +11,7 @@ class Words(unittest.TestCase):
         return [int(found.split(":")[1]) for found in words.violations(path, content)]
 
     def test_names_comments_and_messages_are_checked_but_not_fields(self):
-        source = 'int node_rights;\nputs("a b\\nrights");\nget("rights"); /* Reads "rights". */\n/* processor\n * time */\n'
+        source = 'int node_rights;\nputs("a b\\nrights");\nget("rights"); /* "rights" */\n/* processor\n * time */\n'
         self.assertEqual(self.lines("a.c", source), [1, 2, 4])
         self.assertEqual(self.lines("a.c", 'puts("two custom "\n     "kinds exist");'), [1])
 
