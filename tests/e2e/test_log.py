@@ -153,7 +153,7 @@ class Log(ClusterTest):
         out = self.cluster.kubectl("--server", at, "get", "cm", "a", "-o", "jsonpath={.data.k}")
         self.assertEqual(out.stdout, "1")
         self.cluster.kubectl("--server", at, "describe", "rs", "web")
-        for args, text in (((at, "delete", "cm", "b"), "is read-only"),
+        for args, text in (((at, "delete", "cm", "b"), "can only be read"),
                            ((f"{server}/2999-01-01", "get", "pods"), "in the future"),
                            ((f"{server}/2001-01-01", "get", "pods"), "begins after"),
                            ((f"{server}/soon", "get", "pods"), "is not a point in time")):
