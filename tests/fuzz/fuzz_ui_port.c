@@ -28,6 +28,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
     static struct http_server *master;
     static struct ui_server *server;
+    static struct session *session;
     static struct access_options access = {.server = "https://127.0.0.1:6443",
                                            .token = MARK_SECRET};
     visit_initialize(argc, argv);
@@ -39,9 +40,10 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
     machine_must(tls_config_load(&options.tls, machine_path("server"), machine_path("server.key"),
                                  access.ca, TLS_PEER_OPTIONAL, &machine_error));
     machine_must(http_server_start(&master, &options, &machine_error));
+    machine_must(session_open(&access, "logship-ui", &session, &machine_error));
     machine_must(ui_server_start(
         &server,
-        &(struct ui_server_options){.loop = options.loop, .access = &access, .port = UI_PORT},
+        &(struct ui_server_options){.loop = options.loop, .session = session, .port = UI_PORT},
         &machine_error));
     visit_define("secret", str_of(strchr(ui_server_link(server), '=') + 1));
     return 0;

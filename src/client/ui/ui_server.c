@@ -171,7 +171,7 @@ int ui_server_start(struct ui_server **out, const struct ui_server_options *opti
 {
     unsigned char random[(UI_SECRET_TEXT - 1) / 2];
     struct ui_server *s = mem_new(struct ui_server);
-    s->loop = uv_default_loop();
+    s->loop = options->loop ? options->loop : uv_default_loop();
     s->session = options->session;
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(s->secret, sizeof s->secret, random, sizeof random);

@@ -7,6 +7,7 @@
 struct ui_server;
 
 struct ui_server_options {
+    struct uv_loop_s *loop;  /* NULL means the default loop. */
     struct session *session; /* It must outlive the server. */
     unsigned port;           /* The port on 127.0.0.1, or 0 for any free port. */
     /* The view that the web UI shows first, as the part of a link after '#', or NULL for the default. */
