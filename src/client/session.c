@@ -97,7 +97,8 @@ struct http2_client *session_new_http2_client(struct session *s, struct uv_loop_
 
 static void session_disconnect(struct session *s)
 {
-    if (s->client) http_client_close(s->client);
+    if (!s->client) return;
+    http_client_close(s->client);
     s->client = NULL;
     uv_run(&s->loop, UV_RUN_DEFAULT);
 }
@@ -179,6 +180,7 @@ void session_close(struct session *s)
     uv_close((uv_handle_t *)&s->deadline, NULL);
     uv_close((uv_handle_t *)&s->progress, NULL);
     session_disconnect(s);
+    uv_run(&s->loop, UV_RUN_DEFAULT);
     int busy = uv_loop_close(&s->loop);
     assert(busy == 0);
     struct credentials *expired = (void *)s->expired.data;
