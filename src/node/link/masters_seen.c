@@ -1,5 +1,6 @@
 #include "node/link/masters_seen.h"
 
+#include "base/mem.h"
 #include "base/printable.h"
 #include "node/host/paths.h"
 
