@@ -48,7 +48,7 @@ static double bench_place(struct placer *p, uint64_t pods, struct doc **docs, ui
 {
     double start = bench_thread_s();
     uint64_t placed = 0;
-    for (; placed < pods; placed++) {
+    for (; count && placed < pods; placed++) {
         const struct pod_view *view = placer_view(p, NULL, docs[placed / replicas % count]);
         int64_t node = placer_best(p, view);
         if (node < 0) break;
@@ -123,7 +123,7 @@ static double bench_preempt(uint64_t nodes, uint64_t pods)
     const struct pod_view *view = placer_view(&c->placer, NULL, c->high);
     double start = bench_thread_s();
     uint64_t placed = 0;
-    for (; placed < pods; placed++) {
+    for (; count && placed < pods; placed++) {
         int64_t node = placer_best(&c->placer, view);
         if (node < 0 && (node = preemption_best(&c->preemption, view)) >= 0) evict(c, node);
         if (node < 0) break;
