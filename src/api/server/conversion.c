@@ -56,7 +56,8 @@ static void refuse_if_needed(struct conversion *c)
         struct str source = conversion_source(c->to->definition, c->objects[i]);
         if (conversion_is_needed(c->to, c->objects[i]))
             error_set(&c->err, E_UNSUPPORTED,
-                      "conversion webhooks are not called in a replay: request \"%s\" in %.*s",
+                      "conversion webhooks are not called in a replay, so \"%s\" can only be read "
+                      "in API version %.*s",
                       c->objects[i]->id->name, STR_ARGS(source));
     }
     c->done(c);

@@ -100,8 +100,9 @@ int setting_parse_pod_ranges(const struct setting_input *in, struct buf *out, st
         good = ranges[i].bits <= (ranges[i].first.size == 4 ? 24 : 64);
     if (!good)
         return error_set(err, E_INVALID,
-                         "%s must be a range like 10.244.0.0/16, at least a /24, or one and an "
-                         "IPv6 range, at least a /64, with a comma between them",
+                         "%s must be a range like 10.244.0.0/16, at least a /24. For dual stack, "
+                         "add a comma and an "
+                         "IPv6 range of at least a /64",
                          in->label);
     ip_ranges_write(ranges, count, out);
     return 0;
@@ -112,11 +113,11 @@ int setting_parse_service_ranges(const struct setting_input *in, struct buf *out
     struct ip_range ranges[2];
     unsigned count;
     if (!service_ranges_parse(in->text, ranges, &count))
-        return error_set(
-            err, E_INVALID,
-            "%s must be a range like 10.96.0.0/16, or one and an IPv6 range, like "
-            "fd00:10:96::/108, with a comma between them. Its size is " SERVICE_RANGE_LIMITS,
-            in->label);
+        return error_set(err, E_INVALID,
+                         "%s must be a range like 10.96.0.0/16. For dual stack, add a comma and an "
+                         "IPv6 range like "
+                         "fd00:10:96::/108. The size must be " SERVICE_RANGE_LIMITS,
+                         in->label);
     ip_ranges_write(ranges, count, out);
     return 0;
 }

@@ -339,9 +339,10 @@ void sites_put_problems(struct sites *s, struct buf *lines)
     site_peers_put_rivalry(s, lines);
     site_fitness_put_problems(s, lines);
     if (s->is_leaving)
-        advice_put_problem(lines, NULL,
-                           "site %s has taken over, so this master is changing its role",
-                           site_view_branch(v)->site);
+        advice_put_problem(
+            lines, NULL,
+            "site %s has taken over, so this master is restarting in its new role; wait for it",
+            site_view_branch(v)->site);
     if (s->core->follows) put_own_problem(s, lines);
     put_leading_problems(s, lines);
     for (unsigned i = 0; i < v->master_count; i++) {

@@ -182,7 +182,9 @@ static int io_load_all(struct quorum *q, struct raft_snapshot **snapshot, uint64
         if (!*snapshot) return E_CORRUPT;
         if (*start == 1 && (*snapshot)->index > 1 && io_has_moved(q, *snapshot)) *start = 2;
         if (*start > (*snapshot)->index + 1)
-            return error_set(err, E_CORRUPT, "log: begins at %llu, after keyframe %llu",
+            return error_set(err, E_CORRUPT,
+                             "log entries are missing: the log begins at index %llu, but the "
+                             "keyframe (snapshot) ends at %llu",
                              (unsigned long long)*start, (unsigned long long)(*snapshot)->index);
     }
     uint64_t last;

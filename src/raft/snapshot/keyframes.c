@@ -153,7 +153,9 @@ static int keyframes_check_log(struct quorum *q, const struct keyframe_meta *met
     } else if (empty && bounds.last_index == meta->index) {
         return 0;
     } else if (!empty && meta->index < bounds.first_index) {
-        return error_set(err, E_CORRUPT, "log: begins at %llu, after keyframe at index %llu",
+        return error_set(err, E_CORRUPT,
+                         "log entries are missing: the log begins at index %llu, but the keyframe "
+                         "(snapshot) ends at %llu",
                          (unsigned long long)bounds.first_index, (unsigned long long)meta->index);
     }
     return error_set(err, E_GONE, "keyframe %llu is ahead of the end of the log",

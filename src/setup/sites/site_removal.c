@@ -40,7 +40,8 @@ static int confirm_removal(struct session *s, const struct access_options *acces
     print_line(stdout, "%s would stop copying the log, and could no longer take over.", name);
     puts("If it is only cut off, first make sure that nobody has promoted it.");
     if (confirm("Remove %s", name)) return 0;
-    return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
+    return error_set(err, E_DENIED,
+                     "not confirmed, so nothing was changed; in a script, pass --yes");
 }
 
 /* Only a terminal is asked, because scripts run this command without --yes. */

@@ -288,7 +288,8 @@ int takeover_promote(struct session *s, const struct access_options *access,
     print_risks(before, mp_read_buf(&plan.packed));
     if (consent == TAKEOVER_DRY_RUN) return 0;
     if (consent == TAKEOVER_ASKS && !confirm("Make site %.*s the leading site", STR_ARGS(site)))
-        return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
+        return error_set(err, E_DENIED,
+                         "not confirmed, so nothing was changed; in a script, pass --yes");
     uint64_t began_ms = clock_now_ms();
     rc = promote_when_possible(access, api, false, &plan, err);
     if (rc && rc != E_UNKNOWN) return rc;
@@ -374,7 +375,8 @@ int takeover_yield(struct session *s, const struct access_options *access,
     print_line(stdout, "These masters would yield: %s", str_not_null(side.data));
     if (consent == TAKEOVER_DRY_RUN) return 0;
     if (consent == TAKEOVER_ASKS && !confirm("Give up their changes"))
-        return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
+        return error_set(err, E_DENIED,
+                         "not confirmed, so nothing was changed; in a script, pass --yes");
     rc = yield_masters(access, buf_str(&side), buf_str(&silent), err);
     if (!rc)
         puts("'logship log --lost' lists the lost changes. Nodes that were connected to this site "

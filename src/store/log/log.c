@@ -252,14 +252,16 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err)
     if (from_index == s->bounds.last_index + 1) return 0;
     if (from_index > s->bounds.last_index)
         return error_set(err, E_INVALID,
-                         "cannot truncate from %" PRIu64 ", the log ends at %" PRIu64, from_index,
-                         s->bounds.last_index);
+                         "cannot truncate the Raft log from index %" PRIu64
+                         ", because it ends at %" PRIu64,
+                         from_index, s->bounds.last_index);
     /* Another thread may be dropping the oldest entries. */
     uint64_t first = store_bounds(s).first_index;
     if (from_index < first)
         return error_set(err, E_GONE,
-                         "cannot truncate from %" PRIu64 ", the log begins at %" PRIu64, from_index,
-                         first);
+                         "cannot truncate the Raft log from index %" PRIu64
+                         ", because it begins at %" PRIu64,
+                         from_index, first);
     if (from_index <= store_committed_get(s)) return truncate_refuse(from_index, err);
     s->last_time_known = false;
     pthread_mutex_lock(&s->names);

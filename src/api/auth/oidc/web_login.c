@@ -257,7 +257,8 @@ void web_login_serve(struct web_login *w, const struct web_login_provider *p, st
         login_reply(r, RECORD(FIELD_NONE));
     else if (!p->authenticator)
         reply_error(r, 503, NULL,
-                    "no provider has this master's --web-ui-client-id among its audiences");
+                    "no OIDC issuer in the authentication configuration lists --web-ui-client-id "
+                    "as an audience");
     else if (!url)
         reply_error(r, 503, NULL,
                     "the master cannot reach the provider, or the provider offers no login page; "

@@ -79,7 +79,7 @@ static int export_entries(struct export *x, struct store *s, uint64_t end, struc
     int rc = store_cursor_open(s, first, &cursor, err);
     while (!rc && first <= end && !(rc = store_cursor_next(cursor, &record, err))) {
         if (record.type == RAFT_COMMAND) rc = entry_read(record.payload, export_event, x, err);
-        if (rc == E_IO) error_set(err, rc, "the events cannot be written");
+        if (rc == E_IO) error_set(err, rc, "cannot write the export of the event log");
         first = record.index + 1;
     }
     store_cursor_close(cursor);

@@ -302,7 +302,7 @@ int view_put(struct view *v, const struct network_record *r, struct error *err)
         return 0;
     }
     entry_remove(v, e);
-    return error_set(err, E_INVALID, "the masters' record about %.*s/%.*s is damaged",
+    return error_set(err, E_INVALID, "the masters' network update for %.*s/%.*s is damaged",
                      STR_ARGS(r->ns), STR_ARGS(r->name));
 }
 
