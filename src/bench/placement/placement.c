@@ -123,7 +123,7 @@ static double bench_preempt(uint64_t nodes, uint64_t pods)
     const struct pod_view *view = placer_view(&c->placer, NULL, c->high);
     double start = bench_thread_s();
     uint64_t placed = 0;
-    for (; count && placed < pods; placed++) {
+    for (; placed < pods; placed++) {
         int64_t node = placer_best(&c->placer, view);
         if (node < 0 && (node = preemption_best(&c->preemption, view)) >= 0) evict(c, node);
         if (node < 0) break;
