@@ -94,9 +94,9 @@ bool misuse_explains_exit(const struct sim *s, const char *why)
     static const struct {
         enum fault kind;
         const char *says;
-    } ends[] = {{FAULT_TRANSFER, "a second vote in one term"},
-                {FAULT_TIMEOUT_NOW, "libraft would vote before this master has caught up"},
-                {FAULT_MEMBERS, "libraft would write a change of the members"}};
+    } ends[] = {{FAULT_TRANSFER, "libraft tried to vote twice in one term"},
+                {FAULT_TIMEOUT_NOW, "libraft tried to vote before this master has caught up"},
+                {FAULT_MEMBERS, "libraft tried to write a membership change"}};
     for (unsigned i = 0; i < sizeof ends / sizeof *ends; i++)
         if (s->counts.by_kind[ends[i].kind] &&
             strncmp(why, ends[i].says, strlen(ends[i].says)) == 0)
