@@ -225,7 +225,8 @@ int cmd_bench_schedule(struct invocation *c, struct error *err)
 int cmd_bench_rollout(struct invocation *c, struct error *err)
 {
     static const char about[] =
-        "Measure a rolling update of a Deployment." BENCH_ABOUT_CLUSTER BENCH_ABOUT_KUBECONFIG;
+        "Measure a rolling update of a Deployment." BENCH_ABOUT_CLUSTER BENCH_ABOUT_KUBECONFIG
+        "\n\nUnlike 'bench schedule', it does not accept --memory, --fail-pods or --lose-nodes.";
     return builtin_command(c, about, &builtin_rollout, err);
 }
 
