@@ -92,7 +92,7 @@ static void reconcile_aggregated_role(struct reconciler *r, struct work_item *it
     /* A role is not updated if its rules would exceed this many bytes. */
     enum { RULES_MAX = 1024 * 1024 };
     const struct object *role = world_get(r->world, kind_clusterrole, NULL, work_item_name(item));
-    if (!is_aggregated(role)) return;
+    if (r->left || !is_aggregated(role)) return;
     struct rule_list l = {0};
     for (struct mp_iter it = mp_items(selectors_of(role)); mp_iter_next(&it);) {
         struct selector *selector;
@@ -300,5 +300,5 @@ static const struct reconciler_type roles_type = {.name = "roles",
                                                   .restored = roles_restored,
                                                   .add_all = roles_add_all,
                                                   .reconcile = roles_reconcile};
-const struct controller roles_controller = {.duties = {"clusterrole-aggregation"},
-                                            .reconciler = &roles_type};
+const struct controller roles_controller = {
+    .duties = {"clusterrole-aggregation"}, .reconciler = &roles_type, .leave = reconciler_leave};
