@@ -124,6 +124,8 @@ struct core_options {
     uint64_t keyframe_entries, keyframe_bytes;
     struct controller_times times;
     const char *controllers; /* Which controllers run (see controllers_new). */
+    enum leader_actors leader_actors;
+    unsigned disabled_plugins; /* The admission plugins that do not run (see system.h). */
     enum scoring_strategy scoring_strategy;
     /* The retention policy (history/retention/policy.h), or NULL to keep all history. */
     const char *keep_past;

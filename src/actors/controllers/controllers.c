@@ -82,6 +82,13 @@ static const struct controller *const all_controllers[] = {
     &multicluster_controller,
     &pod_gc_controller,
 };
+/* The controllers whose work kube-apiserver does itself, except for their duties. */
+static const struct controller *const api_server_controllers[] = {
+    &namespace_controller,    &event_expiry_controller, &crd_controller,
+    &bootstrap_controller,    &apiservice_controller,   &apiservice_check_controller,
+    &roles_controller,        &flow_schema_controller,  &service_cidrs_controller,
+    &ip_addresses_controller,
+};
 #define SCHEDULER "scheduler"
 enum { CONTROLLER_COUNT = COUNT_OF(all_controllers) };
 
@@ -118,12 +125,26 @@ struct controllers *controllers_new(struct system *s, const struct controller_ti
     return c;
 }
 
+static bool is_api_server_only(const struct controllers *c)
+{
+    return system_get_options(c->system)->leader_actors == LEADER_ACTORS_API_SERVER;
+}
+
+static bool belongs_to_api_server(const struct controller *type)
+{
+    for (size_t i = 0; i < COUNT_OF(api_server_controllers); i++)
+        if (api_server_controllers[i] == type) return true;
+    return false;
+}
+
 void controllers_start(struct controllers *c)
 {
     for (unsigned i = 0; i < CONTROLLER_COUNT; i++) {
         const struct controller *type = all_controllers[i];
         if (c->started[i]) continue;
         unsigned left = controller_duties_disabled(type, c->selection);
+        if (is_api_server_only(c) && !belongs_to_api_server(type)) continue;
+        if (is_api_server_only(c) && type->duties[0]) left = ~0u;
         if (!controller_is_selected(type, c->selection) || (left && !type->leave)) continue;
         c->started[i] = controller_start(type, c->system, &c->times);
         if (left) type->leave(c->started[i], left);
@@ -162,7 +183,7 @@ bool controllers_stop_last(struct controllers *c)
 
 bool controllers_scheduler_is_disabled(const struct controllers *c)
 {
-    return selection_disables(c->selection, SCHEDULER);
+    return is_api_server_only(c) || selection_disables(c->selection, SCHEDULER);
 }
 
 bool controllers_create_accounts(const char *selection)

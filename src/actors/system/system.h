@@ -35,6 +35,14 @@ enum { SYSTEM_HOLD_MS = 2 };
  * for the next client write and share its entry, which saves most of the disk syncs. A client's write ends the wait. */
 enum { SYSTEM_STEADY_ENTRIES = 8, SYSTEM_STEADY_MS = 20 };
 
+/* Which actors a leader runs. */
+enum leader_actors {
+    LEADER_ACTORS_ALL, /* The scheduler and the controllers, as `--controllers` selects them. */
+    /* Only the controllers whose work kube-apiserver does itself, such as establishing CRDs. */
+    LEADER_ACTORS_API_SERVER,
+    LEADER_ACTORS_NONE, /* Not even the default namespaces and roles are created. */
+};
+
 struct system_options {
     struct world *world;
     struct host *host;
@@ -58,6 +66,8 @@ struct system_options {
     const struct ip_range *service_ranges;
     unsigned service_range_count; /* If this is 0, service_range_default is used. */
     bool default_class;           /* Whether to create the StorageClass local-path. */
+    enum leader_actors leader_actors;
+    unsigned disabled_plugins; /* The admission plugins that do not run, as a bit mask. */
     /* No controller in this cluster creates the default ServiceAccounts. */
     bool accounts_are_external;
     /* The legacy behavior setting to record in a cluster that has none yet, or NULL. */

@@ -168,6 +168,7 @@ static void health_on_core(struct gate_query *a, struct system *s)
     h->bootstrapped = world_get(system_world(s), kind_namespace, NULL, name) &&
                       (system_get_options(s)->accounts_are_external ||
                        world_get(system_world(s), kind_serviceaccount, istr_get(name), name));
+    h->bootstrapped |= system_get_options(s)->leader_actors == LEADER_ACTORS_NONE;
 }
 
 static void health_not_serving(struct request *r, struct fetch *f)

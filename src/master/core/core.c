@@ -232,7 +232,10 @@ static void core_open_actors(struct core *core)
         .service_range_count = core->options.service_range_count,
         .legacy_behavior = core->options.legacy_behavior,
         .default_class = core->options.default_class,
-        .accounts_are_external = !controllers_create_accounts(core->options.controllers),
+        .leader_actors = core->options.leader_actors,
+        .disabled_plugins = core->options.disabled_plugins,
+        .accounts_are_external = core->options.leader_actors != LEADER_ACTORS_ALL ||
+                                 !controllers_create_accounts(core->options.controllers),
         .reviewer = core->options.reviewer,
         .rule_filter = &core->rule_filter,
         .api_caller = core->options.api_caller,

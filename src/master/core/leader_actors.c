@@ -19,6 +19,7 @@ static bool leader_actors_are_large(const struct world *w)
 bool leader_actors_turn(struct core *core)
 {
     ACTIVITY("job", "leadership");
+    if (core->options.leader_actors == LEADER_ACTORS_NONE) return false;
     bool leads = system_leads(core->system), runs = core->has_leader_actors;
     if (leads && !runs) {
         controllers_start(core->controllers);

@@ -76,9 +76,27 @@ static void a_large_cluster_stops_them_gradually_and_may_lead_again_midway(void 
     fixture_close(s);
 }
 
+static void a_leader_can_run_none(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_settle(s);
+    controllers_stop(s->controllers);
+    unsigned before = count_subscribers(s);
+    struct core core = {.options.leader_actors = LEADER_ACTORS_NONE,
+                        .world = s->world,
+                        .system = s->system,
+                        .controllers = s->controllers};
+    assert_true(system_leads(s->system));
+    assert_false(leader_actors_turn(&core));
+    assert_int_equal(count_subscribers(s), before);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_leader_can_run_none),
         cmocka_unit_test(a_small_cluster_stops_them_in_one_turn),
         cmocka_unit_test(a_large_cluster_stops_them_gradually_and_may_lead_again_midway),
     };
