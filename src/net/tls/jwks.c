@@ -212,8 +212,7 @@ void jwks_free(struct jwks *keys)
 
 /* --- verification --- */
 
-/* A token has the two numbers of an ECDSA signature side by side, but OpenSSL expects them in DER. */
-static bool ecdsa_put_der(const struct buf *pair, size_t number_bytes, struct buf *out)
+bool jws_ecdsa_to_der(const struct buf *pair, size_t number_bytes, struct buf *out)
 {
     if (pair->len != 2 * number_bytes) return false;
     unsigned char *der = NULL;
@@ -252,7 +251,7 @@ bool jwks_verify(const struct jwks *keys, const struct jws *t)
     struct str id = mp_str(mp_get(header, "kid"));
     const struct jws_algorithm *a = jws_algorithm_named(mp_str(mp_get(header, "alg")));
     if (!a || !t->signature.len ||
-        (a->curve && !ecdsa_put_der(&t->signature, a->number_bytes, &der)))
+        (a->curve && !jws_ecdsa_to_der(&t->signature, a->number_bytes, &der)))
         return false;
     for (size_t i = 0; i < keys->count; i++) {
         const struct jwk *k = &keys->items[i];

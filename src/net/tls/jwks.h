@@ -25,6 +25,9 @@ void jws_free(struct jws *t);
 #define jws_auto __attribute__((cleanup(jws_free)))
 /* Checks that the token's header asks for one of these algorithms and for no extension. */
 int jws_check_header(const struct jws *t, unsigned algorithms, struct error *err);
+/* A token has the two numbers of an ECDSA signature side by side, but OpenSSL expects them in DER. Appends that form,
+ * or returns false if the signature has the wrong length. */
+bool jws_ecdsa_to_der(const struct buf *pair, size_t number_bytes, struct buf *out);
 
 struct jwks;
 /* Parses a key set, and skips the keys that cannot verify signatures. The result may be empty. */

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "net/tls/base64url.h"
+#include "net/tls/jwks.h"
 #include "net/tls/key_list.h"
 #include "net/tls/pem.h"
 #include "net/tls/tls_internal.h"
@@ -12,6 +13,7 @@
 #include <fcntl.h>
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
+#include <openssl/ec.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
@@ -20,12 +22,14 @@
 
 enum {
     KEY_BITS = 2048,
+    P256_BYTES = 32,
     SIGNATURE_MAX = 1024,
     TOKEN_MAX = 16384,
 };
 
 struct jwt_pair {
     EVP_PKEY *pair;
+    bool is_ec;
     /* The key ID ("kid"), a digest of the public key that verifiers use to select the key. */
     struct buf id;
     /* The encoded JWT header, which is the same for all tokens of this key. */
@@ -53,6 +57,18 @@ int jwt_key_make(const char *file, struct error *err)
     return error_set(err, E_IO, "%s: %s", file, fd < 0 ? strerror(errno) : "cannot be written");
 }
 
+static bool key_is_p256(const EVP_PKEY *key)
+{
+    char curve[32];
+    return EVP_PKEY_is_a(key, "EC") && EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) &&
+           strcmp(curve, SN_X9_62_prime256v1) == 0;
+}
+
+static const char *pair_algorithm(const struct jwt_pair *k)
+{
+    return k->is_ec ? "ES256" : "RS256";
+}
+
 static void make_header(struct jwt_pair *k)
 {
     unsigned char *der = NULL, digest[EVP_MAX_MD_SIZE];
@@ -63,7 +79,8 @@ static void make_header(struct jwt_pair *k)
     OPENSSL_free(der);
     buf_auto struct buf text = BUF_INIT;
     base64url_encode(digest, size, &k->id);
-    record_write_json(&text, RECORD(FIELD_TEXT("alg", "RS256"), FIELD_TEXT("kid", &k->id)));
+    record_write_json(&text,
+                      RECORD(FIELD_TEXT("alg", pair_algorithm(k)), FIELD_TEXT("kid", &k->id)));
     base64url_encode(text.data, text.len, &k->header);
 }
 
@@ -80,11 +97,14 @@ static int read_pairs(struct jwt_key *k, const char *file, struct error *err)
         list.key_count = 1;
     }
     for (unsigned i = 0; i < list.key_count; i++)
-        if (!EVP_PKEY_is_a(list.keys[i], "RSA") || EVP_PKEY_get_size(list.keys[i]) > SIGNATURE_MAX)
-            return error_set(err, E_INVALID, "%s: not an RSA key, or too large", file);
+        if (!(EVP_PKEY_is_a(list.keys[i], "RSA") || key_is_p256(list.keys[i])) ||
+            EVP_PKEY_get_size(list.keys[i]) > SIGNATURE_MAX)
+            return error_set(err, E_INVALID, "%s: not an RSA key or a P-256 key, or too large",
+                             file);
     for (k->count = 0; k->count < list.key_count; k->count++) {
         EVP_PKEY_up_ref(list.keys[k->count]);
         k->pairs[k->count].pair = list.keys[k->count];
+        k->pairs[k->count].is_ec = key_is_p256(list.keys[k->count]);
         make_header(&k->pairs[k->count]);
     }
     return 0;
@@ -129,18 +149,34 @@ static void put_key_parameter(const struct jwt_pair *k, const char *which, struc
     BIGNUM *number = NULL;
     int found = EVP_PKEY_get_bn_param(k->pair, which, &number);
     assert(found && BN_num_bytes(number) <= SIGNATURE_MAX);
-    base64url_encode(bytes, (size_t)BN_bn2bin(number, bytes), json);
+    int n = k->is_ec ? BN_bn2binpad(number, bytes, P256_BYTES) : BN_bn2bin(number, bytes);
+    base64url_encode(bytes, (size_t)n, json);
     BN_free(number);
 }
 
 static void pair_put_public(const struct jwt_pair *k, struct buf *json)
 {
-    buf_auto struct buf n = BUF_INIT, e = BUF_INIT;
-    put_key_parameter(k, OSSL_PKEY_PARAM_RSA_N, &n);
-    put_key_parameter(k, OSSL_PKEY_PARAM_RSA_E, &e);
-    record_write_json(json, RECORD(FIELD_TEXT("use", "sig"), FIELD_TEXT("kty", "RSA"),
-                                   FIELD_TEXT("kid", &k->id), FIELD_TEXT("alg", "RS256"),
-                                   FIELD_TEXT("n", &n), FIELD_TEXT("e", &e)));
+    buf_auto struct buf first = BUF_INIT, second = BUF_INIT;
+    put_key_parameter(k, k->is_ec ? OSSL_PKEY_PARAM_EC_PUB_X : OSSL_PKEY_PARAM_RSA_N, &first);
+    put_key_parameter(k, k->is_ec ? OSSL_PKEY_PARAM_EC_PUB_Y : OSSL_PKEY_PARAM_RSA_E, &second);
+    record_write_json(json,
+                      RECORD(FIELD_TEXT("use", "sig"), FIELD_TEXT("kty", k->is_ec ? "EC" : "RSA"),
+                             FIELD_TEXT("kid", &k->id), FIELD_TEXT("alg", pair_algorithm(k)),
+                             FIELD_IF(k->is_ec, FIELD_TEXT("crv", "P-256")),
+                             FIELD_TEXT(k->is_ec ? "x" : "n", &first),
+                             FIELD_TEXT(k->is_ec ? "y" : "e", &second)));
+}
+
+/* Rewrites an ECDSA signature from DER to its two numbers side by side, and returns the new length. */
+static size_t ecdsa_from_der(unsigned char signature[SIGNATURE_MAX], size_t n)
+{
+    const unsigned char *der = signature;
+    ECDSA_SIG *numbers = d2i_ECDSA_SIG(NULL, &der, (long)n);
+    assert(numbers);
+    BN_bn2binpad(ECDSA_SIG_get0_r(numbers), signature, P256_BYTES);
+    BN_bn2binpad(ECDSA_SIG_get0_s(numbers), signature + P256_BYTES, P256_BYTES);
+    ECDSA_SIG_free(numbers);
+    return (size_t)2 * P256_BYTES;
 }
 
 static void pair_sign(const struct jwt_pair *k, struct str claims, struct buf *out)
@@ -157,6 +193,7 @@ static void pair_sign(const struct jwt_pair *k, struct str claims, struct buf *o
     assert(good);
     EVP_MD_CTX_free(ctx);
     buf_putc(out, '.');
+    if (k->is_ec) n = ecdsa_from_der(signature, n);
     base64url_encode(signature, n, out);
 }
 
@@ -168,8 +205,9 @@ static bool pair_verify(const struct jwt_pair *k, struct str token, struct buf *
         return false;
     /* Only this exact header is accepted, so a token cannot select another algorithm. */
     if (!str_eq(header, buf_str(&k->header))) return false;
-    buf_auto struct buf signature = BUF_INIT;
-    if (!base64url_decode(last, &signature)) return false;
+    buf_auto struct buf signature = BUF_INIT, numbers = BUF_INIT;
+    if (!base64url_decode(last, k->is_ec ? &numbers : &signature)) return false;
+    if (k->is_ec && !jws_ecdsa_to_der(&numbers, P256_BYTES, &signature)) return false;
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
     bool good = ctx && EVP_DigestVerifyInit(ctx, NULL, EVP_sha256(), NULL, k->pair) == 1 &&
                 EVP_DigestVerify(ctx, (unsigned char *)signature.data, signature.len,
@@ -195,6 +233,16 @@ void jwt_put_public(const struct jwt_key *k, struct buf *json)
         pair_put_public(&k->pairs[i], json);
     }
     pthread_rwlock_unlock(&jwt_lock);
+}
+
+bool jwt_uses_algorithm(const struct jwt_key *k, const char *name)
+{
+    bool found = false;
+    pthread_rwlock_rdlock(&jwt_lock);
+    for (unsigned i = 0; i < k->count; i++)
+        found |= strcmp(pair_algorithm(&k->pairs[i]), name) == 0;
+    pthread_rwlock_unlock(&jwt_lock);
+    return found;
 }
 
 void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out)

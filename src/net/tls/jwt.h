@@ -1,4 +1,4 @@
-/* Signs and verifies JSON Web Tokens with RSA and SHA-256 (RS256), the format of service account tokens.
+/* Signs and verifies JSON Web Tokens as service accounts use them: RS256 with an RSA key, or ES256 with a P-256 key.
  *
  * A key file may hold several keys. The first one signs, and tokens signed by any of them are valid. Any thread may use
  * a jwt_key, even while another thread reloads it. */
@@ -23,7 +23,9 @@ void jwt_key_free(struct jwt_key *k);
 void jwt_put_public(const struct jwt_key *k, struct buf *json);
 /* Appends the public key at index `i` as a JSON Web Key. Returns false if there is no such key. */
 bool jwt_put_public_at(const struct jwt_key *k, unsigned i, struct buf *json);
-/* Appends a signed token for `claims`, which is a JSON object. Signing is deterministic, so the same claims give the
+/* Returns whether one of the keys has the algorithm "RS256" or "ES256". */
+bool jwt_uses_algorithm(const struct jwt_key *k, const char *name);
+/* Appends a signed token for `claims`, which is a JSON object. With an RSA key, the same claims give the
  * same token. */
 void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out);
 /* Verifies the token's signature and appends its claims. Returns false if none of the keys signed the token. The caller

@@ -108,7 +108,7 @@ static const struct option_row rows[] = {
      .required = true},
     {.name = "account-key",
      OPTION_IN(o.account_key_file),
-     .help = "FILE  RSA key that signs service account tokens"},
+     .help = "FILE  RSA or P-256 key that signs service account tokens"},
     {.name = "manage-keys",
      OPTION_IN(o.manages_keys),
      .help = "renew this master's certificates, accept 'logship join', and let 'logship keys' "

@@ -19,6 +19,7 @@ void openid_configuration(struct request *r)
         reply_no_such_path(r);
         return;
     }
+    const struct jwt_key *key = r->api->options.account_key;
     struct str host = request_host(r);
     const char *jwks_uri = account_issuer_jwks_uri();
     if (jwks_uri)
@@ -30,7 +31,9 @@ void openid_configuration(struct request *r)
         RECORD(FIELD_TEXT("issuer", account_issuer()), FIELD_TEXT("jwks_uri", &keys),
                FIELD_ARRAY("response_types_supported", FIELD_TEXT(NULL, "id_token")),
                FIELD_ARRAY("subject_types_supported", FIELD_TEXT(NULL, "public")),
-               FIELD_ARRAY("id_token_signing_alg_values_supported", FIELD_TEXT(NULL, "RS256"))));
+               FIELD_ARRAY("id_token_signing_alg_values_supported",
+                           FIELD_IF(jwt_uses_algorithm(key, "ES256"), FIELD_TEXT(NULL, "ES256")),
+                           FIELD_IF(jwt_uses_algorithm(key, "RS256"), FIELD_TEXT(NULL, "RS256")))));
     openid_reply(r, "application/json", &json);
 }
 

@@ -1,6 +1,9 @@
 /* JSON Web Tokens: only tokens of the key are accepted. */
 #include "net/tls/jwt.h"
 
+#include "net/tls/jwks.h"
+#include "net/tls/key_list.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -116,9 +119,44 @@ static void a_key_file_is_private_and_never_replaced(void **state)
     assert_null(k);
 }
 
+/* One signature in 128 has a number with a leading zero byte, which must not shorten it. */
+static void a_p256_key_signs_tokens_that_its_web_key_verifies(void **state)
+{
+    (void)state;
+    char path[64];
+    snprintf(path, sizeof path, "%s/ec.key", dir);
+    key_list_auto struct key_list list = {0};
+    struct error err = {0};
+    key_list_make_key(&list, KEY_EC);
+    assert_int_equal(key_list_save(&list, path, &err), 0);
+    struct jwt_key *k = load(path);
+    unlink(path);
+    assert_true(jwt_uses_algorithm(k, "ES256") && !jwt_uses_algorithm(k, "RS256"));
+    buf_auto struct buf json = BUF_INIT;
+    struct jwks *published = NULL;
+    buf_puts(&json, "{\"keys\":[");
+    jwt_put_public(k, &json);
+    buf_puts(&json, "]}");
+    assert_int_equal(jwks_parse(buf_str(&json), &published, &err), 0);
+    for (size_t i = 0; i < 400; i++) {
+        buf_auto struct buf token = BUF_INIT, claims = BUF_INIT;
+        jws_auto struct jws decoded = {0};
+        jwt_sign(k, STR("{}"), &token);
+        assert_true(jwt_verify(k, buf_str(&token), &claims));
+        assert_true(jws_decode(buf_str(&token), &decoded) && jwks_verify(published, &decoded));
+        assert_false(jwt_verify(k, (struct str){token.data, i % token.len}, &claims));
+        char *changed = &token.data[i % (token.len - 1)];
+        *changed = *changed == 'A' ? 'B' : 'A';
+        assert_false(jwt_verify(k, buf_str(&token), &claims));
+    }
+    jwks_free(published);
+    jwt_key_free(k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_p256_key_signs_tokens_that_its_web_key_verifies),
         cmocka_unit_test(a_signed_token_is_verified),
         cmocka_unit_test(the_public_key_is_written_as_a_web_key),
         cmocka_unit_test(a_changed_token_is_refused),
