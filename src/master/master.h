@@ -25,6 +25,7 @@ struct master_options {
     const char *setting_files[SETTING_COUNT]; /* The paths that those options name. */
     bool ignores_cluster_settings;
     const char *dir; /* The master's data directory. */
+    bool no_sync;    /* Writes are not flushed to the disk, which only suits tests. */
     const char *node_address;
     /* Behind NAT, the IP address at which other machines reach this master. Otherwise it is NULL. */
     const char *advertised_address;
@@ -37,7 +38,7 @@ struct master_options {
     const char *ca_key_file;
     const char *join_token_file; /* The file with the token that nodes use to join. */
     const char *seal_key_file;   /* The file with the 32-byte key that encrypts Secrets. */
-    /* The RSA key that signs service account tokens, or NULL if there is none. */
+    /* The key that signs service account tokens, or NULL if there is none. */
     const char *account_key_file;
     /* Whether the master manages its key files and certificates (see keys/keyring.h). */
     bool manages_keys;

@@ -8,6 +8,7 @@
 #include "actors/admission/plugins/account_volume.h"
 #include "actors/admission/plugins/node_taint.h"
 #include "actors/admission/plugins/plugin.h"
+#include "actors/admission/plugins/switches.h"
 #include "actors/admission/pod_input.h"
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/role_journal.h"
@@ -29,6 +30,8 @@ struct admission {
     struct world *world;
     const struct token_issuer *issuer;
     size_t older_nodes; /* The number of nodes for which node_needs_token_secrets is true. */
+    unsigned disabled_plugins;
+    bool lacks_controllers;
     bool security_waits;
     bool has_legacy_behavior;
     struct admission_cache cache;
@@ -49,26 +52,63 @@ enum { ON_CREATE = 1, ON_UPDATE = 2, ON_RESIZE = 4, MUTATES = 8 };
 static const struct {
     const struct kind *const *kind;
     unsigned on;
+    enum admission_switch bit; /* It is 0 if the plugin cannot be disabled. */
     admission_fn *admit;
 } plugins[] = {
     {.kind = &kind_pod, .on = ON_CREATE | ON_UPDATE, .admit = admit_supported},
-    {.kind = &kind_pod, .on = ON_CREATE | MUTATES, .admit = admit_limits},
-    {.kind = &kind_pod, .on = ON_RESIZE | MUTATES, .admit = admit_resize_defaults},
-    {.kind = &kind_pod, .on = ON_CREATE | MUTATES, .admit = admit_account},
-    {.kind = &kind_pod, .on = ON_CREATE | MUTATES, .admit = admit_priority},
-    {.kind = &kind_priorityclass, .on = ON_CREATE | ON_UPDATE, .admit = admit_priority_class},
-    {.kind = &kind_pod, .on = ON_CREATE | MUTATES, .admit = admit_tolerations},
-    {.kind = &kind_pvc, .on = ON_CREATE | MUTATES, .admit = admit_storage_class},
-    {.kind = &kind_pvc, .on = ON_CREATE | MUTATES, .admit = admit_protection},
-    {.kind = &kind_pv, .on = ON_CREATE | MUTATES, .admit = admit_protection},
-    {.kind = &kind_pvc, .on = ON_UPDATE, .admit = admit_resize},
-    {.kind = &kind_ingress, .on = ON_CREATE | MUTATES, .admit = admit_ingress_class},
-    {.kind = &kind_pod, .on = ON_CREATE | MUTATES, .admit = admit_runtime_class},
+    {.kind = &kind_pod,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_limits,
+     .bit = ADMIT_LIMIT_RANGER},
+    {.kind = &kind_pod,
+     .on = ON_RESIZE | MUTATES,
+     .admit = admit_resize_defaults,
+     .bit = ADMIT_LIMIT_RANGER},
+    {.kind = &kind_pod,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_account,
+     .bit = ADMIT_SERVICE_ACCOUNT},
+    {.kind = &kind_pod, .on = ON_CREATE | MUTATES, .admit = admit_priority, .bit = ADMIT_PRIORITY},
+    {.kind = &kind_priorityclass,
+     .on = ON_CREATE | ON_UPDATE,
+     .admit = admit_priority_class,
+     .bit = ADMIT_PRIORITY},
+    {.kind = &kind_pod,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_tolerations,
+     .bit = ADMIT_TOLERATIONS},
+    {.kind = &kind_pvc,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_storage_class,
+     .bit = ADMIT_STORAGE_CLASS},
+    {.kind = &kind_pvc,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_protection,
+     .bit = ADMIT_STORAGE_PROTECTION},
+    {.kind = &kind_pv,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_protection,
+     .bit = ADMIT_STORAGE_PROTECTION},
+    {.kind = &kind_pvc, .on = ON_UPDATE, .admit = admit_resize, .bit = ADMIT_CLAIM_RESIZE},
+    {.kind = &kind_ingress,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_ingress_class,
+     .bit = ADMIT_INGRESS_CLASS},
+    {.kind = &kind_pod,
+     .on = ON_CREATE | MUTATES,
+     .admit = admit_runtime_class,
+     .bit = ADMIT_RUNTIME_CLASS},
     {.kind = &kind_pod, .on = ON_CREATE, .admit = admit_seccomp},
     {.kind = &kind_pod, .on = ON_CREATE, .admit = admit_apparmor},
-    {.kind = &kind_pod, .on = ON_CREATE | ON_RESIZE, .admit = admit_limits_check},
+    {.kind = &kind_pod,
+     .on = ON_CREATE | ON_RESIZE,
+     .admit = admit_limits_check,
+     .bit = ADMIT_LIMIT_RANGER},
     {.kind = &kind_pod, .on = ON_RESIZE, .admit = admit_resize_on_node},
-    {.kind = &kind_pvc, .on = ON_CREATE | ON_UPDATE, .admit = admit_limits_check},
+    {.kind = &kind_pvc,
+     .on = ON_CREATE | ON_UPDATE,
+     .admit = admit_limits_check,
+     .bit = ADMIT_LIMIT_RANGER},
     {.kind = &kind_pod, .on = ON_CREATE | ON_UPDATE, .admit = admit_pod_security},
     {.kind = &kind_service, .on = ON_CREATE | ON_UPDATE, .admit = admit_service_allocation},
     {.kind = &kind_ipaddress, .on = ON_CREATE, .admit = admit_ip_address},
@@ -133,7 +173,8 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     if (on == ON_UPDATE && a->kind == kind_pod && update_resizes_pod(r.body, r.old))
         on |= ON_RESIZE;
     for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
-        if (*plugins[i].kind == a->kind && plugins[i].on & on && (c || plugins[i].on & MUTATES))
+        if (*plugins[i].kind == a->kind && plugins[i].on & on && (c || plugins[i].on & MUTATES) &&
+            !(plugins[i].bit & all->disabled_plugins))
             good = plugins[i].admit(&r);
     struct doc *admitted = NULL;
     if (good) admitted = r.changed ? doc_new(r.body.raw.p, r.body.raw.n) : doc_ref(body);
@@ -198,6 +239,11 @@ static const struct quotas *quotas_for(struct world *w, const struct command *c)
     return &w->admission->quotas;
 }
 
+static bool skips_quotas(const struct world *w, const struct command *c)
+{
+    return c->skips_quotas || w->admission->disabled_plugins & ADMIT_RESOURCE_QUOTA;
+}
+
 bool admission_create(struct world *w, const struct actor *a, const struct command *c,
                       struct doc *body, initial_status_fn *first, struct doc **out_body,
                       struct doc **out_status, struct decision *out)
@@ -207,7 +253,7 @@ bool admission_create(struct world *w, const struct actor *a, const struct comma
         return false;
     }
     if (!admitted(w, a, c, body, first, out_body, out_status, out)) return false;
-    if (c->skips_quotas || quotas_allow(quotas_for(w, c), a, (struct mp){0}, *out_body, out))
+    if (skips_quotas(w, c) || quotas_allow(quotas_for(w, c), a, (struct mp){0}, *out_body, out))
         return true;
     doc_unref(*out_body);
     doc_unref(*out_status);
@@ -218,7 +264,7 @@ struct doc *admission_update(struct world *w, const struct actor *a, const struc
                              struct doc *body, struct decision *out)
 {
     struct doc *after = run_plugins(w, a, c, body, ON_UPDATE, out);
-    if (!after || c->skips_quotas || !quotas_apply_to_updates(a->kind) ||
+    if (!after || skips_quotas(w, c) || !quotas_apply_to_updates(a->kind) ||
         quotas_allow_update(quotas_for(w, c), a, after, out))
         return after;
     doc_unref(after);
@@ -233,10 +279,23 @@ static struct doc *namespace_with_name_label(const struct actor *a, const struct
     return edit_doc(body, "metadata.labels", buf_str(&labels));
 }
 
-static struct doc *node_with_taint(struct doc *body, struct mp given)
+bool admission_lacks_controllers(const struct admission *a)
+{
+    return a->lacks_controllers;
+}
+
+struct doc *admission_taint_node(const struct admission *a, struct doc *body,
+                                 const struct doc *status)
+{
+    if (a->disabled_plugins & ADMIT_TAINT_NODES) return doc_ref(body);
+    /* Kubernetes taints even a ready Node, and a controller then removes the taint. */
+    return node_taint_new(body, a->lacks_controllers ? NULL : status);
+}
+
+static struct doc *node_with_taint(const struct admission *a, struct doc *body, struct mp given)
 {
     struct doc *status = given.type == MP_MAP ? doc_new(given.raw.p, given.raw.n) : NULL;
-    struct doc *tainted = node_taint_new(body, status);
+    struct doc *tainted = admission_taint_node(a, body, status);
     doc_unref(status);
     return tainted;
 }
@@ -249,7 +308,7 @@ struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_o
     bool awaits_name = mp_str(doc_path(body, "metadata.generateName")).n && creates &&
                        !mp_str(doc_path(body, "metadata.name")).n;
     if (a->kind == kind_namespace && !awaits_name) return namespace_with_name_label(a, body);
-    if (a->kind == kind_node && creates) return node_with_taint(body, status);
+    if (a->kind == kind_node && creates) return node_with_taint(w->admission, body, status);
     if (!creates && !a->object) return doc_ref(body);
     return run_plugins(w, a, NULL, doc_ref(body), creates ? ON_CREATE : ON_UPDATE, out);
 }
@@ -374,12 +433,16 @@ struct admission *admission_new(const struct admission_options *options)
                                         .entry_done = admission_count_quotas};
     a->world = w;
     a->issuer = options->issuer;
+    a->disabled_plugins = options->disabled_plugins;
+    a->lacks_controllers = options->lacks_controllers;
     read_cluster_info(a);
     quotas_init(&a->quotas, w);
+    a->quotas.need_status = options->lacks_controllers;
     service_allocations_init(&a->service_allocations, w, options->service_ranges,
                              options->service_range_count);
     node_ranges_init(&a->node_ranges, w, options->pod_ranges, options->pod_range_count);
     rule_index_init(&a->rules, w, options->rule_filter);
+    a->rules.disabled_plugins = options->disabled_plugins;
     role_journal_reset(&a->roles, w->revision);
     world_subscribe(w, &a->subscriber);
     w->admission = a;

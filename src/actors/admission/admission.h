@@ -33,12 +33,20 @@ struct admission_options {
     /* The Service address ranges. There must be at least one, and at most one per IP family. */
     const struct ip_range *service_ranges;
     unsigned service_range_count;
+    unsigned disabled_plugins; /* A set of enum admission_switch (plugins/switches.h). */
+    /* The master stands in for a kube-apiserver without controllers, so admission must not anticipate their work. */
+    bool lacks_controllers;
 };
 struct admission *admission_new(const struct admission_options *options);
 void admission_free(struct admission *a);
 /* Drops the cached pod bodies and empties the role journal, so that admission holds no old documents. It is called
  * after an erasure. */
 void admission_forget(struct admission *a);
+
+bool admission_lacks_controllers(const struct admission *a);
+/* Returns a new reference to the body of a new Node, after the plugin TaintNodesByCondition. `status` may be NULL. */
+struct doc *admission_taint_node(const struct admission *a, struct doc *body,
+                                 const struct doc *status);
 
 /* Sets whether Pod Security is enforced and admission webhooks and policies are called. They are switched off while a
  * master of an older version also accepts writes. */

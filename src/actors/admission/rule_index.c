@@ -1,5 +1,6 @@
 #include "actors/admission/rule_index.h"
 
+#include "actors/admission/plugins/switches.h"
 #include "base/mem.h"
 #include "kube/admission/webhook/exemptions.h"
 
@@ -9,15 +10,22 @@
 static const struct source {
     const char *key, *bindings;
     enum review_phase phase;
+    enum admission_switch bit;
 } sources[] = {
     {.key = "mutatingadmissionpolicies." GROUP,
      .bindings = "mutatingadmissionpolicybindings." GROUP,
-     .phase = REVIEW_MUTATE},
-    {.key = "mutatingwebhookconfigurations." GROUP, .phase = REVIEW_MUTATE},
+     .phase = REVIEW_MUTATE,
+     .bit = ADMIT_MUTATING_POLICY},
+    {.key = "mutatingwebhookconfigurations." GROUP,
+     .phase = REVIEW_MUTATE,
+     .bit = ADMIT_MUTATING_WEBHOOK},
     {.key = "validatingadmissionpolicies." GROUP,
      .bindings = "validatingadmissionpolicybindings." GROUP,
-     .phase = REVIEW_VALIDATE},
-    {.key = "validatingwebhookconfigurations." GROUP, .phase = REVIEW_VALIDATE},
+     .phase = REVIEW_VALIDATE,
+     .bit = ADMIT_VALIDATING_POLICY},
+    {.key = "validatingwebhookconfigurations." GROUP,
+     .phase = REVIEW_VALIDATE,
+     .bit = ADMIT_VALIDATING_WEBHOOK},
 };
 
 /* The actions that a request can perform on a resource. A set of requests is a mask with one bit for each combination
@@ -237,7 +245,7 @@ static struct kind_rules *kind_rules_find(struct rule_index *x, const struct kin
     k->requests = known;
     if (!x->bindings.count) bindings_load(x);
     for (const struct source *s = sources; s < sources + COUNT_OF(sources); s++) {
-        if (exemptions_cover_kind(kind, !s->bindings)) continue;
+        if (x->disabled_plugins & s->bit || exemptions_cover_kind(kind, !s->bindings)) continue;
         for (struct actor *a = world_first(x->world, kind_by_key(str_of(s->key)), NULL); a;
              a = world_next(a, NULL))
             if (s->bindings)

@@ -31,8 +31,9 @@ struct rule_index {
     struct world *world;
     /* The summary of this index that is kept current for other threads, or NULL. */
     struct rule_filter *filter;
-    bool is_enforced;      /* Webhooks and policies are switched on (see admission_set_security). */
-    size_t configurations; /* The number of stored webhook configurations and policies. */
+    bool is_enforced; /* Webhooks and policies are switched on (see admission_set_security). */
+    unsigned disabled_plugins; /* A set of enum admission_switch. */
+    size_t configurations;     /* The number of stored webhook configurations and policies. */
     struct kind_rules **by_kind;
     size_t kinds;
     /* The policy bindings, keyed by the kind and name of their policy. The map is built on first use. */

@@ -55,8 +55,9 @@ struct api_options {
     struct tls_config *tls;
     const char *address; /* The listen address as host:port. Port 0 picks any free port. */
     bool reuse_port;
-    bool open_access;  /* RBAC is off, so every authenticated client is allowed everything. */
-    bool version_1_20; /* The server reports its version as Kubernetes 1.20. */
+    bool open_access; /* RBAC is off, so every authenticated client is allowed everything. */
+    bool healthz_is_readiness; /* /healthz fails until the master is ready, like /readyz. */
+    bool version_1_20;         /* The server reports its version as Kubernetes 1.20. */
     /* The kinds of access that the log records in addition to changes (api/auth/access_events.h). */
     unsigned audit;
     /* The Kubernetes audit log, which all instances share, or NULL. */

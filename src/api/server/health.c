@@ -158,6 +158,14 @@ static void health_find_exempt(struct world *w, const struct kind *kind, char ui
     if (o) uid_text(&o->id->uid, uid);
 }
 
+/* Without the controller of ServiceAccounts, the last initial objects are those that wait for their namespaces. */
+static bool health_has_api_objects(struct world *w)
+{
+    return world_get(w, kind_service, istr_of("default"), STR("kubernetes")) &&
+           world_first(w, kind_by_key(STR("rolebindings.rbac.authorization.k8s.io")),
+                       istr_of("kube-system"));
+}
+
 /* Runs on the core thread. */
 static void health_on_core(struct gate_query *a, struct system *s)
 {
@@ -168,6 +176,8 @@ static void health_on_core(struct gate_query *a, struct system *s)
     h->bootstrapped = world_get(system_world(s), kind_namespace, NULL, name) &&
                       (system_get_options(s)->accounts_are_external ||
                        world_get(system_world(s), kind_serviceaccount, istr_get(name), name));
+    if (system_get_options(s)->leader_actors == LEADER_ACTORS_API_SERVER)
+        h->bootstrapped = health_has_api_objects(system_world(s));
     h->bootstrapped |= system_get_options(s)->leader_actors == LEADER_ACTORS_NONE;
 }
 
@@ -196,5 +206,8 @@ void health_ready(struct request *r)
 
 void health_live(struct request *r)
 {
-    health_reply(r, (struct health_check[]){{.id = CHECK_PING, .failure = NULL}}, 1);
+    if (r->api->options.healthz_is_readiness && str_is(http_path(r->x), "/healthz"))
+        health_ready(r);
+    else
+        health_reply(r, (struct health_check[]){{.id = CHECK_PING, .failure = NULL}}, 1);
 }

@@ -90,6 +90,7 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     pod_security_annotate(r);
     if (r->route.kind == kind_pod) return;
     if (r->route.kind == kind_secret) write_warn_key_pair(r, doc);
+    if (validate_supports_everything) return;
     write_warn_template(r, doc);
     without_effect_find(r->route.kind, doc, &causes);
     exemptions_warn(r->route.kind, doc, &causes);

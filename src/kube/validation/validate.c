@@ -260,9 +260,12 @@ static bool validate_applies(const struct checker *c, const struct type *type)
     return c->checks == CHECK_SUPPORTED ? type->unsupported_below : type->rules_below;
 }
 
+bool validate_supports_everything;
+
 static bool validate_wants(const struct checker *c, const struct type_rule *r)
 {
     if (r->newer && c->inherited) return false;
+    if (r->of_nodes && validate_supports_everything) return false;
     return c->checks != (r->of_nodes ? CHECK_VALID : CHECK_SUPPORTED);
 }
 

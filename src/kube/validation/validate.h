@@ -28,6 +28,9 @@ void validate_inherited(const struct kind *kind, struct mp doc, struct causes *c
 /* Adds a cause for each feature of a pod, or of an object's pod template, that the nodes do not support. Such a pod is
  * valid but must be rejected, because nothing that a pod asks for may be silently ignored. */
 void validate_support(const struct kind *kind, struct mp doc, struct causes *causes);
+/* Makes every feature count as supported. The API server for envtest sets it before it starts any thread, because its
+ * objects are meant for Kubernetes, and no node of Logship acts on them. */
+extern bool validate_supports_everything;
 /* Runs the checks of validate_document and validate_support on a new pod in a single pass. Returns whether
  * the verdict on the spec holds for any metadata. If it does and the pod is valid, `is_spec_valid` may be set for other
  * pods with the same spec, which skips the rules that concern only the spec. */

@@ -184,7 +184,8 @@ static int loop_open_settings(struct master *m, struct error *err)
 
 static int loop_open_store(struct master *m, struct error *err)
 {
-    struct store_options options = {.dir = m->options.dir, .create = true};
+    struct store_options options = {
+        .dir = m->options.dir, .create = true, .no_sync = m->options.no_sync};
     int rc = store_open(&m->store, &options, err);
     if (!rc) rc = site_role_open(m, err);
     if (rc) return rc;

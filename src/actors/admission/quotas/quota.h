@@ -64,6 +64,7 @@ struct quotas {
     struct world *world;
     struct map namespaces;
     struct list recounts;
+    bool need_status; /* A quota has no effect until somebody writes its status.hard. */
     struct quota_observer *observer; /* The observer of all quotas, or NULL. */
 };
 

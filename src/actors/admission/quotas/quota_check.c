@@ -123,6 +123,11 @@ bool quotas_apply_to_updates(const struct kind *kind)
     return kind == kind_service || kind == kind_pvc || kind == kind_pod;
 }
 
+static bool is_in_effect(const struct quotas *all, const struct quota *q)
+{
+    return !all->need_status || status_path(q->object->status, "hard").count;
+}
+
 bool quotas_allow(const struct quotas *all, const struct actor *a, struct mp before,
                   const struct doc *after, struct decision *out)
 {
@@ -132,11 +137,13 @@ bool quotas_allow(const struct quotas *all, const struct actor *a, struct mp bef
     list_each(it, &qn->quotas)
     {
         const struct quota *q = container_of(it, struct quota, link);
-        if (new_pod && !has_required(q, a, doc_root(after), out)) return false;
+        if (new_pod && is_in_effect(all, q) && !has_required(q, a, doc_root(after), out))
+            return false;
     }
     list_each(it, &qn->quotas)
     {
-        if (!has_room(container_of(it, struct quota, link), a, before, after, out)) return false;
+        struct quota *q = container_of(it, struct quota, link);
+        if (is_in_effect(all, q) && !has_room(q, a, before, after, out)) return false;
     }
     return true;
 }

@@ -3,7 +3,6 @@
  *
  * Node agents do not report extended resources such as "example.com/gpu". Clients add them to status.capacity, where
  * they survive the agent's reports, and their full amount is allocatable. */
-#include "actors/admission/plugins/node_taint.h"
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/object_fields.h"
 
@@ -81,7 +80,7 @@ void node_decide(struct world *w, const struct actor *a, const struct command *c
         return;
     }
     struct doc *given = c->body ? doc_ref(c->body) : doc_empty();
-    struct doc *body = node_taint_new(given, c->status);
+    struct doc *body = admission_taint_node(w->admission, given, c->status);
     doc_unref(given);
     object_decide_create(w, a, c, body, initial_status, out);
 }
