@@ -26,6 +26,7 @@ MODULES = [
     ["master", "terminal"],
     ["client"],
     ["transfer"],
+    ["recorder"],
     ["setup"],
     ["bench"],
     ["cli"],
@@ -229,6 +230,16 @@ FOLDERS = {
         "compare",
         "import",
         "clusterset",
+    ],
+
+    "recorder": [
+        "changes",
+        "secrets",
+        "earlier",
+        "journal",
+        "audit",
+        "access",
+        "source",
     ],
 
     "setup": [

@@ -70,6 +70,8 @@ struct core_options {
     const char *data_dir;
     /* Whether the cluster was set up by `logship init`, which has its own commands for repairs. */
     bool manages_keys;
+    /* Whether the master holds a recording of another cluster. It then runs no actors, and clients cannot write. */
+    bool is_recording;
     /* The master's ID. core_open replaces it with the number of the member slot, which peers use. */
     uint64_t id;
     const struct quorum_server *servers;

@@ -50,6 +50,10 @@ struct master_options {
     const char *const *shared;
     /* A NULL-terminated list of the options that scheduled backups contain (history/archive/key_bundle.h). */
     const char *const *backed_up;
+    /* If this is not NULL, it is called on the core thread when the master serves its API. It must not block. */
+    void (*started)(void *ctx, struct gate *gate, struct store *store,
+                    const struct seal_keys *keys);
+    void *started_ctx;
     atomic_uint node_mtu; /* The MTU that joining nodes give their pods, or 0 if none is set. */
 };
 

@@ -196,7 +196,7 @@ static bool admission_show(struct system *s, struct command *c, struct review *r
                            struct decision *d)
 {
     struct actor *a = c->actor;
-    bool is_current = a->object && (!c->revision || c->revision == a->object->revision);
+    bool is_current = a->object && command_revision_fits(c, a->object);
     bool is_whole = c->op == COMMAND_CREATE ? !a->object : c->op == COMMAND_UPDATE && is_current;
     if (r->operation != RULE_CREATE) r->old = object_ref(a->object);
     if (r->phase == REVIEW_MUTATE && is_whole) {

@@ -158,6 +158,7 @@ struct gate {
     atomic_bool not_serving;
     /* This master follows another site, so even linearizable queries see a state that may be behind. */
     bool follows;
+    bool is_recording; /* The log is a recording of another cluster (proto/log/recording.h). */
     /* On such a master, the monotonic time up to which its state is known to have every change. */
     atomic_llong current_ms;
     atomic_uint max_lag_ms; /* The lag above which such a master is not ready. */

@@ -109,6 +109,16 @@ const struct claim_users *system_claim_users(const struct system *s);
 /* Submits a command and takes ownership of it. Its `done` callback runs on this thread; for most rejections, it runs
  * before system_send returns. A master that is not the leader rejects the command with 503, unless it is a dry run. */
 void system_send(struct system *s, struct command *c);
+/* Events that no actor decides, because they have already happened in a recorded cluster. */
+struct system_import {
+    int64_t time_ms; /* The time of the entry, unless the previous entry has a later one. */
+    /* Adds transactions to the empty entry, whose first event gets the revision after the world's. */
+    void (*write)(struct system_import *i, struct world *w, struct entry_writer *entry);
+    void (*done)(struct system_import *i, int status);
+};
+/* Proposes an entry with the imported events. Unless it returns 0, no callback is called. Returns E_BUSY if this master
+ * does not lead yet or has other uncommitted events, and E_FULL if its disk is nearly full. */
+MUST_CHECK int system_import(struct system *s, struct system_import *i);
 /* The scheduler's hook (world.placer) for binding a client's pod to a node in the same event that creates the pod. */
 struct pod_placer {
     /* Sets the node, status and placed_by fields of the event, or leaves the event unchanged if it does not place the

@@ -148,6 +148,9 @@ void system_proposed(struct system *s, int status)
     s->in_flight_events = 0;
     /* The entry may have been lost, along with the caller records that it introduced. */
     if (status) callers_forget(&s->callers);
+    struct system_import *imported = s->imported;
+    s->imported = NULL;
+    if (imported) imported->done(imported, status);
     struct list commands;
     list_init(&commands);
     for (struct list *it; (it = list_shift(&s->in_flight_commands));) list_push(&commands, it);
@@ -181,4 +184,22 @@ void batch_propose(struct system *s)
     s->in_flight = true;
     s->options.propose(s->options.ctx, buf_str(&s->entry), first, time_ms);
     buf_wipe(&s->entry);
+}
+
+int system_import(struct system *s, struct system_import *i)
+{
+    if (!s->leads || s->in_flight || s->open.event_count) return E_BUSY;
+    if (s->space != SYSTEM_SPACE_ENOUGH) return E_FULL;
+    int64_t now_ms = s->options.host->wall_ms(s->options.host), last_ms = s->world->time_ms;
+    if (last_ms > now_ms + ORDERLY_STEP_MS) last_ms = now_ms;
+    i->write(i, s->world, &s->open);
+    if (!s->open.event_count) {
+        batch_reset(s);
+        i->done(i, 0);
+        return 0;
+    }
+    s->open_time_ms = i->time_ms > last_ms ? i->time_ms : last_ms;
+    s->imported = i;
+    batch_propose(s);
+    return 0;
 }

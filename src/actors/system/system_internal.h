@@ -38,8 +38,10 @@ struct system {
     int64_t proposed_ms;
     struct txn open_txn;            /* The last transaction in the next entry. */
     struct list in_flight_commands; /* The commands whose events are in the proposed entry. */
-    struct list backlog;            /* Commands that arrived while the batch was full. */
-    struct list uncounted;          /* Commands that wait until a quota has been counted. */
+    struct system_import
+        *imported;         /* The origin of the proposed entry, if commands did not make it. */
+    struct list backlog;   /* Commands that arrived while the batch was full. */
+    struct list uncounted; /* Commands that wait until a quota has been counted. */
     /* Queued pod status updates, which have lower priority than all other commands. */
     struct list reports;
     /* The number of client commands in the next entry, and the number expected once all recently answered clients have

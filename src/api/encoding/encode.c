@@ -179,10 +179,11 @@ void encode_scale_table(const struct encoder *e, const struct object *o, struct 
     if (e->form.include == INCLUDE_NONE) shown = FIELD_NULL("object");
     if (e->form.include == INCLUDE_OBJECT) shown = FIELD_VALUE("object", scale);
     record_write_json(
-        json, RECORD(FIELD_TEXT("kind", "Table"), FIELD_TEXT("apiVersion", encode_meta_version(e)),
-                     FIELD_MAP("metadata", FIELD_DIGITS("resourceVersion", o->revision)),
-                     FIELD_JSON("columnDefinitions", &columns),
-                     FIELD_ARRAY("rows", RECORD(FIELD_JSON("cells", &cells), shown))));
+        json,
+        RECORD(FIELD_TEXT("kind", "Table"), FIELD_TEXT("apiVersion", encode_meta_version(e)),
+               FIELD_MAP("metadata", FIELD_DIGITS("resourceVersion", object_resource_version(o))),
+               FIELD_JSON("columnDefinitions", &columns),
+               FIELD_ARRAY("rows", RECORD(FIELD_JSON("cells", &cells), shown))));
 }
 
 void encode_list_head(const struct encoder *e, const struct list_head *head, struct buf *json)

@@ -149,7 +149,7 @@ static void put_metadata(const struct object *o, const struct fragment *body, st
     put_text(json, ",\"uid\":", str_of(uid));
     if (o->revision) { /* The revision is 0 after a dry run. */
         buf_puts(json, ",\"resourceVersion\":\"");
-        buf_put_uint(json, o->revision);
+        buf_put_uint(json, object_resource_version(o));
         buf_putc(json, '"');
     }
     if (object_generation(o)) {

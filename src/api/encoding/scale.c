@@ -45,7 +45,7 @@ void scale_put_doc(const struct kind_version *version, const struct object *o, s
     }
     struct record_field metadata = FIELD_MAP(
         "metadata", FIELD_TEXT("name", o->id->name), OMIT_EMPTY(FIELD_TEXT("namespace", o->id->ns)),
-        FIELD_UID("uid", &o->id->uid), FIELD_DIGITS("resourceVersion", o->revision),
+        FIELD_UID("uid", &o->id->uid), FIELD_DIGITS("resourceVersion", object_resource_version(o)),
         FIELD_TIME("creationTimestamp", o->id->created_s));
     int64_t wanted = mp_i64(mp_path(doc, paths.spec_replicas), 0);
     int64_t current = mp_i64(mp_path(doc, paths.status_replicas), 0);

@@ -63,7 +63,7 @@ bool mutate_check_versions(struct request *r, const struct attempt *a, struct mp
                     STR_ARGS(version));
         return false;
     }
-    if (revision && revision != a->old->revision) {
+    if (revision && revision != object_resource_version(a->old)) {
         mutate_conflict(r, "the object has been modified; please apply your changes to the latest "
                            "version and try again");
         return false;

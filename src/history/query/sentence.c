@@ -294,6 +294,7 @@ void sentence_put(const struct described_change *c, struct buf *out)
         buf_puts(out, " had old values that were erased by ");
         put_actor(c, out);
         break;
+    case EVENT_ATTRIBUTED:
     case EVENT_PAST_DROPPED:
         buf_puts(out, " is unchanged; the cluster's oldest history was dropped");
         break;

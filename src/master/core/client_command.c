@@ -9,6 +9,7 @@
  *   504 without Retry-After   A leader may have written the command, or may still write it. */
 #include "master/core/core_internal.h"
 
+#include "actors/system/reserved_secrets.h"
 #include "base/activity.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -169,6 +170,13 @@ static void client_command_send(struct client_command *x)
 {
     struct core *core = x->core;
     struct quorum_status q = quorum_status(core->quorum);
+    if (core->options.is_recording && x->c->op != COMMAND_ERASE &&
+        !reserved_secret_of_command(core->world, x->c)) {
+        client_command_refuse(x, 403, "Forbidden",
+                              "this is a recording, which cannot be changed: send the request to "
+                              "the recorded cluster");
+        return;
+    }
     if (!x->c->dry_run && sites_write_refusal(core->sites)) {
         client_command_give_up(x);
         return;

@@ -152,7 +152,7 @@ bool core_turn(struct core *core)
     ACTIVITY("job", "commands");
     late_work_turn(core);
     sites_turn(core->sites);
-    bool stops_actors = leader_actors_turn(core);
+    bool stops_actors = !core->options.is_recording && leader_actors_turn(core);
     system_turn(core->system, core_now_ms(core));
     struct system_load load = system_load(core->system);
     bool peer_waits = core->answered_peer && system_held_until(core->system);

@@ -299,6 +299,7 @@ void core_gate_init(struct core_gate *g, struct core *core)
                                      .status = core_gate_status,
                                      .metrics = core_metrics_put,
                                      .usage = usage_request_start,
+                                     .is_recording = core->options.is_recording,
                                      .rules = &core->rule_filter}};
     list_init(&g->client_commands);
     list_init(&g->awaiting_apply);

@@ -8,7 +8,7 @@ void leader_record(struct core *core, uint64_t term)
 {
     const struct object *about = world_get(core->world, kind_namespace, NULL, STR("kube-system"));
     uint64_t heard_ms = quorum_status(core->quorum).heard_ms, now_ms = core_now_ms(core);
-    if (!about) return;
+    if (!about || core->options.is_recording) return;
     if (!core->recorder)
         core->recorder = recorder_new(core->system, "masters", istr_of("system:apiserver"));
     if (heard_ms && now_ms > heard_ms)

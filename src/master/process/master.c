@@ -442,6 +442,8 @@ int master_run(const struct master_options *options, struct error *err)
     if (rc) return rc;
     trace_info("core", "%s serves the API at https://%s", m->options.core.name,
                options->api.address);
+    if (options->started)
+        options->started(options->started_ctx, &m->core.gate.gate, m->store, &m->keys.seal);
     watchdog_watch(m->watchdog, m->loop, true);
     uv_run(m->loop, UV_RUN_DEFAULT);
     watchdog_stop(m->watchdog);

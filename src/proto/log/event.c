@@ -8,20 +8,22 @@ enum {
     STATUS = PAYLOAD_STATUS,
     NODE = PAYLOAD_NODE,
     OPTIONAL = PAYLOAD_OPTIONAL,
+    SOURCE = PAYLOAD_OPTIONAL | PAYLOAD_SOURCE,
 };
 
 /* The items are listed in the order in which they are encoded. New items must be optional and go at the end. */
 static const struct event_form event_forms[] = {
-    [EVENT_CREATED] = {.version = 4,
+    [EVENT_CREATED] = {.version = 5,
                        .items = {BODY, OPTIONAL | STATUS, OPTIONAL | NODE,
                                  OPTIONAL | PAYLOAD_CREATED_S, OPTIONAL | PAYLOAD_EMBEDS_UID,
-                                 OPTIONAL | PAYLOAD_EMBEDS_PREFIXED, OPTIONAL | PAYLOAD_PLACED_BY}},
-    [EVENT_UPDATED] = {.version = 1, .items = {BODY, PAYLOAD_BUMPS_GENERATION}},
-    [EVENT_STATUS] = {.version = 2, .items = {STATUS, OPTIONAL | BODY}},
-    [EVENT_BOUND] = {.version = 1, .items = {NODE}},
-    [EVENT_DELETING] = {.version = 1,
-                        .items = {PAYLOAD_DELETED_S, PAYLOAD_GRACE_S, OPTIONAL | BODY}},
-    [EVENT_REMOVED] = {.version = 1, .items = {0}},
+                                 OPTIONAL | PAYLOAD_EMBEDS_PREFIXED, OPTIONAL | PAYLOAD_PLACED_BY,
+                                 SOURCE}},
+    [EVENT_UPDATED] = {.version = 2, .items = {BODY, PAYLOAD_BUMPS_GENERATION, SOURCE}},
+    [EVENT_STATUS] = {.version = 3, .items = {STATUS, OPTIONAL | BODY, SOURCE}},
+    [EVENT_BOUND] = {.version = 2, .items = {NODE, SOURCE}},
+    [EVENT_DELETING] = {.version = 2,
+                        .items = {PAYLOAD_DELETED_S, PAYLOAD_GRACE_S, OPTIONAL | BODY, SOURCE}},
+    [EVENT_REMOVED] = {.version = 2, .items = {SOURCE}},
     [EVENT_UNSCHEDULABLE] = {.version = 2, .items = {PAYLOAD_CONDITION_MESSAGE, OPTIONAL | NODE}},
     [EVENT_CONDITION] = {.version = 1,
                          .items = {PAYLOAD_CONDITION_TYPE, PAYLOAD_CONDITION_STATUS,
@@ -30,6 +32,7 @@ static const struct event_form event_forms[] = {
     [EVENT_REPLICAS_OBSERVED] = {.version = 1, .items = {STATUS}},
     [EVENT_ERASED] = {.version = 1, .items = {BODY}},
     [EVENT_PAST_DROPPED] = {.version = 1, .items = {BODY}},
+    [EVENT_ATTRIBUTED] = {.version = 1, .items = {BODY}},
 };
 
 const struct event event_blank;

@@ -48,7 +48,12 @@
  *   Erased             Old versions were erased. The        body, which is an erasure (erasure.h)
  *                      current object does not change.
  *   PastDropped        The oldest entries are dropped.      body (past_drop.h)
- *                      No object changes. */
+ *                      No object changes.
+ *   Attributed         Audit records name the users of      body
+ *                      recorded changes. No object changes.
+ *
+ * In a recording (recording.h), the payloads of the first six types end with the event's source, which is
+ * [version, generation], followed by the UID for Created. There, an empty status without a body removes the status. */
 #define EVENT_TYPES(X)                                                                             \
     X(EVENT_CREATED, 1, "Created")                                                                 \
     X(EVENT_UPDATED, 2, "Updated")                                                                 \
@@ -60,7 +65,8 @@
     X(EVENT_CONDITION, 8, "ConditionChanged")                                                      \
     X(EVENT_REPLICAS_OBSERVED, 9, "ReplicasObserved")                                              \
     X(EVENT_ERASED, 10, "Erased")                                                                  \
-    X(EVENT_PAST_DROPPED, 11, "PastDropped")
+    X(EVENT_PAST_DROPPED, 11, "PastDropped")                                                       \
+    X(EVENT_ATTRIBUTED, 12, "Attributed")
 
 enum event_type {
 #define X(name, number, text) name = number,
@@ -71,8 +77,14 @@ const char *event_type_name(enum event_type type);
 /* Returns whether events of this type change an object. The other types change only the recorded history. */
 static inline bool event_changes_object(enum event_type type)
 {
-    return type != EVENT_ERASED && type != EVENT_PAST_DROPPED;
+    return type != EVENT_ERASED && type != EVENT_PAST_DROPPED && type != EVENT_ATTRIBUTED;
 }
+
+/* The resourceVersion and the generation that a recorded cluster gave to an object. */
+struct event_source {
+    uint64_t version; /* This is 0 unless the event was recorded from another cluster. */
+    uint32_t generation;
+};
 
 struct event {
     enum event_type type;
@@ -96,8 +108,9 @@ struct event {
     bool embeds_uid;
     /* With embeds_uid, also writes those labels with the prefix "batch.kubernetes.io/". */
     bool embeds_prefixed;
-    /* For Created, the object's UID. It is not stored in the log; the fold sets it. */
+    /* For Created, the object's UID. The fold derives it from the revision, unless the event has a source. */
     struct uid uid;
+    struct event_source source;
     /* After an erasure, these replace the body and status of the object version that this event produces. Otherwise
      * they are NULL. If the event has a `body` or `status`, it points to the same replacement. */
     struct doc *made_body, *made_status;

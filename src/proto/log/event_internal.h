@@ -3,7 +3,7 @@
 
 #include "proto/log/event.h"
 
-enum { ENTRY_FIELDS = 5, ENTRY_DOCS = 3, TXN_FIELDS = 4, EVENT_FIELDS = 5, PAYLOAD_MAX = 7 };
+enum { ENTRY_FIELDS = 5, ENTRY_DOCS = 3, TXN_FIELDS = 4, EVENT_FIELDS = 5, PAYLOAD_MAX = 8 };
 /* The number of optional elements at the end of an entry that describe its callers. */
 enum { CALLER_FIELDS = 2 };
 
@@ -20,6 +20,7 @@ enum payload_item {
     PAYLOAD_EMBEDS_UID, /* This flag is encoded as true or nil. */
     PAYLOAD_EMBEDS_PREFIXED,
     PAYLOAD_PLACED_BY,
+    PAYLOAD_SOURCE,
     PAYLOAD_CONDITION_TYPE,
     PAYLOAD_CONDITION_STATUS,
     PAYLOAD_CONDITION_REASON,

@@ -169,6 +169,23 @@ static inline bool reader_doc(struct reader *r, struct doc **out)
     return true;
 }
 
+static bool reader_source(struct reader *r, struct event *e)
+{
+    uint32_t count, known = e->type == EVENT_CREATED ? 3 : 2;
+    uint64_t generation;
+    struct mp uid;
+    if (!mp_take_array(&r->at, &count) || count < known ||
+        !mp_take_uint(&r->at, &e->source.version) || !e->source.version ||
+        !mp_take_uint(&r->at, &generation) || generation > UINT32_MAX)
+        return false;
+    e->source.generation = (uint32_t)generation;
+    if (e->type == EVENT_CREATED) {
+        if (!mp_take_header(&r->at, MP_BIN, &uid) || uid.s.n != sizeof e->uid.bytes) return false;
+        memcpy(e->uid.bytes, uid.s.p, uid.s.n);
+    }
+    return reader_skip(r, count - known);
+}
+
 static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
 {
     if ((item & PAYLOAD_OPTIONAL) && mp_take_nil(&r->at)) return true;
@@ -183,6 +200,8 @@ static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
         return mp_take_str(&r->at, &e->node);
     case PAYLOAD_PLACED_BY:
         return mp_take_str(&r->at, &e->placed_by);
+    case PAYLOAD_SOURCE:
+        return reader_source(r, e);
     case PAYLOAD_CREATED_S:
         return mp_take_int(&r->at, &e->created_s);
     case PAYLOAD_DELETED_S:

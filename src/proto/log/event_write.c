@@ -109,6 +109,15 @@ static void entry_put_text(struct entry_writer *w, struct str s, bool optional)
         mp_put_nil(&w->events);
 }
 
+static void entry_put_source(struct entry_writer *w, const struct event *e)
+{
+    bool has_uid = e->type == EVENT_CREATED;
+    mp_put_array(&w->events, 2 + has_uid);
+    mp_put_uint(&w->events, e->source.version);
+    mp_put_uint(&w->events, e->source.generation);
+    if (has_uid) mp_put_bin(&w->events, e->uid.bytes, sizeof e->uid.bytes);
+}
+
 static void entry_put_payload(struct entry_writer *w, const struct event *e, uint8_t item)
 {
     bool optional = item & PAYLOAD_OPTIONAL;
@@ -122,6 +131,9 @@ static void entry_put_payload(struct entry_writer *w, const struct event *e, uin
         break;
     case PAYLOAD_PLACED_BY:
         entry_put_text(w, e->placed_by, optional);
+        break;
+    case PAYLOAD_SOURCE:
+        entry_put_source(w, e);
         break;
     case PAYLOAD_NODE:
         assert(e->node.p || optional);
@@ -158,9 +170,10 @@ static void entry_put_payload(struct entry_writer *w, const struct event *e, uin
  * These elements are rarely set, and without them older versions of Logship can read the event. */
 static uint32_t event_spare(const struct event *e)
 {
-    if (e->type == EVENT_CREATED)
-        return e->placed_by.p ? 0 : e->embeds_prefixed ? 1 : e->embeds_uid ? 2 : 3;
-    return e->type == EVENT_UNSCHEDULABLE && !e->node.p;
+    if (e->type > EVENT_REMOVED) return e->type == EVENT_UNSCHEDULABLE && !e->node.p;
+    if (e->source.version) return 0;
+    if (e->type != EVENT_CREATED) return 1;
+    return e->placed_by.p ? 1 : e->embeds_prefixed ? 2 : e->embeds_uid ? 3 : 4;
 }
 
 void entry_event(struct entry_writer *w, const struct event *e)

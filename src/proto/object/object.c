@@ -105,6 +105,7 @@ struct object *object_next(const struct object *o)
     next->status = status_ref(o->status);
     next->generation = o->generation;
     next->revision = o->revision;
+    next->source_version = o->source_version;
     next->node = o->node;
     next->deleted_s = o->deleted_s;
     next->grace_s = o->grace_s;
@@ -165,7 +166,7 @@ static void seal_prepare(struct seal *s, const struct object *o)
         o->generation,
         (uint64_t)o->deleted_s,
         o->deleted_s ? (uint64_t)o->grace_s : 0,
-        o->status.form != NULL,
+        (o->status.form != NULL) | o->source_version << 1,
     };
     const struct digest *status = NULL;
     if (o->status.own) {

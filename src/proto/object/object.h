@@ -62,13 +62,15 @@ struct object {
     /* The stored generation. Clients see the result of object_generation(). */
     uint32_t generation;
     struct ident *id;
-    /* The resourceVersion, which is the revision of the event that produced this version. */
-    uint64_t revision;
+    uint64_t revision; /* The revision of the event that produced this version. */
+    /* The resourceVersion that a recorded cluster gave to this version, or 0 if the version was not recorded. */
+    uint64_t source_version;
     struct doc *body;
     struct object_status status;
     istr node;         /* A pod's spec.nodeName, or NULL if there is none. */
     int64_t deleted_s; /* The deletionTimestamp, or 0 if the object is not being deleted. */
-    /* The deletionGracePeriodSeconds. It is meaningful only if deleted_s is not 0. */
+    /* The deletionGracePeriodSeconds. It is meaningful only if deleted_s is not 0, and is -1 if a recorded
+     * version has none. */
     int32_t grace_s;
     bool sealed; /* `digest` has been computed. */
     /* The digest of this version, which is one term of the sum that forms the state digest. */
@@ -108,6 +110,7 @@ static inline bool object_is_unshared(struct object *o)
  * removed once they are empty. */
 static inline bool object_has_grace(const struct object *o)
 {
+    if (o->source_version) return o->deleted_s && o->grace_s >= 0;
     return o->deleted_s && o->id->kind != kind_namespace && o->id->kind != kind_crd;
 }
 
@@ -118,8 +121,14 @@ static inline bool object_has_grace(const struct object *o)
  * already nonzero, so it is added here otherwise. */
 static inline uint32_t object_generation(const struct object *o)
 {
-    if (!o->id->kind->counts_changes) return o->generation;
+    if (!o->id->kind->counts_changes || o->source_version) return o->generation;
     return 1 + o->generation + (o->deleted_s && !o->generation);
+}
+
+/* Returns the metadata.resourceVersion that clients see. */
+static inline uint64_t object_resource_version(const struct object *o)
+{
+    return o->source_version ? o->source_version : o->revision;
 }
 
 static inline struct str object_name(const struct object *o)
@@ -157,7 +166,7 @@ void object_encode(const struct object *o, struct buf *out);
 struct object_reference {
     const struct kind *kind;
     struct str ns, name, uid, node;
-    uint64_t created_revision, revision, generation;
+    uint64_t created_revision, revision, generation, source_version;
     int64_t created_s, deleted_s, grace_s;
     struct digest body, status; /* The keys (doc_key) of the two documents. */
     bool has_status;

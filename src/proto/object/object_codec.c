@@ -1,11 +1,13 @@
 /* Encodes object versions for keyframes and their transfer, in this format:
  *
  *   [1, kind key, ns|nil, name, uid, created_revision, created_s, revision, generation,
- *    key of body, key of status|nil, node|nil, deleted_s, grace_s] */
+ *    key of body, key of status|nil, node|nil, deleted_s, grace_s]
+ *
+ * A recorded version starts with 2 instead, and has its source_version at the end. */
 #include "base/mem.h"
 #include "proto/object/object.h"
 
-enum { OBJECT_CODEC_VERSION = 1, OBJECT_CODEC_FIELDS = 14 };
+enum { OBJECT_CODEC_VERSION = 1, OBJECT_CODEC_RECORDED = 2, OBJECT_CODEC_FIELDS = 14 };
 
 static void object_put_text(struct str s, struct buf *out)
 {
@@ -17,8 +19,8 @@ static void object_put_text(struct str s, struct buf *out)
 
 void object_encode(const struct object *o, struct buf *out)
 {
-    mp_put_array(out, OBJECT_CODEC_FIELDS);
-    mp_put_int(out, OBJECT_CODEC_VERSION);
+    mp_put_array(out, OBJECT_CODEC_FIELDS + (o->source_version != 0));
+    mp_put_int(out, o->source_version ? OBJECT_CODEC_RECORDED : OBJECT_CODEC_VERSION);
     mp_put_z(out, o->id->kind->key);
     object_put_text(istr_str(o->id->ns), out);
     mp_put_str(out, object_name(o));
@@ -38,6 +40,7 @@ void object_encode(const struct object *o, struct buf *out)
     object_put_text(istr_str(o->node), out);
     mp_put_int(out, o->deleted_s);
     mp_put_int(out, o->grace_s);
+    if (o->source_version) mp_put_uint(out, o->source_version);
 }
 
 /* Reads the elements of an array in order. `damaged` is set if an element is missing or has the wrong type. */
@@ -80,7 +83,7 @@ int object_peek(struct str bytes, struct object_reference *out, struct error *er
     if (all.type != MP_ARRAY || !mp_valid(bytes.p, bytes.n))
         return error_set(err, E_CORRUPT, "the stored object is not a single array");
     uint64_t version = object_take_uint(&d, UINT64_MAX);
-    if (!d.damaged && version != OBJECT_CODEC_VERSION)
+    if (!d.damaged && version != OBJECT_CODEC_VERSION && version != OBJECT_CODEC_RECORDED)
         return error_set(err, E_UNSUPPORTED, "object: encoding %llu was written by a newer build",
                          (unsigned long long)version);
     struct str key = object_take(&d, MP_STR, false).s;
@@ -97,6 +100,7 @@ int object_peek(struct str bytes, struct object_reference *out, struct error *er
     out->node = object_take(&d, MP_STR, true).s;
     out->deleted_s = object_take(&d, MP_INT, false).i;
     out->grace_s = object_take(&d, MP_INT, false).i;
+    if (version == OBJECT_CODEC_RECORDED) out->source_version = object_take_uint(&d, INT64_MAX);
     if (out->name.n > IDENT_NAME_MAX || out->uid.n != sizeof(struct uid) ||
         out->grace_s < INT32_MIN || out->grace_s > INT32_MAX)
         d.damaged = true;
@@ -134,6 +138,7 @@ int object_from_reference(const struct object_reference *r,
     id->created_s = r->created_s;
     struct object *o = object_new(id, body, status);
     o->revision = r->revision;
+    o->source_version = r->source_version;
     o->generation = (uint32_t)r->generation;
     o->node = r->node.p ? istr_get(r->node) : NULL;
     o->deleted_s = r->deleted_s;

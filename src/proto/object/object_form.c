@@ -219,7 +219,7 @@ static void form_put_identity(const struct object *o, struct mp metadata, struct
     if (o->id->ns) form_pair(out, "namespace", istr_str(o->id->ns));
     uid_text(&o->id->uid, uid);
     form_pair(out, "uid", str_of(uid));
-    if (o->revision) form_pair_decimal(out, "resourceVersion", o->revision);
+    if (o->revision) form_pair_decimal(out, "resourceVersion", object_resource_version(o));
     if (object_generation(o)) {
         mp_put_z(out, "generation");
         mp_put_uint(out, object_generation(o));

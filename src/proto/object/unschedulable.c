@@ -31,7 +31,7 @@ struct doc *unschedulable_with_generation(struct object_status status, uint32_t 
 
 struct doc *unschedulable_shown_status(const struct object *o)
 {
-    if (o->node || o->id->kind != kind_pod) return NULL;
+    if (o->node || o->source_version || o->id->kind != kind_pod) return NULL;
     struct mp c = unschedulable_condition(o->status);
     if (c.type == MP_END || mp_get(c, "observedGeneration").type != MP_END) return NULL;
     return unschedulable_with_generation(o->status, 1);

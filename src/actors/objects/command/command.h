@@ -174,6 +174,13 @@ struct command {
     bool skips_quotas;
 };
 
+/* Returns whether the object meets the command's precondition on its version. In a fork of a recording, controllers
+ * name the revision, and clients name the recorded version that they see. */
+static inline bool command_revision_fits(const struct command *c, const struct object *o)
+{
+    return !c->revision || c->revision == o->revision || c->revision == o->source_version;
+}
+
 struct command *command_new(enum command_op op, const struct kind *kind, istr ns, struct str name,
                             istr who);
 /* Returns a copy of the command without `done`, `data` and the state that only the leader keeps. */

@@ -26,7 +26,8 @@ struct object *fold_created(struct ident *id, const struct event *e)
     id->created_s = e->created_s;
     id->uid = e->uid;
     struct object *o = object_new(id, e->body ? doc_ref(e->body) : doc_empty(), doc_ref(e->status));
-    o->generation = e->kind->has_generation;
+    o->generation = e->source.version ? e->source.generation : e->kind->has_generation;
+    o->source_version = e->source.version;
     if (e->node.n) o->node = istr_get(e->node);
     if (e->kind == kind_job && e->embeds_uid) fold_job_uid(o, e->embeds_prefixed);
     fold_made(o, e);
@@ -127,8 +128,32 @@ static void fold_namespace(struct object *ns, const struct event *e)
     set_status_field(ns, "phase", buf_str(&value));
 }
 
+/* A recorded event states the whole result, so nothing is derived from it. */
+static void fold_recorded(struct object *o, const struct event *e, int64_t time_ms)
+{
+    fold_any(o, e, time_ms);
+    if (e->type == EVENT_BOUND) o->node = istr_get(e->node);
+    if (e->type == EVENT_STATUS && !e->body && !doc_root(e->status).count) status_replace(&o->status, NULL);
+    o->source_version = e->source.version;
+    o->generation = e->source.generation;
+    fold_made(o, e);
+}
+
+/* Turns a recorded version into an ordinary one, because a fork changes it. */
+static void fold_forget_source(struct object *o)
+{
+    o->source_version = 0;
+    if (o->id->kind->counts_changes && o->generation) o->generation--;
+    if (o->grace_s < 0) o->grace_s = 0;
+}
+
 void fold_change(struct object *o, const struct event *e, int64_t time_ms)
 {
+    if (e->source.version) {
+        fold_recorded(o, e, time_ms);
+        return;
+    }
+    if (o->source_version) fold_forget_source(o);
     fold_any(o, e, time_ms);
     if (e->kind == kind_pod) fold_pod(o, e, time_ms);
     if (e->kind == kind_namespace) fold_namespace(o, e);
@@ -139,6 +164,8 @@ struct fold_effect fold_effect_of(const struct event *e)
 {
     unsigned replaces =
         (e->body || e->made_body ? FOLD_BODY : 0) | (e->made_status ? FOLD_STATUS : 0);
+    if (e->source.version)
+        return (struct fold_effect){FOLD_BODY | FOLD_STATUS | FOLD_REST, replaces};
     switch (e->type) {
     case EVENT_UPDATED:
         return (struct fold_effect){replaces | (e->bumps_generation ? FOLD_REST : 0), replaces};

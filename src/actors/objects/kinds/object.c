@@ -24,7 +24,7 @@ bool object_meets_preconditions(const struct actor *a, const struct command *c,
         return false;
     }
     if (!has_wanted_uid(a, c, out)) return false;
-    if (!c->revision || c->revision == a->object->revision) return true;
+    if (command_revision_fits(c, a->object)) return true;
     if (c->op == COMMAND_DELETE)
         decision_conflict(out, a,
                           "Precondition failed: ResourceVersion in precondition: %llu, "

@@ -47,7 +47,7 @@ static void steps_give_uids(const struct world *w, struct fold_step *const *crea
  * documents are shared. */
 static bool event_shares_status(const struct event *e)
 {
-    return e->type != EVENT_STATUS;
+    return e->type != EVENT_STATUS && !e->source.version;
 }
 
 static struct doc *world_intern_body(struct world *w, const struct kind *kind, struct doc *body)
@@ -63,7 +63,7 @@ void world_prepare_steps(struct world *w, struct fold_step *steps, unsigned coun
     unsigned n = 0, doc_count = 0;
     for (unsigned i = 0; i < count; i++) {
         struct event *e = &steps[i].event;
-        if (e->type == EVENT_CREATED) created[n++] = &steps[i];
+        if (e->type == EVENT_CREATED && !e->source.version) created[n++] = &steps[i];
         if (w->bulk) continue;
         /* Shared statuses are not digested here, because they usually have an interned equal with a digest. Bodies are
          * interned first for the same reason. */
@@ -182,6 +182,7 @@ static void world_note_past(struct world *w, const struct event *e, uint64_t rev
         buf_append(&w->erasures, &revision, sizeof revision);
         return;
     }
+    if (e->type != EVENT_PAST_DROPPED) return;
     doc_unref(w->drop.body);
     w->drop = (struct last_drop){revision, doc_ref(e->body)};
 }
@@ -205,7 +206,8 @@ void world_fold_step(struct world *w, const struct entry_head *head, const struc
     struct event known = *e;
     int64_t time_s = head->time_ms / 1000;
     struct doc *unbound = NULL;
-    bool binds = e->type == EVENT_BOUND && e->kind == kind_pod && !e->made_status;
+    bool binds =
+        e->type == EVENT_BOUND && e->kind == kind_pod && !e->made_status && !e->source.version;
     if (binds && bound_known(w, a->object, time_s))
         known.status = w->bound.after;
     else if (binds)

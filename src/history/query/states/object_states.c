@@ -46,7 +46,7 @@ struct object *past_fold(struct object *before, const char *cluster, const struc
     struct event e = p->event;
     bool created = e.type == EVENT_CREATED;
     if (created == (before != NULL) || !event_changes_object(e.type)) return object_ref(before);
-    if (created) e.uid = cluster_uid(cluster, p->revision);
+    if (created && !e.source.version) e.uid = cluster_uid(cluster, p->revision);
     struct object *after = fold_event(before, &e, p->time_ms);
     if (after) after->revision = p->revision;
     if (created && after) {

@@ -1,0 +1,47 @@
+/* What the recorder remembers about each object in addition to its committed version: the version in the entry that is
+ * being written, and the revisions to which controllers are likely to react. All of it may be lost at any time between
+ * two entries, which only makes inferred causes less precise. */
+#pragma once
+
+#include "actors/objects/world/world.h"
+
+struct tracked {
+    struct uid uid;
+    struct digest key;      /* The digest of the kind, the namespace and the name. */
+    struct list link;       /* Its place in `pending` or in `removed`. */
+    struct object *version; /* The version that is not committed yet, or NULL. */
+    bool is_removed;
+    /* The last change of the spec or the start of the deletion, and its time. */
+    uint64_t changed;
+    int64_t changed_ms;
+    uint64_t lost_dependent; /* The last revision at which one of its dependents ended. */
+    uint64_t serving;        /* The last revision at which a pod may have joined or left a Service. */
+    uint64_t autoscaler;     /* The last change of its HorizontalPodAutoscaler's spec. */
+    int64_t surplus;         /* How many pods its controller has yet to delete after it was scaled down. */
+};
+
+struct tracked_objects {
+    struct world *world;
+    struct map by_uid, by_name;
+    struct list pending, removed;
+    uint64_t cluster_role; /* The last change of a ClusterRole that others may aggregate. */
+};
+
+void tracked_init(struct tracked_objects *t);
+void tracked_clear(struct tracked_objects *t);
+/* Starts an entry. The world must have all earlier ones. */
+void tracked_begin(struct tracked_objects *t, struct world *w, int64_t time_ms);
+
+/* These return NULL if nothing is remembered. They also find objects that were removed in the last few minutes. */
+struct tracked *tracked_by_reference(struct tracked_objects *t, struct mp reference);
+struct tracked *tracked_by_name(struct tracked_objects *t, const struct kind *kind, istr ns, struct str name);
+/* Returns the object's record, which it creates if necessary. */
+struct tracked *tracked_of(struct tracked_objects *t, const struct object *o);
+
+/* These return a borrowed pointer to the newest version, or NULL if the object does not exist. */
+struct object *tracked_get(struct tracked_objects *t, const struct kind *kind, istr ns, struct str name);
+struct object *tracked_resolve(struct tracked_objects *t, struct mp reference);
+
+/* Notes a change whose first event has this revision. `before` or `after` may be NULL. */
+void tracked_note(struct tracked_objects *t, const struct object *before, struct object *after,
+                  uint64_t revision, int64_t time_ms);
