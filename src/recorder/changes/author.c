@@ -125,30 +125,37 @@ static struct author endpoints_author(struct tracked_objects *t, const struct ob
 {
     bool is_slice = o->id->kind == kind_endpointslice;
     struct mp manager = mp_get(object_labels(o), "endpointslice.kubernetes.io/managed-by");
-    struct str name = is_slice ? mp_str(mp_get(object_labels(o), "kubernetes.io/service-name")) : object_name(o);
+    struct str name =
+        is_slice ? mp_str(mp_get(object_labels(o), "kubernetes.io/service-name")) : object_name(o);
     if (is_slice && mp_is(manager, "endpointslicemirroring-controller.k8s.io")) {
         const struct object *mirrored = tracked_get(t, kind_endpoints, o->id->ns, name);
-        return reacting(CONTROLLER("endpointslicemirroring-controller"), mirrored ? mirrored->revision : 0);
+        return reacting(CONTROLLER("endpointslicemirroring-controller"),
+                        mirrored ? mirrored->revision : 0);
     }
     const struct object *service = tracked_get(t, kind_service, o->id->ns, name);
     const struct tracked *r = tracked_by_name(t, kind_service, o->id->ns, name);
-    bool is_managed = is_slice   ? mp_is(manager, "endpointslice-controller.k8s.io")
-                      : c->after ? service && doc_path(service->body, "spec.selector").type == MP_MAP
-                                 : !service && r;
+    bool is_managed = is_slice ? mp_is(manager, "endpointslice-controller.k8s.io")
+                      : c->after
+                          ? service && doc_path(service->body, "spec.selector").type == MP_MAP
+                          : !service && r;
     if (!is_managed && !c->manager.n) return (struct author){0};
-    return reacting(is_slice ? CONTROLLER("endpointslice-controller") : CONTROLLER("endpoint-controller"),
-                    newer(r ? r->changed : 0, newer(newest_endpoint(t, c->before), newest_endpoint(t, c->after))));
+    return reacting(is_slice ? CONTROLLER("endpointslice-controller")
+                             : CONTROLLER("endpoint-controller"),
+                    newer(r ? r->changed : 0,
+                          newer(newest_endpoint(t, c->before), newest_endpoint(t, c->after))));
 }
 
 /* --- deletions, which leave no trace in managedFields --- */
 
-static uint64_t deletion_of(struct tracked_objects *t, const struct object *o, const struct tracked *r)
+static uint64_t deletion_of(struct tracked_objects *t, const struct object *o,
+                            const struct tracked *r)
 {
     if (o) return o->deleted_s ? tracked_of(t, o)->changed : 0;
     return r ? r->changed : 0;
 }
 
-static uint64_t deletion_by_name(struct tracked_objects *t, const struct kind *kind, struct str name)
+static uint64_t deletion_by_name(struct tracked_objects *t, const struct kind *kind,
+                                 struct str name)
 {
     return deletion_of(t, tracked_get(t, kind, NULL, name), tracked_by_name(t, kind, NULL, name));
 }
@@ -157,8 +164,10 @@ static uint64_t deletion_by_name(struct tracked_objects *t, const struct kind *k
 static uint64_t deletion_of_owners(struct tracked_objects *t, const struct object *o)
 {
     uint64_t last = 0;
-    for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.ownerReferences")); mp_iter_next(&it);) {
-        uint64_t deleted = deletion_of(t, tracked_resolve(t, it.value), tracked_by_reference(t, it.value));
+    for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.ownerReferences"));
+         mp_iter_next(&it);) {
+        uint64_t deleted =
+            deletion_of(t, tracked_resolve(t, it.value), tracked_by_reference(t, it.value));
         if (!deleted) return 0;
         last = newer(last, deleted);
     }
@@ -175,34 +184,43 @@ static bool pod_is_outdated(const struct object *pod, const struct object *owner
 {
     struct mp labels = object_labels(pod), notes = doc_path(owner->body, "metadata.annotations");
     if (mp_is(doc_path(owner->body, "spec.updateStrategy.type"), "OnDelete")) return false;
-    if (mp_i64(status_path(owner->status, "observedGeneration"), 0) < owner->generation) return true;
+    if (mp_i64(status_path(owner->status, "observedGeneration"), 0) < owner->generation)
+        return true;
     return owner->id->kind == kind_daemonset
-               ? !mp_same(mp_get(labels, "pod-template-generation"), mp_get(notes, "deprecated.daemonset.template.generation"))
-               : !mp_same(mp_get(labels, "controller-revision-hash"), status_path(owner->status, "updateRevision"));
+               ? !mp_same(mp_get(labels, "pod-template-generation"),
+                          mp_get(notes, "deprecated.daemonset.template.generation"))
+               : !mp_same(mp_get(labels, "controller-revision-hash"),
+                          status_path(owner->status, "updateRevision"));
 }
 
 /* Returns whether the owner's controller has a reason to delete this dependent. */
-static bool owner_discards(struct tracked_objects *t, const struct observed_change *c, const struct object *owner)
+static bool owner_discards(struct tracked_objects *t, const struct observed_change *c,
+                           const struct object *owner)
 {
     const struct object *o = c->before;
     const struct kind *kind = owner->id->kind;
     const struct tracked *r = tracked_of(t, owner);
     if (o->id->kind == kind_replicaset) return !mp_i64(doc_path(o->body, "spec.replicas"), 1);
     if (o->id->kind == kind_job)
-        return job_has_ended(o) || mp_is(doc_path(owner->body, "spec.concurrencyPolicy"), "Replace");
+        return job_has_ended(o) ||
+               mp_is(doc_path(owner->body, "spec.concurrencyPolicy"), "Replace");
     if (o->id->kind != kind_pod) return o->id->kind == kind_controllerrevision;
     if (r->surplus && changed_within(r, c, EVENTUALLY_MS)) return true;
     if (kind == kind_job)
         return mp_bool(doc_path(owner->body, "spec.suspend"), false) ||
                doc_path(owner->body, "spec.activeDeadlineSeconds").type == MP_INT ||
-               mp_i64(mp_get(mp_at(status_path(o->status, "containerStatuses"), 0), "restartCount"), 0);
-    return (kind == kind_statefulset || kind == kind_daemonset) && (pod_is_finished(o) || pod_is_outdated(o, owner));
+               mp_i64(mp_get(mp_at(status_path(o->status, "containerStatuses"), 0), "restartCount"),
+                      0);
+    return (kind == kind_statefulset || kind == kind_daemonset) &&
+           (pod_is_finished(o) || pod_is_outdated(o, owner));
 }
 
-static struct author dependent_deletion_author(struct tracked_objects *t, const struct observed_change *c)
+static struct author dependent_deletion_author(struct tracked_objects *t,
+                                               const struct observed_change *c)
 {
     const struct object *o = c->before, *owner = tracked_resolve(t, body_controller(o->body));
-    const struct tracked *node = o->node ? tracked_by_name(t, kind_node, NULL, istr_str(o->node)) : NULL;
+    const struct tracked *node =
+        o->node ? tracked_by_name(t, kind_node, NULL, istr_str(o->node)) : NULL;
     if (o->id->kind == kind_pod && status_condition_is_true(o->status, "DisruptionTarget")) {
         struct mp reason = mp_get(status_condition(o->status, "DisruptionTarget"), "reason");
         const char *component = component_named(by_disruption, mp_str(reason));
@@ -213,7 +231,8 @@ static struct author dependent_deletion_author(struct tracked_objects *t, const 
         return reacting(controller_of(owner), tracked_of(t, owner)->changed);
     if (owner && owner->id->kind == kind_daemonset && changed_within(node, c, PROMPTLY_MS))
         return reacting(controller_of(owner), node->changed);
-    if (o->id->kind == kind_job && job_has_ended(o) && doc_path(o->body, "spec.ttlSecondsAfterFinished").type == MP_INT)
+    if (o->id->kind == kind_job && job_has_ended(o) &&
+        doc_path(o->body, "spec.ttlSecondsAfterFinished").type == MP_INT)
         return reacting(CONTROLLER("ttl-after-finished-controller"), o->revision);
     return (struct author){0};
 }
@@ -224,7 +243,8 @@ static struct author deletion_author(struct tracked_objects *t, const struct obs
     const struct kind *kind = o->id->kind;
     uint64_t cause = deletion_of(t, o, NULL);
     if (cause) return o->node ? kubelet_of(o, cause) : reacting(API_SERVER, cause);
-    if (kind == kind_event || str_is(str_of(kind->kind), "IPAddress")) return reacting(API_SERVER, 0);
+    if (kind == kind_event || str_is(str_of(kind->kind), "IPAddress"))
+        return reacting(API_SERVER, 0);
     cause = o->id->ns ? deletion_by_name(t, kind_namespace, istr_str(o->id->ns)) : 0;
     if (cause) return reacting(CONTROLLER("namespace-controller"), cause);
     cause = kind->custom ? deletion_by_name(t, kind_crd, str_of(kind->key)) : 0;
@@ -241,7 +261,8 @@ static bool changes_only_finalizers(const struct observed_change *c)
 {
     const struct doc *before = c->before->body, *after = c->after->body;
     if (c->before->id->kind == kind_namespace && c->before->deleted_s) return true;
-    return !doc_same_at(before, after, "metadata.finalizers") && doc_same_at(before, after, "spec") &&
+    return !doc_same_at(before, after, "metadata.finalizers") &&
+           doc_same_at(before, after, "spec") &&
            (c->before->deleted_s || c->before->id->kind == kind_pod);
 }
 
@@ -260,11 +281,14 @@ static bool is_routine(const struct observed_change *c, const struct object *own
     if (kind->custom) return false;
     if (c->type == EVENT_STATUS || kind == kind_event || kind == kind_lease) return true;
     if (!c->before)
-        return controller_of(owner) || (kind == kind_serviceaccount && str_is(object_name(c->after), "default"));
+        return controller_of(owner) ||
+               (kind == kind_serviceaccount && str_is(object_name(c->after), "default"));
     if (kind == kind_node)
         return !doc_same_at(c->before->body, c->after->body, "spec.taints") &&
                taints_by_users(c->before) == taints_by_users(c->after);
-    if (kind == kind_pod && !doc_same_at(c->before->body, c->after->body, "metadata.ownerReferences")) return true;
+    if (kind == kind_pod &&
+        !doc_same_at(c->before->body, c->after->body, "metadata.ownerReferences"))
+        return true;
     return (kind == kind_replicaset && controller_of(owner)) || changes_only_finalizers(c);
 }
 
@@ -276,24 +300,30 @@ static uint64_t write_cause(struct tracked_objects *t, const struct observed_cha
         return about ? about->revision : 0;
     }
     if (!c->before)
-        return changed_within(tracked_by_name(t, kind_namespace, NULL, istr_str(o->id->ns)), c, PROMPTLY_MS);
+        return changed_within(tracked_by_name(t, kind_namespace, NULL, istr_str(o->id->ns)), c,
+                              PROMPTLY_MS);
     if (o->id->kind == kind_clusterrole) return t->cluster_role;
     if (o->id->kind == kind_node) return c->type == EVENT_STATUS ? 0 : c->before->revision;
     return work_for(t, c->before);
 }
 
-static struct author controller_manager_author(struct tracked_objects *t, const struct observed_change *c)
+static struct author controller_manager_author(struct tracked_objects *t,
+                                               const struct observed_change *c)
 {
     const struct object *o = c->after, *owner = tracked_resolve(t, body_controller(o->body));
-    if (o->id->kind == kind_endpoints || o->id->kind == kind_endpointslice) return endpoints_author(t, c, o);
+    if (o->id->kind == kind_endpoints || o->id->kind == kind_endpointslice)
+        return endpoints_author(t, c, o);
     if (!c->manager.n && !is_routine(c, owner)) return (struct author){0};
     if (c->before && str_is(c->subresource, "scale")) {
         const struct tracked *r = tracked_of(t, c->before);
-        return reacting(CONTROLLER("horizontal-pod-autoscaler"), r->autoscaler > r->changed ? r->autoscaler : 0);
+        return reacting(CONTROLLER("horizontal-pod-autoscaler"),
+                        r->autoscaler > r->changed ? r->autoscaler : 0);
     }
-    if (c->type == EVENT_STATUS && o->id->kind == kind_pod && !str_is(c->manager, "kube-controller-manager"))
+    if (c->type == EVENT_STATUS && o->id->kind == kind_pod &&
+        !str_is(c->manager, "kube-controller-manager"))
         return o->node ? kubelet_of(o, write_cause(t, c)) : reacting(SCHEDULER, write_cause(t, c));
-    if (c->type != EVENT_STATUS && controller_of(owner)) return reacting(controller_of(owner), work_for(t, owner));
+    if (c->type != EVENT_STATUS && controller_of(owner))
+        return reacting(controller_of(owner), work_for(t, owner));
     return reacting(controller_of(o) ? controller_of(o) : CONTROLLER_MANAGER, write_cause(t, c));
 }
 
@@ -301,9 +331,11 @@ struct author author_infer(struct tracked_objects *t, const struct observed_chan
 {
     if (c->type == EVENT_DELETING || c->type == EVENT_REMOVED) return deletion_author(t, c);
     if (c->type == EVENT_BOUND) return reacting(SCHEDULER, write_cause(t, c));
-    const char *component = c->manager.n ? component_named(by_manager, c->manager) : CONTROLLER_MANAGER;
+    const char *component =
+        c->manager.n ? component_named(by_manager, c->manager) : CONTROLLER_MANAGER;
     if (!component) return (struct author){0};
     if (strcmp(component, CONTROLLER_MANAGER) == 0) return controller_manager_author(t, c);
     uint64_t cause = write_cause(t, c);
-    return strcmp(component, KUBELET) == 0 ? kubelet_of(c->after, cause) : reacting(component, cause);
+    return strcmp(component, KUBELET) == 0 ? kubelet_of(c->after, cause)
+                                           : reacting(component, cause);
 }

@@ -23,15 +23,16 @@ enum evidence { EVIDENCE_NONE, EVIDENCE_RECENT, EVIDENCE_SCALED, EVIDENCE_WRITTE
 
 /* A write sets the time of its entry, which has whole seconds, so a second write in one second may leave no trace. An
  * entry of the scale subresource has no time. Entries also shrink when others take or remove their fields. */
-static enum evidence manager_evidence(struct mp old, struct mp entry, bool is_scaled, bool is_traceless,
-                                      int64_t time_s)
+static enum evidence manager_evidence(struct mp old, struct mp entry, bool is_scaled,
+                                      bool is_traceless, int64_t time_s)
 {
     struct str time = mp_str(mp_get(entry, "time"));
     if (old.type == MP_END || !str_eq(time, mp_str(mp_get(old, "time"))) || entry.raw.n > old.raw.n)
         return EVIDENCE_WRITTEN;
     if (is_scaled && mp_is(mp_get(entry, "subresource"), "scale")) return EVIDENCE_SCALED;
     int64_t age_s = time_s - time_parse_s(time);
-    return is_traceless && age_s <= SAME_MOMENT_S && age_s >= -SAME_MOMENT_S ? EVIDENCE_RECENT : EVIDENCE_NONE;
+    return is_traceless && age_s <= SAME_MOMENT_S && age_s >= -SAME_MOMENT_S ? EVIDENCE_RECENT
+                                                                             : EVIDENCE_NONE;
 }
 
 struct mp field_manager_of_change(const struct doc *before, const struct doc *after, bool of_status,

@@ -35,7 +35,8 @@ void tracked_clear(struct tracked_objects *t)
 
 static void tracked_forget(struct tracked_objects *t, struct tracked *r)
 {
-    if (map_get(&t->by_uid, &r->uid, sizeof r->uid) == r) map_del(&t->by_uid, &r->uid, sizeof r->uid);
+    if (map_get(&t->by_uid, &r->uid, sizeof r->uid) == r)
+        map_del(&t->by_uid, &r->uid, sizeof r->uid);
     map_del(&t->by_name, &r->key, sizeof r->key);
     if (r->version || r->is_removed) list_remove(&r->link);
     object_unref(r->version);
@@ -64,7 +65,8 @@ struct tracked *tracked_by_reference(struct tracked_objects *t, struct mp refere
     return owner_reference_uid(reference, &uid) ? map_get(&t->by_uid, &uid, sizeof uid) : NULL;
 }
 
-struct tracked *tracked_by_name(struct tracked_objects *t, const struct kind *kind, istr ns, struct str name)
+struct tracked *tracked_by_name(struct tracked_objects *t, const struct kind *kind, istr ns,
+                                struct str name)
 {
     struct digest key = tracked_key(kind, ns, name);
     return map_get(&t->by_name, &key, sizeof key);
@@ -81,11 +83,13 @@ struct tracked *tracked_of(struct tracked_objects *t, const struct object *o)
     *r = (struct tracked){.uid = o->id->uid, .key = key, .changed = o->revision};
     map_put(&t->by_name, &r->key, sizeof r->key, r);
     /* An aggregated API may serve an object with the UID of the custom resource that backs it. */
-    if (!map_get(&t->by_uid, &r->uid, sizeof r->uid)) map_put(&t->by_uid, &r->uid, sizeof r->uid, r);
+    if (!map_get(&t->by_uid, &r->uid, sizeof r->uid))
+        map_put(&t->by_uid, &r->uid, sizeof r->uid, r);
     return r;
 }
 
-struct object *tracked_get(struct tracked_objects *t, const struct kind *kind, istr ns, struct str name)
+struct object *tracked_get(struct tracked_objects *t, const struct kind *kind, istr ns,
+                           struct str name)
 {
     const struct tracked *r = tracked_by_name(t, kind, ns, name);
     return r && (r->version || r->is_removed) ? r->version : world_get(t->world, kind, ns, name);

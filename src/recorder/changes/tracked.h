@@ -15,9 +15,9 @@ struct tracked {
     uint64_t changed;
     int64_t changed_ms;
     uint64_t lost_dependent; /* The last revision at which one of its dependents ended. */
-    uint64_t serving;        /* The last revision at which a pod may have joined or left a Service. */
-    uint64_t autoscaler;     /* The last change of its HorizontalPodAutoscaler's spec. */
-    int64_t surplus;         /* How many pods its controller has yet to delete after it was scaled down. */
+    uint64_t serving;    /* The last revision at which a pod may have joined or left a Service. */
+    uint64_t autoscaler; /* The last change of its HorizontalPodAutoscaler's spec. */
+    int64_t surplus; /* How many pods its controller has yet to delete after it was scaled down. */
 };
 
 struct tracked_objects {
@@ -34,12 +34,14 @@ void tracked_begin(struct tracked_objects *t, struct world *w, int64_t time_ms);
 
 /* These return NULL if nothing is remembered. They also find objects that were removed in the last few minutes. */
 struct tracked *tracked_by_reference(struct tracked_objects *t, struct mp reference);
-struct tracked *tracked_by_name(struct tracked_objects *t, const struct kind *kind, istr ns, struct str name);
+struct tracked *tracked_by_name(struct tracked_objects *t, const struct kind *kind, istr ns,
+                                struct str name);
 /* Returns the object's record, which it creates if necessary. */
 struct tracked *tracked_of(struct tracked_objects *t, const struct object *o);
 
 /* These return a borrowed pointer to the newest version, or NULL if the object does not exist. */
-struct object *tracked_get(struct tracked_objects *t, const struct kind *kind, istr ns, struct str name);
+struct object *tracked_get(struct tracked_objects *t, const struct kind *kind, istr ns,
+                           struct str name);
 struct object *tracked_resolve(struct tracked_objects *t, struct mp reference);
 
 /* Notes a change whose first event has this revision. `before` or `after` may be NULL. */

@@ -19,11 +19,14 @@ struct translation {
     unsigned count;
 };
 
-static struct doc *keep_source_texts(struct doc *body, const struct observation *o, struct mp metadata)
+static struct doc *keep_source_texts(struct doc *body, const struct observation *o,
+                                     struct mp metadata)
 {
     struct uid uid;
-    struct str text = mp_str(mp_get(metadata, "uid")), version = mp_str(mp_get(metadata, "resourceVersion"));
-    if (text.n && !uid_parse(text, &uid)) body = replace_field(body, FIELD_TEXT("metadata.sourceUID", text));
+    struct str text = mp_str(mp_get(metadata, "uid")),
+               version = mp_str(mp_get(metadata, "resourceVersion"));
+    if (text.n && !uid_parse(text, &uid))
+        body = replace_field(body, FIELD_TEXT("metadata.sourceUID", text));
     if (version.n && observation_version(metadata) >= OBSERVATION_VERSION_HASHED)
         body = replace_field(body, FIELD_TEXT("metadata.sourceResourceVersion", version));
     text = mp_str(doc_path(o->object, "apiVersion"));
@@ -37,7 +40,8 @@ static int64_t number_within(struct mp v, int64_t most, int64_t otherwise)
 }
 
 /* Returns the version that the fold must produce, or NULL if the object is malformed. */
-static struct object *observed_version(const struct observation *o, struct mp metadata, istr ns, struct error *err)
+static struct object *observed_version(const struct observation *o, struct mp metadata, istr ns,
+                                       struct error *err)
 {
     struct object_parts parts;
     struct kind kind = *o->kind;
@@ -51,7 +55,9 @@ static struct object *observed_version(const struct observation *o, struct mp me
     v->generation = (uint32_t)number_within(mp_get(metadata, "generation"), UINT32_MAX, 0);
     v->node = parts.node.n ? istr_get(parts.node) : NULL;
     v->deleted_s = time_parse_s(mp_str(mp_get(metadata, "deletionTimestamp")));
-    if (v->deleted_s) v->grace_s = (int32_t)number_within(mp_get(metadata, "deletionGracePeriodSeconds"), INT32_MAX, -1);
+    if (v->deleted_s)
+        v->grace_s =
+            (int32_t)number_within(mp_get(metadata, "deletionGracePeriodSeconds"), INT32_MAX, -1);
     return v;
 }
 
@@ -78,25 +84,30 @@ static bool same_except(struct mp a, struct mp b, const struct edit *removed, si
     buf_auto struct buf one = BUF_INIT, other = BUF_INIT;
     edit_map(a, removed, count, &one);
     edit_map(b, removed, count, &other);
-    return str_eq(buf_str(&one), buf_str(&other)) || mp_same(mp_read_buf(&one), mp_read_buf(&other));
+    return str_eq(buf_str(&one), buf_str(&other)) ||
+           mp_same(mp_read_buf(&one), mp_read_buf(&other));
 }
 
 /* Returns whether the body changed apart from what a write of the status changes with it, and finds the writer. */
 static bool changes_body(struct translation *x, const struct doc *old, bool changes_status)
 {
     static const struct edit metadata[] = {{.key = "metadata"}};
-    static const struct edit bookkeeping[] = {{.key = "managedFields"}, {.key = "sourceResourceVersion"}};
+    static const struct edit bookkeeping[] = {{.key = "managedFields"},
+                                              {.key = "sourceResourceVersion"}};
     const struct doc *body = x->after->body;
     bool same_content = same_except(doc_root(old), doc_root(body), metadata, 1);
-    bool same = same_content && same_except(doc_path(old, "metadata"), doc_path(body, "metadata"), bookkeeping, 2);
+    bool same = same_content &&
+                same_except(doc_path(old, "metadata"), doc_path(body, "metadata"), bookkeeping, 2);
     /* The time 0 accepts only an entry that has changed. */
     struct mp writer = field_manager_of_change(old, body, false, 0);
     bool is_single = x->seen->how == OBSERVED_LIVE || x->seen->how == OBSERVED_LATE;
-    bool by_status = same ? changes_status || (writer.type == MP_END && x->after->status.form)
-                          : same_content && is_single && writer.type == MP_END &&
-                                (changes_status || field_manager_of_change(old, body, true, 0).type != MP_END);
+    bool by_status =
+        same ? changes_status || (writer.type == MP_END && x->after->status.form)
+             : same_content && is_single && writer.type == MP_END &&
+                   (changes_status || field_manager_of_change(old, body, true, 0).type != MP_END);
     if (writer.type == MP_END || by_status)
-        x->manager = field_manager_of_change(old, body, by_status, is_single ? x->seen->time_ms : 0);
+        x->manager =
+            field_manager_of_change(old, body, by_status, is_single ? x->seen->time_ms : 0);
     if (x->manager.type == MP_END) x->manager = writer;
     return !by_status;
 }
@@ -105,10 +116,11 @@ static void add_changes(struct translation *x, struct doc *no_status)
 {
     const struct object *before = x->before, *after = x->after;
     doc_auto struct doc *old = doc_whole(before->body), *old_status = status_whole(before->status);
-    struct doc *status = after->status.form, *body = doc_equal(old, after->body) ? NULL : after->body;
+    struct doc *status = after->status.form,
+               *body = doc_equal(old, after->body) ? NULL : after->body;
     bool changes_status = !doc_equal(old_status, status);
-    if (!body && !changes_status && before->source_version == x->version && before->node == after->node &&
-        before->deleted_s == after->deleted_s)
+    if (!body && !changes_status && before->source_version == x->version &&
+        before->node == after->node && before->deleted_s == after->deleted_s)
         return;
     bool updates = changes_body(x, old, changes_status);
     if (before->deleted_s != after->deleted_s || before->grace_s != after->grace_s) {
@@ -136,7 +148,8 @@ static void add_creation(struct translation *x)
     e->body = x->after->body;
     e->status = x->after->status.form;
     if (x->after->deleted_s) add_event(x, EVENT_DELETING);
-    if (x->seen->how != OBSERVED_EXISTING) x->manager = field_manager_of_change(NULL, e->body, false, 0);
+    if (x->seen->how != OBSERVED_EXISTING)
+        x->manager = field_manager_of_change(NULL, e->body, false, 0);
 }
 
 static const char *verb_of(const struct translation *x)
@@ -147,25 +160,32 @@ static const char *verb_of(const struct translation *x)
     return type == EVENT_CREATED || type == EVENT_BOUND ? "create" : "update";
 }
 
-static void begin_transaction(struct tracked_objects *t, const struct translation *x, uint64_t revision,
-                              struct entry_writer *entry)
+static void begin_transaction(struct tracked_objects *t, const struct translation *x,
+                              uint64_t revision, struct entry_writer *entry)
 {
     const struct observation *o = x->seen;
-    struct observed_change c = {x->events[0].type, x->before, x->after, str_of(o->program),
-                                mp_str(mp_get(x->manager, "subresource")), o->time_ms};
-    bool existed = o->how == OBSERVED_EXISTING, is_derived = existed || o->how == OBSERVED_RECONSTRUCTED;
+    struct observed_change c = {x->events[0].type,
+                                x->before,
+                                x->after,
+                                str_of(o->program),
+                                mp_str(mp_get(x->manager, "subresource")),
+                                o->time_ms};
+    bool existed = o->how == OBSERVED_EXISTING,
+         is_derived = existed || o->how == OBSERVED_RECONSTRUCTED;
     if (!o->program && !is_derived) c.manager = mp_str(mp_get(x->manager, "manager"));
-    struct author a = is_derived ? (struct author){.component = existed ? RECORDER_USER : NULL} : author_infer(t, &c);
-    mem_auto char *user = a.component   ? mem_printf("%s%.*s", a.component, STR_ARGS(a.node))
-                          : c.manager.n ? mem_printf(PROGRAM_USER_PREFIX "%.*s", STR_ARGS(c.manager))
-                                        : mem_strdup(UNKNOWN_USER);
+    struct author a = is_derived ? (struct author){.component = existed ? RECORDER_USER : NULL}
+                                 : author_infer(t, &c);
+    mem_auto char *user = a.component ? mem_printf("%s%.*s", a.component, STR_ARGS(a.node))
+                          : c.manager.n
+                              ? mem_printf(PROGRAM_USER_PREFIX "%.*s", STR_ARGS(c.manager))
+                              : mem_strdup(UNKNOWN_USER);
     const char *attribution = a.component && !existed ? ATTRIBUTION_INFERRED
                               : c.manager.n           ? ATTRIBUTION_PROGRAM
                                                       : ATTRIBUTION_UNKNOWN;
-    doc_auto struct doc *caller =
-        RECORD_DOC(FIELD_TEXT("verb", verb_of(x)), OMIT_EMPTY(FIELD_TEXT("subresource", c.subresource)),
-                   OMIT_EMPTY(FIELD_TEXT("agent", c.manager)), FIELD_TEXT("attribution", attribution),
-                   OMIT_EMPTY(FIELD_TEXT("observed", observed_name(o->how))));
+    doc_auto struct doc *caller = RECORD_DOC(
+        FIELD_TEXT("verb", verb_of(x)), OMIT_EMPTY(FIELD_TEXT("subresource", c.subresource)),
+        OMIT_EMPTY(FIELD_TEXT("agent", c.manager)), FIELD_TEXT("attribution", attribution),
+        OMIT_EMPTY(FIELD_TEXT("observed", observed_name(o->how))));
     struct txn txn = {.user = str_of(user), .cause = a.cause, .client = caller};
     if (!a.component) {
         struct uid id = world_uid(t->world, revision);
@@ -174,7 +194,8 @@ static void begin_transaction(struct tracked_objects *t, const struct translatio
     entry_txn(entry, &txn);
 }
 
-static void translate_change(struct tracked_objects *t, struct translation x, struct entry_writer *entry)
+static void translate_change(struct tracked_objects *t, struct translation x,
+                             struct entry_writer *entry)
 {
     doc_auto struct doc *no_status = doc_empty();
     uint64_t revision = t->world->revision + entry->event_count + 1;
@@ -189,7 +210,8 @@ static void translate_change(struct tracked_objects *t, struct translation x, st
     for (unsigned i = 0; i < x.count; i++) entry_event(entry, &x.events[i]);
     if (x.after) x.after->revision = revision + x.count - 1;
     /* An object that merely existed has not changed recently. */
-    tracked_note(t, x.before, x.after, revision, x.seen->how == OBSERVED_EXISTING ? 0 : x.seen->time_ms);
+    tracked_note(t, x.before, x.after, revision,
+                 x.seen->how == OBSERVED_EXISTING ? 0 : x.seen->time_ms);
 }
 
 /* No event unbinds a pod or cancels a deletion, which both happen when the source is restored from a backup. */
@@ -207,11 +229,15 @@ int translate_observation(struct tracked_objects *t, const struct observation *o
     if (!mp_valid(doc_bytes(o->object).p, o->object->len))
         return error_set(err, E_INVALID, "the object is nested too deeply or is not UTF-8");
     struct mp metadata = doc_path(o->object, "metadata");
-    struct str name = mp_str(mp_get(metadata, "name")), space = mp_str(mp_get(metadata, "namespace"));
-    if (!name.n || name.n > ACTOR_NAME_MAX || (!o->kind->custom && o->kind->namespaced != (space.n > 0)))
+    struct str name = mp_str(mp_get(metadata, "name")),
+               space = mp_str(mp_get(metadata, "namespace"));
+    if (!name.n || name.n > ACTOR_NAME_MAX ||
+        (!o->kind->custom && o->kind->namespaced != (space.n > 0)))
         return error_set(err, E_INVALID, "the object has no valid name or namespace");
     istr ns = space.n ? istr_get(space) : NULL;
-    struct translation x = {.seen = o, .before = tracked_get(t, o->kind, ns, name), .version = observation_version(metadata)};
+    struct translation x = {.seen = o,
+                            .before = tracked_get(t, o->kind, ns, name),
+                            .version = observation_version(metadata)};
     struct object *after = o->is_deleted ? NULL : observed_version(o, metadata, ns, err);
     if (!after && !o->is_deleted) return E_INVALID;
     if (x.before && (!after || !continues(x.before, after))) {

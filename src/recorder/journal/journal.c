@@ -10,7 +10,8 @@ enum { ENTRY_SPAN_MS = 100, ENTRY_BYTES = 1 << 20, ENTRY_EVENTS = 2048, BUSY_PAU
 
 struct journal {
     struct gate *gate;
-    pthread_mutex_t turn; /* The thread that holds this lock owns the inbox and the tracked objects. */
+    pthread_mutex_t
+        turn; /* The thread that holds this lock owns the inbox and the tracked objects. */
     struct inbox inbox;
     uv_sem_t woken;
     struct tracked_objects tracked;
@@ -67,7 +68,8 @@ static void call_answered(struct gate_query *q, int status)
 /* The caller must hold the lock. */
 static int journal_run(struct journal *j, struct journal_call call, struct error *err)
 {
-    call.query = (struct gate_query){.home = &j->inbox, .on_core = call_on_core, .done = call_answered};
+    call.query =
+        (struct gate_query){.home = &j->inbox, .on_core = call_on_core, .done = call_answered};
     call.import.write = call_write;
     call.import.done = call_imported;
     for (;; uv_sleep(BUSY_PAUSE_MS)) {
@@ -113,9 +115,11 @@ void journal_read(struct journal *j, void (*fn)(void *ctx, struct world *w), voi
     journal_run_in_turn(j, (struct journal_call){.read = fn, .ctx = ctx}, NULL);
 }
 
-int journal_write(struct journal *j, int64_t time_ms, journal_write_fn *fn, void *ctx, struct error *err)
+int journal_write(struct journal *j, int64_t time_ms, journal_write_fn *fn, void *ctx,
+                  struct error *err)
 {
-    return journal_run_in_turn(j, (struct journal_call){.import.time_ms = time_ms, .write = fn, .ctx = ctx}, err);
+    return journal_run_in_turn(
+        j, (struct journal_call){.import.time_ms = time_ms, .write = fn, .ctx = ctx}, err);
 }
 
 struct observing {
@@ -125,7 +129,8 @@ struct observing {
     int rc;
 };
 
-static void write_observations(void *ctx, struct world *w, uint64_t revision, struct entry_writer *entry)
+static void write_observations(void *ctx, struct world *w, uint64_t revision,
+                               struct entry_writer *entry)
 {
     struct observing *o = ctx;
     int64_t time_ms = o->next->time_ms;
@@ -138,11 +143,13 @@ static void write_observations(void *ctx, struct world *w, uint64_t revision, st
     }
 }
 
-int journal_observe(struct journal *j, const struct observation *items, size_t count, size_t *done, struct error *err)
+int journal_observe(struct journal *j, const struct observation *items, size_t count, size_t *done,
+                    struct error *err)
 {
     for (*done = 0; *done < count;) {
         struct observing o = {&j->tracked, items + *done, items + count, err, 0};
-        const struct journal_call call = {.import.time_ms = o.next->time_ms, .write = write_observations, .ctx = &o};
+        const struct journal_call call = {
+            .import.time_ms = o.next->time_ms, .write = write_observations, .ctx = &o};
         pthread_mutex_lock(&j->turn);
         int rc = journal_run(j, call, err);
         if (rc == E_IO) tracked_clear(&j->tracked);
@@ -154,7 +161,8 @@ int journal_observe(struct journal *j, const struct observation *items, size_t c
     return 0;
 }
 
-static void write_own_object(void *ctx, struct world *w, uint64_t revision, struct entry_writer *entry)
+static void write_own_object(void *ctx, struct world *w, uint64_t revision,
+                             struct entry_writer *entry)
 {
     struct event *e = ctx;
     const struct object *old = world_get(w, e->kind, NULL, e->name);
@@ -171,6 +179,7 @@ int journal_put(struct journal *j, int64_t time_ms, const char *kind_key, struct
     struct event e = {.kind = kind_by_key(str_of(kind_key)), .name = name, .body = body};
     /* The master could never fold a committed entry with such a document. */
     if (!e.kind || !str_is_utf8(name) || (body && !mp_valid(doc_bytes(body).p, body->len)))
-        return error_set(err, E_INVALID, "the recorder's note about %.*s is malformed", STR_ARGS(name));
+        return error_set(err, E_INVALID, "the recorder's note about %.*s is malformed",
+                         STR_ARGS(name));
     return journal_write(j, time_ms, write_own_object, &e, err);
 }

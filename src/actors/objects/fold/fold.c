@@ -133,7 +133,8 @@ static void fold_recorded(struct object *o, const struct event *e, int64_t time_
 {
     fold_any(o, e, time_ms);
     if (e->type == EVENT_BOUND) o->node = istr_get(e->node);
-    if (e->type == EVENT_STATUS && !e->body && !doc_root(e->status).count) status_replace(&o->status, NULL);
+    if (e->type == EVENT_STATUS && !e->body && !doc_root(e->status).count)
+        status_replace(&o->status, NULL);
     o->source_version = e->source.version;
     o->generation = e->source.generation;
     fold_made(o, e);
