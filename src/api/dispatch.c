@@ -15,6 +15,7 @@
 #include "api/connect/handlers.h"
 #include "api/discovery/handlers.h"
 #include "api/past/past.h"
+#include "api/past/recording.h"
 #include "api/read/handlers.h"
 #include "api/routing/verbs.h"
 #include "api/server/core_access.h"
@@ -168,11 +169,13 @@ static void dispatch_resource(struct request *r)
     uint32_t verb = dispatch_verb(r);
     handler *handle = route->connect.n ? serve_connect : dispatch_find(route, verb);
     if (dispatch_refuses_objects(r)) return;
+    if (reads && !request_has_coverage(r, dispatch_resource)) return;
     if (verb && authorize_needs_refresh(r, verb) && dispatch_refresh(r)) return;
     if ((verb || route->connect.n) && !authorize_route(r, verb)) return;
     if (reads && !dispatch_allows_past(r)) return;
     if (r->api->live && !past_record(r, dispatch_resource)) return;
     if (reads) authorize_warn_if_denied_then(r, verb);
+    if (r->coverage) request_warn_of_state(r);
     deprecated_warn(r);
     if (!reads && !route->connect.n) caller_record(r, str_of(verb_name(verb)));
     if (read_only && !reads && route->kind->verbs != VERB_CREATE)

@@ -10,6 +10,7 @@
 #include "api/overview/handlers.h"
 #include "api/page/page.h"
 #include "api/past/past.h"
+#include "api/past/recording.h"
 #include "api/server/handlers.h"
 #include "net/http_server/http_server.h"
 #include "proto/record/record.h"
@@ -48,6 +49,7 @@ const struct plain_path plain_paths[] = {
      .checks_permissions = true,
      .shows_objects = true,
      .has_past = true},
+    {.path = "/logship/recording", .serve = serve_recording, .checks_permissions = true},
     {.path = "/logship/status", .serve = logship_status},
     {.path = "/logship/log", .by_master = MASTER_LOG, .reads_past = true},
     {.path = "/logship/backup",

@@ -1,6 +1,7 @@
 #include "api/server/request.h"
 
 #include "api/routing/api_services.h"
+#include "api/server/coverage.h"
 #include "api/server/legacy_setting.h"
 #include "api/server/request_audit.h"
 #include "api/server/request_metrics.h"
@@ -160,6 +161,7 @@ void request_unref(struct request *r)
     doc_unref(r->oidc_user);
     if (r->api->live) replayed_state_leave(r->api);
     mem_free(r->path);
+    coverage_free(r->coverage);
     mem_free(r);
 }
 

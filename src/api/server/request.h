@@ -29,6 +29,8 @@ struct request {
     struct form form; /* The format of the response. */
     /* The time from which the ages of objects are computed, or 0 for the current time. */
     int64_t now_s;
+    int64_t moment_ms;         /* The time that a request below /logship/at asks about. */
+    struct coverage *coverage; /* What a recording lacks (api/past/recording.h), or NULL. */
     istr user;
     bool masters; /* The user is in the group system:masters. */
     /* `user` is an identity that the client impersonates (api/auth/impersonate.h). */

@@ -34,6 +34,7 @@ static int read_page(struct page *p, struct past_log *log)
     if (order && *order && strcmp(order, "newest") != 0 && strcmp(order, "oldest") != 0)
         return error_set(&q->err, E_INVALID, "order must be 'newest' or 'oldest'");
     p->oldest_first = order && strcmp(order, "oldest") == 0;
+    p->filter.hides_existing = q->coverage && !p->filter.name.n;
     p->limit = LIMIT_DEFAULT;
     rc = past_page_read(q, &p->limit, &from);
     if (rc) return rc;
@@ -126,8 +127,8 @@ static int write_part(struct page *p, struct past_log *log, struct part *t)
     struct page_states *states;
     const struct past_event **forwards = mem_alloc(t->count * sizeof(struct past_event *));
     for (size_t i = 0; i < t->count; i++) forwards[i] = &t->events[place_in(p, t, i)];
-    bool room = true,
-         all = !f->origins && !f->by_request && !f->user.n && !f->search.n && !f->except.n;
+    bool room = true, all = !f->origins && !f->by_request && !f->user.n && !f->search.n &&
+                            !f->except.n && !f->hides_existing;
     int rc = page_states_read(&states, log, forwards, t->count, all, &p->q->err);
     for (size_t i = 0; i < t->count && room && !rc; i++) {
         record_list_auto struct record_list release = {0};

@@ -186,6 +186,7 @@ int past_diff(struct past_question *q, struct past_log *log)
     struct diff d = {.q = q, .states.log = log, .callers.store = log->store};
     size_t count = 0, at = 0;
     int rc = past_filter_read(q, log, &d.filter);
+    d.filter.hides_existing = q->coverage;
     if (!rc && q->not_kept && str_of(q->params.since).n)
         rc = kept_past_set_error(log->store, &q->err);
     if (!rc) rc = past_filter_check_kept(q, &d.filter);

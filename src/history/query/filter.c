@@ -6,6 +6,7 @@
 #include "history/replay/event_line.h"
 #include "history/replay/replay.h"
 #include "proto/log/erased_entry.h"
+#include "proto/log/recording.h"
 #include "proto/object/ip_address.h"
 
 #include <inttypes.h>
@@ -204,6 +205,8 @@ static bool finding_wants(void *ctx, const struct txn *txn, uint64_t revision,
         str_is(e->kind == kind_namespace ? e->name : e->ns, f->log->confined_ns))
         return false;
     if (f->hides_bookkeeping && ip_address_is_bookkeeping(e->kind, txn->user)) return false;
+    if (!f->kind && kind_is_of_recorder(e->kind)) return false;
+    if (f->hides_existing && !f->user.n && str_is(txn->user, RECORDER_USER)) return false;
     if (is_excepted(ctx, txn, e) || !has_words(ctx, txn, e)) return false;
     return (!f->origins || past_is_origin(txn, e)) && (!f->kind || e->kind == f->kind) &&
            (!f->ns.n || str_eq(e->ns, f->ns)) && (!f->name.n || str_eq(e->name, f->name)) &&

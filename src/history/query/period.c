@@ -6,18 +6,35 @@
 
 #include <inttypes.h>
 
-static int64_t period_time_of(const struct period *p, uint64_t revision)
+static int64_t period_entry_time(struct store *s, uint64_t revision, int64_t otherwise)
 {
     struct store_cursor *cursor;
     struct record record = {0};
     uint64_t index;
-    if (revision > p->log.last_revision ||
-        store_find_revision(p->log.store, revision, &index, NULL) ||
-        store_cursor_open(p->log.store, index, &cursor, NULL))
-        return p->log.last_ms;
+    if (store_find_revision(s, revision, &index, NULL) ||
+        store_cursor_open(s, index, &cursor, NULL))
+        return otherwise;
     int rc = store_cursor_next(cursor, &record, NULL);
     store_cursor_close(cursor);
-    return rc ? p->log.last_ms : record.time_ms;
+    return rc ? otherwise : record.time_ms;
+}
+
+static int64_t period_time_of(const struct period *p, uint64_t revision)
+{
+    return revision > p->log.last_revision
+               ? p->log.last_ms
+               : period_entry_time(p->log.store, revision, p->log.last_ms);
+}
+
+int64_t period_moment_ms(struct store *s, const char *moment, int64_t now_ms, int64_t otherwise)
+{
+    uint64_t revision;
+    int64_t time_ms;
+    struct error ignored;
+    if (!moment || !*moment ||
+        replay_find_moment(s, moment, MOMENT_BEGIN, now_ms, &revision, &time_ms, &ignored))
+        return otherwise;
+    return time_ms ? time_ms : period_entry_time(s, revision, otherwise);
 }
 
 static int period_find_end(struct period *p, const char *until, int64_t now_ms, struct error *err)

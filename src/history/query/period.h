@@ -19,6 +19,8 @@ struct period {
  * struct past_log. */
 int period_find(struct period *p, struct store *s, const char *since, const char *until,
                 int64_t now_ms, const atomic_bool *left, struct error *err);
+/* Returns the Unix time of a revision or a point in time, or `otherwise` if it is NULL or cannot be resolved. */
+int64_t period_moment_ms(struct store *s, const char *moment, int64_t now_ms, int64_t otherwise);
 /* Rebuilds the state at the start of the period. The caller owns the returned world. */
 int period_state(const struct period *p, struct world **out, struct error *err);
 /* Reads the period's events with the callbacks of entry_find. Every transaction passed to `fn` includes its caller

@@ -6,6 +6,7 @@
 #include "history/replay/kept_past.h"
 #include "kube/manifest/secret_values.h"
 
+struct coverage;
 struct seal_keys;
 
 /* The parameters of a query. A parameter that was not given is NULL. Points in time use the syntax of
@@ -72,6 +73,8 @@ struct past_question {
     /* The response must hold no values of Secrets, whatever the client may read. */
     bool hides_secrets;
     struct past_reader *reader;
+    /* What a recording lacks (api/server/coverage.h), or NULL for an ordinary cluster. */
+    const struct coverage *coverage;
     int64_t now_ms;
     /* The clock_now_ms deadline. A paginated query then ends its page, and any other query fails. */
     uint64_t end_ms;
@@ -127,6 +130,8 @@ struct past_filter {
     unsigned term_count;
     /* Excludes the IPAddresses that the masters maintain for Services. */
     bool hides_bookkeeping;
+    /* Excludes the versions that a recorder found in its first lists, which are not changes. */
+    bool hides_existing;
 };
 /* Builds the filter, including its range of revisions, from the query's parameters. */
 MUST_CHECK int past_filter_read(struct past_question *q, struct past_log *log,

@@ -1,10 +1,50 @@
 #include "master/endpoints/endpoints.h"
 
+#include "api/past/recording.h"
 #include "api/server/catch_up.h"
 #include "base/mem.h"
+#include "history/query/period.h"
+#include "history/replay/event_line.h"
 #include "store/store.h"
 
-static void history_serve(struct request *r)
+/* Returns where the period of a query without the parameter `since` begins. */
+static int64_t history_default_start(struct request *r, int64_t end_ms)
+{
+    enum { MS_PER_HOUR = 3600 * 1000, MS_PER_DAY = 24 * MS_PER_HOUR };
+    switch (r->plain->question) {
+    case QUESTION_WHAT_BROKE:
+        return end_ms - MS_PER_HOUR;
+    case QUESTION_OUTAGES:
+        return http_param(r->x, "name").n ? 0 : end_ms - MS_PER_DAY;
+    case QUESTION_RESTORE:
+        return end_ms;
+    default:
+        return 0;
+    }
+}
+
+struct coverage_scope history_scope_of(struct request *r)
+{
+    const struct endpoints *e = endpoints_of(r);
+    enum master_question q = r->plain->question;
+    mem_auto char *since = params_text(r->x, "since"),
+                  *until = params_text(r->x, http_param(r->x, "at").n ? "at" : "until"),
+                  *resource = params_text(r->x, q ? "resource" : "kind");
+    int64_t now_ms = gate_wall_ms(e->gate);
+    struct coverage_scope s = {.to_ms = period_moment_ms(e->store, until, now_ms, INT64_MAX),
+                               .ns = http_param(r->x, "namespace"),
+                               .needs_reads = q == QUESTION_ACCESS || q == QUESTION_TRAIL};
+    s.from_ms = period_moment_ms(e->store, since, now_ms,
+                                 history_default_start(r, s.to_ms < now_ms ? s.to_ms : now_ms));
+    bool reads_other_kinds = q == QUESTION_WHAT_BROKE || q == QUESTION_WHY || q == QUESTION_WHO_CAN;
+    /* Looking up a new name of a custom resource would take one of the limited number of kinds for good. */
+    if (resource && !reads_other_kinds &&
+        (!kind_key_is_custom(str_of(resource)) || kind_known(str_of(resource))))
+        s.kind = kind_find_by_name(resource, NULL);
+    return s;
+}
+
+static void history_caught_up(struct request *r)
 {
     static request_handler *const readers[MASTER_HANDLERS] = {
         [MASTER_LOG] = log_endpoint_serve,
@@ -12,7 +52,18 @@ static void history_serve(struct request *r)
         [MASTER_QUESTION] = past_endpoint_serve,
         [MASTER_CAPSULE] = capsule_endpoint_serve,
     };
-    request_catch_up(r, readers[r->plain->by_master]);
+    if (r->plain->by_master != MASTER_TIMELINE && !request_has_coverage(r, history_caught_up))
+        return;
+    if (r->coverage) {
+        const struct coverage_scope scope = history_scope_of(r);
+        request_warn_of_coverage(r, &scope);
+    }
+    readers[r->plain->by_master](r);
+}
+
+static void history_serve(struct request *r)
+{
+    request_catch_up(r, history_caught_up);
 }
 
 static bool is_entry_readable(void *ctx, uint64_t index)

@@ -18,7 +18,7 @@
 #include "history/query/search/search.h"
 #include "history/query/trail/questions.h"
 #include "history/query/undo/effects.h"
-#include "proto/codec/json.h"
+#include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -247,21 +247,29 @@ static int refusal_code(int status)
     }
 }
 
-static void prepend_member(struct buf *object, const char *name, struct str text)
+static void prepend_member(struct buf *object, struct record_field member)
 {
     struct buf json = BUF_INIT;
-    buf_printf(&json, "{\"%s\":", name);
-    json_write_str(text, &json);
-    buf_putc(&json, ',');
+    record_write_json(&json, RECORD(member));
+    json.data[json.len - 1] = ',';
     buf_append(&json, object->data + 1, object->len - 1);
     buf_free(object);
     *object = json;
 }
 
+static void say_not_recorded(struct request *r, struct buf *response)
+{
+    buf_auto struct buf json = BUF_INIT;
+    const struct coverage_scope scope = history_scope_of(r);
+    coverage_put_json(r->coverage, &scope, &json);
+    if (json.len) prepend_member(response, FIELD_JSON("notRecorded", &json));
+}
+
 static void history_request_answer(struct request *r)
 {
     struct history_request *a = r->state;
-    if (r->may_be_stale) prepend_member(&a->question.json, "stale", STR(CATCH_UP_WARNING));
+    if (r->may_be_stale) prepend_member(&a->question.json, FIELD_TEXT("stale", CATCH_UP_WARNING));
+    if (r->coverage) say_not_recorded(r, &a->question.json);
     buf_append(&r->headers, a->headers.data, a->headers.len);
     reply_bytes(r, 200, "application/json", buf_str(&a->question.json));
 }
@@ -336,7 +344,7 @@ static void say_not_kept(struct history_request *a, struct past_log *log)
     }
     if (!text.len) return;
     status_put_warning(str_of(text.data), &a->headers);
-    prepend_member(&a->question.json, "notKept", buf_str(&text));
+    prepend_member(&a->question.json, FIELD_TEXT("notKept", &text));
 }
 
 /* Runs the query, and retries it if history is dropped between two reads of the log. */
@@ -409,6 +417,7 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
         .gate = r->api->options.gate,
         .reader = {history_request_may, r->api->options.seal_key, history_request_present}};
     a->question.reader = &a->reader;
+    a->question.coverage = r->coverage;
     a->question.shows_secret = note_secret;
     struct str sought = http_header(r->x, SEARCH_HEADER);
     if (sought.n) a->question.sought = mem_strndup(sought.p, sought.n);

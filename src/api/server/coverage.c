@@ -1,0 +1,214 @@
+#include "api/server/coverage.h"
+
+#include "actors/objects/world/world.h"
+#include "base/mem.h"
+#include "base/printable.h"
+#include "proto/log/recording.h"
+#include "proto/record/record.h"
+#include "proto/scalar/timefmt.h"
+
+#include <stdlib.h>
+
+/* The sentences become HTTP headers, so they name only a few things. The JSON form is complete. */
+enum { COVERAGE_GAPS_NAMED = 3, COVERAGE_NAMES = 5, COVERAGE_REASON_BYTES = 300 };
+
+static int coverage_compare_gaps(const void *a, const void *b)
+{
+    const struct coverage_gap *one = a, *other = b;
+    if (one->to_ms != other->to_ms) return one->to_ms < other->to_ms ? -1 : 1;
+    return (one->from_ms > other->from_ms) - (one->from_ms < other->from_ms);
+}
+
+struct coverage *coverage_read(struct world *w)
+{
+    struct coverage *c = mem_new(struct coverage);
+    const struct kind *sources = kind_by_key(STR(RECORDING_SOURCES)),
+                      *gaps = kind_by_key(STR(RECORDING_GAPS));
+    if (!sources || !gaps) return c;
+    struct actor *source = world_first(w, sources, NULL);
+    c->source = source ? doc_ref(source->object->body) : NULL;
+    c->gaps = mem_alloc((world_count(w, gaps) + 1) * sizeof *c->gaps);
+    for (struct actor *a = world_first(w, gaps, NULL); a; a = world_next(a, NULL)) {
+        struct doc *body = doc_ref(a->object->body);
+        c->gaps[c->count++] =
+            (struct coverage_gap){.from_ms = mp_i64(doc_path(body, "fromMs"), 0),
+                                  .to_ms = mp_i64(doc_path(body, "toMs"), INT64_MAX),
+                                  .body = body};
+    }
+    qsort(c->gaps, c->count, sizeof *c->gaps, coverage_compare_gaps);
+    return c;
+}
+
+void coverage_free(struct coverage *c)
+{
+    if (!c) return;
+    for (size_t i = 0; i < c->count; i++) doc_unref(c->gaps[i].body);
+    doc_unref(c->source);
+    mem_free(c->gaps);
+    mem_free(c);
+}
+
+/* --- what a scope lacks --- */
+
+/* An empty list stands for everything. */
+static bool coverage_list_has(struct mp list, struct str name)
+{
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+        if (str_eq(mp_str(it.value), name)) return true;
+    return !list.count;
+}
+
+/* Returns the next older gap in the scope, or NULL. *left starts as the number of gaps. */
+static const struct coverage_gap *coverage_next_gap(const struct coverage *c,
+                                                    const struct coverage_scope *s, size_t *left)
+{
+    while (*left && c->gaps[*left - 1].to_ms >= s->from_ms) {
+        const struct coverage_gap *g = &c->gaps[--*left];
+        if (g->from_ms <= s->to_ms &&
+            (!s->kind || coverage_list_has(doc_path(g->body, "resources"), str_of(s->kind->key))))
+            return g;
+    }
+    return NULL;
+}
+
+bool coverage_has_gap(const struct coverage *c, const struct kind *kind, int64_t from_ms,
+                      int64_t to_ms)
+{
+    const struct coverage_scope s = {.from_ms = from_ms, .to_ms = to_ms, .kind = kind};
+    return c && coverage_next_gap(c, &s, &(size_t){c->count});
+}
+
+int64_t coverage_start_ms(const struct coverage *c)
+{
+    return c ? mp_i64(doc_path(c->source, "startedMs"), 0) : 0;
+}
+
+/* Returns the time at which the first lists were complete, or 0 if they are not. */
+static int64_t coverage_listed_ms(const struct coverage *c)
+{
+    return mp_i64(doc_path(c->source, "listedMs"), 0);
+}
+
+static struct mp coverage_missing_kinds(const struct coverage *c, const struct coverage_scope *s,
+                                        struct record_list *out)
+{
+    for (struct mp_iter it = mp_items(doc_path(c->source, "unrecorded")); mp_iter_next(&it);)
+        if (!s->kind || mp_is(mp_get(it.value, "resource"), s->kind->key))
+            record_list_add(out, FIELD_VALUE(NULL, it.value));
+    return record_list_end(out);
+}
+
+static bool coverage_lacks_namespaces(const struct coverage *c, const struct coverage_scope *s)
+{
+    if (s->kind && !s->kind->custom && !s->kind->namespaced) return false;
+    return !coverage_list_has(doc_path(c->source, "namespaces"), s->ns);
+}
+
+/* --- sentences --- */
+
+static void coverage_put_time(const char *before, int64_t time_ms, struct buf *out)
+{
+    char text[TIME_TEXT];
+    time_format_s(time_ms / 1000, text);
+    buf_printf(out, "%s%s", before, text);
+}
+
+static void coverage_put_names(struct mp list, struct buf *out)
+{
+    unsigned count = 0;
+    for (struct mp_iter it = mp_items(list); count < COVERAGE_NAMES && mp_iter_next(&it);) {
+        if (count++) buf_puts(out, ", ");
+        printable_put(mp_str(it.value.type == MP_MAP ? mp_get(it.value, "resource") : it.value),
+                      out);
+    }
+    if (list.count > count) buf_printf(out, " and %u more", list.count - count);
+}
+
+static void coverage_end_line(struct mp reason, struct buf *out)
+{
+    struct str text = mp_str(reason);
+    if (text.n > COVERAGE_REASON_BYTES) text.n = COVERAGE_REASON_BYTES;
+    if (text.n) buf_puts(out, ": ");
+    printable_put(text, out);
+    buf_putc(out, '\n');
+}
+
+static void coverage_put_gaps(const struct coverage *c, const struct coverage_scope *s,
+                              struct buf *out)
+{
+    size_t left = c->count, count = 0;
+    for (const struct coverage_gap *g; (g = coverage_next_gap(c, s, &left));) {
+        if (++count > COVERAGE_GAPS_NAMED) continue;
+        struct mp kinds = doc_path(g->body, "resources");
+        buf_puts(out,
+                 kinds.count ? COVERAGE_WARNING "has a gap for " : COVERAGE_WARNING "has a gap");
+        if (kinds.count && s->kind)
+            buf_puts(out, s->kind->key);
+        else
+            coverage_put_names(kinds, out);
+        coverage_put_time(" from ", g->from_ms, out);
+        if (g->to_ms == INT64_MAX)
+            buf_puts(out, " until now");
+        else
+            coverage_put_time(" to ", g->to_ms + 999, out);
+        coverage_end_line(doc_path(g->body, "reason"), out);
+    }
+    if (count > COVERAGE_GAPS_NAMED)
+        buf_printf(out,
+                   COVERAGE_WARNING "has %zu gaps in this period; /logship/recording lists them\n",
+                   count);
+}
+
+void coverage_put_lines(const struct coverage *c, const struct coverage_scope *s, struct buf *out)
+{
+    record_list_auto struct record_list list = {0};
+    if (!c) return;
+    coverage_put_gaps(c, s, out);
+    if (!coverage_listed_ms(c)) {
+        buf_puts(out, COVERAGE_WARNING "is still reading the cluster's objects\n");
+    } else if (s->from_ms < coverage_listed_ms(c)) {
+        coverage_put_time(COVERAGE_WARNING "began at ", coverage_listed_ms(c), out);
+        buf_puts(out, ", so earlier history is missing or reconstructed\n");
+    }
+    struct mp kinds = coverage_missing_kinds(c, s, &list);
+    if (kinds.count) {
+        buf_puts(out, COVERAGE_WARNING "does not include ");
+        coverage_put_names(kinds, out);
+        coverage_end_line(kinds.count == 1 ? mp_get(mp_at(kinds, 0), "reason") : (struct mp){0},
+                          out);
+    }
+    if (coverage_lacks_namespaces(c, s)) {
+        buf_puts(out, s->ns.n ? COVERAGE_WARNING "does not include this namespace"
+                              : COVERAGE_WARNING "includes only these namespaces: ");
+        if (!s->ns.n) coverage_put_names(doc_path(c->source, "namespaces"), out);
+        buf_putc(out, '\n');
+    }
+    if (s->needs_reads)
+        buf_puts(out, COVERAGE_WARNING
+                 "does not include the cluster's reads, shells and token requests\n");
+}
+
+void coverage_put_json(const struct coverage *c, const struct coverage_scope *s, struct buf *out)
+{
+    buf_auto struct buf lines = BUF_INIT;
+    record_list_auto struct record_list warnings = {0}, gaps = {0}, list = {0};
+    coverage_put_lines(c, s, &lines);
+    if (!c || !lines.len) return;
+    for (struct str rest = buf_str(&lines), line; str_split(&rest, '\n', &line);)
+        record_list_add(&warnings, OMIT_EMPTY(FIELD_TEXT(NULL, line)));
+    size_t left = c->count;
+    for (const struct coverage_gap *g; (g = coverage_next_gap(c, s, &left));)
+        record_list_add(&gaps,
+                        RECORD(FIELD_TIME_MS("from", g->from_ms),
+                               FIELD_IF(g->to_ms != INT64_MAX, FIELD_TIME_MS("to", g->to_ms)),
+                               FIELD_COPY("resources", doc_root(g->body)),
+                               FIELD_COPY("reason", doc_root(g->body))));
+    struct mp kinds = coverage_missing_kinds(c, s, &list);
+    record_write_json(out, RECORD(FIELD_LIST("warnings", &warnings),
+                                  OMIT_EMPTY(FIELD_LIST("gaps", &gaps)),
+                                  FIELD_IF(s->from_ms < coverage_listed_ms(c),
+                                           FIELD_TIME_MS("before", coverage_listed_ms(c))),
+                                  FIELD_IF(kinds.count, FIELD_VALUE("resources", kinds)),
+                                  OMIT_EMPTY(FIELD_BOOL(s->ns.n ? "namespace" : "otherNamespaces",
+                                                        coverage_lacks_namespaces(c, s)))));
+}

@@ -1,0 +1,43 @@
+/* What a recording (proto/log/recording.h) lacks: the time before its start, its gaps, and some kinds and namespaces.
+ * These functions do no I/O. A NULL coverage stands for an ordinary cluster, whose log lacks nothing. */
+#pragma once
+
+#include "proto/object/object.h"
+
+struct world;
+
+struct coverage_gap {
+    int64_t from_ms, to_ms; /* `to_ms` is INT64_MAX while the gap is open. */
+    struct doc *body;
+};
+
+struct coverage {
+    struct doc *source;        /* It is NULL until the recorder has reached its source. */
+    struct coverage_gap *gaps; /* They are ordered by their end. */
+    size_t count;
+};
+
+/* Takes a snapshot of the recorder's objects, which any thread may then read. */
+struct coverage *coverage_read(struct world *w);
+void coverage_free(struct coverage *c);
+
+/* Returns whether changes between the two times, inclusive, may be missing because of a gap. A NULL kind means any. */
+bool coverage_has_gap(const struct coverage *c, const struct kind *kind, int64_t from_ms,
+                      int64_t to_ms);
+/* Returns the time at which the recorder began to list the objects, or 0 for an ordinary cluster. */
+int64_t coverage_start_ms(const struct coverage *c);
+
+/* The part of history on which a response depends. */
+struct coverage_scope {
+    int64_t from_ms, to_ms;
+    const struct kind *kind; /* It is NULL for all kinds. */
+    struct str ns;           /* It is empty for all namespaces. */
+    bool needs_reads;        /* The response is about requests that change nothing. */
+};
+
+/* Every sentence starts with these words, by which clients recognize it among the warnings of a response. */
+#define COVERAGE_WARNING "the recording "
+/* Appends one line for each thing that the scope lacks. */
+void coverage_put_lines(const struct coverage *c, const struct coverage_scope *s, struct buf *out);
+/* Appends the value of a response's member "notRecorded", or nothing if the scope is complete. */
+void coverage_put_json(const struct coverage *c, const struct coverage_scope *s, struct buf *out);
