@@ -29,6 +29,7 @@ import { NamespacePicker } from "./view/namespaces.tsx";
 import { Objects } from "./view/objects.tsx";
 import { PanelCard } from "./view/panel.tsx";
 import { Problem } from "./view/problem.tsx";
+import { RecordingBar, useRecording } from "./view/recording.tsx";
 import { Restore, type Wanted } from "./view/restore.tsx";
 import { Search } from "./view/search.tsx";
 import { Services } from "./view/services.tsx";
@@ -174,6 +175,7 @@ function Cluster({ logOut }: { logOut: () => void }) {
   const past = mayAsk("changes");
   const { value: overview, error, loading, pulse } = useOverview(moment, confined);
   useEffect(() => setHome((ns) => ns || (overview?.hidden && namespacesOf(overview)[0]) || ""), [overview]);
+  const recording = useRecording(overview);
   const revision = moment && overview?.revision;
   const version = moment ? "past" : overview?.revision;
   const span = address.span ?? { ms: view === "services" ? 12 * hour : hour };
@@ -235,7 +237,7 @@ function Cluster({ logOut }: { logOut: () => void }) {
   };
   return (
     <SharedContext.Provider
-      value={{ now, address, go, identity, incidents, mutes, kinds, undo, restore, mayAsk, mayTravel }}
+      value={{ now, address, go, identity, recording, incidents, mutes, kinds, undo, restore, mayAsk, mayTravel }}
     >
       <header class="top">
         <h1>Logship</h1>
@@ -253,6 +255,7 @@ function Cluster({ logOut }: { logOut: () => void }) {
         <MomentBar pulse={pulse} busy={loading} />
       </header>
       <SiteBar mayList={allowsPath(rules, "/logship/sites")} />
+      <RecordingBar />
       <ClusterProblems health={health} />
       <Limits hidden={overview?.hidden} past={past || !rules} confined={confined} />
       {past && <Slider span={span} outages={outages.value?.outages ?? []} causes={causes} {...timeline} />}

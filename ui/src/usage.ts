@@ -17,10 +17,10 @@ async function loadUsage(ns: string, signal: AbortSignal): Promise<[string, Usag
   return (items ?? []).map((m) => [`${ns}/${m.metadata.name}`, usageOf(m)]);
 }
 
-/** Returns usage by "NAMESPACE/POD". The map is empty for an earlier point in time, because metrics have no history. */
+/** Returns usage by "NAMESPACE/POD". The map is empty for an earlier time or a recording, because metrics have no history. */
 export function useUsage(namespaces: string[]): Map<string, Usage> {
-  const { now, address } = useShared();
-  const wanted = address.moment ? [] : [...new Set(namespaces)].slice(0, mostNamespaces).sort();
+  const { now, address, recording } = useShared();
+  const wanted = address.moment || recording ? [] : [...new Set(namespaces)].slice(0, mostNamespaces).sort();
   const load = async (signal: AbortSignal) =>
     new Map((await Promise.all(wanted.map((ns) => loadUsage(ns, signal)))).flat());
   const { value } = useLoaded(wanted.join() || undefined, load, !document.hidden && Math.floor(now / againMs));

@@ -114,6 +114,7 @@ static void overview_answer_unchanged(struct request *r, uint64_t revision)
 static void overview_begin(struct request *r, struct overview *v)
 {
     struct buf *json = &v->rows.json;
+    const struct api *live = r->api->live ? r->api->live : r->api;
     v->viewer = viewer_new(r);
     if (!viewer_is_ready(v->viewer)) {
         reply_error(r, 503, NULL, "this master has not read the roles yet; try again");
@@ -123,6 +124,7 @@ static void overview_begin(struct request *r, struct overview *v)
     record_write_json(json,
                       RECORD(FIELD_TEXT("kind", "Overview"), FIELD_UINT("revision", v->revision),
                              FIELD_TIME_MS("time", v->time_ms),
+                             OMIT_EMPTY(FIELD_BOOL("recording", live->options.gate->is_recording)),
                              FIELD_TEXT("cluster", r->api->options.cluster)));
     json->data[json->len - 1] = ','; /* Replace the closing brace, because the rows follow. */
     if (v->count > OVERVIEW_COMPRESS_ABOVE) v->gzip = reply_compress(r);

@@ -55,6 +55,7 @@ export interface Gaps {
   searchedFrom?: Explained["from"] | undefined;
   incomplete?: boolean;
   notKept?: string;
+  notRecorded?: { warnings: string[]; namespace?: boolean } | undefined;
 }
 
 export interface Outage extends Explained {
@@ -80,6 +81,7 @@ export function joinOutages(newer: Outages, older: Outages): Outages {
     .map((o) => ({ ...o, to: o.to ?? newer.searchedFrom ?? null }));
   return {
     ...older,
+    ...(newer.notRecorded && { notRecorded: newer.notRecorded }),
     outages: [...added, ...newer.outages],
     hidden: Math.max(newer.hidden ?? 0, older.hidden ?? 0), // both may have counted the same ones
     more: (newer.more ?? 0) + (older.more ?? 0),

@@ -21,7 +21,7 @@ export interface Authored {
   time: string;
   who?: string;
   // The client, also if it used another user's name.
-  caller?: Partial<Record<"user" | "agent" | "address" | "verb" | "subresource", string>>;
+  caller?: Partial<Record<"user" | "agent" | "address" | "verb" | "subresource" | "attribution" | "observed", string>>;
   auditID?: string;
   release?: Release;
 }
@@ -53,26 +53,47 @@ const verbs: Record<string, string> = {
   Erased: "erased old values of",
 };
 
+/** A recorder's first list shows that the object existed, but not who made it. */
+export function isExisting(change: Change): boolean {
+  return change.caller?.observed === "existing" && change.change !== "Deleted";
+}
+
 export function verbOf(change: Change): string {
+  if (isExisting(change)) return "found the existing";
   return verbs[change.change] ?? `${change.change} of`;
 }
 
 /** Controllers and nodes have long names with one word that matters. */
 export function showWho(who: string | undefined): string {
   if (!who) return "the masters";
+  if (who === "system:logship-recorder") return "the recorder";
+  if (who === "unknown") return "an unknown user";
   const account = /^system:serviceaccount:([^:]+):(.+)$/.exec(who);
   if (account?.[1] === "kube-system") return account[2] ?? who;
   if (account) return `${account[1]}/${account[2]}`;
   return visible(who)
+    .replace(/^program:/, "someone using ")
     .replace(/^system:node:/, "node ")
     .replace(/^system:/, "");
 }
+
+/** What may be uncertain about a recorded change, by its attribution and by how it was observed. */
+const doubts = new Map([
+  ["only-candidate", "only candidate"],
+  ["several", "several candidates"],
+  ["inferred", "inferred"],
+  ["late", "time estimated"],
+  ["after-gap", "seen after a gap"],
+  ["reconstructed", "reconstructed"],
+]);
 
 /** "admin as carol" if the admin used her name. */
 export function showActor(change: Pick<Authored, "who" | "caller">): string {
   const caller = change.caller?.user;
   const borrowed = caller && caller !== change.who && change.who !== "system:audit";
-  return borrowed ? `${showWho(caller)} as ${showWho(change.who)}` : showWho(change.who);
+  const marks = [change.caller?.attribution, change.caller?.observed].flatMap((key) => doubts.get(key ?? "") ?? []);
+  const name = borrowed ? `${showWho(caller)} as ${showWho(change.who)}` : showWho(change.who);
+  return marks.length ? `${name} (${marks.join(", ")})` : name;
 }
 
 /** Characters that cannot be seen, or that turn the text around them, as in JSON: nobody is misled by them. */
@@ -106,7 +127,7 @@ export function saysSomething(change: Change): boolean {
 
 /** Reports of controllers and nodes cannot be taken back, and nothing stood before a creation. */
 export function isRestorable(change: Change): boolean {
-  if (change.change === "Created" || change.change === "Bound") return false;
+  if (change.change === "Created" || change.change === "Bound" || isExisting(change)) return false;
   return /^Delet|^Removed/.test(change.change) || tellingFields(change.fields).some((f) => !/^status\b/.test(f.path));
 }
 

@@ -29,6 +29,7 @@ type PodRow = [
 type Hidden = Partial<Record<"nodes" | "workloads" | "services" | "pods", number>>;
 
 export interface Answer {
+  recording?: boolean;
   revision: number;
   time: string;
   cluster: string;
@@ -65,6 +66,7 @@ export interface Service {
 }
 
 export interface Overview {
+  recording: boolean;
   revision: number;
   time: number;
   cluster: string;
@@ -126,6 +128,7 @@ export function readOverview(answer: Answer): Overview {
     revision: answer.revision,
     time: Date.parse(answer.time),
     cluster: answer.cluster,
+    recording: Boolean(answer.recording),
     nodes,
     workloads: readWorkloads(answer.workloads),
     services: (answer.services ?? []).map(([ns, name, ready, notReady = 0]) => ({ ns, name, ready, notReady })),

@@ -13,9 +13,11 @@ export interface Checks {
   partial: boolean;
   /** The page is not live, or comes from a follower that lags. */
   stale: boolean;
+  /** A recording lacks a part of the period or of the cluster. */
+  unrecorded?: boolean;
 }
 
-export function verdictOf({ incidents, health, partial, stale }: Checks): [look: string, text: string] {
+export function verdictOf({ incidents, health, partial, stale, unrecorded }: Checks): [look: string, text: string] {
   if (typeof incidents === "object" && incidents.count)
     return ["bad", `${incidents.more ? "At least " : ""}${plural(incidents.count, "problem")}`];
   if (typeof health === "object" && health.length) return ["bad", plural(health.length, "cluster problem")];
@@ -25,6 +27,7 @@ export function verdictOf({ incidents, health, partial, stale }: Checks): [look:
   if (incidents.incomplete) return ["unknown", "Search unfinished"];
   if (incidents.known) return ["known", plural(incidents.known, "known problem")];
   if (incidents.muted) return ["unknown", plural(incidents.muted, "muted problem")];
+  if (unrecorded && !partial) return ["good", "No problem in what was recorded"];
   if (partial || health === "forbidden") return ["good", "No problem in what you can see"];
   return ["good", incidents.more ? "No problem found so far" : "No problems"];
 }

@@ -19,7 +19,9 @@ export function Broke({ selected, revision, version }: Props) {
   const unseen = value.items.find((s) => s.reason === "unseen");
   return (
     <div class={other ? "incidents other" : "incidents"}>
-      {!value.items.length && !value.incomplete && <p>It had no symptom in the preceding hour.</p>}
+      {!value.items.length && !value.incomplete && (
+        <p>It had no {value.notRecorded && "recorded "}symptom in the preceding hour.</p>
+      )}
       {unseen && <h3>{visible(unseen.text)}</h3>}
       {unseen && [unseen.likely, unseen.possible, unseen.sameTime].some((list) => list?.length) && (
         <Causes of={unseen} />

@@ -145,6 +145,12 @@ export function GapNotes({ of, what }: { of: Gaps; what: string }) {
     of.searchedFrom && `The search went back only to ${showTime(Date.parse(of.searchedFrom.time), now)}.`,
     of.incomplete && "The search is unfinished: not every object was checked, so problems may be missing.",
     of.notKept,
+    ...(of.notRecorded?.warnings ?? []).map(
+      (text) =>
+        `${visible(text)
+          .replace(/^the/, "The")
+          .replace(/\d{4}-[\d-]+T[\d:]+Z/g, (time) => showTime(Date.parse(time), now))}.`,
+    ),
   ].filter(Boolean);
   return notes.length ? <p class="limits">{notes.join(" ")}</p> : null;
 }

@@ -5,6 +5,7 @@ import { loadChange } from "../history.ts";
 import {
   type Change,
   type Field,
+  isExisting,
   isRestorable,
   isShort,
   showActor,
@@ -104,7 +105,7 @@ export function ChangeEntry({ change, look = "", children }: Props) {
   const [why, setWhy] = useState(false);
   const [all, setAll] = useState(false);
   const [revealed, reveal] = useState(false);
-  const whole = change.change === "Created" || change.change === "Deleted"; // all of its fields came or went
+  const whole = change.change === "Created" || change.change === "Deleted" || isExisting(change); // all of its fields came or went
   const fields = useMemo(() => (whole ? [] : tellingFields(flatten(change.fields ?? []))), [change, whole]);
   const news = useMemo(() => (change.resource === "pods" ? podNews(fields) : []), [change, fields]);
   const restarted = isRestart(fields);

@@ -40,7 +40,8 @@ interface Props {
 }
 
 export function Changes({ filter, routines, version }: Props) {
-  const { moment, selected } = useShared().address;
+  const { address, recording } = useShared();
+  const { moment, selected } = address;
   const subject = JSON.stringify(selected);
   const [chosen, choose] = useState<{ subject: string; reach?: Reach; all?: boolean }>();
   const own = chosen?.subject === subject ? chosen : undefined; // another object begins with the usual again
@@ -70,11 +71,13 @@ export function Changes({ filter, routines, version }: Props) {
     ["cluster", "Everything"],
   ];
   const narrowed = scope.user || scope.search || (!alone && scope.resource);
-  const nothing = narrowed
-    ? "No change matches the filter"
-    : all
-      ? "Nothing was changed"
-      : "No person changed anything";
+  const nothing = recording
+    ? "No such change was recorded"
+    : narrowed
+      ? "No change matches the filter"
+      : all
+        ? "Nothing was changed"
+        : "No person changed anything";
   return (
     <section class="card changes" aria-labelledby="changes-title" aria-busy={list.loading}>
       <header>

@@ -6,6 +6,7 @@ import type { Address } from "../model/address.ts";
 import type { Change } from "../model/change.ts";
 import type { Incident } from "../model/incidents.ts";
 import type { Kind } from "../model/kinds.ts";
+import type { Recording } from "../model/recording.ts";
 import type { UndoRequest } from "../model/undo.ts";
 import type { Mutes } from "../mutes.ts";
 
@@ -14,6 +15,7 @@ export interface Shared {
   address: Address;
   go: (to: Partial<Address>) => void;
   identity: Identity;
+  recording: Recording | undefined; // It is undefined for an ordinary cluster.
   incidents: Incident[];
   mutes: Mutes;
   kinds: Kind[];

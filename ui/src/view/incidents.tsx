@@ -5,6 +5,7 @@ import type { Diagnosed } from "../diagnosis.ts";
 import { visible } from "../model/change.ts";
 import { type Filter, matches } from "../model/filter.ts";
 import { type Incident, objectOf } from "../model/incidents.ts";
+import { gapsAt } from "../model/recording.ts";
 import { plural } from "../model/words.ts";
 import { GapNotes } from "./causes.tsx";
 import { useShared } from "./context.ts";
@@ -50,7 +51,7 @@ export function Incidents({
   diagnosis: Loaded<Diagnosed>;
   filter: Filter;
 }) {
-  const { kinds, mutes, mayAsk } = useShared();
+  const { kinds, mutes, mayAsk, recording, address } = useShared();
   if (!mayAsk("what-broke")) return <p class="quiet">Incidents need permission to read the history.</p>;
   // The master has selected the namespace, and may have added a node on which it depends.
   const fits = ({ symptoms }: Incident): boolean =>
@@ -59,7 +60,13 @@ export function Incidents({
   const incidents = all.filter(fits);
   const cards = incidents.filter((i) => i.state === "problem").slice(0, mostCards);
   const lines = incidents.slice(cards.length);
-  const isCalm = value && !error && !other && !value.incomplete && all[0]?.state !== "problem";
+  const isCalm =
+    value &&
+    !error &&
+    !other &&
+    !value.incomplete &&
+    !gapsAt(recording, address.moment?.time).length &&
+    all[0]?.state !== "problem";
   return (
     <section class={other ? "incidents other" : "incidents"} aria-label="Incidents">
       {error !== undefined && <Problem error={error} what="The incidents cannot be read" />}
@@ -68,7 +75,12 @@ export function Incidents({
       {incidents.length < all.length && (
         <p class="limits">The filter hides {plural(all.length - incidents.length, "incident")}.</p>
       )}
-      {isCalm && <p class="card">No new problem was found{filter.ns && ` in ${visible(filter.ns)}`}.</p>}
+      {isCalm && (
+        <p class="card">
+          No new problem was found{filter.ns && ` in ${visible(filter.ns)}`}
+          {value.notRecorded && ", as far as it was recorded"}.
+        </p>
+      )}
       {cards.length > 0 && (
         <ol>
           {cards.map((incident) => (

@@ -147,7 +147,7 @@ export function Outages({ stretch, marks, filter, found: { value, error, other }
       {!value && !error && <p class="quiet">Searching the history…</p>}
       {value && (
         <div class={other ? "other" : ""}>
-          {!outages.length && <p>No outage was found in this period.</p>}
+          {!outages.length && <p>No outage was {value.notRecorded ? "recorded" : "found"} in this period.</p>}
           <Lanes outages={outages} marks={marks} stretch={stretch} />
           <GapNotes of={value} what="outage" />
           <Listed outages={outages} />

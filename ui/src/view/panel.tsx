@@ -25,13 +25,13 @@ export const panelTitles: Record<Panel, string> = {
 
 /** Those that this object has, and that the reader may open. */
 export function usePanels(s: Selected): Panel[] {
-  const { address, mayAsk } = useShared();
+  const { address, mayAsk, recording } = useShared();
   const rules = useRules(s.ns);
   const type = typeOf(s);
   const may = (verb: string, sub = ""): boolean =>
     type !== undefined &&
     allows(rules, { verb, group: groupOf(type.api), resource: type.resource + sub, name: s.name });
-  const running = s.kind === "Pod" && !address.moment;
+  const running = s.kind === "Pod" && !address.moment && !recording;
   const offered: Record<Panel, boolean> = {
     broke: mayAsk("what-broke") && may("list"),
     tree: s.ns !== "" && (runsSomething(s) || /^(Ingress|HTTPRoute|ConfigMap|Secret)$/.test(s.kind)),

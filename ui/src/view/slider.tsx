@@ -19,6 +19,7 @@ import {
 import { OutageBars, Ticks } from "./axis.tsx";
 import { useShared } from "./context.ts";
 import { Dots } from "./dots.tsx";
+import { GapBars } from "./recording.tsx";
 import { Zoom } from "./zoom.tsx";
 
 function Bars({ stretch, chosen }: { stretch: Stretch; chosen: number }) {
@@ -112,6 +113,7 @@ export function Slider({ stretch, span, marks, routine, cut, scope, outages, cau
         {stretch && (
           <Zoom stretch={stretch} look="over-bars">
             <Bars stretch={stretch} chosen={step} />
+            <GapBars stretch={stretch} />
             <OutageBars outages={outages} stretch={stretch} />
             <Dots causes={causes} stretch={stretch} marks={routine} routine />
             <Dots causes={causes} stretch={stretch} marks={marks} />

@@ -8,6 +8,7 @@ import { type View, views, writeAddress } from "../model/address.ts";
 import { visible } from "../model/change.ts";
 import { type Incident, severityOf } from "../model/incidents.ts";
 import type { Overview } from "../model/overview.ts";
+import { gapsAt } from "../model/recording.ts";
 import { highLagSeconds } from "../model/sites.ts";
 import { showAgo, showTime } from "../model/time.ts";
 import { type Checks, verdictOf } from "../model/verdict.ts";
@@ -49,14 +50,18 @@ interface HeadlineProps {
 }
 
 export function Headline({ overview, diagnosis, namespace, health, pulse, busy }: HeadlineProps) {
-  const { identity, address, now, mutes } = useShared();
+  const { identity, address, now, mutes, recording } = useShared();
   const { cluster, user } = identity;
   const isLive = pulse && now <= pulse.due && (standbyLag() ?? 0) < highLagSeconds;
   const [look, text] = verdictOf({
     incidents: checkedIncidents(diagnosis, mutes, address.moment ? 0 : now - diagnosisValidMs),
     health,
     partial: Boolean(overview.hidden || diagnosis?.value?.hidden),
-    stale: !address.moment && !isLive,
+    stale:
+      (!address.moment && !isLive) ||
+      gapsAt(recording, address.moment?.time).length > 0 ||
+      Boolean(diagnosis?.value?.notRecorded?.namespace),
+    unrecorded: Boolean(diagnosis?.value?.notRecorded),
   });
   useEffect(() => {
     document.title = [look === "bad" && text, cluster, user, "Logship"].filter(Boolean).join(" · ");
@@ -101,9 +106,15 @@ export function Whereabouts() {
 }
 
 export function MomentBar({ pulse, busy }: { pulse: Pulse | undefined; busy: boolean }) {
-  const { now, address, go } = useShared();
+  const { now, address, go, recording } = useShared();
   const { moment } = address;
   const heard = pulse && <time>{showTime(pulse.heard, now)}</time>;
+  if (!moment && gapsAt(recording).some((gap) => gap.fromMs && !gap.resources))
+    return (
+      <p class="moment lost" role="status">
+        Not recording
+      </p>
+    );
   if (!moment && pulse && now <= pulse.due)
     return (
       <p class="moment live">
