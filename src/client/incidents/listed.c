@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 #include "client/catalog.h"
+#include "proto/log/recording.h"
+#include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -92,4 +94,35 @@ void listed_incidents_free(struct listed_incidents *all)
         mem_free(l->id);
     }
     mem_free(all->items);
+}
+
+struct mp listed_open_gap(struct mp answer)
+{
+    for (struct mp_iter it = mp_items(mp_path(answer, "notRecorded.gaps")); mp_iter_next(&it);)
+        if (mp_get(it.value, "to").type == MP_END && !mp_get(it.value, "resources").count)
+            return it.value;
+    return (struct mp){0};
+}
+
+struct mp listed_unless_cut_off(struct mp answer, int64_t now_ms, struct buf *scratch)
+{
+    struct mp gap = listed_open_gap(answer);
+    if (gap.type != MP_MAP) return answer;
+    record_write(
+        scratch,
+        RECORD(FIELD_BOOL("incomplete", true),
+               FIELD_ARRAY(
+                   "items",
+                   RECORD(FIELD_TEXT("resource", RECORDING_SOURCES),
+                          FIELD_TEXT("name", RECORDING_SOURCE_NAME),
+                          FIELD_TEXT("reason", "not-recorded"),
+                          FIELD_TEXT("text", "The cluster is not being recorded"),
+                          FIELD_TEXT("message", mp_get(gap, "reason")),
+                          FIELD_TEXT("summary", "Incidents cannot be detected until the recorder "
+                                                "reaches the cluster again"),
+                          FIELD_TEXT("severity", "degraded"), FIELD_TEXT("pattern", "new"),
+                          FIELD_MAP("from", FIELD_TEXT("time", mp_get(gap, "from"))),
+                          FIELD_DOUBLE("seconds",
+                                       (double)(now_ms - listed_time_ms(gap, "from")) / 1000)))));
+    return mp_read_buf(scratch);
 }

@@ -42,3 +42,8 @@ enum symptom_urgency listed_urgency(struct mp item);
 struct str listed_problem_of_key(struct str key);
 /* Returns the time at this path as Unix milliseconds, or 0. */
 int64_t listed_time_ms(struct mp item, const char *path);
+/* Returns the gap in a response that keeps a recorder from seeing any change at present, or MP_END. */
+struct mp listed_open_gap(struct mp answer);
+/* Returns the response, unless it has such a gap. Its symptoms are then out of date, and silence would suggest that all
+ * is well, so the result is an incomplete response in `scratch` whose only symptom is the gap. */
+struct mp listed_unless_cut_off(struct mp answer, int64_t now_ms, struct buf *scratch);

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "client/catalog.h"
 #include "client/incidents/listed.h"
+#include "proto/log/recording.h"
 
 enum {
     /* Pods that restart in a loop are starting for part of the time, so minor symptoms keep an incident open. They do
@@ -124,18 +125,30 @@ static void tracker_note_keys(struct tracked_incident *k, const struct listed_in
     record_write(&k->symptoms, FIELD_LIST(NULL, &keys));
 }
 
+static struct mp tracker_cause_of(struct mp symptom)
+{
+    struct mp suspect = mp_at(mp_get(symptom, "possible"), 0);
+    return mp_bool(mp_get(suspect, "leading"), false) && !mp_get(symptom, "likely").count
+               ? suspect
+               : mp_at(mp_get(symptom, "likely"), 0);
+}
+
 /* The new symptoms come first, because the first one supplies the cause. */
-static void tracker_announce(const struct tracker_pass *p, const struct tracked_incident *k,
-                             const struct listed_incident *l)
+static void tracker_announce(const struct tracker_pass *p, struct tracked_incident *k,
+                             const struct listed_incident *l, bool is_attribution)
 {
     record_list_auto struct record_list items = {0};
     for (int is_new = 1; is_new >= 0; is_new--)
         for (size_t i = 0; i < l->count; i++)
             if ((l->items[i].urgency >= URGENCY_NEW) == is_new)
                 record_list_add(&items, FIELD_VALUE(NULL, l->items[i].item));
+    struct mp symptoms = record_list_end(&items), cause = tracker_cause_of(mp_at(symptoms, 0));
+    bool lacks_user = !is_attribution && user_is_unidentified(mp_str(mp_get(cause, "who")));
+    k->unattributed = lacks_user ? mp_i64(mp_get(cause, "revision"), 0) : 0;
     p->notify(p->ctx, &(struct incident_notice){.id = k->id,
                                                 .first = mp_read_buf(&k->first),
-                                                .symptoms = record_list_end(&items)});
+                                                .symptoms = symptoms,
+                                                .is_attribution = is_attribution});
 }
 
 static void tracker_end(const struct tracker_pass *p, struct tracked_incident *k, int64_t ended_ms)
@@ -160,6 +173,8 @@ struct incident_update {
     /* An outage that the incident's message did not announce, and the listed incident that has it. */
     const struct listed_symptom *outage;
     struct listed_incident *with_outage;
+    /* The listed incident that names the user whom the message lacked, or NULL. */
+    const struct listed_incident *attributed;
 };
 
 static void update_read_keys(struct incident_update *v, struct tracked_incident *k)
@@ -205,6 +220,10 @@ static void update_add(struct incident_update *v, const struct tracker_pass *p,
     v->is_listed = true;
     for (size_t i = 0; i < l->count; i++) {
         const struct listed_symptom *s = &l->items[i];
+        struct mp cause = k->unattributed ? tracker_cause_of(s->item) : (struct mp){0};
+        if (mp_i64(mp_get(cause, "revision"), -1) == k->unattributed &&
+            !user_is_unidentified(mp_str(mp_get(cause, "who"))))
+            v->attributed = l;
         /* A problem that was there before the incident does not keep it open. */
         if (s->urgency == URGENCY_FAMILIAR && !update_has(v, s->problem)) continue;
         if (s->urgency != URGENCY_MINOR) v->ended_ms = later_of(v->ended_ms, s->ended_ms);
@@ -272,7 +291,9 @@ static bool tracker_follow(const struct tracker_pass *p, struct tracked_incident
         k->is_familiar = false;
         v.with_outage->is_known_outage = true;
         tracker_put_first(v.outage->item, &k->first);
-        tracker_announce(p, k, v.with_outage);
+        tracker_announce(p, k, v.with_outage, false);
+    } else if (v.attributed) {
+        tracker_announce(p, k, v.attributed, true);
     }
     if (v.has_new || v.has_familiar || v.has_paused) {
         k->clear_ms = 0;
@@ -320,7 +341,7 @@ static void tracker_consider_new(const struct tracker_pass *p, struct listed_inc
     l->is_tracked = true;
     if (k->ended) return;
     l->is_open = true;
-    tracker_announce(p, k, l);
+    tracker_announce(p, k, l, false);
     if (!first->ongoing) tracker_follow(p, k);
 }
 
@@ -353,6 +374,8 @@ static void tracker_consider_familiar(const struct tracker_pass *p, const struct
 void tracker_update(struct incident_tracker *t, struct mp answer, int64_t now_ms,
                     incident_notice_fn *notify, void *ctx)
 {
+    buf_auto struct buf replacement = BUF_INIT;
+    answer = listed_unless_cut_off(answer, now_ms, &replacement);
     struct tracker_pass p = {.tracker = t,
                              .now_ms = now_ms,
                              .is_cut = mp_i64(mp_get(answer, "more"), 0) > 0,
@@ -390,6 +413,7 @@ void tracker_save(const struct incident_tracker *t, struct record_list *out)
                                     FIELD_TIME_MS("listed", k->listed_ms),
                                     FIELD_IF(k->clear_ms, FIELD_TIME_MS("clear", k->clear_ms)),
                                     OMIT_EMPTY(FIELD_BOOL("familiar", k->is_familiar)),
+                                    OMIT_EMPTY(FIELD_INT("unattributed", k->unattributed)),
                                     FIELD_BOOL("ended", k->ended)));
     }
 }
@@ -401,6 +425,7 @@ void tracker_load(struct incident_tracker *t, struct mp incidents)
         struct tracked_incident *k = tracker_add(t, id, mp_get(it.value, "first"));
         record_write(&k->symptoms, FIELD_VALUE(NULL, mp_get(it.value, "symptoms")));
         k->is_familiar = mp_bool(mp_get(it.value, "familiar"), false);
+        k->unattributed = mp_i64(mp_get(it.value, "unattributed"), 0);
         k->listed_ms = listed_time_ms(it.value, "listed");
         k->clear_ms = listed_time_ms(it.value, "clear");
         k->ended = mp_bool(mp_get(it.value, "ended"), false);

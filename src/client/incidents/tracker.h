@@ -15,6 +15,8 @@ struct tracked_incident {
     int64_t clear_ms;  /* Since when it has had no serious symptom, or 0 if it has one. */
     bool is_familiar;  /* Whether it has turned recurring or chronic since it was reported. */
     bool ended;
+    /* The revision of the reported cause if a recording did not know its user then, and otherwise 0. */
+    int64_t unattributed;
 };
 
 struct incident_tracker {
@@ -39,6 +41,8 @@ struct incident_notice {
     struct mp symptoms;
     int64_t ended_ms;
     const char *cluster; /* The name of the cluster if several are watched, and otherwise NULL. */
+    bool
+        is_attribution; /* The notice repeats an earlier one, now with the user who made the change. */
 };
 typedef void incident_notice_fn(void *ctx, const struct incident_notice *n);
 

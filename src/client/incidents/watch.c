@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "client/incidents/delivery.h"
+#include "client/incidents/listed.h"
 #include "client/incidents/pace.h"
 #include "client/past/pod_logs.h"
 #include "client/polling.h"
@@ -32,6 +33,7 @@ struct incident_watch {
     struct notice_delivery delivery;
     struct diagnosis_pace pace;
     bool has_webhook, has_started, has_warned_of_limits;
+    bool has_gap;      /* The last poll found that a recorder is cut off from its cluster. */
     int64_t revision;  /* The last revision that has been checked for changes, or 0. */
     unsigned failures; /* The number of consecutive polls that failed. */
     uint64_t poll_ms;  /* The monotonic time of the next poll. */
@@ -158,6 +160,9 @@ static bool has_changed(struct incident_watch *w)
     if (past_cli_ask(w->past, target.data, &answer, NULL)) return true;
     struct mp root = mp_read_buf(&answer.packed);
     w->revision = mp_i64(mp_path(root, "to.revision"), 0);
+    bool had_gap = w->has_gap;
+    w->has_gap = listed_open_gap(root).type == MP_MAP;
+    if (w->has_gap != had_gap) return true;
     if (!seen || w->revision < seen || mp_str(mp_get(root, "continue")).n) return true;
     for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it);)
         if (mp_i64(mp_get(it.value, "revision"), 0) > seen &&

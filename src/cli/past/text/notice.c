@@ -32,7 +32,9 @@ static void notice_put_heading(const struct time_zone *zone, const struct incide
     buf_auto struct buf line = BUF_INIT;
     struct str text = mp_str(mp_get(n->first, "text")), ns = mp_str(mp_get(n->first, "namespace"));
     enum grid_style style = listed_urgency(n->first) == URGENCY_OUTAGE ? GRID_RED : GRID_YELLOW;
-    buf_puts(&line, n->ended ? "Ended at " : notice_label(n->first));
+    buf_puts(&line, n->ended            ? "Ended at "
+                    : n->is_attribution ? "User identified"
+                                        : notice_label(n->first));
     if (n->ended) put_local_time(zone, n->ended_ms / 1000, &line);
     buf_puts(&line, ": ");
     if (n->cluster) buf_printf(&line, "[%s] ", n->cluster);
@@ -60,7 +62,7 @@ void notice_put_text(const struct time_zone *zone, const struct incident_notice 
 static void notice_id(const struct incident_notice *n, char out[DIGEST_HEX])
 {
     mem_auto char *from = object_text(n->first, "from.time"),
-                  *key = mem_printf("%s %s %d%s %s", n->id, from, n->ended,
+                  *key = mem_printf("%s %s %d%s %s", n->id, from, n->is_attribution ? 2 : n->ended,
                                     n->cluster ? n->cluster : "", notice_label(n->first));
     struct digest digest = digest_of(key, strlen(key));
     digest_hex(&digest, out);
@@ -78,9 +80,12 @@ void notice_put_json(const struct time_zone *zone, const struct incident_notice 
     notice_put_text(zone, n, false, &text);
     record_write_json(
         out,
-        RECORD(FIELD_TEXT("event", n->ended ? "ended" : "started"), FIELD_TEXT("id", id),
-               OMIT_EMPTY(FIELD_TEXT("cluster", n->cluster)), FIELD_TEXT("incident", n->id),
-               FIELD_TEXT("text", text_trim(buf_str(&text))), FIELD_OTHERS(n->first),
+        RECORD(FIELD_TEXT("event", n->ended            ? "ended"
+                                   : n->is_attribution ? "attributed"
+                                                       : "started"),
+               FIELD_TEXT("id", id), OMIT_EMPTY(FIELD_TEXT("cluster", n->cluster)),
+               FIELD_TEXT("incident", n->id), FIELD_TEXT("text", text_trim(buf_str(&text))),
+               FIELD_OTHERS(n->first),
                FIELD_IF(n->ended, FIELD_MAP("to", FIELD_TIME_MS("time", n->ended_ms))),
                FIELD_COPY("confidence", n->ended ? n->first : cause), FIELD_COPY("verdict", cause),
                FIELD_COPY("summary", cause), FIELD_COPY("undo", cause),
