@@ -191,6 +191,7 @@ void session_close(struct session *s)
         kubeconfig_free(s->files);
     }
     buf_free(&s->expired);
+    buf_free(&s->coverage_warnings);
     buf_free(&s->headers);
     mem_free(s);
 }

@@ -49,6 +49,11 @@ void session_add_header(struct session *s, const char *name, struct str value);
 /* Shows `text` and the elapsed time on stderr whenever a later request takes more than a second. It does nothing unless
  * stderr is a terminal. `text` must outlive the session, and NULL turns the display off. */
 void session_show_progress(struct session *s, const char *text);
+/* Sets the time zone for the warnings of a recording, which must outlive the session. The default is UTC. */
+struct time_zone;
+void session_set_zone(struct session *s, const struct time_zone *zone);
+/* Returns whether the user has been warned that a recording lacks some of the requested history. */
+bool session_lacks_history(const struct session *s);
 
 struct session_call {
     /* The method defaults to GET. The path includes the query string, and is relative to the server's URL. */

@@ -1,9 +1,11 @@
 /* Sends a request once, and reads its response. */
 #include "client/session_internal.h"
 
+#include "api/server/coverage.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
+#include "terminal/local_time.h"
 #include "terminal/print.h"
 #include "version.h"
 
@@ -23,9 +25,30 @@ struct session_exchange {
     bool progress_shown;
 };
 
+void session_set_zone(struct session *s, const struct time_zone *zone)
+{
+    s->zone = zone;
+}
+
+bool session_lacks_history(const struct session *s)
+{
+    return s->coverage_warnings.len;
+}
+
+/* A recording repeats several warnings with every response, so each is shown only once. */
+static void session_show_coverage(struct session *s, struct str warning)
+{
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *line = mem_printf("%.*s\n", STR_ARGS(warning));
+    if (s->coverage_warnings.len && strstr(s->coverage_warnings.data, line)) return;
+    buf_puts(&s->coverage_warnings, line);
+    put_local_sentence(s->zone, warning, &text);
+    print_line(stderr, "Warning: %s", text.data);
+}
+
 /* Prints the response's Warning headers as kubectl does. They have the form: Warning: 299 - "text". */
 static void session_show_warnings(struct str headers, const struct session_call *call,
-                                  struct digest *last)
+                                  struct session *s)
 {
     static const char deprecated[] = " is deprecated";
     for (struct str name, value; http_header_next(&headers, &name, &value);) {
@@ -39,10 +62,14 @@ static void session_show_warnings(struct str headers, const struct session_call 
             buf_printf(call->warnings, "%.*s\n", STR_ARGS(shown));
             continue;
         }
+        if (str_starts(shown, COVERAGE_WARNING)) {
+            session_show_coverage(s, shown);
+            continue;
+        }
         struct digest said = digest_of(value.p, value.n);
         /* Each page of a paginated response repeats the warning. */
-        if (digest_equal(&said, last)) continue;
-        *last = said;
+        if (digest_equal(&said, &s->last_warning)) continue;
+        s->last_warning = said;
         print_line(stderr, "Warning: %.*s", STR_ARGS(shown));
     }
 }
@@ -108,7 +135,7 @@ static void session_on_status(struct http_call *c, int status, struct str conten
                retry_after = http_headers_find(headers, "Retry-After");
     uint64_t seconds;
     session_end_progress(x);
-    session_show_warnings(headers, x->call, &x->session->last_warning);
+    session_show_warnings(headers, x->call, x->session);
     session_read_times(x->session, headers);
     x->answer->status = status;
     x->outcome->attempt.has_retry_after = retry_after.p;

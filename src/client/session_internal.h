@@ -34,6 +34,8 @@ struct session {
     struct buf headers; /* The header lines from session_add_header. */
     const char *agent, *progress_text;
     struct digest last_warning;
+    struct buf coverage_warnings; /* What a recording has reported as missing, one line each. */
+    const struct time_zone *zone;
     int64_t lag_ms, clock_offset_ms;
 };
 

@@ -43,6 +43,7 @@ struct csv_output {
     const struct csv_table *table;
     bool for_terminal, has_clusters;
     struct buf *text;
+    const struct csv_table_column *end; /* It points behind the last column that is written. */
 };
 
 static void csv_put_value(const struct csv_output *o, struct mp value, bool is_generated)
@@ -73,12 +74,12 @@ static void csv_put_row(const struct csv_output *o, const struct csv_row *row, s
         csv_put_value(o, cluster.type == MP_END ? mp_get(row->item, "cluster") : cluster, false);
         buf_putc(o->text, ',');
     }
-    for (const struct csv_table_column *c = o->table->columns; c->title; c++) {
+    for (const struct csv_table_column *c = o->table->columns; c < o->end; c++) {
         const char *path = c->path ? c->path : c->title;
         struct mp value = mp_path(row->part, path);
         if (value.type == MP_END) value = mp_path(row->item, path);
         csv_put_value(o, c->convert ? c->convert(row, value) : value, c->is_generated);
-        buf_puts(o->text, c[1].title ? "," : "\r\n");
+        buf_puts(o->text, c + 1 < o->end ? "," : "\r\n");
     }
 }
 
@@ -98,16 +99,29 @@ static void csv_put_rows(const struct csv_output *o, struct mp document, struct 
     }
 }
 
+static const struct csv_table_column *csv_end_of_columns(const struct csv_table *t,
+                                                         struct mp document)
+{
+    const struct csv_table_column *c = t->columns;
+    bool is_recorded = mp_get(document, "notRecorded").type == MP_MAP;
+    for (struct mp_iter it = mp_items(mp_get(document, "items"));
+         !is_recorded && mp_iter_next(&it);)
+        is_recorded = mp_path(it.value, "caller.attribution").type == MP_STR;
+    while (c->title && (is_recorded || !c->is_for_recordings)) c++;
+    return c;
+}
+
 void csv_table_write(const struct csv_table *t, struct mp document, bool for_terminal,
                      struct buf *out)
 {
     struct mp clusters = mp_get(document, "clusters");
-    const struct csv_output o = {t, for_terminal, clusters.type == MP_ARRAY, out};
+    const struct csv_output o = {t, for_terminal, clusters.type == MP_ARRAY, out,
+                                 csv_end_of_columns(t, document)};
     /* Excel reads a file without a byte order mark in a legacy encoding. */
     if (!for_terminal) buf_puts(out, "\xef\xbb\xbf");
     if (o.has_clusters) buf_puts(out, "cluster,");
-    for (const struct csv_table_column *c = t->columns; c->title; c++)
-        buf_printf(out, "%s%s", c->title, c[1].title ? "," : "\r\n");
+    for (const struct csv_table_column *c = t->columns; c < o.end; c++)
+        buf_printf(out, "%s%s", c->title, c + 1 < o.end ? "," : "\r\n");
     csv_put_rows(&o, document, (struct mp){0});
     for (struct mp_iter it = mp_items(clusters); mp_iter_next(&it);)
         csv_put_rows(&o, mp_get(it.value, "result"), mp_get(it.value, "name"));

@@ -16,6 +16,7 @@ struct csv_table_column {
     const char *path;
     /* Computes the value from the one at the path. It may be NULL. */
     struct mp (*convert)(const struct csv_row *row, struct mp value);
+    bool is_for_recordings; /* Only a recording has the column. Such columns come last. */
     bool is_generated; /* The masters make the value, such as a time, so it needs no protection. */
 };
 

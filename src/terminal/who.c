@@ -1,6 +1,8 @@
 #include "terminal/who.h"
 
 #include "history/index/past_index.h"
+#include "history/query/sentence.h"
+#include "proto/log/recording.h"
 
 #define CONTROLLERS "system:serviceaccount:kube-system:"
 
@@ -21,8 +23,13 @@ void who_put(struct mp change, bool wide, struct buf *out)
     /* Audit records also name a client as their caller, but that is not impersonation. */
     bool borrowed = caller.n && !str_eq(caller, who) && !str_is(who, "system:audit");
     if (borrowed) buf_printf(out, "%.*s as ", STR_ARGS(caller));
-    if (!wide) who = who_short(who);
-    buf_append(out, who.n ? who.p : "", who.n);
+    if (wide)
+        buf_append(out, who.n ? who.p : "", who.n);
+    else if (str_is(who, RECORDER_USER))
+        buf_puts(out, "(before recording)");
+    else
+        sentence_put_name(who_short(who), out);
+    if (!str_is(who, RECORDER_USER)) sentence_put_certainty(mp_get(change, "caller"), out);
 }
 
 void who_put_controller(const char *shown, struct buf *out)

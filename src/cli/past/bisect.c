@@ -169,9 +169,13 @@ static void put_further_step(const struct culprit *c, struct buf *out)
 {
     struct mp first = mp_at(c->chain, c->chain.count - 1);
     struct str ns = mp_str(mp_get(c->change, "namespace"));
-    if (!who_is_cluster(mp_str(mp_get(first, "who"))) || mp_get(first, "caller").type != MP_END)
+    if (!who_is_cluster(mp_str(mp_get(first, "who"))) ||
+        mp_path(first, "caller.user").type != MP_END)
         return;
-    buf_puts(out, "No user's request started this. To look for related changes: ");
+    buf_puts(out, mp_path(first, "caller.attribution").type == MP_STR
+                      ? "The recording does not show what started this."
+                      : "No user's request started this.");
+    buf_puts(out, " To look for related changes: ");
     if (ns.n)
         printable_put_command(out, "%s past what-broke -n %.*s", cli_program, STR_ARGS(ns));
     else

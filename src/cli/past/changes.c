@@ -99,8 +99,7 @@ static void say_nothing_found(const struct changes_args *w, struct mp list)
     const char *ns = past_cli_namespace(&w->past, &w->past.target);
     const char *user = w->user ? w->user : w->people ? "people" : NULL;
     print_line(stderr, "No changes%s%s found%s%s%s.", user ? " by " : "", user ? user : "",
-               ns ? " in the namespace " : "", ns ? ns : "",
-               mp_get(list, "notKept").type == MP_STR ? " in the retained history" : "");
+               ns ? " in the namespace " : "", ns ? ns : "", past_cli_qualifier(&w->past, list));
 }
 
 /* Suggests --no-consequences if many changes were caused by others. A single edit of a Deployment causes dozens. */

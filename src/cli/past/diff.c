@@ -237,7 +237,7 @@ static int diff_work(void *ctx, struct error *err)
     struct mp items = mp_get(mp_read_buf(&answer.packed), "items");
     if (p->csv || items.count) (p->csv ? diff_export : diff_show)(p, items, w->no_consequences);
     if (!items.count && (!t->name || !(rc = past_cli_check_existed(p, t, err))))
-        fputs("Nothing differs.\n", stderr);
+        fprintf(stderr, "Nothing differs%s.\n", past_cli_qualifier(p, mp_read_buf(&answer.packed)));
     return rc;
 }
 

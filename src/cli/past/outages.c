@@ -142,6 +142,13 @@ static void mention_older(struct str before)
     fprintf(stderr, "There are older outages: %s shows them.\n", option);
 }
 
+static int outages_say_none_recorded(struct past_cli *p, struct error *err)
+{
+    int rc = p->target.name ? past_cli_check_existed(p, &p->target, err) : 0;
+    if (!rc) fputs("No outages found in what was recorded.\n", stderr);
+    return rc;
+}
+
 /* Prints the result, or passes it on for merging if there is a site. */
 static int outages_work(void *ctx, struct error *err)
 {
@@ -169,6 +176,8 @@ static int outages_work(void *ctx, struct error *err)
         outages_show(p, mp_read_buf(&all));
     else if (unfinished)
         fputs(unfinished, stderr);
+    else if (session_lacks_history(p->session))
+        rc = outages_say_none_recorded(p, err);
     else if (!service->name)
         fputs(mp_i64(mp_get(root, "hidden"), 0) ? "No Service that you may see lost endpoints.\n"
                                                 : "No Service lost endpoints.\n",

@@ -57,7 +57,7 @@ static void search_show(const struct search_args *w, struct mp answer)
     if (!mp_get(answer, "items").count) {
         fprintf(stderr, "Not found in %" PRId64 " versions of objects%s%s%s.\n",
                 mp_i64(mp_get(answer, "searched"), 0), ns ? " in the namespace " : "", ns ? ns : "",
-                mp_get(answer, "notKept").type == MP_STR ? " in the retained history" : "");
+                past_cli_qualifier(&w->past, answer));
         return;
     }
     occurrences_put(mp_get(answer, "items"), w->past.zone, cli_program, output_has_colors(), &text);

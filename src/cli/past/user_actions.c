@@ -91,8 +91,7 @@ static int access_work(void *ctx, struct error *err)
     if (!printed && any && !w->past.site) access_show(w, answer);
     if ((!printed || w->past.csv) && !any)
         fprintf(stderr, "No access is recorded%s%s%s.\n", ns ? " in the namespace " : "",
-                ns ? ns : "",
-                mp_get(answer, "notKept").type == MP_STR ? " in the retained history" : "");
+                ns ? ns : "", past_cli_qualifier(&w->past, answer));
     bool secrets = key && strcmp(key, "secrets") == 0;
     if ((w->past.since || w->past.until) && !any && (secrets || !key))
         fputs("A caller's repeated reads of a Secret are recorded up to 5 minutes later: widen the "
@@ -143,7 +142,7 @@ static int trail_work(void *ctx, struct error *err)
                    mp_get(answer, "notKept").type == MP_STR
                        ? " in the retained log. 'past audit --user' also shows older changes that "
                          "are retained separately"
-                       : "");
+                       : past_cli_qualifier(&w->past, answer));
     say_steps_left_out(answer);
     say_what_is_left_out(w, answer, false);
     past_cli_warn_unrecorded(&w->past, AUDIT_TOKENS | AUDIT_SHELLS | AUDIT_PORT_FORWARDS |

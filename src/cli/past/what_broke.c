@@ -34,7 +34,7 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
                    "what-broke TYPE/NAME\n",
                    mp_i64(mp_get(answer, "hidden"), 0)
                        ? " in the objects that you have permission to read"
-                       : "",
+                       : past_cli_qualifier(p, (struct mp){0}),
                    cli_program);
     output_show(buf_str(&text));
     mention_limits(p->zone, answer, "symptoms");

@@ -1,8 +1,11 @@
 #include "client/mcp/backend.h"
 
+#include "api/server/coverage.h"
 #include "base/mem.h"
 #include "client/past/past_cli.h"
 #include "history/query/question.h"
+#include "proto/record/record.h"
+#include "terminal/print.h"
 
 struct cluster_backend {
     struct mcp_backend backend;
@@ -11,17 +14,43 @@ struct cluster_backend {
     char *types_prefix; /* The point in time of `types`, as for catalog_load, or NULL. */
 };
 
+/* An assistant does not see stderr, so objects and errors also get what history queries report as "notRecorded". */
+static int cluster_put_result(int rc, struct str warnings, struct mp result, struct buf *packed,
+                              struct error *err)
+{
+    record_list_auto struct record_list missing = {0};
+    buf_auto struct buf message = BUF_INIT;
+    if (rc) buf_puts(&message, err->text);
+    for (struct str line; warnings.n && str_split(&warnings, '\n', &line);) {
+        if (str_starts(line, COVERAGE_WARNING)) {
+            record_list_add(&missing, FIELD_TEXT(NULL, line));
+            buf_printf(&message, "; %.*s", STR_ARGS(line));
+        } else {
+            print_line(stderr, "Warning: %.*s", STR_ARGS(line));
+        }
+    }
+    if (rc) return missing.count ? error_set(err, rc, "%s", message.data) : rc;
+    if (missing.count && mp_get(result, "notRecorded").type == MP_END)
+        record_write(packed, RECORD(FIELD_MAP("notRecorded", FIELD_LIST("warnings", &missing)),
+                                    FIELD_OTHERS(result)));
+    else
+        record_write(packed, FIELD_VALUE(NULL, result));
+    return 0;
+}
+
 static int cluster_get(struct mcp_backend *b, const char *path, struct buf *packed,
                        struct error *err)
 {
     struct cluster_backend *c = container_of(b, struct cluster_backend, backend);
     session_answer_auto struct session_answer answer = {0};
+    buf_auto struct buf warnings = BUF_INIT;
+    c->past.warnings = &warnings;
     int rc = past_cli_ask(&c->past, path, &answer, err);
     /* This process may outlive the CA file that it read at its start. */
     if (rc && !answer.status && !session_renew_credentials(c->past.session, NULL))
         rc = past_cli_ask(&c->past, path, &answer, err);
-    if (!rc) buf_append(packed, answer.packed.data, answer.packed.len);
-    return rc;
+    c->past.warnings = NULL;
+    return cluster_put_result(rc, buf_str(&warnings), mp_read_buf(&answer.packed), packed, err);
 }
 
 static int cluster_find_type(struct mcp_backend *b, const char *prefix, const char *word,

@@ -101,7 +101,9 @@ int log_from_server(struct session *s, const struct log_args *w, struct error *e
         session_next_master(s);
         print_line(stderr, "Warning: %s; continuing on %s", err->text, session_server(s));
     }
-    if (!rc && !t.printed) fputs("No events found.\n", stderr);
+    if (!rc && !t.printed)
+        fprintf(stderr, "No events found%s.\n",
+                session_lacks_history(s) ? " in what was recorded" : "");
     buf_free(&t.pending);
     buf_free(&t.last_lines);
     buf_free(&t.unnumbered_lines);

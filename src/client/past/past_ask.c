@@ -30,6 +30,7 @@ int past_cli_open(struct past_cli *p, struct error *err)
     int rc = session_open(&p->access, PAST_AGENT, &p->session, err);
     if (rc) return rc;
     p->first_server = session_server(p->session);
+    session_set_zone(p->session, p->zone);
     session_show_progress(p->session, "Waiting for the master");
     return 0;
 }
@@ -155,8 +156,10 @@ int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *
                  struct error *err)
 {
     const char *headers = can_hide_secrets(p, target) ? HIDE_SECRETS_HEADER ": true\r\n" : NULL;
-    int rc = session_request(
-        p->session, SESSION_CALL(.path = target, .headers = headers, .quiet = p->quiet), out, err);
+    int rc = session_request(p->session,
+                             SESSION_CALL(.path = target, .headers = headers, .quiet = p->quiet,
+                                          .warnings = p->warnings),
+                             out, err);
     return rc || out->status == 200 ? rc : past_cli_refusal(p, out, err);
 }
 
@@ -172,6 +175,12 @@ int past_cli_refusal(const struct past_cli *p, const struct session_answer *a, s
     buf_auto struct buf text = BUF_INIT;
     if (err) put_local_sentence(p->zone, str_of(err->text), &text);
     return text.len ? error_set(err, rc, "%s", text.data) : rc;
+}
+
+const char *past_cli_qualifier(const struct past_cli *p, struct mp answer)
+{
+    if (session_lacks_history(p->session)) return " in what was recorded";
+    return mp_get(answer, "notKept").type == MP_STR ? " in the retained history" : "";
 }
 
 bool past_cli_print_document(const struct past_cli *p, struct str packed)

@@ -40,6 +40,8 @@ struct past_cli {
     const struct csv_table *csv; /* The columns for -o csv, or NULL. */
     /* Whether past_cli_ask hides the server's warnings about deprecated types. */
     bool quiet;
+    struct buf
+        *warnings;   /* If set, past_cli_ask collects warnings here instead of printing them. */
     bool lacks_type; /* Whether past_cli_resolve has failed because the cluster has no such type. */
     /* The `continue` token at which past_cli_list starts, or NULL to start at the beginning. */
     const char *resume;
@@ -75,6 +77,9 @@ MUST_CHECK int past_cli_ask(struct past_cli *p, const char *target, struct sessi
 /* Turns an error response into such an error, and returns its code. */
 MUST_CHECK int past_cli_refusal(const struct past_cli *p, const struct session_answer *a,
                                 struct error *err);
+/* Returns the words that limit a statement such as "No changes found" to the available history, or "" if the response
+ * lacks none. */
+const char *past_cli_qualifier(const struct past_cli *p, struct mp answer);
 /* Prints the document and returns true if the user asked for JSON, YAML or CSV. Returns false if the caller must
  * show it as text. */
 bool past_cli_print_document(const struct past_cli *p, struct str packed);

@@ -74,6 +74,7 @@ int past_cli_list_condensed(struct past_cli *p, const char *target, struct conde
         condensed_changes_add(list, mp_get(mp_read_buf(&part), "items"));
     }
     record_write(out, RECORD(FIELD_COPY("notKept", mp_read_buf(&part)),
+                             FIELD_COPY("notRecorded", mp_read_buf(&part)),
                              FIELD_IF(list->cut || next.len, FIELD_TEXT("continue", &next)),
                              FIELD_LIST("items", &list->items)));
     return rc;
@@ -83,6 +84,10 @@ int past_cli_error_never_existed(const struct past_cli *p, const struct past_tar
                                  struct mp answer, struct error *err)
 {
     const char *ns = past_cli_namespace(p, t);
+    if (session_lacks_history(p->session))
+        return error_set(err, E_NOTFOUND, "the recording has no %s/%s%s%s: check the name%s",
+                         t->type, t->name, ns ? " in the namespace " : "", ns ? ns : "",
+                         ns ? " and -n" : "");
     if (mp_get(answer, "notKept").type == MP_STR)
         return error_set(
             err, E_NOTFOUND,

@@ -23,6 +23,8 @@ void past_cli_warn_unrecorded(struct past_cli *p, unsigned words)
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf names = BUF_INIT, lacking = BUF_INIT;
     unsigned lacked = 0;
+    /* The --audit of a recorder says nothing about the recorded cluster. */
+    if (session_lacks_history(p->session)) return;
     bool known = !session_fetch(p->session, SESSION_CALL(.path = "/logship/status"), &answer, NULL);
     struct mp masters = known ? mp_get(mp_read_buf(&answer.packed), "masters") : (struct mp){0};
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {

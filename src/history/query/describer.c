@@ -28,10 +28,11 @@ void describer_put_sentence(struct describer *t, const struct past_event *e,
                             const struct object *before, const struct object *after,
                             struct buf *text)
 {
-    const struct described_change c = {e, before, after, past_impersonator(&t->callers, &e->txn)};
+    struct mp caller = caller_find(&t->callers, &e->txn);
+    const struct described_change c = {e, before, after, past_impersonator(&t->callers, &e->txn),
+                                       caller};
     const char *joint = "; it was modified during admission by ";
     sentence_put(&c, text);
-    struct mp caller = e->txn.caller.revision ? caller_find(&t->callers, &e->txn) : (struct mp){0};
     for (struct mp_iter it = mp_items(mp_get(caller, "changedBy")); mp_iter_next(&it); joint = ", ")
         buf_printf(text, "%s%.*s", joint, STR_ARGS(mp_str(it.value)));
 }
@@ -45,13 +46,15 @@ void describer_add(struct describer *t, const struct past_event *e, const struct
 void describer_add_released(struct describer *t, const struct past_event *e, const struct buf *text,
                             const struct record_list *release, struct record_list *list)
 {
+    struct mp caller = caller_find(&t->callers, &e->txn);
     struct str impersonator = past_impersonator(&t->callers, &e->txn);
     record_list_add_json(
-        list,
-        RECORD(FIELD_TEXT("text", text), MOMENT_FIELDS(e->revision, e->time_ms),
-               FIELD_TEXT("resource", e->event.kind->key),
-               FIELD_GIVEN_TEXT("namespace", e->event.ns), FIELD_GIVEN_TEXT("name", e->event.name),
-               FIELD_GIVEN_TEXT("who", e->txn.user),
-               FIELD_IF(impersonator.n, FIELD_MAP("caller", FIELD_TEXT("user", impersonator))),
-               RELEASE_FIELD(release)));
+        list, RECORD(FIELD_TEXT("text", text), MOMENT_FIELDS(e->revision, e->time_ms),
+                     FIELD_TEXT("resource", e->event.kind->key),
+                     FIELD_GIVEN_TEXT("namespace", e->event.ns),
+                     FIELD_GIVEN_TEXT("name", e->event.name), FIELD_GIVEN_TEXT("who", e->txn.user),
+                     OMIT_EMPTY(FIELD_MAP("caller", OMIT_EMPTY(FIELD_TEXT("user", impersonator)),
+                                          FIELD_COPY("attribution", caller),
+                                          FIELD_COPY("observed", caller))),
+                     RELEASE_FIELD(release)));
 }

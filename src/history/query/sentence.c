@@ -6,9 +6,44 @@
 #include "kube/apply/difference.h"
 #include "kube/manifest/secret_values.h"
 #include "proto/codec/json.h"
+#include "proto/log/recording.h"
 #include "proto/object/unschedulable.h"
 
 /* --- who --- */
+
+void sentence_put_name(struct str user, struct buf *out)
+{
+    size_t n = strlen(PROGRAM_USER_PREFIX);
+    if (str_starts(user, PROGRAM_USER_PREFIX))
+        buf_printf(out, "someone using %.*s", (int)(user.n - n), user.p + n);
+    else if (str_is(user, UNKNOWN_USER))
+        buf_puts(out, "an unknown user");
+    else if (user.n)
+        buf_append(out, user.p, user.n);
+}
+
+void sentence_put_certainty(struct mp caller, struct buf *out)
+{
+    const struct {
+        const char *member, *value, *words;
+    } marks[] = {
+        {.member = "attribution", .value = ATTRIBUTION_ONLY, .words = "only candidate"},
+        {.member = "attribution", .value = ATTRIBUTION_SEVERAL, .words = "several candidates"},
+        {.member = "attribution", .value = ATTRIBUTION_INFERRED, .words = "inferred"},
+        {.member = "observed", .value = observed_name(OBSERVED_LATE), .words = "time estimated"},
+        {.member = "observed",
+         .value = observed_name(OBSERVED_AFTER_GAP),
+         .words = "seen after a gap"},
+        {.member = "observed",
+         .value = observed_name(OBSERVED_RECONSTRUCTED),
+         .words = "reconstructed"},
+    };
+    size_t start = out->len;
+    for (size_t i = 0; i < COUNT_OF(marks); i++)
+        if (mp_is(mp_get(caller, marks[i].member), marks[i].value))
+            buf_printf(out, "%s%s", out->len == start ? " (" : ", ", marks[i].words);
+    if (out->len > start) buf_putc(out, ')');
+}
 
 /* Appends a readable name for the user. For example, "system:serviceaccount:kube-system:replicaset-controller" becomes
  * "the replicaset controller". */
@@ -30,7 +65,7 @@ static void put_user(struct str user, struct buf *out)
     else if (str_starts(user, node))
         buf_printf(out, "node %.*s", (int)(user.n - sizeof node + 1), user.p + sizeof node - 1);
     else
-        buf_append(out, user.p, user.n);
+        sentence_put_name(user, out);
 }
 
 /* The form "admin as carol" means that admin impersonated carol. */
@@ -46,6 +81,7 @@ void sentence_put_actor(const struct past_event *e, struct str impersonator, str
 static void put_actor(const struct described_change *c, struct buf *out)
 {
     sentence_put_actor(c->event, c->impersonator, out);
+    sentence_put_certainty(c->caller, out);
 }
 
 struct mp sentence_owner(const struct object *o)
@@ -199,6 +235,42 @@ static bool put_unschedulable(const struct described_change *c, struct buf *out)
     return true;
 }
 
+static void put_text(const char *before, struct str text, struct buf *out)
+{
+    if (!text.n) return;
+    buf_puts(out, before);
+    buf_append(out, text.p, text.n);
+}
+
+static void put_condition(const struct event *e, struct buf *out)
+{
+    put_text(" has the condition ", e->condition.type, out);
+    put_text("=", e->condition.status, out);
+    put_text(", ", e->condition.reason, out);
+    put_text(": ", e->condition.message, out);
+}
+
+/* In a recording, a new condition arrives as part of a whole status. This describes those that decide whether an object
+ * serves. */
+static bool put_new_condition(const struct described_change *c, struct buf *out)
+{
+    static const char *const types[] = {"DisruptionTarget", "Ready", "Available"};
+    for (size_t i = 0; i < COUNT_OF(types); i++)
+        for (struct mp_iter it = mp_items(status_path(c->after->status, "conditions"));
+             mp_iter_next(&it);) {
+            const struct event e = {.condition = {.type = mp_str(mp_get(it.value, "type")),
+                                                  .status = mp_str(mp_get(it.value, "status")),
+                                                  .reason = mp_str(mp_get(it.value, "reason")),
+                                                  .message = mp_str(mp_get(it.value, "message"))}};
+            if (!str_is(e.condition.type, types[i]) ||
+                str_eq(e.condition.status, condition_status(c->before, types[i])))
+                continue;
+            put_condition(&e, out);
+            return true;
+        }
+    return false;
+}
+
 static void put_status(const struct described_change *c, struct buf *out)
 {
     const struct event *e = &c->event->event;
@@ -208,6 +280,7 @@ static void put_status(const struct described_change *c, struct buf *out)
     if (e->kind == kind_pod && after && (put_waiting(after, out) || put_unschedulable(c, out)))
         return;
     if (put_failure(after, out)) return;
+    if (after && after->source_version && str_eq(was, is) && put_new_condition(c, out)) return;
     if (is.n && !str_eq(was, is)) {
         buf_printf(out, " became %.*s, says ", STR_ARGS(is));
         put_actor(c, out);
@@ -232,27 +305,28 @@ static void put_created(const struct described_change *c, struct buf *out)
     }
     struct str kind = mp_str(mp_get(owner, "kind")), name = mp_str(mp_get(owner, "name"));
     buf_printf(out, "%.*s %.*s", STR_ARGS(kind), STR_ARGS(name));
+    sentence_put_certainty(c->caller, out);
+}
+
+static void put_existing(const struct described_change *c, struct buf *out)
+{
+    buf_auto struct buf problem = BUF_INIT;
+    if (!c->after) {
+        buf_puts(out, " was gone when recording began");
+        return;
+    }
+    const struct described_change first = {.event = c->event, .after = c->after};
+    buf_puts(out, " already existed when recording began");
+    if (put_failure(c->after, &problem) ||
+        (c->event->event.kind == kind_pod &&
+         (put_waiting(c->after, &problem) || put_unschedulable(&first, &problem))))
+        buf_printf(out, ", and%s", problem.data);
 }
 
 static void put_placement(const struct event *created, struct buf *out)
 {
     buf_printf(out, " and placed on node %.*s by ", STR_ARGS(created->node));
     put_user(created->placed_by, out);
-}
-
-static void put_text(const char *before, struct str text, struct buf *out)
-{
-    if (!text.n) return;
-    buf_puts(out, before);
-    buf_append(out, text.p, text.n);
-}
-
-static void put_condition(const struct event *e, struct buf *out)
-{
-    put_text(" has the condition ", e->condition.type, out);
-    put_text("=", e->condition.status, out);
-    put_text(", ", e->condition.reason, out);
-    put_text(": ", e->condition.message, out);
 }
 
 void sentence_put_object(const struct event *e, struct buf *out)
@@ -264,6 +338,10 @@ void sentence_put(const struct described_change *c, struct buf *out)
 {
     const struct event *e = &c->event->event;
     sentence_put_object(e, out);
+    if (str_is(c->event->txn.user, RECORDER_USER) && !kind_is_of_recorder(e->kind)) {
+        put_existing(c, out);
+        return;
+    }
     switch (e->type) {
     case EVENT_CREATED:
         put_created(c, out);

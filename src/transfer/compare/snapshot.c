@@ -148,6 +148,7 @@ static void add_authors(const struct object_pair *pair, int side, struct mp list
 {
     bool has_never_existed = list.type == MP_MAP && !mp_get(list, "items").count &&
                              mp_get(list, "notKept").type == MP_END &&
+                             mp_get(list, "notRecorded").type == MP_END &&
                              pair->objects[side].type == MP_END;
     for (size_t i = 0; i < pair->row_count; i++) {
         struct mp c = pair_find_change(pair, &pair->rows[i], side, mp_get(list, "items"));

@@ -6,6 +6,7 @@
 #include "proto/codec/json.h"
 #include "proto/codec/lookup.h"
 #include "proto/log/erasure.h"
+#include "proto/log/recording.h"
 #include "terminal/local_time.h"
 #include "terminal/who.h"
 
@@ -82,10 +83,16 @@ static void put_start(struct grid *g, struct mp item, const struct changes_style
     grid_cell(g, GRID_PLAIN, buf_str(&object));
 }
 
+static bool was_found_existing(struct mp item)
+{
+    return mp_is(mp_path(item, "caller.observed"), observed_name(OBSERVED_EXISTING)) &&
+           !mp_is(mp_get(item, "change"), "Deleted");
+}
+
 /* Adds a row for the change as a whole, such as "(created)" or "(deleted)". */
 static void put_event(struct grid *g, struct mp item, const struct changes_style *style)
 {
-    struct str change = text_at(item, "change");
+    struct str change = was_found_existing(item) ? STR("already existed") : text_at(item, "change");
     char word[32];
     size_t n = change.n < sizeof word ? change.n : sizeof word - 1;
     for (size_t i = 0; i < n; i++) word[i] = (char)tolower((unsigned char)change.p[i]);
@@ -142,8 +149,8 @@ static void put_item(struct grid *g, struct mp item, const struct changes_style 
 {
     struct mp fields = mp_get(item, "fields");
     struct str change = text_at(item, "change");
-    bool whole =
-        str_is(change, "Created") || str_is(change, "Deleted") || str_is(change, "Removed");
+    bool whole = was_found_existing(item) || str_is(change, "Created") ||
+                 str_is(change, "Deleted") || str_is(change, "Removed");
     if (whole || !fields.count || fields.type != MP_ARRAY) put_event(g, item, style);
     if (whole && !style->wide) { /* The fields would list the entire object. */
         put_binding(g, item, style);

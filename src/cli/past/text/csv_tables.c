@@ -46,6 +46,8 @@ static const struct csv_table_column changes_columns[] = {
     CLIENT_COLUMNS,
     {.title = "auditID", .is_generated = true},
     {.title = "changedBy", .path = "caller.changedBy"},
+    {.title = "attribution", .path = "caller.attribution", .is_for_recordings = true},
+    {.title = "observed", .path = "caller.observed", .is_for_recordings = true},
     {0},
 };
 

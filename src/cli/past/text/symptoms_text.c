@@ -1,7 +1,9 @@
 #include "cli/past/text/symptoms_text.h"
 
 #include "base/mem.h"
+#include "client/incidents/listed.h"
 #include "client/past/suggestions.h"
+#include "history/query/sentence.h"
 #include "proto/scalar/timefmt.h"
 #include "terminal/local_time.h"
 
@@ -348,8 +350,10 @@ static void put_one_line(struct symptom_page *p, struct mp_iter rest, bool *told
                                                                                         : ", at ");
     put_local_text(p->zone, mp_str(mp_path(first, occurrences ? "firstSeen.time" : "from.time")),
                    &text);
-    if (who.type == MP_STR && mp_is(mp_get(first, "pattern"), "intended"))
-        buf_printf(&text, ", by %.*s", STR_ARGS(who.s));
+    if (who.type == MP_STR && mp_is(mp_get(first, "pattern"), "intended")) {
+        buf_puts(&text, ", by ");
+        sentence_put_name(who.s, &text);
+    }
     put_line(p, is_news(first) && is_ongoing(first) ? GRID_YELLOW : GRID_PLAIN, &text);
     for (*told++ = true; mp_iter_next(&rest); told++)
         *told |=
@@ -420,7 +424,12 @@ void put_diagnosis(const struct time_zone *zone, struct mp answer, struct diagno
     const char *heading = "No new incident was found. Other problems";
     if (mp_i64(mp_get(answer, "hidden"), 0))
         heading = "No new incident was found in the objects that you may read. Other problems";
-    if (is_incomplete)
+    if (mp_get(answer, "notRecorded").type == MP_MAP)
+        heading = "No new incident was found in what was recorded. Other problems";
+    if (listed_open_gap(answer).type == MP_MAP)
+        heading =
+            "The result is unknown, because the cluster is not being recorded. Earlier problems";
+    else if (is_incomplete)
         heading =
             "The result is unknown, because the search reached its limit. Problems found so far";
     bool has_paragraphs = put_paragraphs(&p, symptoms, style.of_object, told);
@@ -433,6 +442,9 @@ void put_diagnosis(const struct time_zone *zone, struct mp answer, struct diagno
 
 const char *unfinished_search_text(struct mp answer)
 {
+    if (listed_open_gap(answer).type == MP_MAP)
+        return "The result is unknown: the cluster is not being recorded. Use --until for the time "
+               "before the gap.\n";
     if (!mp_bool(mp_get(answer, "incomplete"), false) &&
         mp_get(answer, "searchedFrom").type != MP_MAP)
         return NULL;
