@@ -70,7 +70,7 @@ ${rows}    {0},
 ")
   add_test_program(${module}_tests ${module} ${joined} ${table} support/run_joined.c)
 endfunction()
-foreach(module base proto kube store raft net actors api node history master terminal client setup transfer bench cli)
+foreach(module base proto kube store raft net actors api node history master terminal client setup transfer recorder bench cli)
   add_unit_tests(${module})
 endforeach()
 

@@ -215,18 +215,33 @@ static bool owner_discards(struct tracked_objects *t, const struct observed_chan
            (pod_is_finished(o) || pod_is_outdated(o, owner));
 }
 
+static bool is_disrupted(const struct object *o)
+{
+    return o->id->kind == kind_pod && status_condition_is_true(o->status, "DisruptionTarget");
+}
+
+static struct author disruption_author(struct tracked_objects *t, const struct observed_change *c,
+                                       const struct object *pod)
+{
+    struct mp reason = mp_get(status_condition(pod->status, "DisruptionTarget"), "reason");
+    const char *component = component_named(by_disruption, mp_str(reason));
+    if (!component) return (struct author){0};
+    if (strcmp(component, SCHEDULER) != 0)
+        return reacting(component,
+                        changed_within(tracked_by_name(t, kind_node, NULL, istr_str(pod->node)), c,
+                                       EVENTUALLY_MS));
+    const struct object *urgent = tracked_more_urgent(t, pod);
+    return reacting(component,
+                    urgent ? changed_within(tracked_of(t, urgent), c, PREEMPTION_MS) : 0);
+}
+
 static struct author dependent_deletion_author(struct tracked_objects *t,
                                                const struct observed_change *c)
 {
     const struct object *o = c->before, *owner = tracked_resolve(t, body_controller(o->body));
     const struct tracked *node =
         o->node ? tracked_by_name(t, kind_node, NULL, istr_str(o->node)) : NULL;
-    if (o->id->kind == kind_pod && status_condition_is_true(o->status, "DisruptionTarget")) {
-        struct mp reason = mp_get(status_condition(o->status, "DisruptionTarget"), "reason");
-        const char *component = component_named(by_disruption, mp_str(reason));
-        bool is_by_node = component && node && !mp_is(reason, "PreemptionByScheduler");
-        return reacting(component, is_by_node ? node->changed : 0);
-    }
+    if (is_disrupted(o)) return disruption_author(t, c, o);
     if (controller_of(owner) && owner_discards(t, c, owner))
         return reacting(controller_of(owner), tracked_of(t, owner)->changed);
     if (owner && owner->id->kind == kind_daemonset && changed_within(node, c, PROMPTLY_MS))
@@ -330,6 +345,10 @@ static struct author controller_manager_author(struct tracked_objects *t,
 struct author author_infer(struct tracked_objects *t, const struct observed_change *c)
 {
     if (c->type == EVENT_DELETING || c->type == EVENT_REMOVED) return deletion_author(t, c);
+    if (c->type == EVENT_STATUS && is_disrupted(c->after) && !is_disrupted(c->before)) {
+        struct author a = disruption_author(t, c, c->after);
+        if (a.component) return a;
+    }
     if (c->type == EVENT_BOUND) return reacting(SCHEDULER, write_cause(t, c));
     const char *component =
         c->manager.n ? component_named(by_manager, c->manager) : CONTROLLER_MANAGER;

@@ -95,14 +95,28 @@ struct object *tracked_get(struct tracked_objects *t, const struct kind *kind, i
     return r && (r->version || r->is_removed) ? r->version : world_get(t->world, kind, ns, name);
 }
 
-struct object *tracked_resolve(struct tracked_objects *t, struct mp reference)
+static struct object *tracked_by_uid(struct tracked_objects *t, struct uid uid)
 {
-    struct uid uid;
-    if (!owner_reference_uid(reference, &uid)) return NULL;
     const struct tracked *r = map_get(&t->by_uid, &uid, sizeof uid);
     if (r && (r->version || r->is_removed)) return r->version;
     const struct actor *a = world_by_uid(t->world, &uid);
     return a ? a->object : NULL;
+}
+
+struct object *tracked_resolve(struct tracked_objects *t, struct mp reference)
+{
+    struct uid uid;
+    return owner_reference_uid(reference, &uid) ? tracked_by_uid(t, uid) : NULL;
+}
+
+const struct object *tracked_more_urgent(struct tracked_objects *t, const struct object *pod)
+{
+    const struct object *urgent = tracked_by_uid(t, t->urgent_pod);
+    if (!urgent || urgent->node) return NULL;
+    return mp_i64(doc_path(urgent->body, "spec.priority"), 0) >
+                   mp_i64(doc_path(pod->body, "spec.priority"), 0)
+               ? urgent
+               : NULL;
 }
 
 static bool has_ended(const struct object *o)
@@ -166,6 +180,11 @@ void tracked_note(struct tracked_objects *t, const struct object *before, struct
     }
     if (any->id->kind == kind_clusterrole && doc_path(any->body, "aggregationRule").type == MP_END)
         t->cluster_role = revision;
+    if (!before && any->id->kind == kind_pod && !any->node) {
+        const struct object *other = tracked_more_urgent(t, any);
+        if (!other || time_ms - tracked_of(t, other)->changed_ms > PREEMPTION_MS)
+            t->urgent_pod = any->id->uid;
+    }
     note_for_owner(t, before, after, revision);
     if (r->version) list_remove(&r->link);
     object_unref(r->version);

@@ -5,6 +5,9 @@
 
 #include "actors/objects/world/world.h"
 
+/* A pod that preempts others does so within this time of its creation. */
+enum { PREEMPTION_MS = 10 * 1000 };
+
 struct tracked {
     struct uid uid;
     struct digest key;      /* The digest of the kind, the namespace and the name. */
@@ -24,6 +27,7 @@ struct tracked_objects {
     struct world *world;
     struct map by_uid, by_name;
     struct list pending, removed;
+    struct uid urgent_pod; /* The pod with the highest priority among those that wait for a node. */
     uint64_t cluster_role; /* The last change of a ClusterRole that others may aggregate. */
 };
 
@@ -43,6 +47,9 @@ struct tracked *tracked_of(struct tracked_objects *t, const struct object *o);
 struct object *tracked_get(struct tracked_objects *t, const struct kind *kind, istr ns,
                            struct str name);
 struct object *tracked_resolve(struct tracked_objects *t, struct mp reference);
+
+/* Returns the pod that waits for a node and has a higher priority than this one, or NULL. */
+const struct object *tracked_more_urgent(struct tracked_objects *t, const struct object *pod);
 
 /* Notes a change whose first event has this revision. `before` or `after` may be NULL. */
 void tracked_note(struct tracked_objects *t, const struct object *before, struct object *after,
