@@ -1,4 +1,5 @@
 /* The query `what-broke` lists the symptoms of an object or a namespace, the most serious first, with their causes. */
+#include "api/server/coverage.h"
 #include "history/diagnosis/diagnosis.h"
 #include "history/diagnosis/report.h"
 #include "history/diagnosis/triage.h"
@@ -300,8 +301,8 @@ static const char *label_of(const struct selection *c, const struct symptom *s)
             return LIKELY_CAUSE;
         enum pattern pattern = c->entries[i].triage.pattern;
         if (pattern == PATTERN_CHRONIC || pattern == PATTERN_RECURRING) continue;
-        is_alone &= v->likely && str_eq(v->suspects[0].change->event->txn.user,
-                                        own->suspects[0].change->event->txn.user);
+        is_alone &= v->likely && events_have_same_user(v->suspects[0].change->event,
+                                                       own->suspects[0].change->event);
     }
     if (!is_alone) return NULL;
     return c->focus ? LIKELY_CAUSE : "Possibly intended";
@@ -364,6 +365,8 @@ static int add_unseen(struct report *r, struct selection *c, struct record_list 
     s.affected = c->around;
     s.text = "reports no failure, but Logship sees neither its traffic nor its output";
     if (!timeline_at(w, t, w->end.revision)) s.text = "does not exist";
+    if (coverage_has_gap(r->describer.q->coverage, NULL, r->since.ms, w->end.ms))
+        s.text = "was not fully checked, because the recording has a gap";
     if (w->incomplete) s.text = "was not fully checked, because the search reached its limit";
     add_symptom(r, &(struct entry){.symptom = &s}, NULL, items);
     return 0;

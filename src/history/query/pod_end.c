@@ -35,6 +35,15 @@ int pod_end_find(struct describer *t, struct str ns, struct str name, uint64_t f
 
 /* --- why the pod is not ready --- */
 
+/* Kubernetes' node controller gives no reason, and leaves the containers ready. */
+bool pod_end_is_by_node(const struct object *pod)
+{
+    struct str reason = mp_str(mp_get(status_condition(pod->status, "Ready"), "reason"));
+    return str_is(reason, "NodeNotReady") ||
+           (pod->source_version && !reason.n &&
+            status_condition_is_true(pod->status, "ContainersReady"));
+}
+
 /* Explains the reason NodeNotReady, which the node controller sets on all pods of an unreachable or unhealthy node. */
 static int put_node(struct describer *t, const struct past_event *end, const struct object *pod,
                     struct buf *text)
@@ -124,7 +133,7 @@ int pod_end_put(struct describer *t, const struct past_event *end, const struct 
         return 0;
     }
     struct mp ready = status_condition(after->status, "Ready");
-    struct str reason = mp_str(mp_get(ready, "reason")), message = mp_str(mp_get(ready, "message"));
+    struct str message = mp_str(mp_get(ready, "message"));
     sentence_put_object(&end->event, text);
     if (pod_is_finished(after)) {
         struct str phase = mp_str(status_path(after->status, "phase"));
@@ -133,7 +142,7 @@ int pod_end_put(struct describer *t, const struct past_event *end, const struct 
         return 0;
     }
     buf_puts(text, " became unready");
-    if (str_is(reason, "NodeNotReady")) return put_node(t, end, after, text);
+    if (pod_end_is_by_node(after)) return put_node(t, end, after, text);
     size_t length = text->len;
     put_container(before, after, text);
     int rc = put_probe(t, end, text);

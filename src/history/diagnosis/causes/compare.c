@@ -213,7 +213,7 @@ static struct suspect judge_dependency(void *ctx, const struct changed_field *f)
         return NO_EVIDENCE;
     const struct timeline *subject = j->analysis->symptom->subject;
     bool came_with_subject =
-        subject->count && str_eq(subject->changes[0].event->txn.user, f->change->event->txn.user);
+        subject->count && events_have_same_user(subject->changes[0].event, f->change->event);
     if (is_whole && f->is_addition && (!j->good || !j->is_named || came_with_subject))
         return NO_EVIDENCE;
     if (is_named || (j->is_named && is_whole)) return evidence_of(EVIDENCE_NAMED, NAMED_BY_FAILURE);

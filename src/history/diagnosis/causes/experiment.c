@@ -223,7 +223,7 @@ static uint64_t clear_competitors(struct experiment *e, bool has_worked)
 static bool is_outweighed(const struct experiment *e, const struct object_change *c,
                           const struct object_change *other)
 {
-    if (str_eq(c->event->txn.user, other->event->txn.user)) return false;
+    if (events_have_same_user(c->event, other->event)) return false;
     if (kind_has_pods(c->of->kind))
         return kind_has_pods(other->of->kind) && added_requests(e, c) > 0 &&
                added_requests(e, other) >= DWARFS * added_requests(e, c);

@@ -69,6 +69,7 @@ static void put_copy(struct fork *f, const struct object *o, struct mp body, boo
                    status ? doc_new(doc_bytes(status).p, status->len) : NULL);
     doc_unref(status);
     copy->generation = o->generation + (is_changed && o->id->kind->has_generation);
+    copy->source_version = o->source_version;
     copy->revision = o->revision;
     copy->node = o->node;
     copy->deleted_s = o->deleted_s;

@@ -25,6 +25,17 @@ static bool follow_workloads(struct analysis *a, const struct timelines *workloa
     return found;
 }
 
+/* Without an audit log, a recording knows only the name of the controller's program. */
+static void add_namesakes(struct analysis *a, struct str program, struct timelines *out)
+{
+    window_load(a->window, ALL_NAMESPACES);
+    window_each_named(t, a->window, program)
+        if (kind_is_workload(t->kind)) {
+            symptoms_examine(a->all, t->ns);
+            timelines_add(out, t);
+        }
+}
+
 /* The controller of an object is a workload whose ServiceAccount writes the objects of that kind. */
 static void add_controllers(struct analysis *a, struct timeline *object, struct timelines *out)
 {
@@ -36,6 +47,8 @@ static void add_controllers(struct analysis *a, struct timeline *object, struct 
             const struct past_event *e = t->changes[i].event;
             if (str_eq(e->txn.user, last) || !event_is_by_program(e)) continue;
             last = e->txn.user;
+            struct str manager = event_automatic_manager(e);
+            if (manager.n) add_namesakes(a, manager, out);
             struct str name = text_after(last, ACCOUNT_PREFIX), ns;
             if (!str_split(&name, ':', &ns) || !ns.n) continue;
             symptoms_examine(a->all, ns);

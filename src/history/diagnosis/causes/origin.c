@@ -30,10 +30,8 @@ static bool instructs(struct window *w, const struct object_change *c, struct st
 {
     buf_auto struct buf keys = BUF_INIT;
     object_each_difference(w, c->before, c->after, put_new_keys, &keys);
-    if (text_names(buf_str(&keys), text_after(text_after(program, ACCOUNT_PREFIX), ":")))
-        return true;
-    for (struct str rest = text_after(program, ACCOUNT_PREFIX), word;
-         text_next_word(&rest, "", &word);)
+    if (text_names(buf_str(&keys), text_after(program, ":"))) return true;
+    for (struct str rest = program, word; text_next_word(&rest, "", &word);)
         if (word.n > strlen("system") && text_names(buf_str(&keys), word)) return true;
     return false;
 }
@@ -94,9 +92,10 @@ static struct object_change *reacted_to(struct window *w, struct object_change *
         if (!event_is_status(&earlier->event->event) && str_eq(earlier->event->txn.user, author))
             since.revision = earlier->event->revision;
     bool is_operator = owner && !kind_is_workload(owner->kind) &&
-                       str_eq(c->of->changes[0].event->txn.user, author);
+                       events_have_same_user(c->of->changes[0].event, c->event);
     if (!is_operator && !event_is_by_program(c->event)) return NULL;
     struct str account = text_after(author, ACCOUNT_PREFIX), home = {0};
+    struct str program = event_automatic_manager(c->event).n ? author : account;
     if (account.n && str_split(&account, ':', &home) && home.n) window_load(w, home);
     for (const struct user_change *u = w->changes; u->event && u->event->time_ms >= since.ms; u++) {
         bool is_new = u->event->revision > since.revision;
@@ -109,7 +108,7 @@ static struct object_change *reacted_to(struct window *w, struct object_change *
             continue;
         struct object_change *earlier = timeline_change(w, u->of, u->event->revision);
         if (!earlier) continue;
-        if (is_own ? is_new && instructs(w, earlier, author)
+        if (is_own ? is_new && instructs(w, earlier, program)
                    : changes_share_value(w, earlier, c, u->of == owner ? 1 : 4))
             return earlier;
         if (is_new && home.n && str_eq(u->of->ns, home) && cites_setting(w, earlier, c))

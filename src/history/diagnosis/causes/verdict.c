@@ -149,7 +149,7 @@ static bool act_together(const struct suspect *a, const struct suspect *b)
     if (!a->origin || !b->origin) return a->origin == b->origin;
     /* A program deploys the work of many people, so only the changes of one run belong together. */
     const struct past_event *one = a->origin->event, *other = b->origin->event;
-    return str_eq(one->txn.user, other->txn.user) &&
+    return events_have_same_user(one, other) &&
            (!event_is_by_program(one) || llabs(one->time_ms - other->time_ms) < SECOND_MS);
 }
 
@@ -265,6 +265,11 @@ const struct verdict *verdict_of(struct symptoms *all, struct symptom *s)
         w->too_short = was_too_short;
     if (window_is_late(w, 0)) a->needed = EVIDENCE_PROVEN;
     a->verdict.unfinished |= w->skipped != skipped || w->is_partial;
+    const char *blind_spot = recorded_blind_spot(w, s->from.ms);
+    if (blind_spot && s->reason != SYMPTOM_CERTIFICATE) {
+        a->verdict.explanation = blind_spot;
+        memset(a->verdict.checked, 0, sizeof a->verdict.checked);
+    }
     if (w->is_partial)
         a->verdict.explanation = "the search reached its limit before it had read all changes; "
                                  "name one workload, or a shorter period";

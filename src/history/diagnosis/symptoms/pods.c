@@ -1,6 +1,7 @@
 /* Finds pods that do not run or are not ready. */
 #include "actors/controllers/common/pods.h"
 #include "history/diagnosis/symptoms/symptom.h"
+#include "history/query/pod_end.h"
 
 #include <inttypes.h>
 
@@ -67,7 +68,7 @@ static struct failure pod_failure(struct window *w, const struct object *pod)
         return (struct failure){str_starts(reason, "OutOf") ? SYMPTOM_FULL : SYMPTOM_CRASH,
                                 .message = mp_str(status_path(pod->status, "message"))};
     struct mp ready = status_condition(pod->status, "Ready");
-    if (mp_is(mp_get(ready, "reason"), "NodeNotReady"))
+    if (pod_end_is_by_node(pod))
         return (struct failure){.reason = SYMPTOM_NODE, .message = STR("its node is not ready")};
     struct failure worst = {.reason = SYMPTOM_PROBE};
     if (mp_is(mp_get(ready, "reason"), "ReadinessGatesNotReady"))
@@ -79,15 +80,31 @@ static struct failure pod_failure(struct window *w, const struct object *pod)
     return worst;
 }
 
+/* Returns the DisruptionTarget condition that the control plane set with this change. In a recording, it is part of
+ * a whole status. */
+static union condition_texts disruption_of(const struct object_change *c)
+{
+    static const char type[] = "DisruptionTarget";
+    const struct event *e = &c->event->event;
+    if (e->type == EVENT_CONDITION && str_is(e->condition.type, type)) return e->condition;
+    struct mp set = doc_condition(e->source.version ? e->status : NULL, type);
+    if (!c->before || status_condition_is_true(c->before->status, type) ||
+        !mp_is(mp_get(set, "status"), "True") ||
+        mp_is(mp_get(set, "reason"), "TerminationByKubelet"))
+        return (union condition_texts){0};
+    return (union condition_texts){.type = str_of(type),
+                                   .reason = value_str(set, "reason"),
+                                   .message = value_str(set, "message")};
+}
+
 /* Returns a failure that is over at once: the pod is evicted or preempted, or a container is already running again. */
 static struct failure passing_failure(struct window *w, const struct object_change *c)
 {
-    const union condition_texts *condition = &c->event->event.condition;
-    if (c->event->event.type == EVENT_CONDITION && str_is(condition->type, "DisruptionTarget") &&
-        !str_is(condition->reason, "EvictionByEvictionAPI"))
+    union condition_texts condition = disruption_of(c);
+    if (condition.type.n && !str_is(condition.reason, "EvictionByEvictionAPI"))
         return (struct failure){
-            .reason = text_has(condition->reason, "Preemption") ? SYMPTOM_PREEMPTED : SYMPTOM_NODE,
-            .message = condition->message};
+            .reason = text_has(condition.reason, "Preemption") ? SYMPTOM_PREEMPTED : SYMPTOM_NODE,
+            .message = condition.message};
     if (!c->before || !c->after || !pod_is_ready(c->before) || !pod_is_ready(c->after))
         return healthy;
     struct mp_iter old = mp_items(status_path(c->before->status, "containerStatuses"));
@@ -201,7 +218,7 @@ static bool may_have_failed(const struct timeline *t)
         if (e->type == EVENT_DELETING) break;
         if (e->type == EVENT_UNSCHEDULABLE || e->type == EVENT_CONDITION) return true;
         if (e->type != EVENT_STATUS) continue;
-        if (text_has(doc_root(e->status).raw, "terminated")) return true;
+        if (text_has(doc_root(e->status).raw, "terminated|DisruptionTarget")) return true;
         if (!doc_condition_is_true(e->status, "Ready")) return true;
     }
     return false;

@@ -103,6 +103,9 @@ static const struct pod_run *pod_runs(struct window *w, struct timeline *t)
         if (open || !works || (c->before && pod_is_finished(c->before))) continue;
         *next = (struct pod_run){pod, started, instant_of(c->event),
                                  .start_ms = c->event->time_ms - launched_ms, .worked = succeeded};
+        /* The order in which a recorder first listed the pods means nothing. */
+        if (event_is_first_sight(c->event))
+            next->ready.revision = w->describer->log->first_revision;
         open = succeeded ? NULL : next;
         next++;
     }
@@ -154,7 +157,8 @@ const struct workload_record *workload_record(struct window *w, struct timeline 
         for (const struct pod_run *r = t->runs; r && r->pod; r++) {
             int64_t ms = r->start_ms < SETTLED_MS ? r->start_ms : SETTLED_MS;
             bool is_first = r == t->runs || r[-1].pod->id != r->pod->id;
-            if (is_first && r->pod != t->first && (!record->starts++ || ms < record->start_ms))
+            if (is_first && r->pod != t->first && r->ready.revision > r->started &&
+                (!record->starts++ || ms < record->start_ms))
                 record->start_ms = ms;
             if (!r->worked) continue;
             mem_grow(record->worked, record->worked_count, cap, 8);

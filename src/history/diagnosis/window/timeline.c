@@ -14,7 +14,8 @@ bool event_is_status(const struct event *e)
 
 bool event_is_by_program(const struct past_event *e)
 {
-    return str_starts(e->txn.user, ACCOUNT_PREFIX) && request_id_is_given(&e->txn.request);
+    return event_automatic_manager(e).n ||
+           (str_starts(e->txn.user, ACCOUNT_PREFIX) && request_id_is_given(&e->txn.request));
 }
 
 /* Programs count even if they run in kube-system, as many deployment tools do. */
@@ -52,7 +53,9 @@ static bool read_older(struct window *w, struct timeline *t)
         w->rc = past_filter_block(&f, block, &found, &w->describer->q->err);
         for (size_t i = found.count; i-- && !enough;) {
             const struct event *e = &found.items[i].event;
-            bodies += e->body != NULL;
+            /* A recorded status comes with a body, in which only managedFields has changed. */
+            bodies += e->body && !(e->source.version && event_is_status(e));
+            event_backdate_first_sight(&found.items[i]);
             has_status |= e->status != NULL;
             enough = e->type == EVENT_CREATED || (t->kind != kind_pod && bodies >= 2 && has_status);
             if (event_changes_object(e->type)) past_events_move(&t->older, &found.items[i]);
@@ -150,6 +153,8 @@ const struct object *timeline_at(struct window *w, struct timeline *t, uint64_t 
 {
     if (t->present && t->present->revision <= revision) return t->present;
     const struct object_change *c = last_change(w, t, revision);
+    /* A recorder lists one kind after another, but their objects all existed at the same time. */
+    if (!c && !t->first && t->count && event_is_first_sight(t->changes->event)) c = t->changes;
     return c ? c->after : t->first;
 }
 

@@ -2,6 +2,7 @@
 #include "history/diagnosis/window/objects.h"
 #include "history/query/cause.h"
 #include "history/replay/replay.h"
+#include "proto/log/recording.h"
 
 /* The log is read in stretches of blocks. There are budgets for each source, and for all sources together. */
 enum {
@@ -134,7 +135,8 @@ bool window_is_late(struct window *w, unsigned reserve_ms)
 /* These kinds change often, and only mirror the state of other objects. */
 static bool is_bookkeeping(const struct kind *kind)
 {
-    return kind == kind_lease || strcmp(kind->resource, "ipaddresses") == 0;
+    return kind == kind_lease || kind_is_of_recorder(kind) ||
+           strcmp(kind->resource, "ipaddresses") == 0;
 }
 
 static bool reading_covers(const struct reading *r, struct str ns)
@@ -167,9 +169,14 @@ static int reading_take(void *ctx, const struct entry_head *head, const struct t
     struct reading *r = ctx;
     struct source *source = &r->sources[e->kind->index];
     if (e->kind == kind_event && !mp_is(doc_path(e->body, "type"), "Warning")) return 0;
+    struct mp manager =
+        mp_get(doc_path(e->kind == kind_endpointslice ? e->body : NULL, "metadata.labels"),
+               "endpointslice.kubernetes.io/managed-by");
+    if (str_is(txn->user, RECORDER_USER) && str_ends(mp_str(manager), ".k8s.io")) return 0;
     source->events++;
     source->bytes += (e->body ? e->body->len : 0) + (e->status ? e->status->len : 0);
     past_events_add(&r->stretch, head, txn, revision, e);
+    event_backdate_first_sight(&r->stretch.items[r->stretch.count - 1]);
     return 0;
 }
 

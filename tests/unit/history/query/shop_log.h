@@ -28,6 +28,7 @@ struct fixture {
     struct past_log log;
     struct callers_known callers;
     uint64_t revision; /* of the last change */
+    bool is_recording;
 };
 
 static inline struct doc *doc_of(struct fixture *s, const char *json)
@@ -51,7 +52,9 @@ static inline uint64_t add(struct fixture *s, const struct step *step)
                       .name = str_of(step->name),
                       .body = doc_of(s, step->body),
                       .status = doc_of(s, step->status),
-                      .deleted_s = step->type == EVENT_DELETING};
+                      .deleted_s = step->type == EVENT_DELETING,
+                      .source.version = s->is_recording ? s->revision + 1 : 0,
+                      .uid.bytes[0] = (unsigned char)s->revision};
     if (step->kind->namespaced)
         e.ns = step->kind == kind_lease ? STR("kube-node-lease") : STR("shop");
     if (step->ns) e.ns = str_of(step->ns);

@@ -297,7 +297,7 @@ static void compare_with(struct pod_comparison *p, struct pod_run good)
         struct timeline *maker =
             timeline_owner(w, window_timeline(w, kind_pod, p->ns, object_name(good.pod)));
         const struct object *o = maker && maker != s->subject ? timeline_at(w, maker, since) : NULL;
-        if (o) since = o->id->created_revision;
+        since = recorded_creation(w, o ? o : good.pod, s->subject);
     }
     compare_versions(a, s->subject, since, created, judge_template, p);
     compare_versions(a, s->source, created, a->onset, judge_template, p);

@@ -1,0 +1,73 @@
+#include "history/diagnosis/window/recorded.h"
+
+#include "api/server/coverage.h"
+#include "history/diagnosis/window/objects.h"
+#include "proto/log/recording.h"
+#include "proto/scalar/timefmt.h"
+
+#include <stdlib.h>
+
+bool event_is_first_sight(const struct past_event *e)
+{
+    return e->event.source.version && str_is(e->txn.user, RECORDER_USER);
+}
+
+static int64_t later_time(int64_t time_s, struct mp text)
+{
+    int64_t other_s = time_parse_s(mp_str(text));
+    return other_s > time_s ? other_s : time_s;
+}
+
+void event_backdate_first_sight(struct past_event *past)
+{
+    const struct event *e = &past->event;
+    if (!event_is_first_sight(past)) return;
+    int64_t since_s = e->type == EVENT_DELETING ? e->deleted_s : e->created_s;
+    since_s = later_time(since_s, doc_path(e->body, "lastTimestamp"));
+    since_s = later_time(since_s, doc_path(e->body, "series.lastObservedTime"));
+    since_s = later_time(since_s, mp_get(doc_path(e->body, "metadata.annotations"),
+                                         "endpoints.kubernetes.io/last-change-trigger-time"));
+    value_each(it, doc_root(e->status), "conditions")
+        since_s = later_time(since_s, mp_get(it.value, "lastTransitionTime"));
+    if (since_s > 0 && since_s < past->time_ms / SECOND_MS) past->time_ms = since_s * SECOND_MS;
+}
+
+uint64_t recorded_creation(struct window *w, const struct object *o, struct timeline *owner)
+{
+    int64_t created_ms = (o->id->created_s + 1) * SECOND_MS;
+    uint64_t revision = o->id->created_revision;
+    if (created_ms > coverage_start_ms(w->describer->q->coverage)) return revision;
+    for (size_t i = timeline_fold(w, owner); i--;) {
+        const struct past_event *e = owner->changes[i].event;
+        if (e->revision <= revision && e->time_ms >= created_ms) revision = e->revision - 1;
+    }
+    return revision;
+}
+
+struct str event_automatic_manager(const struct past_event *e)
+{
+    struct str user = e->txn.user;
+    if (!e->event.source.version || !str_starts(user, PROGRAM_USER_PREFIX) ||
+        str_ends(user, ":helm") || str_ends(user, ":oc") ||
+        text_has(user, ":kubectl|:k9s|:Mozilla|:curl|:dashboard|:Terraform"))
+        return (struct str){0};
+    return text_after(user, PROGRAM_USER_PREFIX);
+}
+
+bool events_have_same_user(const struct past_event *a, const struct past_event *b)
+{
+    bool is_vague = a->event.source.version && user_is_unidentified(a->txn.user);
+    return str_eq(a->txn.user, b->txn.user) &&
+           (!is_vague || llabs(a->time_ms - b->time_ms) < SECOND_MS);
+}
+
+const char *recorded_blind_spot(const struct window *w, int64_t onset_ms)
+{
+    enum { LEAD_MS = 15 * MINUTE_MS };
+    const struct coverage *coverage = w->describer->q->coverage;
+    if (coverage && onset_ms <= coverage_start_ms(coverage))
+        return "it began before the recording did";
+    if (coverage_has_gap(coverage, NULL, onset_ms - LEAD_MS, onset_ms))
+        return "the recording has a gap shortly before it, which may hide the cause";
+    return NULL;
+}

@@ -1,0 +1,21 @@
+/* What differs when the log is a recording of another cluster: objects are older than their first event, users may be
+ * unidentified, and periods may be missing. */
+#pragma once
+
+#include "history/diagnosis/window/window.h"
+
+/* Returns whether the event only notes that the object existed when the recorder first listed it. */
+bool event_is_first_sight(const struct past_event *e);
+/* Moves such an event back to the time since which, by its own timestamps, the object has been in that state. */
+void event_backdate_first_sight(struct past_event *e);
+/* Returns the revision at which `o` was created, or, if that was before the recording, the last change of `owner` that
+ * preceded the creation. */
+uint64_t recorded_creation(struct window *w, const struct object *o, struct timeline *owner);
+
+/* Returns the field manager that stands in for the user, unless it is a tool that people operate by hand. */
+struct str event_automatic_manager(const struct past_event *e);
+/* Many people use one program, so unidentified users count as the same only within one run of it. */
+bool events_have_same_user(const struct past_event *a, const struct past_event *b);
+
+/* Returns why the cause of something that began at this time may be missing from the log, or NULL. */
+const char *recorded_blind_spot(const struct window *w, int64_t onset_ms);

@@ -1,0 +1,98 @@
+/* Tests the diagnosis on a recording, whose objects are older than its log. */
+#include "history/diagnosis/web_log.h"
+
+#include "api/server/coverage.h"
+#include "proto/log/recording.h"
+#include "proto/object/object_fields.h"
+
+#define LONG_AGO "'lastTransitionTime':'1970-01-01T01:00:00Z'"
+#define SINCE_LONG(ready, container)                                                               \
+    "{'phase':'Running','conditions':[{'type':'Ready','status':'" ready "'," LONG_AGO "}],"        \
+    "'containerStatuses':[{'name':'c'," container "}]}"
+
+static struct coverage_gap gap;
+
+static int what_broke_recorded(struct past_question *q, struct past_log *log)
+{
+    doc_auto struct doc *source = RECORD_DOC(FIELD_INT("startedMs", BEGIN + LATELY)),
+                        *body = doc_empty();
+    gap.body = body;
+    q->coverage = &(struct coverage){.source = source, .gaps = &gap, .count = gap.to_ms != 0};
+    int rc = diagnosis_what_broke(q, log);
+    q->coverage = NULL;
+    return rc;
+}
+
+static void expect_text(struct fixture *s, const char *text)
+{
+    mem_auto char *json = ask(s, what_broke_recorded, (struct past_params){.ns = "shop"});
+    if (!strstr(json, text)) fail_msg("no %s in %s", text, json);
+}
+
+/* The ConfigMap is listed after the pod that reads it. */
+static struct fixture first_lists(void **state, const char *status)
+{
+    struct fixture s = fixture_new(*state);
+    mem_auto char *body = mem_strdup(POD(READS_MODE)), *own = mem_strdup(status);
+    for (char *c; (c = strchr(body, '\'')) || (c = strchr(own, '\''));) *c = '"';
+    s.is_recording = true;
+    gap = (struct coverage_gap){0};
+    write_at(&s, LATELY, RECORDER_USER, EVENT_CREATED, kind_statefulset, "web", SET(READS_MODE));
+    add(&s, &(struct step){LATELY, RECORDER_USER, .type = EVENT_CREATED, .kind = kind_pod,
+                           .name = "web-0", .body = body, .status = own});
+    write_at(&s, LATELY, RECORDER_USER, EVENT_CREATED, kind_configmap, "cfg",
+             "{'data':{'mode':'a'}}");
+    return s;
+}
+
+static void a_pod_from_before_the_recording_has_worked(void **state)
+{
+    struct fixture s = first_lists(state, SINCE_LONG("True", "'ready':true"));
+    write_at(&s, LATELY + 100, "program:helm", EVENT_UPDATED, kind_configmap, "cfg",
+             "{'data':{'mode':'b'}}");
+    write_at(&s, LATELY + 200, UNKNOWN_USER, EVENT_REMOVED, kind_pod, "web-0", NULL);
+    start_pod(&s, LATELY + 300, "web-0", POD(READS_MODE), ENDED("'exitCode':1"));
+    expect_text(&s, "\"summary\":\"Likely cause: ConfigMap cfg");
+    expect_text(&s, "\"severity\":\"outage\"");
+}
+
+static void an_old_failure_is_chronic_and_nobody_caused_it(void **state)
+{
+    struct fixture s =
+        first_lists(state, SINCE_LONG("False", "'state':{'waiting':{'reason':'ErrImagePull'}}"));
+    write_at(&s, LATELY + SECOND, NODE, EVENT_STATUS, kind_pod, "web-0", NO_IMAGE);
+    expect_text(&s, "\"pattern\":\"chronic\"");
+    expect_text(&s, "Cause unknown: it began before the recording did");
+}
+
+static void nothing_is_cleared_across_a_gap(void **state)
+{
+    struct fixture s = first_lists(state, SINCE_LONG("True", "'ready':true"));
+    write_at(&s, LATELY + 2 * MINUTE, NODE, EVENT_STATUS, kind_pod, "web-0", ENDED("'exitCode':1"));
+    expect_text(&s, "found no change");
+    gap =
+        (struct coverage_gap){.from_ms = BEGIN + LATELY + SECOND, .to_ms = BEGIN + LATELY + MINUTE};
+    expect_text(&s, "Cause unknown: the recording has a gap");
+    expect_text(&s, "\"checked\":[]");
+}
+
+static void a_preemption_is_read_from_the_status(void **state)
+{
+    struct fixture s = first_lists(state, SINCE_LONG("True", "'ready':true"));
+    write_at(&s, NOW - MINUTE, "system:kube-scheduler", EVENT_STATUS, kind_pod, "web-0",
+             "{'phase':'Running','conditions':[{'type':'Ready','status':'True'},{'type':'"
+             "DisruptionTarget',"
+             "'status':'True','reason':'PreemptionByScheduler','message':'making room'}]}");
+    expect_text(&s, "making room");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        on_log(a_pod_from_before_the_recording_has_worked),
+        on_log(an_old_failure_is_chronic_and_nobody_caused_it),
+        on_log(nothing_is_cleared_across_a_gap),
+        on_log(a_preemption_is_read_from_the_status),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
