@@ -32,6 +32,7 @@ struct http2_call {
     struct list link;
     const struct http2_call_events *events;
     void *data;
+    int32_t id;
     bool complete;
     size_t sent, size;
     char body[];
@@ -269,7 +270,19 @@ int http2_call(struct http2_client *h, const struct http2_call_request *request,
         mem_free(call);
         return error_set(err, E_IO, "%s: HTTP/2: %s", h->address, nghttp2_strerror(id));
     }
+    call->id = id;
     list_push(&h->calls, &call->link);
     http2_client_wake(h);
     return 0;
+}
+
+void http2_call_cancel(struct http2_client *h, const void *data)
+{
+    list_each(it, &h->calls)
+    {
+        const struct http2_call *call = container_of(it, struct http2_call, link);
+        if (call->data == data)
+            nghttp2_submit_rst_stream(h->frames, NGHTTP2_FLAG_NONE, call->id, NGHTTP2_CANCEL);
+    }
+    http2_client_wake(h);
 }

@@ -1,6 +1,6 @@
 /* An HTTP/2 client on a libuv loop. Like the Kubernetes clients, it runs many concurrent calls over one TLS connection.
- * It is meant for benchmarks, where retries would distort the results, so it never falls back to HTTP/1.1, retries a
- * call or reconnects. Calls have no timeout unless the caller enforces one. */
+ * It never falls back to HTTP/1.1, retries a call or reconnects. Calls have no timeout unless the caller enforces
+ * one. */
 #pragma once
 
 #include "net/tls/tls.h"
@@ -40,3 +40,5 @@ uint32_t http2_client_calls_max(const struct http2_client *h);
  * accepts no more calls, in which case no callback follows. */
 int http2_call(struct http2_client *h, const struct http2_call_request *request,
                const struct http2_call_events *events, void *data, struct error *err);
+/* Cancels the call with this data. Its callbacks may still run, and end with `done` as usual. */
+void http2_call_cancel(struct http2_client *h, const void *data);
