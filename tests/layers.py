@@ -247,6 +247,7 @@ FOLDERS = {
         "master",
         "settings",
         "local",
+        "record",
         "preflight",
         "backup",
         "fork",

@@ -45,6 +45,7 @@ void catalog_add(struct catalog *c, struct mp list)
             .namespaced = mp_bool(mp_get(it.value, "namespaced"), false),
             .listed = mp_list_has(verbs, STR("list")),
             .created = mp_list_has(verbs, STR("create")),
+            .watched = mp_list_has(verbs, STR("watch")),
         };
     }
 }

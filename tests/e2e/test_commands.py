@@ -45,6 +45,7 @@ READS = {
 }
 # These run in this order. Their damaged responses come from the gateway, so that nothing is written twice.
 WRITES = {
+    "record": "--dir recording",
     "fork": "--dir fork", "token create": "", "token revoke": "{token}", "settings apply": "-f cluster.yaml --yes",
     "kubeconfig": "bob --role view --out bob.conf", "address add-name": "api.test", "address remove-name": "api.test",
     "address set": "--load-balancer 127.0.0.1:1 --force", "address unset": "",
@@ -150,11 +151,20 @@ class Walk(unittest.TestCase):
                  *shlex.split(arguments.format(good=self.good, run=self.runs, dir=self.dir, token=self.token))]
         if command == "ui":
             return self.ask_ui(words)
+        if command == "record":
+            return self.record(words)
         path = f"{pathlib.Path(kubectl_current()).parent}:{os.environ['PATH']}"
         done = logship(*words, cwd=self.dir, input=MCP_INPUT if command == "mcp" else "",
                        env={**os.environ, **CHEAP_KUBECTL, "PATH": path, "HOME": str(self.dir)})
         self.assertGreaterEqual(done.returncode, 0, done)
         return not done.returncode and '"isError":true' not in done.stdout, done.stdout + done.stderr
+
+    def record(self, words):
+        with subprocess.Popen([LOGSHIP, *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                              cwd=self.dir, env={"HOME": str(self.dir)}) as recorder:
+            first = recorder.stdout.readline()
+            recorder.kill()
+            return first.startswith("Recording"), first + recorder.stderr.read()
 
     def ask_ui(self, words):
         with subprocess.Popen([LOGSHIP, *words, "--no-browser"], stdout=subprocess.PIPE, text=True) as server:

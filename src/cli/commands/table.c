@@ -162,6 +162,8 @@ static const struct cli_command all_commands[] = {
     {.path = "past erase", .operands = "TYPE/NAME | TYPE NAME", .run = cmd_past_erase, .uses = USES_CLUSTER,
      .outputs = OUTPUT_DOCUMENTS | OUTPUT_WIDE,
      .summary = "Permanently erase old values"},
+    {.path = "record", .group = CLI_GROUP_HISTORY, .run = cmd_record, .uses = USES_CLUSTER,
+     .summary = "Record the history of any Kubernetes cluster"},
     {.path = "ui", .operands = "[LINK]", .group = CLI_GROUP_HISTORY, .run = cmd_ui, .uses = USES_CLUSTER,
      .summary = "Browse a cluster and its history in the web UI"},
     {.path = "mcp", .group = CLI_GROUP_HISTORY, .run = cmd_mcp, .uses = USES_CLUSTER,

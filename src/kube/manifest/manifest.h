@@ -10,7 +10,7 @@ struct api_type {
     const char *api_version; /* The apiVersion, such as "v1" or "apps/v1". */
     const char *resource, *kind, *singular;
     const char *short_names; /* The short names, each surrounded by spaces, such as " po ". */
-    bool namespaced, listed, created;
+    bool namespaced, listed, created, watched;
 };
 
 struct kind;

@@ -316,7 +316,9 @@ static void loop_receive(struct core *core, uint64_t from, struct str bytes)
 
 static void loop_put_metrics(const struct core *core, struct buf *out)
 {
-    watchdog_put_metrics(container_of(core, struct master, core)->watchdog, out);
+    const struct master *m = container_of(core, struct master, core);
+    watchdog_put_metrics(m->watchdog, out);
+    if (m->options.core.put_metrics) m->options.core.put_metrics(core, out);
 }
 
 static int loop_open_core(struct master *m, struct error *err)

@@ -8,6 +8,7 @@
  *   join-token     The token with which nodes join.
  *   seal.key       The key that encrypts Secrets.
  *   nodes.json     Only in a fork: the original cluster's Nodes, which simulated nodes replace.
+ *   recording      Only in a recording (`logship record`): an empty file, which the recorder locks.
  *   images/        The OCI layout from which nodes load images.
  *   m1/ .. n1/ ..  The data of each process.
  *   logs/          The output of each process. */
@@ -21,6 +22,7 @@
 
 enum { CLUSTER_MASTERS_MAX = 7 };
 #define CLUSTER_FORKED_NODES "nodes.json"
+#define CLUSTER_RECORDING    "recording"
 
 struct cluster_settings {
     char id[37];

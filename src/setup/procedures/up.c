@@ -38,6 +38,9 @@ static struct settings_in_use nodes_in_use(const struct processes *p)
 static int open_existing(struct cluster_dir *d, const struct settings_given *given,
                          struct error *err)
 {
+    if (files_exists(cluster_file(d, CLUSTER_RECORDING)))
+        return error_set(err, E_CONFLICT,
+                         "%s is a recording, not a cluster; 'logship record' opens it", d->path);
     bool changed = false;
     processes_auto struct processes p = processes_read(d);
     struct settings_in_use used = nodes_in_use(&p);

@@ -1,0 +1,57 @@
+/* `logship record` records the history of any Kubernetes cluster. */
+#include "cli/commands/commands.h"
+
+#include "history/retention/policy.h"
+#include "proto/scalar/names.h"
+#include "setup/record/record.h"
+
+static const char about[] =
+    "Record every change of a Kubernetes cluster, until Ctrl-C. It needs only a kubeconfig, and\n"
+    "only reads from the cluster. With DIR/kubeconfig, 'logship past', 'logship ui' and kubectl\n"
+    "read the recording. A later start with the same directory continues it.";
+
+int cmd_record(struct invocation *c, struct error *err)
+{
+    struct record_args a = {.dir = RECORD_DEFAULT_DIR};
+    const struct option_row rows[] = {
+        {.name = "dir",
+         OPTION_IN(a.dir),
+         .help = "DIR  directory of the recording (default: " RECORD_DEFAULT_DIR ")"},
+        {.name = "namespace",
+         .letter = 'n',
+         OPTION_IN(a.source.namespaces),
+         .help = "NAME  record only this namespace and cluster-scoped objects; may be repeated"},
+        {.name = "exclude",
+         OPTION_IN(a.source.excluded),
+         .help = "RESOURCE  do not record this resource, such as secrets; may be repeated"},
+        {.name = "keep-past",
+         OPTION_IN(a.keep_past),
+         .help = "LIST  history retention, which is saved for later starts "
+                 "(default: " RECORD_DEFAULT_KEEP_PAST ")"},
+        {.name = "listen",
+         OPTION_IN(a.listen),
+         .help =
+             "ADDR  address at which the recording is served (default: a free port at 127.0.0.1)"},
+        {.name = "offline",
+         OPTION_IN(a.source.is_offline),
+         .help = "serve an existing recording without connecting to the cluster"},
+        {.name = "keep-secret-values",
+         OPTION_IN(a.keeps_secret_values),
+         .help = "store the values of Secrets, encrypted, instead of their digests"},
+        {.name = "digest-key",
+         OPTION_IN(a.digest_key),
+         .help = "FILE  key for the digests of Secret values (default: a new key outside DIR)"},
+    };
+    int rc = CLI_PARSE(c, about, rows);
+    if (rc) return rc;
+    for (size_t i = 0; i < a.source.namespaces.count; i++)
+        if (name_check_dns_label(str_of(a.source.namespaces.items[i])))
+            return cli_usage(c,
+                             "'%s' is not the name of a namespace; repeat --namespace for each one",
+                             a.source.namespaces.items[i]);
+    struct keep_policy policy;
+    if (a.keep_past && keep_policy_parse(a.keep_past, &policy, err))
+        return cli_usage(c, "--keep-past: %s", err->text);
+    a.source.access = c->access;
+    return record_run(&a, err);
+}

@@ -1,0 +1,168 @@
+/* Decides when each collection is listed, watched, retried or given up. */
+#include "recorder/source/source_internal.h"
+
+#include "base/intern.h"
+
+enum {
+    LISTS_AT_ONCE = 4,
+    /* A list that takes longer, perhaps because a conversion webhook is down, does not hold up the others. */
+    LIST_PATIENCE_MS = 5000,
+    RETRY_FIRST_MS = 250,
+    RETRY_MAX_MS = 30 * 1000,
+    RETRY_DENIED_MAX_MS = 5 * 60 * 1000,
+};
+
+/* Owners are listed before their dependents. Operators own objects of all built-in kinds. */
+static int collection_rank(const struct kind *k)
+{
+    if (k == kind_crd) return 0;
+    if (k == kind_namespace || k == kind_node) return 1;
+    if (k->custom) return 2;
+    if (k == kind_deployment || k == kind_statefulset || k == kind_daemonset || k == kind_cronjob ||
+        k == kind_service)
+        return 3;
+    if (k == kind_pod) return 5;
+    return k == kind_endpoints || k == kind_endpointslice || k == kind_event ? 6 : 4;
+}
+
+struct collection *collection_get(struct recorder *r, const struct kind *kind, istr ns)
+{
+    istr id = istr_printf("%s/%s", kind->key, str_not_null(ns));
+    struct collection *c = map_get(&r->by_id, id, strlen(id));
+    if (c) return c;
+    c = mem_new(struct collection);
+    *c = (struct collection){.kind = kind, .ns = ns, .id = id, .state = COLLECTION_GONE};
+    map_put(&r->by_id, id, strlen(id), c);
+    struct collection **at = &r->collections;
+    for (; *at; at = &(*at)->next) {
+        int order = collection_rank((*at)->kind) - collection_rank(kind);
+        if ((order ? order : strcmp((*at)->id, id)) > 0) break;
+    }
+    c->next = *at;
+    *at = c;
+    return c;
+}
+
+bool collection_is_failing(const struct collection *c)
+{
+    return c->state != COLLECTION_GONE && c->failures >= SOURCE_FAILURES_QUIET;
+}
+
+bool collection_is_settled(const struct collection *c)
+{
+    return c->is_current || c->state == COLLECTION_GONE || collection_is_failing(c);
+}
+
+void collection_stop(struct collection *c)
+{
+    transport_end(&c->call);
+    transport_end(&c->bookmark);
+    listing_discard(c->listing);
+    c->listing = NULL;
+    c->is_current = false;
+    if (c->state != COLLECTION_GONE) c->state = COLLECTION_WAITING;
+}
+
+void collection_fail(struct recorder *r, struct collection *c, const struct error *err)
+{
+    bool is_lasting = err->code == E_UNSUPPORTED ||
+                      (!c->listed_ms && (err->code == E_DENIED || err->code == E_TIMEOUT));
+    uint64_t max_ms = err->code == E_DENIED ? RETRY_DENIED_MAX_MS : RETRY_MAX_MS;
+    if (c->call.status == 404 && !collection_is_failing(c)) kinds_refresh_soon(r);
+    collection_stop(c);
+    /* Messages may differ with each attempt, and each new one would be written to the log. */
+    if (!collection_is_failing(c) || err->code != c->problem.code) c->problem = *err;
+    if (++c->failures < SOURCE_FAILURES_QUIET && is_lasting) c->failures = SOURCE_FAILURES_QUIET;
+    uint64_t pause_ms = (uint64_t)RETRY_FIRST_MS << (c->failures < 16 ? c->failures : 16);
+    c->due_ms = clock_now_ms() + (pause_ms < max_ms ? pause_ms : max_ms);
+    if (!collection_is_failing(c)) return;
+    c->has_own_gap = true;
+    if (!c->received.len) c->loss = LOSS_UNREAD;
+}
+
+void collection_lose(struct recorder *r, struct collection *c, const char *reason)
+{
+    collection_stop(c);
+    buf_clear(&c->received);
+    c->written = 0;
+    c->lacks_heartbeats = false;
+    c->loss = reason;
+    r->must_save = true;
+}
+
+void collection_put_exact(struct buf *path, uint64_t version, const char *name)
+{
+    buf_auto struct buf selector = BUF_INIT;
+    session_put_param(path, "resourceVersionMatch", "Exact");
+    buf_printf(path, "&resourceVersion=%llu", (unsigned long long)version);
+    if (!name) return;
+    buf_puts(&selector, "metadata.name=");
+    for (; *name; name++) buf_printf(&selector, "%s%c", strchr("\\,=", *name) ? "\\" : "", *name);
+    session_put_param(path, "fieldSelector", selector.data);
+}
+
+/* Returns false if it is too early to tell: a starting API server may not serve all of its kinds yet. */
+static bool collection_retire(struct recorder *r, struct collection *c)
+{
+    if (c->queued) output_flush(r, INT64_MAX);
+    recorded_list_auto struct recorded_list left = recorded_list(r, c->kind, c->ns);
+    bool is_lossless = !left.count && (c->has_ended || !c->listed_ms);
+    if (!is_lossless && c->failures + 1 < SOURCE_FAILURES_QUIET) return false;
+    collection_lose(r, c,
+                    is_lossless && (!c->loss || !c->listed_ms)
+                        ? NULL
+                        : "the resource was removed from the cluster");
+    listing_remove_all(r, c);
+    output_flush(r, left.count ? INT64_MAX : 0);
+    output_put(r, RECORDING_DEFINITIONS, c->kind->key, FIELD_NONE);
+    c->listed_ms = r->now_ms;
+    c->state = COLLECTION_GONE;
+    return true;
+}
+
+static bool collection_needs_list(const struct collection *c)
+{
+    return !c->received.len || c->lacks_heartbeats;
+}
+
+static void collection_start(struct recorder *r, struct collection *c)
+{
+    struct error err;
+    int rc = kinds_choose(r, c, &err);
+    if (rc == E_NOTFOUND && collection_retire(r, c)) return;
+    if (rc)
+        collection_fail(r, c, &err);
+    else if (collection_needs_list(c))
+        listing_start(r, c);
+    else
+        watching_start(r, c);
+}
+
+static bool collection_holds_up_lists(const struct recorder *r, const struct collection *c)
+{
+    return c->state == COLLECTION_LISTING && r->now_ms - c->call.heard_ms < LIST_PATIENCE_MS;
+}
+
+void collections_step(struct recorder *r)
+{
+    unsigned lists = 0;
+    const struct collection *listed = NULL;
+    uint64_t now_ms = clock_now_ms();
+    each_collection(c, r) {
+        if (c->listing)
+            listing_step(r, c);
+        else if (c->state == COLLECTION_CHECKING || c->state == COLLECTION_WATCHING)
+            watching_step(r, c);
+        lists += collection_holds_up_lists(r, c);
+    }
+    each_collection(c, r) {
+        bool may_list = lists < LISTS_AT_ONCE &&
+                        (!listed || collection_rank(listed->kind) == collection_rank(c->kind));
+        if (c->state == COLLECTION_WAITING && now_ms >= c->due_ms &&
+            (may_list || !collection_needs_list(c))) {
+            collection_start(r, c);
+            lists += c->state == COLLECTION_LISTING;
+        }
+        if (!listed && collection_holds_up_lists(r, c)) listed = c;
+    }
+}

@@ -1,0 +1,305 @@
+/* Discovers the kinds that the source serves, and gives each its collections. */
+#include "recorder/source/source_internal.h"
+
+#include "kube/crd/definition.h"
+#include "net/http_client/http_client.h"
+
+enum {
+    DISCOVERY_AT_ONCE = 8,
+    DISCOVERY_LIMIT_MS = 10 * 1000,
+    /* By then, the CRD that caused the discovery has left the queue. */
+    DISCOVERY_SOON_MS = SOURCE_HOLD_MS + 300,
+    DISCOVERY_POLL_MS = 60 * 1000,
+    DISCOVERY_RARELY_MS = 10 * 60 * 1000,
+};
+
+struct discovery {
+    struct catalog catalog;
+    struct option_list versions; /* The first is "", which stands for the list of groups. */
+    size_t requested, finished;
+    struct transport_call calls[DISCOVERY_AT_ONCE];
+    struct record_list failed;
+    int64_t started_ms;
+};
+
+/* A CRD that was created while the recorder watched. It has no objects before it is established. */
+struct new_crd {
+    uint64_t version;
+    int64_t created_ms;
+    bool is_established;
+};
+
+void kinds_refresh_soon(struct recorder *r)
+{
+    uint64_t due_ms = clock_now_ms() + DISCOVERY_SOON_MS;
+    if (due_ms < r->discovery_due_ms) r->discovery_due_ms = due_ms;
+    r->kinds_changed_ms = r->now_ms;
+}
+
+void kinds_note_crd(struct recorder *r, const struct watch_line *event)
+{
+    struct str name = istr_str(istr_get(mp_str(mp_path(event->object, "metadata.name"))));
+    if (event->type != WATCH_LINE_MODIFIED) mem_free(map_del(&r->new_crds, name.p, name.n));
+    if (event->type == WATCH_LINE_ADDED)
+        map_put(&r->new_crds, name.p, name.n, mem_new(struct new_crd));
+    struct new_crd *crd = map_get(&r->new_crds, name.p, name.n);
+    if (!crd || crd->is_established) return;
+    if (!crd->version) crd->created_ms = collection_get(r, kind_crd, NULL)->complete_ms;
+    crd->version = response_version(event->version);
+    for (struct mp_iter it = mp_items(mp_path(event->object, "status.conditions"));
+         mp_iter_next(&it);)
+        crd->is_established |= mp_is(mp_get(it.value, "type"), "Established") &&
+                               mp_is(mp_get(it.value, "status"), "True");
+}
+
+/* --- versions --- */
+
+static const char *kinds_version_name(const struct api_type *t)
+{
+    const char *slash = strchr(t->api_version, '/');
+    return slash ? slash + 1 : t->api_version;
+}
+
+static const struct kind_version *kinds_builtin_version(const struct api_type *t)
+{
+    const struct kind_version *version = NULL;
+    return kind_by_path(str_of(t->group), str_of(kinds_version_name(t)), str_of(t->resource),
+                        &version)
+               ? version
+               : NULL;
+}
+
+/* The storage version of a CRD can be read while its conversion webhook is down. */
+static int kinds_preference(const struct api_type *t, const struct object *crd)
+{
+    const struct kind_version *builtin = kinds_builtin_version(t);
+    if (builtin)
+        return builtin == builtin->kind->versions ? 3 : strcmp(builtin->version, "v2beta2") ? 1 : 2;
+    if (!crd || !mp_is(doc_path(crd->body, "spec.conversion.strategy"), "Webhook")) return 0;
+    for (struct mp_iter it = mp_items(doc_path(crd->body, "spec.versions")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "name"), kinds_version_name(t)))
+            return mp_bool(mp_get(it.value, "storage"), false);
+    return 0;
+}
+
+static const struct api_type *kinds_best_type(const struct catalog *catalog,
+                                              const struct kind *kind, const struct object *crd)
+{
+    const struct api_type *best = NULL;
+    for (size_t i = 0; i < catalog->count; i++) {
+        const struct api_type *t = &catalog->types[i];
+        if (!t->watched || strcmp(t->key, kind->key) != 0) continue;
+        int lead = best ? kinds_preference(t, crd) - kinds_preference(best, crd) : 1;
+        if (lead > 0 || (!lead && definition_version_compare(kinds_version_name(t),
+                                                             kinds_version_name(best)) < 0))
+            best = t;
+    }
+    return best;
+}
+
+static void kinds_define(struct recorder *r, const struct api_type *t)
+{
+    record_list_auto struct record_list short_names = {0};
+    for (struct str rest = str_of(t->short_names), name; str_split(&rest, ' ', &name);)
+        record_list_add(&short_names, OMIT_EMPTY(FIELD_TEXT(NULL, name)));
+    const struct record_field schema =
+        FIELD_MAP("openAPIV3Schema", FIELD_TEXT("type", "object"),
+                  FIELD_BOOL("x-kubernetes-preserve-unknown-fields", true));
+    const struct record_field version =
+        RECORD(FIELD_TEXT("name", kinds_version_name(t)), FIELD_BOOL("served", true),
+               FIELD_BOOL("storage", true), FIELD_MAP("schema", schema));
+    const struct record_field names = FIELD_MAP(
+        "names", FIELD_TEXT("plural", t->resource), OMIT_EMPTY(FIELD_TEXT("singular", t->singular)),
+        FIELD_TEXT("kind", t->kind), OMIT_EMPTY(FIELD_LIST("shortNames", &short_names)));
+    output_put(r, RECORDING_DEFINITIONS, t->key,
+               FIELD_MAP("spec", FIELD_TEXT("group", t->group), names,
+                         FIELD_TEXT("scope", t->namespaced ? "Namespaced" : "Cluster"),
+                         FIELD_ARRAY("versions", version)));
+}
+
+static bool kinds_is_excluded(const struct recorder *r, const struct kind *kind)
+{
+    for (size_t i = 0; i < r->options.excluded.count; i++) {
+        const struct api_type *t = catalog_find_by_name(&r->catalog, r->options.excluded.items[i]);
+        const struct kind_version *builtin = t ? kinds_builtin_version(t) : NULL;
+        if (t && !strcmp(builtin ? builtin->kind->key : t->key, kind->key)) return true;
+    }
+    return false;
+}
+
+static bool kinds_group_has_failed(const struct recorder *r, const char *group)
+{
+    mem_auto char *prefix = mem_printf("%s/", group);
+    for (struct mp_iter it = mp_items(mp_read_buf(&r->failed_groups)); mp_iter_next(&it);)
+        if (str_starts(mp_str(it.value), prefix)) return true;
+    return false;
+}
+
+int kinds_choose(struct recorder *r, struct collection *c, struct error *err)
+{
+    struct str key = str_of(c->kind->key);
+    struct object *crd = c->kind->custom ? recorded_get(r, kind_crd, NULL, key) : NULL;
+    const struct api_type *t = kinds_best_type(&r->catalog, c->kind, crd);
+    bool has_crd = crd || map_get(&r->new_crds, key.p, key.n);
+    int64_t created_ms =
+        crd ? crd->id->created_s * 1000 - session_clock_offset_ms(r->session) - 1000 : 0;
+    object_unref(crd);
+    if (!t && !collection_is_failing(c)) kinds_refresh_soon(r);
+    if (!t)
+        return error_set(err,
+                         has_crd || kinds_group_has_failed(r, c->kind->group) ? E_IO : E_NOTFOUND,
+                         "its API is unavailable");
+    if (kinds_is_excluded(r, c->kind)) return error_set(err, E_UNSUPPORTED, "--exclude names it");
+    c->type = (struct api_type){.group = c->kind->group,
+                                .api_version = istr_of(t->api_version),
+                                .resource = c->kind->resource,
+                                .namespaced = t->namespaced};
+    c->version = kinds_builtin_version(t);
+    if (created_ms > c->complete_ms && c->loss && !c->listed_ms) c->complete_ms = created_ms;
+    /* Large clusters keep Events in an etcd of their own, and aggregated APIs have their own storage. */
+    if (!c->queued) c->is_apart = c->kind == kind_event || (c->kind->custom && !has_crd);
+    if (has_crd)
+        output_put(r, RECORDING_DEFINITIONS, key.p, FIELD_NONE);
+    else if (c->kind->custom && !c->has_ended)
+        kinds_define(r, t);
+    return 0;
+}
+
+/* --- new kinds --- */
+
+static void kinds_add_collection(struct recorder *r, const struct kind *kind, istr ns)
+{
+    struct collection *c = collection_get(r, kind, ns);
+    if (c->state != COLLECTION_GONE) return;
+    c->state = COLLECTION_WAITING;
+    c->failures = 0;
+    c->has_ended = false;
+    r->must_save = true;
+    if (c->loss) return;
+    const struct new_crd *fresh = map_get(&r->new_crds, kind->key, strlen(kind->key));
+    c->complete_ms = r->unknown_ms > r->started_ms ? r->unknown_ms : r->started_ms;
+    if (fresh && fresh->version) {
+        c->complete_ms = fresh->created_ms;
+        buf_put_uint(&c->received, fresh->version);
+        c->listed_ms = c->complete_ms;
+    } else if (!r->is_first_start) {
+        c->loss = "the recorder had not yet found these resources";
+        c->has_own_gap = true;
+    }
+}
+
+static void kinds_add(struct recorder *r, const struct api_type *t)
+{
+    const struct kind_version *builtin = kinds_builtin_version(t);
+    /* A kind that cannot be watched, such as metrics, is computed for each request. */
+    if (!t->listed || !t->watched) return;
+    if (builtin && strcmp(builtin->kind->key, t->key) != 0) return; /* Two groups serve Events. */
+    const struct kind *kind = kind_by_key(str_of(t->key));
+    if (!kind || kind_is_of_recorder(kind))
+        record_list_add(
+            &r->unsupported,
+            RECORD(FIELD_TEXT("resource", t->key),
+                   FIELD_TEXT("reason", "Logship cannot store kinds of this API group")));
+    else if (!t->namespaced || !r->namespaces.count)
+        kinds_add_collection(r, kind, NULL);
+    else
+        for (size_t i = 0; i < r->namespaces.count; i++)
+            kinds_add_collection(r, kind, r->namespaces.items[i]);
+}
+
+/* --- discovery --- */
+
+void kinds_stop(struct recorder *r)
+{
+    struct discovery *d = r->discovery;
+    if (!d) return;
+    for (size_t i = 0; i < DISCOVERY_AT_ONCE; i++) transport_end(&d->calls[i]);
+    catalog_free(&d->catalog);
+    record_list_free(&d->failed);
+    mem_free(d->versions.items);
+    mem_free(d);
+    r->discovery = NULL;
+}
+
+static void kinds_finish(struct recorder *r, struct discovery *d)
+{
+    catalog_free(&r->catalog);
+    r->catalog = d->catalog;
+    d->catalog = (struct catalog){0};
+    buf_clear(&r->failed_groups);
+    record_write(&r->failed_groups, FIELD_LIST(NULL, &d->failed));
+    record_list_free(&r->unsupported);
+    r->unsupported = (struct record_list){0};
+    for (size_t i = 0; i < r->catalog.count; i++) kinds_add(r, &r->catalog.types[i]);
+    for (struct mp_iter it = mp_items(mp_read_buf(&r->failed_groups)); mp_iter_next(&it);)
+        record_list_add(&r->unsupported, RECORD(FIELD_TEXT("resource", it.value),
+                                                FIELD_TEXT("reason", "its API is unavailable")));
+    for (size_t i = 0; i < r->options.excluded.count; i++) {
+        mem_auto char *text = mem_printf("--exclude %s matches no resource of the cluster",
+                                         r->options.excluded.items[i]);
+        if (!catalog_find_by_name(&r->catalog, r->options.excluded.items[i])) output_warn(r, text);
+    }
+    r->discovered_ms = d->started_ms;
+    if (!d->failed.count) r->unknown_ms = d->started_ms;
+    r->is_first_start = false;
+    /* Discovery lags behind a change of a CRD, so it is repeated at growing intervals. */
+    int64_t pause_ms = 2 * llabs(r->now_ms - r->kinds_changed_ms) + DISCOVERY_SOON_MS;
+    int64_t max_ms = d->failed.count || !collection_get(r, kind_crd, NULL)->is_current
+                         ? DISCOVERY_POLL_MS
+                         : DISCOVERY_RARELY_MS;
+    uint64_t due_ms = clock_now_ms() + (uint64_t)(pause_ms < max_ms ? pause_ms : max_ms);
+    if (due_ms < r->discovery_due_ms) r->discovery_due_ms = due_ms;
+    kinds_stop(r);
+}
+
+static int kinds_take(struct discovery *d, const struct transport_call *call, const char *version,
+                      struct error *err)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    int rc = transport_result(call, &packed, err);
+    struct mp answer = mp_read_buf(&packed);
+    if (!rc && !mp_get(answer, *version ? "resources" : "groups").type)
+        rc = error_set(err, E_INVALID, "the response is not a discovery document");
+    if (rc && !strchr(version, '/'))
+        return error_wrap(err, rc, "cannot discover the cluster's resources");
+    if (rc && rc != E_NOTFOUND) record_list_add(&d->failed, FIELD_TEXT(NULL, version));
+    if (!rc && *version) catalog_add(&d->catalog, answer);
+    for (struct mp_iter group = mp_items(mp_get(answer, "groups"));
+         !*version && mp_iter_next(&group);)
+        for (struct mp_iter it = mp_items(mp_get(group.value, "versions")); mp_iter_next(&it);) {
+            istr name = istr_get(mp_str(mp_get(it.value, "groupVersion")));
+            if (strchr(name, '/')) option_list_add(&d->versions, name);
+        }
+    return 0;
+}
+
+int kinds_step(struct recorder *r, struct error *err)
+{
+    struct discovery *d = r->discovery;
+    if (!d && clock_now_ms() < r->discovery_due_ms) return 0;
+    if (!d) {
+        r->discovery = d = mem_new(struct discovery);
+        r->discovery_due_ms = UINT64_MAX;
+        d->started_ms = r->now_ms;
+        option_list_add(&d->versions, "");
+        option_list_add(&d->versions, "v1");
+    }
+    /* The responses are taken in order, because the first of several kinds with one name wins. */
+    for (; d->finished < d->requested && d->calls[d->finished % DISCOVERY_AT_ONCE].is_done;
+         d->finished++) {
+        int rc = kinds_take(d, &d->calls[d->finished % DISCOVERY_AT_ONCE],
+                            d->versions.items[d->finished], err);
+        if (rc) return rc;
+    }
+    for (; d->requested < d->versions.count && d->requested < d->finished + DISCOVERY_AT_ONCE;
+         d->requested++) {
+        const char *version = d->versions.items[d->requested];
+        buf_auto struct buf path = BUF_INIT;
+        buf_puts(&path, !*version ? "/apis" : strchr(version, '/') ? "/apis/" : "/api/");
+        http_put_escaped(str_of(version), "/", &path);
+        transport_get(r->transport, &d->calls[d->requested % DISCOVERY_AT_ONCE], path.data,
+                      DISCOVERY_LIMIT_MS);
+    }
+    if (d->finished == d->versions.count) kinds_finish(r, d);
+    return 0;
+}
