@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "history/query/release_run.h"
+#include "proto/log/recording.h"
 
 #include <inttypes.h>
 
@@ -19,7 +20,7 @@ static const struct release_run *find_run(struct release_finder *f, const struct
     enum event_type type = e->event.type;
     buf_auto struct buf client = BUF_INIT;
     /* Controllers copy labels and annotations to the objects that they create, but their changes have a cause. */
-    if (f->rc || e->txn.cause || !e->txn.caller.revision ||
+    if (f->rc || e->txn.cause || !e->txn.caller.revision || str_is(e->txn.user, RECORDER_USER) ||
         (type != EVENT_CREATED && type != EVENT_UPDATED && !release_is_deletion(e)))
         return NULL;
     struct release_change c = {.e = e,
@@ -89,7 +90,8 @@ int release_of(struct describer *t, const struct past_event *e, const struct obj
     struct release_finder *f = release_finder_of(t);
     *out = identify_release(t, e, before, after);
     if (out->tool)
-        release_each_change(f, out->run, out->is_record ? buf_str(&out->run->user) : e->txn.user,
+        release_each_change(f, out->run,
+                            out->is_record ? buf_str(&out->run->user) : release_user(e),
                             collect_revision, &(struct revision_collector){f, out, 0});
     if (!f->rc) return 0;
     release_free(out);

@@ -1,7 +1,8 @@
 /* Finds the syncs of Argo CD.
  *
  * An Application has the field `operation` from the request for a sync until its end, and status.operationState reports
- * the progress and the resolved revisions. It has no status subresource, so each event holds the whole object. */
+ * the progress and the resolved revisions. It has no status subresource, so each event holds the whole object.
+ * Only a recording stores the status in an event of its own, which follows that of the body. */
 #include "history/query/release_run.h"
 
 #include "base/mem.h"
@@ -12,6 +13,11 @@
 static bool has_operation(struct mp application)
 {
     return mp_get(application, "operation").type == MP_MAP;
+}
+
+static struct mp application_status(const struct past_event *e)
+{
+    return e->event.source.version ? doc_root(e->event.status) : doc_path(e->event.body, "status");
 }
 
 /* --- what was synced --- */
@@ -26,9 +32,10 @@ static struct mp of_source(struct mp map, const char *single, const char *plural
 
 /* Adds the sources, starting with those whose revision differs from the previous sync. `result` is the syncResult, or
  * the request while there is none. */
-static void add_synced_sources(struct release_run *run, struct mp requested, struct mp result)
+static void add_synced_sources(struct release_run *run, struct mp requested, struct mp status,
+                               struct mp result)
 {
-    struct mp history = mp_path(requested, "status.history"),
+    struct mp history = mp_get(status, "history"),
               previous = history.type == MP_ARRAY && history.count
                              ? mp_at(history, history.count - 1)
                              : (struct mp){0};
@@ -52,8 +59,10 @@ struct argo_search {
     struct release_finder *finder;
     struct past_events request; /* The first version that has the operation. */
     struct release_run *run;
-    bool started;       /* Whether the controller has reported the operation as running. */
-    struct doc *latest; /* The last version that has a result of this operation. */
+    bool started;      /* Whether the controller has reported the operation as running. */
+    struct buf result; /* The last syncResult of this operation. */
+    uint64_t
+        last_version; /* In a recording, the source's version that no longer has the operation. */
 };
 
 static bool find_request(void *ctx, struct past_event *e)
@@ -71,22 +80,26 @@ static bool follow_operation(void *ctx, struct past_event *e)
 {
     struct argo_search *s = ctx;
     struct release_run *run = s->run;
-    struct mp body = doc_root(e->event.body), state = mp_path(body, "status.operationState"),
-              phase = mp_get(state, "phase");
-    if (!e->event.body && e->event.type != EVENT_REMOVED) return true;
+    struct mp state = mp_get(application_status(e), "operationState"),
+              phase = mp_get(state, "phase"), result = mp_get(state, "syncResult");
+    if (!run->running && e->event.source.version != s->last_version) return false;
     if (!s->started && mp_is(phase, "Running")) {
         s->started = true;
         release_run_set_client(s->finder, run, e);
     }
-    if (s->started && mp_get(state, "syncResult").type == MP_MAP) {
-        doc_unref(s->latest);
-        s->latest = doc_ref(e->event.body);
+    if (s->started && result.type == MP_MAP) {
+        buf_clear(&s->result);
+        mp_put(&s->result, result);
     }
-    if (has_operation(body)) return true;
+    bool ends =
+        e->event.body ? !has_operation(doc_root(e->event.body)) : e->event.type == EVENT_REMOVED;
+    if (run->running && !ends) return true;
     run->last = e->revision;
+    run->ended_ms = e->time_ms;
     run->running = false;
     run->failed = !s->started || !mp_is(phase, "Succeeded");
-    return false;
+    s->last_version = e->event.source.version;
+    return s->last_version != 0;
 }
 
 static void describe_sync(struct argo_search *s, const struct past_event *request)
@@ -103,8 +116,14 @@ static void describe_sync(struct argo_search *s, const struct past_event *reques
         buf_append(&run->initiator, initiator.p, initiator.n);
     else if (!automated)
         release_run_set_initiator(s->finder, run, request);
-    add_synced_sources(run, requested,
-                       s->latest ? doc_path(s->latest, "status.operationState.syncResult") : sync);
+    struct past_events holder = {0};
+    struct mp status = application_status(request);
+    if (request->event.source.version)
+        status = release_status_at(s->finder, run->kind,
+                                   (struct release_owner){request->event.ns, request->event.name},
+                                   request->revision, &holder);
+    add_synced_sources(run, requested, status, s->result.len ? mp_read_buf(&s->result) : sync);
+    past_events_clear(&holder);
 }
 
 /* Returns the sync that was requested or running at this revision, or NULL. */
@@ -121,7 +140,7 @@ static struct release_run *load_sync(struct release_finder *f, const struct kind
         release_run_follow(f, s.run, &search, follow_operation, &s);
         describe_sync(&s, request);
     }
-    doc_unref(s.latest);
+    buf_free(&s.result);
     past_events_clear(&s.request);
     return s.run;
 }
@@ -130,7 +149,8 @@ static struct release_run *load_sync(struct release_finder *f, const struct kind
 
 static bool find_home_namespace(void *ctx, struct past_event *e)
 {
-    struct str home = mp_str(doc_path(e->event.body, "status.controllerNamespace"));
+    struct str home = mp_str(mp_get(application_status(e), "controllerNamespace"));
+    if (e->event.source.version && !e->event.status) return true;
     if (home.n && !str_eq(home, e->event.ns)) return true;
     buf_append(ctx, e->event.ns.p, e->event.ns.n);
     return false;
@@ -168,8 +188,9 @@ static bool is_progress_report(const struct release_change *c)
 static bool is_by_controller(const struct release_change *c, const struct release_run *run)
 {
     struct str rest = c->client, user = {0}, known = {0};
+    if (release_lacks_client(c)) return !run || release_is_timely(c, run);
     if (!str_starts(c->program, "argocd") || str_is(c->program, "argocd-server")) return false;
-    if (!run || str_starts(c->client, ACCOUNTS)) return true;
+    if (!run || str_starts(c->client, ACCOUNTS) || release_lacks_user(c, run)) return true;
     str_split(&rest, '\n', &user);
     rest = buf_str(&run->client);
     str_split(&rest, '\n', &known);

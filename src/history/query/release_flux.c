@@ -14,24 +14,6 @@
 
 /* --- the state of Flux's objects --- */
 
-static bool keep_status(void *ctx, struct past_event *e)
-{
-    if (e->event.type == EVENT_REMOVED || e->event.type == EVENT_CREATED) return false;
-    if (e->event.type != EVENT_STATUS) return true;
-    past_events_move(ctx, e);
-    return false;
-}
-
-/* Returns the object's status at the revision, or MP_END. `holder` receives the event that wrote it. */
-static struct mp status_at(struct release_finder *f, const struct kind *kind,
-                           struct release_owner object, uint64_t revision,
-                           struct past_events *holder)
-{
-    const struct release_search s = {.kind = kind, .object = object, .from = revision};
-    if (kind && object.ns.n && object.name.n) release_walk(f, &s, keep_status, holder);
-    return doc_root(holder->count ? holder->items[0].event.status : NULL);
-}
-
 static struct mp reconciling(struct mp status)
 {
     for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);)
@@ -76,7 +58,7 @@ static void add_referenced_source(struct release_finder *f, struct release_run *
                                       ? kind_by_key(str_of(sources[i].key))
                                       : NULL;
         if (!kind || !source.name.n || !release_may_list(f, kind, source.ns, source.name)) continue;
-        int64_t generation = generation_in(status_at(f, kind, source, run->first, &holder));
+        int64_t generation = generation_in(release_status_at(f, kind, source, run->first, &holder));
         const struct past_event *spec = release_spec_at(f, kind, source, run->first, generation);
         url = mp_str(mp_path(body_of_spec(spec), "spec.url"));
     }
@@ -112,8 +94,9 @@ static void add_chart(struct release_finder *f, struct release_run *run, struct 
     chart.name = mp_str(mp_get(status, "helmChart"));
     if (kind && chart.name.n && str_split(&chart.name, '/', &chart.ns) &&
         release_may_list(f, kind, chart.ns, chart.name))
-        commit = release_parse_commit(mp_str(mp_get(status_at(f, kind, chart, run->first, &holder),
-                                                    "observedSourceArtifactRevision")));
+        commit = release_parse_commit(
+            mp_str(mp_get(release_status_at(f, kind, chart, run->first, &holder),
+                          "observedSourceArtifactRevision")));
     add_referenced_source(f, run, ref.type == MP_MAP ? ref : mp_get(template, "sourceRef"), ns,
                           name.n ? name : mp_str(mp_get(ref, "name")),
                           commit.n ? commit : mp_str(mp_get(status, "lastAttemptedRevision")));
@@ -126,7 +109,8 @@ void release_put_flux_storage(struct release_finder *f, struct release_owner own
                               uint64_t revision, struct buf *out)
 {
     struct past_events holder = {0};
-    struct mp status = status_at(f, kind_by_key(STR(HELM_RELEASES)), owner, revision, &holder);
+    struct mp status =
+        release_status_at(f, kind_by_key(STR(HELM_RELEASES)), owner, revision, &holder);
     struct str ns = mp_str(mp_get(status, "storageNamespace"));
     buf_printf(out, "%.*s", STR_ARGS(ns.n ? ns : owner.ns));
     past_events_clear(&holder);
@@ -145,7 +129,7 @@ void release_adopt_for_flux(struct release_finder *f, struct release_run *run,
     /* The status does not describe what a rollback restores. */
     bool deploys = run->action == RELEASE_INSTALL || run->action == RELEASE_UPGRADE;
     if (!kind || !deploys || !release_may_list(f, kind, owner.ns, owner.name)) return;
-    struct mp status = status_at(f, kind, owner, run->first, &holder);
+    struct mp status = release_status_at(f, kind, owner, run->first, &holder);
     int64_t generation = generation_in(status);
     const struct past_event *spec = release_spec_at(f, kind, owner, run->first, generation);
     if (spec && generation != mp_i64(mp_get(status, "observedGeneration"), 0))
@@ -161,6 +145,7 @@ static bool end_at_status(void *ctx, struct past_event *e)
     struct release_run *run = ctx;
     if (e->event.type != EVENT_STATUS && e->event.type != EVENT_REMOVED) return true;
     run->last = e->revision;
+    run->ended_ms = e->time_ms;
     run->running = false;
     for (struct mp_iter it = mp_items(doc_path(e->event.status, "conditions")); mp_iter_next(&it);)
         if (mp_is(mp_get(it.value, "type"), "Ready"))
@@ -174,7 +159,7 @@ static struct release_run *load_reconciliation(struct release_finder *f, const s
 {
     struct past_events holder = {0};
     struct release_run *run = NULL;
-    struct mp status = status_at(f, kind, owner, revision, &holder);
+    struct mp status = release_status_at(f, kind, owner, revision, &holder);
     /* A revision that was attempted but not applied also shows a sync, without the condition. */
     bool is_behind = !is_helm && !mp_same(mp_get(status, "lastAttemptedRevision"),
                                           mp_get(status, "lastAppliedRevision"));
@@ -203,8 +188,9 @@ const struct release_run *release_find_flux(struct release_finder *f,
     bool is_helm = str_is(c->program, "helm-controller");
     struct release_owner owner =
         is_helm ? release_helm_release_owner(c->body) : release_kustomization_owner(c->body);
-    if ((!is_helm && !str_is(c->program, "kustomize-controller")) || release_skips(c, owner.name))
-        return NULL;
+    bool may_be_flux =
+        is_helm || str_is(c->program, "kustomize-controller") || release_lacks_client(c);
+    if (!may_be_flux || release_skips(c, owner.name)) return NULL;
     const struct kind *kind = kind_by_key(str_of(is_helm ? HELM_RELEASES : KUSTOMIZATIONS));
     if (!kind) return NULL;
     struct release_run *run = release_run_known(f, kind, owner, c->e);
@@ -213,5 +199,12 @@ const struct release_run *release_find_flux(struct release_finder *f,
     if (!run) return NULL;
     run->tool = "Flux";
     run->noun = is_helm ? "HelmRelease" : "Kustomization";
-    return str_eq(c->client, buf_str(&run->client)) ? run : NULL;
+    /* Flux reconciles every few minutes, but prunes only for a new revision. It also applies on the server, so each of
+     * its other writes has a field manager. */
+    if (release_lacks_client(c))
+        return release_is_deletion(c->e) && run->action != RELEASE_SELF_HEAL &&
+                       release_is_timely(c, run)
+                   ? run
+                   : NULL;
+    return release_lacks_user(c, run) || str_eq(c->client, buf_str(&run->client)) ? run : NULL;
 }

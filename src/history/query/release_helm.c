@@ -12,6 +12,8 @@ enum {
     ADJACENT_MS = 30 * 1000,
     /* The longest pause between two writes of one uninstall, which waits for hooks. */
     UNINSTALL_PAUSE_MS = 60 * 60 * 1000,
+    /* How far back a recording is searched for the start of a run, since no user narrows that search. */
+    RECORDED_RUN_MS = 2 * 60 * 60 * 1000,
     /* The number of recent record writes, in each direction, whose releases might own a hook. */
     NEAR_RECORDS = 16,
 };
@@ -65,6 +67,7 @@ static bool find_earlier_opener(void *ctx, struct past_event *e)
     enum release_action action;
     const struct past_event *later = s->opener.count ? &s->opener.items[0] : NULL;
     if (later && later->time_ms - e->time_ms > UNINSTALL_PAUSE_MS) return false;
+    if (e->event.source.version && s->time_ms - e->time_ms > RECORDED_RUN_MS) return false;
     if (!read_own_record(s, e, &r)) return true;
     if (!opens_run(e, &r, &action)) return !later;
     if (later && (action != RELEASE_UNINSTALL || !str_eq(later->event.name, e->event.name)))
@@ -127,7 +130,10 @@ static bool extend_to_end(void *ctx, struct past_event *e)
     run->closed = e->revision;
     run->until_ms = e->time_ms + ADJACENT_MS;
     run->running = false;
-    run->failed = !uninstalls && !str_is(r.status, "deployed");
+    run->ended_ms = e->time_ms;
+    /* A recording may have missed the status "deployed". */
+    run->failed = !uninstalls && !str_is(r.status, "deployed") &&
+                  !(e->event.source.version && str_is(r.status, "superseded"));
     if (uninstalls || run->failed) return true;
     run->last = e->revision;
     return false;
@@ -163,28 +169,42 @@ static const struct release_run *load_helm_run(struct release_finder *f,
     release_run_set_initiator(f, run, opener);
     struct release_search search = {.kind = run->action == RELEASE_UNINSTALL ? NULL : run->kind,
                                     .object.ns = opener->event.ns,
-                                    .user = opener->txn.user,
+                                    .user = release_user(opener),
                                     .from = opener->revision - 1};
     release_walk(f, &search, extend_to_preparation, &s);
     search.kind = run->kind;
     search.from = opener->revision + 1;
     release_run_follow(f, run, &search, extend_to_end, &s);
     if (str_ends(buf_str(&run->client), "\nhelm-controller"))
-        release_each_change(f, run, opener->txn.user, adopt_if_labeled, &s);
+        release_each_change(f, run, release_user(opener), adopt_if_labeled, &s);
     return run;
 }
 
 /* --- the run of a change --- */
+
+/* The field manager of Helm's objects is the name of its binary, such as "helm3", while that of its records comes from
+ * its user agent. */
+static bool is_by_helm(const struct release_run *run, const struct release_change *c,
+                       bool is_record)
+{
+    if (release_lacks_client(c))
+        return is_record || (c->e->revision <= run->closed && release_is_timely(c, run));
+    if (!release_lacks_user(c, run))
+        return str_eq(c->client, buf_str(&run->client)) &&
+               str_eq(release_user(c->e), buf_str(&run->user));
+    mem_auto char *program = mem_printf("\n%.*s", STR_ARGS(c->program));
+    return strcasestr(program, "helm") || str_ends(buf_str(&run->client), program);
+}
 
 static bool helm_run_has(const struct release_run *run, const struct release_change *c)
 {
     const struct past_event *e = c->e;
     struct helm_record r;
     struct str hook = release_helm_hook(c->body);
-    if (!run || e->revision < run->first || e->revision > run->last || e->time_ms > run->until_ms ||
-        !str_eq(c->client, buf_str(&run->client)) || !str_eq(e->txn.user, buf_str(&run->user)))
+    if (!run || e->revision < run->first || e->revision > run->last || e->time_ms > run->until_ms)
         return false;
     bool is_record = read_record(e, &r);
+    if (!is_by_helm(run, c, is_record)) return false;
     if (e->revision < run->opened)
         return is_record || (run->action == RELEASE_UNINSTALL && release_is_deletion(e) && hook.n &&
                              memmem(hook.p, hook.n, "pre-delete", strlen("pre-delete")));
@@ -201,7 +221,7 @@ static const struct release_run *find_by_records(struct release_finder *f,
         struct helm_search s = {.name = owner.name, .time_ms = c->e->time_ms};
         const struct release_search search = {.kind = kind,
                                               .object.ns = owner.ns,
-                                              .user = c->e->txn.user,
+                                              .user = release_user(c->e),
                                               .from = c->e->revision,
                                               .forwards = forwards};
         release_walk(f, &search, forwards ? find_later_opener : find_earlier_opener, &s);
@@ -241,8 +261,10 @@ find_for_hook(struct release_finder *f, const struct release_change *c, const st
     struct near_records near = {0};
     const struct release_run *any = NULL, *named = NULL;
     bool several = false, several_named = false;
-    struct release_search search = {
-        .kind = kind, .object.ns = c->e->event.ns, .user = c->e->txn.user, .from = c->e->revision};
+    struct release_search search = {.kind = kind,
+                                    .object.ns = c->e->event.ns,
+                                    .user = release_user(c->e),
+                                    .from = c->e->revision};
     for (int forwards = 0; forwards < 2; forwards++) {
         search.forwards = forwards;
         near.max = near.events.count + NEAR_RECORDS;
@@ -284,7 +306,7 @@ const struct release_run *release_find_helm(struct release_finder *f,
     buf_auto struct buf storage = BUF_INIT;
     bool is_hook = !owner.name.n && release_helm_hook(c->body).n;
     if (!is_hook && release_skips(c, owner.name)) return NULL;
-    if (flux.name.n && str_is(c->program, "helm-controller")) {
+    if (flux.name.n && (str_is(c->program, "helm-controller") || release_lacks_client(c))) {
         release_put_flux_storage(f, flux, c->e->revision, &storage);
         owner.ns = buf_str(&storage);
     }

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "history/query/sentence.h"
 #include "history/query/states/page_states.h"
+#include "proto/log/recording.h"
 
 /* A search covers at most REACH_BLOCKS blocks, and reads at most READ_BLOCKS of them. */
 enum { REACH_BLOCKS = 1024, READ_BLOCKS = 256 };
@@ -69,6 +70,33 @@ struct str release_put_client(struct release_finder *f, const struct past_event 
     size_t at = out->len;
     buf_printf(out, "%.*s", STR_ARGS(program));
     return (struct str){out->data + at, out->len - at};
+}
+
+struct str release_user(const struct past_event *e)
+{
+    return e->event.source.version ? STR("") : e->txn.user;
+}
+
+bool release_lacks_client(const struct release_change *c)
+{
+    return c->e->event.source.version && str_is(c->e->txn.user, UNKNOWN_USER);
+}
+
+bool release_lacks_user(const struct release_change *c, const struct release_run *run)
+{
+    return c->e->event.source.version &&
+           (str_starts(c->client, "\n") || str_starts(buf_str(&run->client), "\n"));
+}
+
+/* A tool writes at the start of a run, or at its end if hooks come first. In between it waits, possibly forever, and
+ * that is when people intervene. */
+bool release_is_timely(const struct release_change *c, const struct release_run *run)
+{
+    enum { WRITING_MS = 30 * 1000 };
+    if (run->action == RELEASE_UNINSTALL || run->action == RELEASE_DELETE)
+        return release_is_deletion(c->e);
+    return c->e->time_ms - run->started_ms <= WRITING_MS ||
+           (run->ended_ms && !run->failed && run->ended_ms - c->e->time_ms <= WRITING_MS);
 }
 
 bool release_is_deletion(const struct past_event *e)
@@ -187,6 +215,7 @@ static bool visit_changes(void *ctx, struct past_events *events)
     size_t count = 0, i = 0;
     for (; i < events->count && events->items[i].time_ms <= w->run->until_ms; i++) {
         const struct past_event *e = &events->items[i];
+        if (e->event.type == EVENT_STATUS || str_is(e->txn.user, RECORDER_USER)) continue;
         if (past_is_origin(&e->txn, &e->event) || e->event.kind == kind_lease) changes[count++] = e;
     }
     bool more = true;
@@ -212,16 +241,36 @@ void release_each_change(struct release_finder *f, const struct release_run *run
     each_block(f, &s, REACH_BLOCKS, visit_changes, &(struct change_walker){f, run, visit, ctx});
 }
 
+static bool keep_status(void *ctx, struct past_event *e)
+{
+    enum event_type type = e->event.type;
+    /* An object that is older than its recording starts with a status. */
+    if (type != EVENT_STATUS && !(type == EVENT_CREATED && e->event.status))
+        return type != EVENT_REMOVED && type != EVENT_CREATED;
+    past_events_move(ctx, e);
+    return false;
+}
+
+struct mp release_status_at(struct release_finder *f, const struct kind *kind,
+                            struct release_owner object, uint64_t revision,
+                            struct past_events *holder)
+{
+    const struct release_search s = {.kind = kind, .object = object, .from = revision};
+    if (kind && object.ns.n && object.name.n) release_walk(f, &s, keep_status, holder);
+    return doc_root(holder->count ? holder->items[0].event.status : NULL);
+}
+
 static bool keep_body(void *ctx, struct past_event *e)
 {
-    if (!e->event.body && e->event.type != EVENT_REMOVED) return true;
+    if (e->event.type == EVENT_STATUS || (!e->event.body && e->event.type != EVENT_REMOVED))
+        return true;
     past_events_move(ctx, e);
     return false;
 }
 
 /* Flux writes a status every few minutes, so the last body is often out of reach. The creation has a separate term in
- * the index, and is therefore found at any distance. */
-static void find_creation(struct release_finder *f, struct release_search *s,
+ * the index, and is therefore found at any distance. It counts only if it has the wanted generation. */
+static void find_creation(struct release_finder *f, struct release_search *s, int64_t generation,
                           struct past_events *out)
 {
     past_term term = term_of_created(s->kind, s->object.ns, s->object.name);
@@ -230,6 +279,8 @@ static void find_creation(struct release_finder *f, struct release_search *s,
     s->to = block_first(block);
     if (block_last(block) < s->from) s->from = block_last(block);
     release_walk(f, s, keep_body, out);
+    const struct event *e = out->count ? &out->items[0].event : NULL;
+    if (e && generation != (e->source.version ? e->source.generation : 1)) past_events_clear(out);
 }
 
 static struct release_spec *spec_of(struct release_finder *f, const struct kind *kind,
@@ -258,7 +309,7 @@ const struct past_event *release_spec_at(struct release_finder *f, const struct 
     struct release_search s = {
         .kind = kind, .object = object, .from = revision, .to = continues ? known->revision : 0};
     release_walk(f, &s, keep_body, &found);
-    if (!found.count && !continues && generation == 1) find_creation(f, &s, &found);
+    if (!found.count && !continues && generation) find_creation(f, &s, generation, &found);
     if (found.count || !continues) {
         past_events_clear(&known->found);
         known->found = found;
@@ -273,7 +324,7 @@ const struct past_event *release_spec_at(struct release_finder *f, const struct 
 void release_run_set_client(struct release_finder *f, struct release_run *run,
                             const struct past_event *e)
 {
-    set_text(&run->user, e->txn.user);
+    set_text(&run->user, release_user(e));
     buf_clear(&run->client);
     release_put_client(f, e, &run->client);
 }
@@ -281,6 +332,9 @@ void release_run_set_client(struct release_finder *f, struct release_run *run,
 void release_run_set_initiator(struct release_finder *f, struct release_run *run,
                                const struct past_event *e)
 {
+    if (e->event.source.version &&
+        (user_is_unidentified(e->txn.user) || str_is(e->txn.user, RECORDER_USER)))
+        return;
     sentence_put_actor(e, past_impersonator(&f->t->callers, &e->txn), &run->initiator);
 }
 
@@ -296,6 +350,7 @@ struct release_run *release_run_add(struct release_finder *f, const struct past_
                               .last = UINT64_MAX,
                               .until_ms = INT64_MAX,
                               .running = true};
+    if (!str_is(opener->txn.user, RECORDER_USER)) r->started_ms = opener->time_ms;
     set_text(&r->ns, e->ns);
     set_text(&r->name, name);
     release_run_set_client(f, r, opener);

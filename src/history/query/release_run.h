@@ -32,8 +32,9 @@ struct release_run {
     /* The run has no changes outside these revisions, inclusive, or after `until_ms`. */
     uint64_t first, last;
     int64_t until_ms;
+    int64_t started_ms, ended_ms; /* Each is 0 if the log does not have that moment. */
     uint64_t opened, closed; /* Helm's first and last write of a record, without the preparation. */
-    struct buf user;         /* The user in whose name the tool writes. */
+    struct buf user;         /* The result of release_user for the tool. */
     struct buf client;       /* The result of release_put_client for the tool. */
 
     const char *tool, *noun; /* For example "Flux" and "Kustomization". */
@@ -109,6 +110,15 @@ struct release_run *release_run_of_deletion(struct release_finder *f, const stru
  * authenticated one, and the program is the user agent without its version. Returns the program. */
 struct str release_put_client(struct release_finder *f, const struct past_event *e,
                               struct buf *out);
+/* Returns the user whom all changes of the event's client have. It is empty in a recording, where audit records may
+ * have identified only some of them. */
+struct str release_user(const struct past_event *e);
+/* Returns whether the change is recorded without a user and a program, as deletions and removals of fields are. */
+bool release_lacks_client(const struct release_change *c);
+/* Returns whether the clients of the change and the run cannot be compared, because a recording lacks either user. */
+bool release_lacks_user(const struct release_change *c, const struct release_run *run);
+/* Returns whether a change within the run is likely to be the tool's even though it lacks a client. */
+bool release_is_timely(const struct release_change *c, const struct release_run *run);
 bool release_is_deletion(const struct past_event *e);
 bool release_skips(const struct release_change *c, struct str name);
 bool release_may_list(struct release_finder *f, const struct kind *kind, struct str ns,
@@ -129,6 +139,10 @@ struct release_search {
  * a list. */
 void release_walk(struct release_finder *f, const struct release_search *s,
                   bool (*visit)(void *ctx, struct past_event *e), void *ctx);
+/* Returns the object's separately stored status at the revision, or MP_END. `holder` receives the event that wrote it. */
+struct mp release_status_at(struct release_finder *f, const struct kind *kind,
+                            struct release_owner object, uint64_t revision,
+                            struct past_events *holder);
 /* Searches forward for the end of the run, which `visit` stores in run->last. If the end is out of reach, the run ends
  * where the search did, so that it does not claim the changes of later runs. */
 void release_run_follow(struct release_finder *f, struct release_run *run,

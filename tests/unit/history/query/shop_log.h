@@ -29,6 +29,7 @@ struct fixture {
     struct callers_known callers;
     uint64_t revision; /* of the last change */
     bool is_recording;
+    bool repeats_version; /* The next recorded event belongs to the same version as the last one. */
 };
 
 static inline struct doc *doc_of(struct fixture *s, const char *json)
@@ -53,7 +54,7 @@ static inline uint64_t add(struct fixture *s, const struct step *step)
                       .body = doc_of(s, step->body),
                       .status = doc_of(s, step->status),
                       .deleted_s = step->type == EVENT_DELETING,
-                      .source.version = s->is_recording ? s->revision + 1 : 0,
+                      .source.version = s->is_recording ? s->revision + !s->repeats_version : 0,
                       .uid.bytes[0] = (unsigned char)s->revision};
     if (step->kind->namespaced)
         e.ns = step->kind == kind_lease ? STR("kube-node-lease") : STR("shop");

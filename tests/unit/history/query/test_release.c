@@ -5,6 +5,7 @@
 #include "history/query/cause.h"
 #include "history/query/release.h"
 #include "kube/manifest/release_marks.h"
+#include "proto/log/recording.h"
 
 #include <inttypes.h>
 
@@ -47,7 +48,7 @@ static uint64_t put(struct stage *s, struct client by, enum event_type type,
     mem_auto char *ns = slash ? mem_strndup(name, (size_t)(slash - name)) : NULL;
     add(&s->f, &(struct step){.at_ms = s->at_ms += 10,
                               .who = by.user,
-                              .caller = by.user,
+                              .caller = user_is_unidentified(str_of(by.user)) ? "" : by.user,
                               .agent = by.agent,
                               .type = type,
                               .kind = kind,
@@ -372,6 +373,74 @@ static void a_helm_release_of_flux_names_the_commit_that_changed_it(void **state
     check(&s, 7, "Flux HelmRelease web was installed as revision 1: 6 7 8");
 }
 
+/* --- recordings --- */
+
+#define PROGRAM(manager) ((struct client){PROGRAM_USER_PREFIX manager, manager})
+static const struct client unknown = {UNKNOWN_USER, ""};
+
+static void a_recorded_release_needs_no_users(void **state)
+{
+    struct stage s = stage_new(state);
+    s.f.is_recording = true;
+    install(&s);
+    put_record(&s, PROGRAM("Helm"), EVENT_CREATED, "p.v2", "pending-upgrade"); /* 4 */
+    put(&s, PROGRAM("helm3"), EVENT_CREATED, kind_service, "p", OF_HELM("p"));
+    put(&s, helm, EVENT_UPDATED, kind_service, "p", OF_HELM("p"));
+    put(&s, unknown, EVENT_REMOVED, kind_deployment, "p", NULL);
+    put(&s, PROGRAM("kubectl-edit"), EVENT_UPDATED, kind_service, "p", OF_HELM("p")); /* 8 */
+    put(&s, kubectl, EVENT_UPDATED, kind_service, "p", OF_HELM("p"));
+    s.at_ms += MINUTE;
+    put(&s, unknown, EVENT_REMOVED, kind_service, "p", NULL);
+    s.at_ms += MINUTE;
+    put_record(&s, unknown, EVENT_UPDATED, "p.v2", "deployed"); /* 11 */
+    check(&s, 2, "Helm release p was installed as revision 1 by ann: 1 2 3");
+    for (uint64_t revision = 4; revision <= 11; revision++)
+        check(&s, revision,
+              revision >= 8 && revision <= 10
+                  ? "none"
+                  : "Helm release p was upgraded to revision 2: 4 5 6 7 11");
+}
+
+static void a_recorded_application_has_a_separate_status(void **state)
+{
+    struct stage s = stage_new(state);
+    const struct kind *apps = kind_by_key(STR("applications.argoproj.io"));
+    const struct client controller = PROGRAM("argocd-application-controller");
+    s.f.is_recording = true;
+    put(&s, (struct client){RECORDER_USER, ""}, EVENT_CREATED, kind_service, "web",
+        TRACKED("shop"));
+    put(&s, kubectl, EVENT_CREATED, apps, "argocd/shop", "{'spec':{" SOURCES "}}");
+    put(&s, controller, EVENT_STATUS, apps, "argocd/shop",
+        "{'history':[{'revisions':['" COMMIT_A "']}]}");
+    put(&s, PROGRAM("argocd-server"), EVENT_UPDATED, apps, "argocd/shop",
+        "{" REQUEST "'spec':{" SOURCES "}}");
+    put(&s, controller, EVENT_STATUS, apps, "argocd/shop", "{'health':{}" RUNNING "}");
+    put(&s, PROGRAM("argocd-controller"), EVENT_CREATED, kind_deployment, "web",
+        TRACKED("shop")); /* 6 */
+    put(&s, unknown, EVENT_REMOVED, kind_service, "web", NULL);
+    put(&s, controller, EVENT_UPDATED, apps, "argocd/shop", "{'spec':{" SOURCES "}}");
+    s.f.repeats_version = true;
+    put(&s, controller, EVENT_STATUS, apps, "argocd/shop", "{'health':{}" SUCCEEDED "}");
+    s.f.repeats_version = false;
+    check(&s, put(&s, unknown, EVENT_REMOVED, kind_deployment, "web", NULL), "none");
+    check(&s, 6,
+          "Argo CD application shop synced commit 5d6e7f8 and commit 1a2b3c4, started by ann: 6 7");
+}
+
+static void a_recorded_kustomization_has_its_pruning(void **state)
+{
+    struct stage s = stage_new(state);
+    s.f.is_recording = true;
+    const struct kind *kind = start_reconciling(&s);
+    put(&s, PROGRAM("kustomize-controller"), EVENT_CREATED, kind_deployment, "web",
+        OF_KUSTOMIZATION); /* 4 */
+    put(&s, PROGRAM("kubectl-create"), EVENT_CREATED, kind_service, "web", OF_KUSTOMIZATION);
+    put(&s, unknown, EVENT_REMOVED, kind_service, "web", NULL);
+    put(&s, PROGRAM("gotk-kustomize-controller"), EVENT_STATUS, kind, "flux/web", READY);
+    check(&s, put(&s, unknown, EVENT_REMOVED, kind_deployment, "web", NULL), "none");
+    check(&s, 6, "Flux Kustomization web synced commit 1a2b3c4: 4 6");
+}
+
 static void repositories_lose_their_credentials(void **state)
 {
     static const char *const cases[][2] = {
@@ -400,6 +469,9 @@ int main(void)
         story(an_application_elsewhere_heals_and_is_deleted),
         story(a_kustomization_names_its_commit),
         story(a_helm_release_of_flux_names_the_commit_that_changed_it),
+        story(a_recorded_release_needs_no_users),
+        story(a_recorded_application_has_a_separate_status),
+        story(a_recorded_kustomization_has_its_pruning),
         cmocka_unit_test(repositories_lose_their_credentials),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
