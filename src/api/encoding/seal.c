@@ -1,5 +1,6 @@
 #include "api/encoding/seal.h"
 
+#include "api/encoding/seal_repeatably.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
@@ -25,11 +26,26 @@ void seal_keys_replace(struct seal_keys *in_use, const struct seal_keys *fresh)
     pthread_rwlock_unlock(&seal_lock);
 }
 
-static void seal_box(const struct seal_keys *key, const struct buf *plain, struct buf *out)
+/* The nonce is a keyed hash of the UID and the content, so it repeats only if the whole message does. */
+static void seal_derive_nonce(const unsigned char *key, struct str uid, const struct buf *plain,
+                              unsigned char *nonce)
+{
+    unsigned char subkey[crypto_generichash_KEYBYTES];
+    crypto_generichash(subkey, sizeof subkey, (const unsigned char *)uid.p, uid.n, key,
+                       SEAL_KEY_BYTES);
+    crypto_generichash(nonce, NONCE, (const unsigned char *)plain->data, plain->len, subkey,
+                       sizeof subkey);
+    sodium_memzero(subkey, sizeof subkey);
+}
+
+/* The nonce is random if `uid` is empty. */
+static void seal_box(const struct seal_keys *key, const struct buf *plain, struct str uid,
+                     struct buf *out)
 {
     unsigned char *box = mem_alloc(OVERHEAD + plain->len);
     randombytes_buf(box, NONCE);
     pthread_rwlock_rdlock(&seal_lock);
+    if (uid.n) seal_derive_nonce(key->keys[0], uid, plain, box);
     crypto_secretbox_easy(box + NONCE, (const unsigned char *)plain->data, plain->len, box,
                           key->keys[0]);
     pthread_rwlock_unlock(&seal_lock);
@@ -85,7 +101,8 @@ static void seal_metadata(struct mp metadata, struct str applied, struct buf *ou
     edit_map(metadata, &edit, 1, out);
 }
 
-struct doc *seal_encrypt(const struct seal_keys *key, struct doc *body, const struct object *before)
+static struct doc *seal_body(const struct seal_keys *key, struct doc *body,
+                             const struct object *before, struct str uid)
 {
     buf_auto struct buf plain = BUF_INIT, sealed = BUF_INIT, metadata = BUF_INIT, out = BUF_INIT;
     buf_auto struct buf old = BUF_INIT;
@@ -97,7 +114,7 @@ struct doc *seal_encrypt(const struct seal_keys *key, struct doc *body, const st
     if (same)
         mp_put(&sealed, mp_get(doc_root(before->body), "sealed"));
     else
-        seal_box(key, &plain, &sealed);
+        seal_box(key, &plain, uid, &sealed);
     seal_metadata(meta, (struct str){0}, &metadata);
     struct edit edits[] = {
         {"data", {0}}, {"metadata", buf_str(&metadata)}, {"sealed", buf_str(&sealed)}};
@@ -105,6 +122,16 @@ struct doc *seal_encrypt(const struct seal_keys *key, struct doc *body, const st
     sodium_memzero(plain.data, plain.len);
     doc_unref(body);
     return doc_from_buf(&out);
+}
+
+struct doc *seal_encrypt(const struct seal_keys *key, struct doc *body, const struct object *before)
+{
+    return seal_body(key, body, before, STR(""));
+}
+
+struct doc *seal_encrypt_repeatably(const struct seal_keys *key, struct doc *secret)
+{
+    return seal_body(key, secret, NULL, mp_str(doc_path(secret, "metadata.uid")));
 }
 
 static struct doc *seal_opened(const struct doc *body, const struct buf *plain)

@@ -20,7 +20,7 @@ static const char *const harmless_annotations[] = {
     "settings.logship.io/",
 };
 
-static bool is_harmless_annotation(struct str key)
+bool secret_values_is_harmless_annotation(struct str key)
 {
     for (size_t i = 0; i < COUNT_OF(harmless_annotations); i++)
         if (str_starts(key, harmless_annotations[i])) return true;
@@ -47,7 +47,7 @@ bool secret_values_is_data_or_copy(struct str path)
 {
     static const char quoted[] = "metadata.annotations[\"";
     if (str_starts(path, quoted))
-        return !is_harmless_annotation(
+        return !secret_values_is_harmless_annotation(
             (struct str){path.p + strlen(quoted), path.n - strlen(quoted)});
     return str_starts(path, "metadata.annotations.") || secret_values_is_data(path);
 }
@@ -58,7 +58,7 @@ static void put_hidden_map(struct mp map, bool is_annotations, struct buf *out)
     record_list_auto struct record_list pairs = {0};
     for (struct mp_iter it = mp_items(map); mp_iter_next(&it);)
         record_list_add_pair(&pairs, it.key,
-                             is_annotations && is_harmless_annotation(it.key)
+                             is_annotations && secret_values_is_harmless_annotation(it.key)
                                  ? FIELD_VALUE(NULL, it.value)
                                  : FIELD_TEXT(NULL, SECRET_VALUE_HIDDEN));
     record_write(out, RECORD(FIELD_PAIRS(&pairs)));

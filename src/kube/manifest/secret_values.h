@@ -12,6 +12,9 @@
 bool secret_values_are_in(const struct kind *kind, struct str name);
 bool secret_values_are_in_resource(struct str resource, struct str name);
 
+/* Returns whether this annotation of such an object is known not to hold a copy of its data. */
+bool secret_values_is_harmless_annotation(struct str key);
+
 /* These functions take the path of a field of such an object, such as `data.password`. */
 bool secret_values_is_data(struct str path);
 bool secret_values_is_data_or_copy(struct str path);

@@ -56,7 +56,7 @@ struct doc *output_prepare(struct recorder *r, struct collection *c, struct mp o
         convert_to_stored(c->version, object, &stored);
         object.raw = buf_str(&stored);
     }
-    return c->kind == kind_secret ? NULL : doc_new(object.raw.p, object.raw.n);
+    return redact_object(&r->options.redaction, c->kind, doc_new(object.raw.p, object.raw.n));
 }
 
 void output_queue(struct recorder *r, struct collection *c, struct observation seen, uint64_t order,

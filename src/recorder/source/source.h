@@ -4,6 +4,7 @@
 
 #include "client/access.h"
 #include "recorder/journal/journal.h"
+#include "recorder/secrets/redact.h"
 
 struct store;
 
@@ -11,9 +12,7 @@ struct source_options {
     struct access_options access;
     struct option_list namespaces, excluded;
     const char *positions_file;
-    struct {
-        const void *seal_keys;
-    } redaction;
+    struct redaction redaction;
     bool is_offline, has_audit;
     /* This is called once, when the recording has caught up with the source or is ready for offline use. */
     void (*ready)(void *ctx, const char *description);

@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "base/trace.h"
 #include "master/master.h"
+#include "recorder/secrets/digest_key.h"
 #include "setup/master/master_args.h"
 #include "setup/record/record_dir.h"
 #include "terminal/print.h"
@@ -106,7 +107,8 @@ static int record_prepare_source(struct recording *r, struct error *err)
     source->ready = record_print_ready;
     source->ctx = r;
     if (source->is_offline) return 0;
-    int rc = err->code = 0;
+    int rc =
+        digest_key_load(r->dir.path, r->args->digest_key, source->redaction.key, &warning, err);
     if (warning.len) print_line(stderr, "Warning: %s", warning.data);
     return rc;
 }

@@ -20,12 +20,12 @@ struct str helm_record_release(struct mp object)
     return is_record ? mp_str(mp_get(labels, "name")) : STR("");
 }
 
-static bool gunzip(struct str compressed, struct buf *out)
+bool helm_record_gunzip(struct str compressed, size_t max, struct buf *out)
 {
     z_stream z = {.next_in = (const Bytef *)compressed.p, .avail_in = (uInt)compressed.n};
     if (inflateInit2(&z, 16 + MAX_WBITS) != Z_OK) return false;
     int rc = Z_OK;
-    while (rc == Z_OK && out->len < RELEASE_MAX) {
+    while (rc == Z_OK && out->len < max) {
         z.next_out = (Bytef *)buf_reserve(out, INFLATE_STEP);
         z.avail_out = INFLATE_STEP;
         rc = inflate(&z, Z_NO_FLUSH);
@@ -36,15 +36,16 @@ static bool gunzip(struct str compressed, struct buf *out)
 }
 
 /* Helm stores a release as JSON, compressed with gzip and encoded in base64. A Secret adds its own layer of base64. */
-static bool decode_release(struct mp object, struct buf *release)
+bool helm_record_decode(struct mp object, bool is_secret, struct buf *release)
 {
     buf_auto struct buf text = BUF_INIT, compressed = BUF_INIT, json = BUF_INIT;
     struct str stored = mp_str(mp_path(object, "data.release"));
-    if (mp_is(mp_get(object, "kind"), "Secret")) {
+    if (is_secret) {
         if (!base64_decode(stored, &text)) return false;
         stored = buf_str(&text);
     }
-    return base64_decode(stored, &compressed) && gunzip(buf_str(&compressed), &json) &&
+    return base64_decode(stored, &compressed) &&
+           helm_record_gunzip(buf_str(&compressed), RELEASE_MAX, &json) &&
            json_parse(json.data, json.len, release, NULL) == 0;
 }
 
@@ -65,7 +66,7 @@ static void each_crd_of_file(struct str encoded, void (*fn)(void *ctx, struct st
 void helm_record_each_crd(struct mp object, void (*fn)(void *ctx, struct str name), void *ctx)
 {
     buf_auto struct buf release = BUF_INIT;
-    if (!decode_release(object, &release)) return;
+    if (!helm_record_decode(object, mp_is(mp_get(object, "kind"), "Secret"), &release)) return;
     struct mp files = mp_path(mp_read_buf(&release), "chart.files");
     for (struct mp_iter it = mp_items(files); mp_iter_next(&it);)
         if (str_starts(mp_str(mp_get(it.value, "name")), "crds/"))
