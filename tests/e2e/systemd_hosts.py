@@ -117,10 +117,10 @@ class Host:
                  "--log=/dev/null", package)
 
     def power_off(self):
-        if self.init:
+        if self.init and self.init.poll() is None:
             os.kill(self.pid, 9)  # and with it every process of the host
             self.init.wait()
-            self.init = None
+        self.init = None
 
     def stop_units(self):
         """Runs `systemctl poweroff` up to the point at which systemd would kill all processes, as power_off does."""

@@ -80,9 +80,9 @@ def start_control_plane(host, folder):
     start(host, "kube-scheduler", *common)
 
 
-def start_runtime(host, images):
-    write(host, "/etc/containerd.toml", CONTAINERD)
-    write(host, "/etc/cni.template", CNI)
+def start_runtime(host, images, containerd=CONTAINERD, cni=CNI):
+    write(host, "/etc/containerd.toml", containerd)
+    write(host, "/etc/cni.template", cni)
     host.run("mkdir", "/run/cni-conf")
     start(host, "containerd", "--config=/etc/containerd.toml")
     host.run("sh", "-ec", f"""
@@ -91,7 +91,7 @@ def start_runtime(host, images):
         $ctr tag localhost/images:busybox docker.io/library/busybox:latest""")
 
 
-def start_kubelet(host, images):
+def start_kubelet(host, images, containerd=CONTAINERD, cni=CNI, **settings):
     """Once it has a kubeconfig or a bootstrap kubeconfig in /etc/kubernetes."""
     for name, value in KERNEL_SETTINGS.items():
         write(host, f"/run/kernel/{name}", f"{value}\n")
@@ -101,8 +101,8 @@ def start_kubelet(host, images):
         host.run("mount", "--bind", f"/var/lib/logship{path}", path)
     host.run("mount", "--make-rshared", "/")
     host.run("mkdir", "-p", KUBELET["staticPodPath"])
-    start_runtime(host, images)
-    write(host, "/var/lib/kubelet/config.yaml", KUBELET)
+    start_runtime(host, images, containerd, cni)
+    write(host, "/var/lib/kubelet/config.yaml", {**KUBELET, **settings})
     start(host, "kubelet", "--config=/var/lib/kubelet/config.yaml", f"--hostname-override={host.name}",
           f"--node-ip={host.address}", "--kubeconfig=/etc/kubernetes/kubelet.conf",
           "--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf")

@@ -7,6 +7,7 @@ from api_client import read_kubeconfig
 from control_plane import ControlPlane
 
 LOOPBACK = "127.0.0.1"
+PRIVATE_PORT = 6443
 POD_RANGE = "10.244.0.0/16"
 WRITES = ["create", "update", "patch", "delete", "deletecollection"]
 # Like the policies of hosted clusters, this one keeps bodies that may hold credentials out of the log.
@@ -54,6 +55,8 @@ class AuditedPlane(ControlPlane):
         """Pass an address only in a private network namespace: the API then listens on every interface."""
         super().__init__(folder)
         pki, api, manager = folder / "pki", self.flags["kube-apiserver"], self.flags["kube-controller-manager"]
+        if address != LOOPBACK:
+            api["secure-port"] = PRIVATE_PORT
         pki.mkdir()
         make_key_pair(pki / "ca", "/CN=testbed")
         issue(pki / "apiserver", "/CN=kube-apiserver", "-addext",

@@ -10,8 +10,10 @@ TAG = "org.opencontainers.image.ref.name"
 
 
 class Registry(http.server.ThreadingHTTPServer):
-    def __init__(self, layout: pathlib.Path) -> None:
-        super().__init__(("127.0.0.1", PORT), Handler)
+    request_queue_size = 128
+
+    def __init__(self, address: str, layout: pathlib.Path) -> None:
+        super().__init__((address, PORT), Handler)
         self.layout = layout
 
     def digest_of(self, image: str) -> str:

@@ -19,9 +19,9 @@ from data import Error  # noqa: E402
 
 
 @contextlib.contextmanager
-def running(binaries: pathlib.Path, folder: pathlib.Path, controllers: bool = True, kubelet: bool = False,
+def running(binaries: pathlib.Path, folder: pathlib.Path, controllers: bool = True, kubelet: int = 0,
             flags: Sequence[str] = ()) -> Iterator[AuditedPlane]:
-    """Yields a cluster whose files stay in the folder. Each of the flags has the form PROGRAM:FLAG=VALUE."""
+    """Yields a cluster with `kubelet` nodes, whose files stay in the folder. A flag is PROGRAM:FLAG=VALUE."""
     os.environ["PATH"] = f"{binaries.resolve()}:{os.environ['PATH']}"
     needed = [*PROGRAMS[:None if controllers else 2], *(["kubelet", "kube-proxy"] if kubelet else [])]
     if missing := [program for program in needed if not shutil.which(program)]:
@@ -30,16 +30,16 @@ def running(binaries: pathlib.Path, folder: pathlib.Path, controllers: bool = Tr
         raise Error(f"{folder} has the files of another cluster; name a new directory")
     folder.mkdir(parents=True, exist_ok=True)
     with contextlib.ExitStack() as stack:
-        machine = stack.enter_context(kubelet_node.machine()) if kubelet else None
-        plane = AuditedPlane(folder.resolve(), machine.address if machine else LOOPBACK)
+        machines = stack.enter_context(kubelet_node.machines(kubelet)) if kubelet else None
+        plane = AuditedPlane(folder.resolve(), machines.address if machines else LOOPBACK)
         for flag in flags:
             program, _, setting = flag.partition(":")
             name, _, value = setting.partition("=")
             plane.flags[program][name] = value
         stack.callback(plane.stop)
         plane.start(controllers)
-        if machine:
-            machine.join(plane)
+        if machines:
+            machines.join(plane)
         yield plane
 
 
@@ -50,7 +50,8 @@ def parse() -> argparse.Namespace:
     action.add_argument("--bin", type=pathlib.Path, metavar="DIR", help="start a cluster from these binaries")
     action.add_argument("--add-user", nargs="+", metavar=("NAME", "GROUP"), help="print a new user's kubeconfig path")
     size.add_argument("--api-only", action="store_true", help="run no controller manager and no scheduler")
-    size.add_argument("--kubelet", action="store_true", help="add a node, and run everything in its network")
+    size.add_argument("--kubelet", type=int, nargs="?", const=1, default=0, metavar="N",
+                      help="add one node or N, and run everything in their network")
     parser.add_argument("--flag", action="append", default=[], metavar="PROGRAM:FLAG=VALUE")
     parser.add_argument("command", nargs="*", metavar="COMMAND")
     return parser.parse_args()

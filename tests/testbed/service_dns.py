@@ -7,18 +7,23 @@ import time
 from api_client import Client, Server
 from data import Error, Json
 
-ADDRESS = "169.254.20.10"  # The usual address of a node's own DNS cache.
+CLUSTER_IP = "10.96.0.10"
 SUFFIX = ".svc.cluster.local"
-TTL_SECONDS = 2
+TTL_SECONDS = 5
 HEADER_BYTES = 12
 
 
 class ServiceDns:
-    def __init__(self, server: Server) -> None:
+    def __init__(self, address: str, server: Server) -> None:
         self.server, self.client = server, Client(server)
         self.cache: dict[str, tuple[float, Json]] = {}
         self.socket = socket.socket(type=socket.SOCK_DGRAM)
-        self.socket.bind((ADDRESS, 53))
+        self.socket.bind((address, 53))
+        ports = [{"name": "dns", "port": 53, "protocol": "UDP"}]
+        self.client.send("POST", "/api/v1/namespaces/kube-system/services",
+                         {"metadata": {"name": "kube-dns"}, "spec": {"clusterIP": CLUSTER_IP, "ports": ports}})
+        self.client.send("POST", "/api/v1/namespaces/kube-system/endpoints", {
+            "metadata": {"name": "kube-dns"}, "subsets": [{"addresses": [{"ip": address}], "ports": ports}]})
 
     def get(self, path: str) -> Json:
         if path not in self.cache or self.cache[path][0] < time.monotonic():
