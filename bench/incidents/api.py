@@ -1,13 +1,17 @@
 """Clients of the Kubernetes API, one for each person or robot, with the edits that people commonly make."""
+import contextlib
 import dataclasses
 import datetime
 import http.client
 import json
+import select
 import ssl
 from typing import Any
 
+import tenant
+
 Json = dict[str, Any]
-NAMESPACE = "shop"  # Objects are in this namespace unless they name another.
+NAMESPACE = tenant.namespace("shop")  # Objects are in this namespace unless they name another.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -48,7 +52,7 @@ KINDS = {
 def split(ref: str) -> tuple[str, str, str]:
     """Splits a reference, which is TYPE/NAME or NAMESPACE/TYPE/NAME. An empty name stands for the collection."""
     namespace, kind, name = [NAMESPACE, *ref.split("/")][-3:]
-    return namespace, kind, name
+    return tenant.namespace(namespace), kind, tenant.namespace(name) if kind == "ns" and name else name
 
 
 def path_of(ref: str) -> str:
@@ -89,26 +93,41 @@ class User:
     headers: dict[str, str] = dataclasses.field(default_factory=dict)
     manager: str = "kubectl-edit"
     writes: int = 0
+    idle: list[http.client.HTTPSConnection] = dataclasses.field(default_factory=list)
+
+    def connect(self, timeout: float) -> http.client.HTTPSConnection:
+        """Reuses a connection that the server has left open, because a handshake costs more than most requests."""
+        with contextlib.suppress(IndexError):
+            connection = self.idle.pop()
+            if connection.sock and not select.select([connection.sock], [], [], 0)[0]:
+                connection.sock.settimeout(timeout)
+                return connection
+            connection.close()
+        return http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls, timeout=timeout)
 
     def call(self, method: str, path: str, body: Any = None, media: str = "json") -> Json:
         result: Json = json.loads(self.request(method, path, body, media))
         return result
 
     def request(self, method: str, path: str, body: Any = None, media: str = "json", timeout: float = 30) -> str:
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls, timeout=timeout)
+        connection = self.connect(timeout)
         if method in ("POST", "PATCH"):
             path += f"{'&' if '?' in path else '?'}fieldManager={self.manager}"
         agent = "kubectl/v1.36.0" if self.manager.startswith("kubectl") else f"{self.manager}/v1.0.0"
         try:
-            connection.request(method, path, None if body is None else json.dumps(body),
+            connection.request(method, path, None if body is None else tenant.localize(json.dumps(body)),
                                {"Content-Type": f"application/{media}", "User-Agent": agent, **self.headers})
             response = connection.getresponse()
             text = response.read().decode(errors="replace")
-        finally:
+        except BaseException:
             connection.close()
+            raise
+        self.idle.append(connection)
         if response.status >= 300:
             raise ApiError(response.status, f"{method} {path}: {text}")
-        self.writes += method != "GET"
+        if method != "GET":
+            self.writes += 1
+            tenant.note_request(self.name, method, path, text)
         return text
 
     def get(self, ref: str) -> Json:

@@ -1,14 +1,15 @@
 """Container images that share one busybox layer and differ in the shell script that they run.
 
 The script is in the image and not in the pod, because a cluster cannot see a real application's code either."""
+import fcntl
 import hashlib
 import json
 import pathlib
-import shutil
-import threading
 from typing import Any
 
-REGISTRY = "registry.corp.example"
+import tenant
+
+REGISTRY = f"registry{tenant.SUFFIX}.corp.example"
 TAG = "org.opencontainers.image.ref.name"
 
 
@@ -27,13 +28,11 @@ done"""
 
 
 class Images:
-    def __init__(self, base: pathlib.Path, layout: pathlib.Path) -> None:
-        shutil.copytree(base, layout, dirs_exist_ok=True)
+    def __init__(self, layout: pathlib.Path) -> None:
+        """The layout's first image is the base of all others."""
         self.layout = layout
-        self.index = json.loads((layout / "index.json").read_text())
-        self.base = self.index["manifests"][0]
+        self.base = json.loads((layout / "index.json").read_text())["manifests"][0]
         self.scripts: dict[str, str] = {}
-        self.index_lock = threading.Lock()  # The noise and the incident push from different threads.
 
     def read(self, descriptor: dict[str, Any]) -> Any:
         return json.loads((self.layout / "blobs" / descriptor["digest"].replace(":", "/")).read_text())
@@ -46,16 +45,18 @@ class Images:
 
     def push(self, name: str, tag: str, script: str | None = None) -> str:
         """Adds or replaces an image and returns its name. Without a script, it behaves like the previous version."""
-        self.scripts[name] = script or self.scripts[name]
+        self.scripts[name] = tenant.localize(script or self.scripts[name])
         image = f"{REGISTRY}/{name}:{tag}"
         manifest = self.read(self.base)
         config = self.read(manifest["config"])
-        config["config"].update(Entrypoint=["sh", "-c", self.scripts[name], name], Cmd=[], Labels={"version": tag})
+        config["config"].update(Entrypoint=["sh", "-c", self.scripts[name], name], Cmd=[], Labels={"image": image})
         manifest["config"].update(self.write(config))
         label = {TAG: image.replace("/", "_").replace(":", "_")}
-        with self.index_lock:
-            others = [entry for entry in self.index["manifests"] if entry["annotations"] != label]
-            self.index["manifests"] = [*others, {**self.base, **self.write(manifest), "annotations": label}]
-            (self.layout / "index.new").write_text(json.dumps(self.index))
+        with (self.layout / "oci-layout").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)  # The noise and other incidents push at the same time.
+            index = json.loads((self.layout / "index.json").read_text())
+            others = [entry for entry in index["manifests"] if entry["annotations"] != label]
+            index["manifests"] = [*others, {**self.base, **self.write(manifest), "annotations": label}]
+            (self.layout / "index.new").write_text(json.dumps(index))
             (self.layout / "index.new").replace(self.layout / "index.json")
         return image

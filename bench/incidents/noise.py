@@ -4,8 +4,9 @@ Its pods sleep and request no resources, so that they cost little and leave the 
 import itertools
 import random
 import time
-from typing import Any
+from typing import Any, Callable
 
+import tenant
 from api import NAMESPACE, RBAC, Json, User, manifest, split
 from images import REGISTRY
 from objects import autoscaler, from_config, job_spec, service
@@ -13,8 +14,8 @@ from stage import Check, Stage
 
 LEAD_SECONDS = 40  # The noise runs for this long before the incident's script.
 STEP_SECONDS = 5
-PEOPLE = ["quentin", "rosalind", "sunita", "tobias", "ulrike", "valentin", "wanjiru", "ximena"]
-CONTRACTOR = "zoltan"
+PEOPLE = tenant.people("quentin", "rosalind", "sunita", "tobias", "ulrike", "valentin", "wanjiru", "ximena")
+CONTRACTOR, = tenant.people("zoltan")
 TEAMS = ["team-atlas", "team-borealis"]
 # Everything is named after birds, so that no name clashes with an incident's, or is part of a word in an answer.
 APPS = ["heron", "kestrel", "puffin"]
@@ -35,27 +36,42 @@ class Noise:
         self.image = s.images.push("runtime-base", "3.0", SLEEP)
         self.steps = 0
 
-    def start(self) -> None:
+    def install(self) -> None:
         s = self.s
         s.grant("other-teams", *({"kind": "User", "name": name} for name in PEOPLE))
         s.bystanders += [*PEOPLE, CONTRACTOR]
-        for namespace in TEAMS:
+        for namespace in sorted(set(TEAMS) & set(self.namespaces)):
             s.namespace(namespace, self.somebody())
         self.somebody().create(manifest("cm/sparrow", data={"ONCALL": "week-0"}))
         s.noise.update({name: [] for name in [*APPS, "sparrow"]})
+
+    def start(self) -> None:
+        self.install()
         for ref in self.apps:
             self.somebody().create(manifest(sibling(ref, "cm"), data={"BANNER": "offer-0"}),
                                    self.workload(ref, envFrom=from_config(split(ref)[2])), service(sibling(ref, "svc")))
-        self.add_chronic_problems()
+        self.add_failing_containers()
+        self.add_pending_objects()
         self.add_cron_jobs()
         self.add_autoscaler()
         self.add_flapping_replica()
         self.add_previews()
         self.add_contractor()
         # Starting a pod takes most of the noise's CPU time, so the other changes are more frequent.
-        changes = [self.release, self.restart, self.scale, *[self.configure, self.label, self.rotate] * 2]
+        self.repeat(self.release, self.restart, self.scale, *[self.configure, self.label, self.rotate] * 2)
+
+    def start_light(self) -> None:
+        """Starts only what needs no container, in one namespace, for a cluster that has many incidents at once."""
+        self.namespaces = self.namespaces[:1]
+        self.places = itertools.cycle(self.namespaces)
+        self.install()
+        self.add_pending_objects()
+        self.add_contractor()
+        self.repeat(self.rotate)
+
+    def repeat(self, *changes: Callable[[User, str], None]) -> None:
         self.changes = (change for _ in itertools.count() for change in self.random.sample(changes, len(changes)))
-        s.keep_doing(self.step, STEP_SECONDS)
+        self.s.keep_doing(self.step, STEP_SECONDS)
 
     def somebody(self) -> User:
         return self.random.choice(self.people)
@@ -80,12 +96,14 @@ class Noise:
 
     # Problems.
 
-    def add_chronic_problems(self) -> None:
+    def add_failing_containers(self) -> None:
         maker, ref = self.problem("deploy", "dodo")
         maker.create(self.workload(ref, command=["sh", "-c", "echo 'fatal: no license file'; exit 1"],
                                    annotations=self.behavior(exit_code="1")))
         maker, ref = self.problem("deploy", "kakapo")
         maker.create(self.workload(ref, image=f"{REGISTRY}/kakapo:0.1.0", annotations=self.behavior(ready="false")))
+
+    def add_pending_objects(self) -> None:
         maker, ref = self.problem("deploy", "ostrich")
         maker.create(self.workload(ref, pod={"nodeSelector": {"corp.example/accelerator": "tpu"}}))
         maker, ref = self.problem("pvc", "pelican")

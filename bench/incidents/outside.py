@@ -8,7 +8,9 @@ import subprocess
 import threading
 from typing import Any, Callable
 
-ADDRESS = "192.0.2.10"
+import tenant
+
+ADDRESS = f"203.0.113.{tenant.NUMBER}" if tenant.NUMBER else "192.0.2.10"
 Respond = Callable[[str, str, bytes], tuple[int, bytes]]  # It takes the path, the Authorization header and the body.
 
 

@@ -10,6 +10,7 @@ import threading
 import urllib.parse
 from typing import Any, Iterator
 
+import tenant
 from api import ApiError, User
 from outside import certificate
 
@@ -21,6 +22,8 @@ def read_logs(admin: User) -> dict[str, str]:
     logs = {}
     for pod in admin.call("GET", "/api/v1/pods")["items"]:
         namespace, name, status = pod["metadata"]["namespace"], pod["metadata"]["name"], pod["status"]
+        if not tenant.uses(namespace):
+            continue
         for container in status.get("initContainerStatuses", []) + status.get("containerStatuses", []):
             if container.get("ready") and not container.get("restartCount"):
                 continue
@@ -33,9 +36,9 @@ def read_logs(admin: User) -> dict[str, str]:
 
 
 class Proxy(http.server.ThreadingHTTPServer):
-    def __init__(self, pki: pathlib.Path, port: int, revision: int, logs: dict[str, str]) -> None:
+    def __init__(self, pki: pathlib.Path, port: int, until: object, logs: dict[str, str]) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
-        self.master_port, self.revision, self.logs = port, revision, logs
+        self.master_port, self.until, self.logs = port, until, logs
         self.admin = ssl.create_default_context(cafile=pki / "ca.crt")
         self.admin.load_cert_chain(pki / "admin.crt", pki / "admin.key")
         self.certificate, key = certificate(pki, "recording", "-addext", "subjectAltName=IP:127.0.0.1")
@@ -55,7 +58,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_log(f"{pod[1]}/{pod[2]}/{query.get('container')}/{query.get('previous', 'false')}",
                           int(query.get("tailLines", 0)))
         elif path.endswith("/what-broke") and "until" not in query:
-            self.forward(f"{path}?until={self.server.revision}&{text}".rstrip("&"))
+            self.forward(f"{path}?until={self.server.until}&{text}".rstrip("&"))
         else:
             self.forward(self.path)
 
@@ -86,10 +89,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def as_recorded(directory: pathlib.Path, port: int, revision: int, logs: dict[str, str]) -> Iterator[pathlib.Path]:
+def as_recorded(directory: pathlib.Path, port: int, until: object, logs: dict[str, str]) -> Iterator[pathlib.Path]:
     """Yields the kubeconfig of a proxy to the master. With `--until` instead, the client would not read logs."""
     pki, kubeconfig = directory / "pki", directory / "recording.kubeconfig"
-    with Proxy(pki, port, revision, logs) as proxy:
+    with Proxy(pki, port, until, logs) as proxy:
         kubeconfig.write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "c",
             "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],

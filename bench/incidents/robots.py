@@ -5,7 +5,8 @@ import json
 import subprocess
 from typing import Callable
 
-from api import NAMESPACE, Json, User, manifest, now, ref_of, split
+import tenant
+from api import NAMESPACE, Json, User, manifest, now, path_of, ref_of, split
 from stage import Stage
 
 REPOSITORY = "https://git.corp.example/platform/deploy.git"
@@ -17,7 +18,7 @@ def helm(s: Stage, user: User, release: str, version: str, *items: Json) -> None
     (chart / "templates").mkdir(parents=True)
     (chart / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": release, "version": version}))
     for i, item in enumerate(items):
-        (chart / "templates" / f"{i}.yaml").write_text("---\n" + json.dumps(item, indent=1))
+        (chart / "templates" / f"{i}.yaml").write_text("---\n" + tenant.localize(json.dumps(item, indent=1)))
     pki, kubeconfig = s.dir / "pki", s.dir / f"{user.name}.kubeconfig"
     kubeconfig.write_text(json.dumps({
         "apiVersion": "v1", "kind": "Config", "current-context": "c",
@@ -26,9 +27,14 @@ def helm(s: Stage, user: User, release: str, version: str, *items: Json) -> None
                                                "certificate-authority": str(pki / "ca.crt")}}],
         "users": [{"name": "u", "user": {"client-certificate": str(pki / f"{user.name}.crt"),
                                          "client-key": str(pki / f"{user.name}.key")}}]}))
+    before = user.get("secret/")["metadata"]["resourceVersion"]
     subprocess.run(["env", f"HOME={s.dir}", "helm", "upgrade", "--install", release, chart, "-n", NAMESPACE,
                     "--kubeconfig", kubeconfig], check=True)
     user.writes += 1
+    after = user.get("secret/")
+    records = [f"secret/{item['metadata']['name']}" for item in after["items"] if item["type"].startswith("helm.sh/")]
+    for ref in [*map(ref_of, items), *records]:
+        tenant.note_write(user.name, path_of(ref), str(int(before) + 1), after["metadata"]["resourceVersion"])
 
 
 class GitOps:
@@ -39,7 +45,7 @@ class GitOps:
         self.applied: dict[str, Json] = {}
 
     def commit(self, message: str) -> str:
-        commit = hashlib.sha1(message.encode()).hexdigest()
+        commit = hashlib.sha1((message + tenant.SUFFIX).encode()).hexdigest()
         self.s.bystanders.append(commit[:7])
         return commit
 
@@ -109,7 +115,7 @@ class Flux(GitOps):
         self.fetcher.set_status(self.source, artifact={"revision": revision, "lastUpdateTime": now()})
         self.robot.set_status(self.ref, lastAttemptedRevision=revision)
         self.sync(items, "labels", lambda _: {"kustomize.toolkit.fluxcd.io/name": self.name,
-                                              "kustomize.toolkit.fluxcd.io/namespace": "flux-system"})
+                                              "kustomize.toolkit.fluxcd.io/namespace": split(self.ref)[0]})
         self.robot.set_status(self.ref, lastAppliedRevision=revision)
         report(self.robot, self.ref, True, "ReconciliationSucceeded", f"Applied revision: {revision}")
         return commit

@@ -13,6 +13,7 @@ import tempfile
 import time
 
 from api import Json
+from real import asking, clusters
 from score import FIRST_SUSPECT, OUTCOMES, TRUE_CAUSE, Cause, Score, Truth, has_word, score
 from worker import load, ways_to_ask
 
@@ -26,6 +27,7 @@ class Result:
     seconds: float = 0
     note: str = ""
     error: bool = False  # The incident could not be staged or queried.
+    wrong_person: bool = False  # A recording attributes a change to somebody who did not make it.
 
 
 def transcript(result: Json) -> str:
@@ -50,20 +52,21 @@ def run_worker(logship: pathlib.Path, home: pathlib.Path, task: Json, saved: pat
     return result
 
 
-def run_one(logship: pathlib.Path, home: pathlib.Path, task: Json, saved: pathlib.Path) -> Result:
-    result = run_worker(logship, home, task, saved)
+def evaluate(name: str, result: Json, saved: pathlib.Path) -> Result:
     answers = result.get("answers")
     if not answers:
-        return Result(home.name, note=result.get("error", ""), error="error" in result)
-    (saved / f"{home.name}.txt").write_text(transcript(result))
+        return Result(name, note=result.get("error", ""), error="error" in result)
+    (saved / f"{name}.txt").write_text(transcript(result))
     truth = Truth([Cause(**cause) for cause in result["truth"].pop("causes")], **result["truth"])
     scores = {way: score(truth, answers[way]) for way in ways_to_ask(result)}
     accused = " ".join(sorted({who for s in scores.values() for who in s.accused}))
     suspected = " ".join(sorted({who for s in scores.values() for who in s.suspected}))
+    wrong = " ".join(result.get("misattributed", []))
     notes = {"no cause in the log": not truth.causes, f"INNOCENT: {accused}": accused,
              f"innocent suspect: {suspected}": suspected, "NO SYMPTOM": scores["object"].no_symptom,
-             "COMMAND FAILED": answers["failed"]}
-    return Result(home.name, scores, answers["seconds"], ", ".join(text for text, shown in notes.items() if shown))
+             "COMMAND FAILED": answers["failed"], f"WRONG PERSON: {wrong}": wrong}
+    return Result(name, scores, answers["seconds"], ", ".join(text for text, shown in notes.items() if shown),
+                  wrong_person=bool(wrong))
 
 
 def line(result: Result) -> str:
@@ -100,7 +103,8 @@ def run_incidents(args: argparse.Namespace, homes: list[pathlib.Path], task: Jso
         print(f"{'':42} {'object':11} {'namespace':11} cluster")
     pool = concurrent.futures.ThreadPoolExecutor(args.jobs)
     try:
-        for result in pool.map(lambda home: run_one(args.logship, home, task, saved), homes):
+        for result in pool.map(lambda home: evaluate(home.name, run_worker(args.logship, home, task, saved), saved),
+                               homes):
             results.append(result)
             print(line(result), flush=True)
     finally:
@@ -108,6 +112,41 @@ def run_incidents(args: argparse.Namespace, homes: list[pathlib.Path], task: Jso
     (saved / "scores").write_text("\n".join([*map(line, results), totals(results), ""]))
     print(f"\n{totals(results)}\nanswers: {saved}; the run took {time.monotonic() - began:.0f} s")
     return int(any(result.error for result in results))
+
+
+def stage_on_kubernetes(args: argparse.Namespace, names: list[str], work: pathlib.Path) -> int:
+    chosen = [incident for incident in load(args.set) if incident.name in names]
+    possible = [incident for incident in chosen if not clusters.obstacle(incident)]
+    clusters.stage_all(args.kubernetes, work, possible, {"logship": str(args.logship), "set": args.set,
+                                                         "noisy": not args.quiet_cluster, "jobs": args.jobs})
+    failed = [incident for incident in possible if not (work / incident.name / "question.json").exists()]
+    for incident in chosen:
+        if incident in failed:
+            print(line(Result(incident.name, note=clusters.last_words(work, incident), error=True)))
+        elif incident not in possible:
+            print(f"{incident.name:42} skipped  {clusters.obstacle(incident)}")
+    print(f"{len(possible) - len(failed)} of {len(chosen)} incidents staged", flush=True)
+    return int(bool(failed))
+
+
+def score_recordings(args: argparse.Namespace, names: list[str], kept: pathlib.Path, saved: pathlib.Path) -> int:
+    members: dict[str, list[str]] = {}
+    for name in names:
+        if (question := kept / name / "question.json").exists():
+            members.setdefault(json.loads(question.read_text())["cluster"], []).append(name)
+
+    def report(recording: str) -> str:
+        (saved / recording).mkdir(exist_ok=True)
+        results = [evaluate(name, result, saved / recording) for cluster in members for name, result in
+                   asking.ask_recording(str(args.logship), kept, cluster, recording, members[cluster])]
+        text = "\n".join([f"{recording:42} {'object':11} namespace", *map(line, results), "", totals(results),
+                          f"wrong person: {sum(result.wrong_person for result in results)}", ""])
+        (saved / recording / "scores").write_text(text)
+        return text
+
+    with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
+        print(*pool.map(report, clusters.RECORDINGS), f"answers: {saved}", sep="\n")
+    return 0
 
 
 def is_outage(message: Json) -> bool:
@@ -135,7 +174,9 @@ def parse() -> tuple[argparse.Namespace, list[str]]:
 
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--logship", type=path, required=True, metavar="BINARY")
-    parser.add_argument("--set", metavar="NAME", help="stage the incidents of this module in sets/")
+    parser.add_argument("--set", metavar="NAME", help="stage the incidents of these comma-separated modules in sets/")
+    parser.add_argument("--kubernetes", type=path, metavar="BINDIR",
+                        help="stage on Kubernetes from these binaries, and ask its recordings")
     parser.add_argument("--only", action="append", metavar="NAME", help="run this incident; may be repeated")
     parser.add_argument("--keep", type=path, metavar="DIR", help="keep the clusters' data in this new directory")
     parser.add_argument("--ask-again", type=path, metavar="DIR", help="query kept clusters instead of staging")
@@ -149,8 +190,8 @@ def parse() -> tuple[argparse.Namespace, list[str]]:
     args = parser.parse_args()
     if bool(args.set or args.ask_again) == bool(args.noise_only):
         parser.error("pass one of --set, --ask-again and --noise-only")
-    if (args.quiet_cluster or args.no_scores) and (args.ask_again or args.noise_only):
-        parser.error("--quiet-cluster and --no-scores apply only to staging with --set")
+    if (args.quiet_cluster or args.no_scores or args.kubernetes) and (args.ask_again or args.noise_only):
+        parser.error("--quiet-cluster, --no-scores and --kubernetes apply only to staging with --set")
     if os.geteuid():
         parser.error("containers and network namespaces need root")
     if args.keep and args.keep.exists():
@@ -176,6 +217,11 @@ def main() -> int:
         directory.mkdir(parents=True, exist_ok=True)
     homes, image = [work / name for name in names], str(scratch / "base.image")
     try:
+        if args.kubernetes:
+            status = stage_on_kubernetes(args, names, work)
+            return status if args.no_scores else score_recordings(args, names, work, saved) or status
+        if args.ask_again and (args.ask_again / "clusters").exists():
+            return score_recordings(args, names, args.ask_again, saved)
         if args.ask_again:
             return run_incidents(args, homes, {"mode": "again", "kept": str(args.ask_again)}, saved)
         subprocess.run([HERE.parent.parent / "scripts/make-image", image], check=True, capture_output=True)

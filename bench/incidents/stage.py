@@ -11,15 +11,17 @@ import threading
 import time
 from typing import Any, Callable
 
+import tenant
 from api import KINDS, NAMESPACE, RBAC, ApiError, Json, Kind, User, manifest, path_of, split
 from images import Images, server
 from outside import certificate
 from score import Cause, Truth
 
-PEOPLE = ["amara", "bjorn", "chiara", "dmitri", "esther", "farid", "greta", "hiroshi", "ingrid", "joaquin", "kavita",
-          "leandro", "mireille", "nikolai", "oluwaseun", "priya"]
+PEOPLE = tenant.people("amara", "bjorn", "chiara", "dmitri", "esther", "farid", "greta", "hiroshi", "ingrid", "joaquin",
+                       "kavita", "leandro", "mireille", "nikolai", "oluwaseun", "priya")
 PAUSE_SECONDS = 1.0  # Different people's changes are at least this far apart.
-TIMEOUT_SECONDS = 75
+TIMEOUT_SECONDS = 150 if tenant.NUMBER else 75  # A kubelet notices some changes only once a minute.
+POLL_SECONDS = 1 if tenant.NUMBER else 0.3
 Check = Callable[[], object]
 
 
@@ -54,9 +56,10 @@ def wait(check: Check, what: str) -> None:
         try:
             if check():
                 return
+            error = ""
         except (ApiError, KeyError, IndexError) as e:
             error = f": {e!r}"
-        time.sleep(0.3)
+        time.sleep(POLL_SECONDS)
     raise TimeoutError(f"timed out waiting for {what}{error}")
 
 
@@ -111,8 +114,9 @@ class Stage:
         return context
 
     def grant(self, name: str, *subjects: Json, role: str = "cluster-admin") -> None:
-        self.admin.create(manifest(f"clusterrolebinding/{name}", subjects=list(subjects),
+        self.admin.create(manifest(f"clusterrolebinding/{name}{tenant.SUFFIX}", subjects=list(subjects),
                                    roleRef={"apiGroup": RBAC.partition("/")[0], "kind": "ClusterRole", "name": role}))
+        time.sleep(PAUSE_SECONDS if tenant.NUMBER else 0)  # Kubernetes authorizes from a cache.
 
     def login(self, name: str) -> User:
         pki = self.dir / "pki"
@@ -156,7 +160,7 @@ class Stage:
         """Installs a CRD. References name it by its kind in lower case."""
         KINDS[kind.lower()] = Kind(kind, version)
         plural, (group, number) = KINDS[kind.lower()].plural, version.split("/")
-        self.owner.create(manifest(f"crd/{plural}.{group}", spec={
+        self.owner.apply(manifest(f"crd/{plural}.{group}", spec={
             "group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural},
             "versions": [{"name": number, "served": True, "storage": True,
                           "subresources": {"status": {}} if status else {},

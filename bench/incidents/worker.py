@@ -10,6 +10,7 @@ import sys
 import time
 from typing import Iterator
 
+import tenant
 from api import KINDS, NAMESPACE, Json, manifest, now, path_of, split
 from images import Images
 from noise import LEAD_SECONDS, Noise
@@ -21,8 +22,9 @@ PORT = 22600
 REACTION_SECONDS = 5  # The time from the failure to the question.
 
 
-def load(name: str) -> list[Incident]:
-    importlib.import_module(f"sets.{name}")
+def load(sets: str) -> list[Incident]:
+    for name in sets.split(","):
+        importlib.import_module(f"sets.{name}")
     return INCIDENTS
 
 
@@ -37,7 +39,8 @@ def cluster(logship: str, directory: pathlib.Path, *options: str) -> Iterator[No
 
 def ways_to_ask(question: Json) -> dict[str, list[str]]:
     place = ["-n", question["namespace"]]
-    return {"object": [question["object"], *place], "namespace": place, "cluster": ["-A"]}
+    ways = {"object": [question["object"], *place], "namespace": place}
+    return ways if "tenant" in question else {**ways, "cluster": ["-A"]}  # A tenant's cluster has other incidents.
 
 
 def ask(logship: str, kubeconfig: pathlib.Path, question: Json) -> Json:
@@ -55,11 +58,12 @@ def ask(logship: str, kubeconfig: pathlib.Path, question: Json) -> Json:
 
 def mark_time(s: Stage) -> int:
     """Returns a revision of this instant. With `--until` an older one, the symptom would seem to be shorter."""
-    event = manifest("kube-public/event/clock", type="Normal", reason="Tick", lastTimestamp=now(),
+    ref = f"kube-public/event/clock{tenant.SUFFIX}"
+    event = manifest(ref, type="Normal", reason="Tick", lastTimestamp=now(),
                      involvedObject={"kind": "ServiceAccount", "namespace": "kube-public", "name": "default"})
     revision = int(s.admin.call("POST", path_of("kube-public/event/"), event)["metadata"]["resourceVersion"])
     # A revision lasts until the next one, which would otherwise be written when the kept cluster is started again.
-    s.admin.delete("kube-public/event/clock")
+    s.admin.delete(ref)
     return revision
 
 
@@ -67,13 +71,30 @@ def mark_time(s: Stage) -> int:
 def new_stage(logship: str, home: pathlib.Path, base_image: str, *options: str) -> Iterator[Stage]:
     directory = home / "cluster"
     with cluster(logship, directory, "--masters", "1", "--api-port", str(PORT), *options):
-        s = Stage(home.name, directory, PORT, Images(pathlib.Path(base_image), directory / "images"))
+        shutil.copytree(base_image, directory / "images", dirs_exist_ok=True)
+        s = Stage(home.name, directory, PORT, Images(directory / "images"))
         try:
             yield s
         finally:
             s.stopped.set()
             state = {kind: s.admin.call("GET", f"/api/v1/{kind}")["items"] for kind in ("pods", "events")}
             (home / "state.json").write_text(json.dumps(state, indent=1))
+
+
+def play(s: Stage, incident: Incident, home: pathlib.Path) -> Json:
+    """Stages the incident, saves the containers' logs, and returns the question."""
+    incident.script(s)
+    if not s.failure:
+        raise ValueError("the incident never calls Stage.fails")
+    time.sleep(REACTION_SECONDS)
+    wait(s.failure, "the failure to persist")
+    namespace, kind, name = split(incident.alert)
+    # A cluster-scoped object is investigated from the namespace of the affected application.
+    question = {"object": f"{kind}/{name}", "namespace": namespace if KINDS[kind].namespaced else NAMESPACE,
+                "truth": dataclasses.asdict(s.truth()), "source": incident.source,
+                "account": incident.account, "revision": mark_time(s), "time": time.time()}
+    (home / "logs.json").write_text(json.dumps(read_logs(s.admin), indent=1))
+    return question
 
 
 def stage(logship: str, home: pathlib.Path, task: Json) -> Json:
@@ -83,17 +104,7 @@ def stage(logship: str, home: pathlib.Path, task: Json) -> Json:
             simulated = bool({"sim", "--sim-nodes"} & set(incident.options))
             Noise(s, incident.name, simulated, incident.own_namespace).start()
             time.sleep(LEAD_SECONDS)
-        incident.script(s)
-        if not s.failure:
-            raise ValueError("the incident never calls Stage.fails")
-        time.sleep(REACTION_SECONDS)
-        wait(s.failure, "the failure to persist")
-        namespace, kind, name = split(incident.alert)
-        # A cluster-scoped object is investigated from the namespace of the affected application.
-        question = {"object": f"{kind}/{name}", "namespace": namespace if KINDS[kind].namespaced else NAMESPACE,
-                    "truth": dataclasses.asdict(s.truth()), "source": incident.source,
-                    "account": incident.account, "revision": mark_time(s)}
-        (home / "logs.json").write_text(json.dumps(read_logs(s.admin), indent=1))
+        question = play(s, incident, home)
         (home / "question.json").write_text(json.dumps(question, indent=1))
         return {**question, "answers": ask(logship, s.dir / "kubeconfig", question) if task["ask"] else None}
 

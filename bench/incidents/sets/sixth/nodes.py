@@ -86,13 +86,14 @@ def drain_strands_database(s: Stage) -> None:
 @incident("sts/metrics-db", SREGYM, SIMULATED)
 def zone_renamed_under_volume(s: Stage) -> None:
     """A node's zone gets a new name, so after the next release no node matches the zone of a volume."""
-    ref, nodes = "sts/metrics-db", all_nodes(s)
+    ref, nodes, disk = "sts/metrics-db", all_nodes(s), s.dir / "lun-17"
+    disk.mkdir()
     for node, zone in zip(nodes, "abc"):
         s.owner.label(node, ZONE, f"dc1-{zone}")
     terms = [{"matchExpressions": [{"key": ZONE, "operator": "In", "values": ["dc1-a"]}]}]
     install(s, manifest("pv/lun-17", spec={
         "capacity": {"storage": "5Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "",
-        "local": {"path": "/mnt/lun-17"}, "nodeAffinity": {"required": {"nodeSelectorTerms": terms}}}),
+        "local": {"path": str(disk)}, "nodeAffinity": {"required": {"nodeSelectorTerms": terms}}}),
         manifest("pvc/metrics-db", spec={**CLAIM, "storageClassName": "", "volumeName": "lun-17"}),
         *served(s, ref, **volume("/data", persistentVolumeClaim={"claimName": "metrics-db"})))
     time.sleep(10)
