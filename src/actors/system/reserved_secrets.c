@@ -34,7 +34,8 @@ const struct reserved_secret *reserved_secret_of(const struct object *o)
 static struct object *reserved_find(struct world *w, const char *name)
 {
     struct object *o = world_get(w, kind_secret, istr_of(SITES_NAMESPACE), str_of(name));
-    return reserved_secret_of(o) ? o : NULL;
+    /* A recorded Secret configures the recorded cluster, and not this one. */
+    return reserved_secret_of(o) && !o->source_version ? o : NULL;
 }
 
 struct object *sites_secret_find(struct world *w)

@@ -28,6 +28,7 @@ istr cluster_address_secret_name(const struct core *core)
 
 struct object *cluster_address_secret(const struct core *core)
 {
+    if (core->options.is_recording) return NULL;
     return world_get(core->world, kind_secret, istr_of(JOIN_NAMESPACE),
                      istr_str(cluster_address_secret_name(core)));
 }

@@ -57,6 +57,8 @@ void cluster_settings_write(struct cluster_settings *c, bool checks_key)
     struct object *secret = settings_secret_find(core->world);
     c->needs_adoption |= c->leads != system_leads(core->system);
     c->leads = system_leads(core->system);
+    /* A recording holds only the objects of its source, which may have such a Secret too. */
+    if (core->options.is_recording) return;
     if (core->follows || c->is_writing || (secret ? secret->revision : 0) != c->file.revision ||
         core_now_ms(core) < c->write_due_ms ||
         !world_get(core->world, kind_namespace, NULL, STR(SETTINGS_NAMESPACE)))

@@ -278,7 +278,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     core_gate_quorum(core, out);
     core_gate_sites(core, out);
     core_gate_elections(core, out);
-    core_gate_nodes(core, out);
+    if (!core->options.is_recording) core_gate_nodes(core, out);
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));
     out->backups = leading ? leading->backups : core->members.own.backups;

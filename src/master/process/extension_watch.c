@@ -152,7 +152,7 @@ void extension_watch_tick(struct extension_watch *w, struct core *core)
     w->led = leads;
     w->due_ms = core_now_ms(core) + LOOK_MS;
     watch_webhooks(w, core, &lines);
-    if (leads) {
+    if (leads && !core->options.is_recording) {
         watch_api_services(core->world, &lines);
         watch_cluster_set(core->world, &lines);
     }
