@@ -2,6 +2,7 @@
 
 #include "actors/system/gate.h"
 #include "base/mem.h"
+#include "proto/log/recording.h"
 
 struct definitions {
     definitions_changed_fn *changed;
@@ -100,7 +101,8 @@ void definitions_put(struct definitions *d, const struct object *crd)
     const struct kind *k = new->identity;
     size_t at = definitions_index(d, str_of(k->group), str_of(k->resource), &found);
     struct definition *old = found ? d->all[at] : NULL;
-    bool older = old && old->revision >= new->revision;
+    bool older = old && (old->is_discovered == new->is_discovered ? old->revision >= new->revision
+                                                                  : new->is_discovered);
     if (older || !new->established) {
         if (old && !older) definitions_drop(d, at, true);
         definition_unref(new);
@@ -111,16 +113,30 @@ void definitions_put(struct definitions *d, const struct object *crd)
     definitions_insert(d, at, new);
 }
 
+/* A recording may describe a kind twice for a moment, when its CRD becomes readable or unreadable. The removal of one
+ * description must not take the other out of service. */
+static void definitions_withdraw(struct definitions *d, const struct object *o)
+{
+    bool found;
+    const struct kind *k = kind_by_key(object_name(o));
+    if (!k || !k->custom) return;
+    size_t at = definitions_index(d, str_of(k->group), str_of(k->resource), &found);
+    if (found && d->all[at]->is_discovered == (o->id->kind != kind_crd))
+        definitions_drop(d, at, true);
+}
+
 void definitions_follow(struct definitions *d, const struct feed_batch *b)
 {
     for (size_t i = 0; i < b->count; i++) {
         const struct feed_change *c = &b->changes[i];
         const struct object *any = c->after ? c->after : c->before;
-        if (any->id->kind != kind_crd) continue;
+        const struct kind *kind = any->id->kind;
+        if (kind != kind_crd && !(kind->custom && !strcmp(kind->key, RECORDING_DEFINITIONS)))
+            continue;
         if (c->after)
             definitions_put(d, c->after);
         else
-            definitions_remove(d, object_name(any));
+            definitions_withdraw(d, any);
     }
 }
 

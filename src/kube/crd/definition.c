@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/mem.h"
+#include "proto/log/recording.h"
 #include "proto/object/condition.h"
 
 #include <stdlib.h>
@@ -79,12 +80,23 @@ static void read_conversion(struct definition *d, const struct object *crd)
     if (!d->first_stored) d->first_stored = d->storage;
 }
 
+/* A recording calls no conversion webhook, so it serves only the version in which the recorder reads the objects. */
+static void serve_only_recorded_version(struct definition *d)
+{
+    const struct definition_version *recorded = d->storage;
+    for (unsigned i = 0; i < d->version_count && !recorded->is_served; i++)
+        recorded = &d->versions[i];
+    for (unsigned i = 0; i < d->version_count; i++)
+        d->versions[i].is_served &= &d->versions[i] == recorded;
+    d->webhook = (struct mp){0};
+}
+
 int definition_compile(const struct object *crd, struct definition **out, struct error *err)
 {
     struct mp spec = doc_path(crd->body, "spec"), list = mp_get(spec, "versions");
     struct mp accepted = status_path(crd->status, "acceptedNames");
     const struct kind *identity = kind_by_key(object_name(crd));
-    if (!identity || !identity->custom)
+    if (!identity || !identity->custom || (crd->source_version && kind_is_of_recorder(identity)))
         return error_set(err, E_INVALID, "\"%s\" cannot be the name of a custom resource",
                          crd->id->name);
     if (list.type != MP_ARRAY || !list.count || list.count > VERSIONS_MAX)
@@ -97,12 +109,16 @@ int definition_compile(const struct object *crd, struct definition **out, struct
     d->memory = arena_new();
     d->uid = crd->id->uid;
     d->revision = crd->revision;
-    d->established = condition_is_true(status_path(crd->status, "conditions"), STR("Established"));
+    d->is_discovered = kind_is_of_recorder(crd->id->kind);
+    d->established = d->is_discovered ||
+                     condition_is_true(status_path(crd->status, "conditions"), STR("Established"));
     d->terminating = crd->deleted_s != 0;
-    struct definition_builder b = {.d = d, .spec = spec, .err = err};
+    struct definition_builder b = {
+        .d = d, .spec = spec, .is_recorded = crd->source_version != 0, .err = err};
     b.names = mp_str(mp_get(accepted, "kind")).n ? accepted : mp_get(spec, "names");
     int rc = build_versions(&b);
     if (!rc) read_conversion(d, crd);
+    if (!rc && b.is_recorded && d->webhook.type == MP_MAP) serve_only_recorded_version(d);
     if (rc)
         definition_unref(d);
     else

@@ -63,7 +63,8 @@ struct definition {
     struct uid uid;       /* The UID of the CRD. */
     uint64_t revision;    /* The revision of the CRD object that was compiled. */
     bool established;     /* The CRD has the condition Established, so its objects are served. */
-    bool terminating;     /* The CRD is being deleted, so no new objects are accepted. */
+    bool is_discovered; /* A recorder derived the definition from discovery, so there is no CRD. */
+    bool terminating;   /* The CRD is being deleted, so no new objects are accepted. */
     /* The value of spec.conversion.webhook, or MP_END if the versions differ only in name. */
     struct mp webhook;
     /* `storage` is the version in which new objects are stored. `first_stored` is the oldest version in

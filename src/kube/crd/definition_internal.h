@@ -8,6 +8,7 @@ struct definition_builder {
     struct definition *d;
     /* `spec` is the CRD's spec. `names` is status.acceptedNames, or spec.names while that is still empty. */
     struct mp spec, names;
+    bool is_recorded; /* Another cluster has accepted the CRD, so no schema is an error. */
     struct error *err;
 };
 

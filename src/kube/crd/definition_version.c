@@ -189,6 +189,7 @@ int build_version(struct definition_builder *b, struct definition_version *v, co
     v->deprecated = mp_bool(mp_get(given, "deprecated"), false);
     v->warning = build_text(b, mp_get(given, "deprecationWarning"), NULL);
     int rc = build_schema(b, v, given);
+    if (rc && b->is_recorded) rc = build_schema(b, v, (struct mp){0});
     if (rc) return error_wrap(b->err, rc, "version %s", v->served.version);
     build_subresources(b, v, mp_get(given, "subresources"));
     build_columns(b, v, mp_get(given, "additionalPrinterColumns"));

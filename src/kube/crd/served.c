@@ -44,7 +44,8 @@ int served_prune(const struct kind_version *served, struct mp doc, bool applied,
 
 void served_put_doc(const struct object *o, const struct kind_version *served, struct buf *out)
 {
-    if (!served->kind->custom) {
+    /* The source of a recording has already pruned and defaulted the object. */
+    if (!served->kind->custom || o->source_version) {
         object_put_doc(o, served, out);
         return;
     }
