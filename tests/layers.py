@@ -131,6 +131,7 @@ FOLDERS = {
         "encoding",
         "routing",
         "audit",
+        "source",
         "server",
         "auth/credentials",
         "auth/oidc",

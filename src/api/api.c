@@ -21,6 +21,7 @@
 #include "api/write/equal_pods.h"
 #include "api/write/known_specs.h"
 
+#include "api/server/recording_mode.h"
 #include "api/webhooks/converter.h"
 #include "base/mem.h"
 #include "base/wipe.h"
@@ -39,6 +40,7 @@ static void api_tick(uv_timer_t *timer)
     access_events_tick(a->access_events, now);
     snapshots_expire(a->snapshots, now);
     past_tick(a, now);
+    api_recording_tick(a);
     flows_tick(a->flows, now);
     wipe_stack();
 }
@@ -85,6 +87,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
         return rc;
     }
     randombytes_buf(a->id, sizeof a->id);
+    a->recording = api_recording_new(&a->options);
     a->oidc = oidc_new(a);
     a->callers = caller_cache_new();
     a->equal_pods = equal_pods_new();
@@ -92,11 +95,12 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     a->access_events = access_events_new(a, options->audit);
     a->snapshots = snapshots_new();
     a->definitions = definitions_new(api_kind_changed, a);
-    if (options->front_proxy) a->api_services = api_services_new(options->gate);
+    if (a->options.front_proxy) a->api_services = api_services_new(options->gate);
     list_init(&a->document_waits);
     const struct service_dialer_options way = {options->loop, options->home, options->gate,
                                                options->node_tls};
-    if (!options->gate->read_only) a->converter = converter_new(&way, options->webhook_failures);
+    if (!options->gate->read_only && !a->recording)
+        a->converter = converter_new(&way, options->webhook_failures);
     a->pod_policies = pod_policies_new();
     if (options->tls && !options->open_access) a->authorizer = authorizer_new(a);
     if (options->gate->read_only) a->past_authorizer = authorizer_new(a);

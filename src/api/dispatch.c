@@ -7,6 +7,7 @@
 #include "api/auth/caller.h"
 #include "api/auth/credentials/auth.h"
 #include "api/auth/credentials/websocket_token.h"
+#include "api/auth/delegation.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/auth/history_access.h"
 #include "api/auth/impersonate.h"
@@ -172,7 +173,8 @@ static void dispatch_resource(struct request *r)
     if (reads && !request_has_coverage(r, dispatch_resource)) return;
     if (verb && authorize_needs_refresh(r, verb) && dispatch_refresh(r)) return;
     if ((verb || route->connect.n) && !authorize_route(r, verb)) return;
-    if (reads && !dispatch_allows_past(r)) return;
+    if (reads && !(authorize_prepare_past(r) && dispatch_allows_past(r))) return;
+    if (api_recording_refuses(r, reads)) return;
     if (r->api->live && !past_record(r, dispatch_resource)) return;
     if (reads) authorize_warn_if_denied_then(r, verb);
     if (r->coverage) request_warn_of_state(r);
@@ -267,6 +269,7 @@ void dispatch_serve(struct request *r)
     ACTIVITY_OF(request_activity(r));
     const struct plain_path *plain = r->plain;
     bool acceptable = dispatch_choose_form(r);
+    r->step = dispatch_serve;
     if (dispatch_refuses_timeout(r)) return;
     /* Some responses are not subject to content negotiation. Logs are plain text, connections may carry anything, and
      * OpenAPI documents have their own media types. */
@@ -293,7 +296,7 @@ void dispatch_serve(struct request *r)
     else if (plain && plain->shows_objects && dispatch_refuses_objects(r))
         return;
     else if (plain && plain->serve)
-        plain->serve(r);
+        plain_path_handler(r->api, plain)(r);
     else
         reply_no_such_path(r);
 }
@@ -318,6 +321,7 @@ static void dispatch_to_master(struct request *r)
 static char *dispatch_credential(const struct account_user *account)
 {
     if (account->is_node) return mem_strdup("NodeToken");
+    if (account->info && !account->issuer.n) return mem_strdup("TokenReview");
     if (account->info) return mem_printf("OIDC=%.*s", STR_ARGS(account->issuer));
     struct str id = account->secret.n ? account->secret : account->token;
     return mem_printf("%s=%.*s", account->secret.n ? "Secret" : "JTI", STR_ARGS(id));
@@ -349,6 +353,18 @@ static void dispatch_refuse_stranger(struct request *r)
     reply_error(r, 401, NULL, "Unauthorized");
 }
 
+static void dispatch_as_user(struct request *r)
+{
+    r->step = dispatch_as_user;
+    if (!r->impersonates && !impersonate(r)) return;
+    if (r->plain && r->plain->by_master)
+        dispatch_to_master(r);
+    else if (!r->plain || r->plain->serve != past_enter)
+        queue_request(r);
+    else if (!dispatch_refuses_objects(r))
+        past_enter(r);
+}
+
 /* Continues after authentication. `account` is the user whose signed token the client presented, or NULL. */
 static void dispatch_authenticated(struct request *r, const struct account_user *account)
 {
@@ -367,14 +383,8 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
     dispatch_audit(r, account, false);
     if (!r->user)
         dispatch_refuse_stranger(r);
-    else if (!impersonate(r))
-        return;
-    else if (r->plain && r->plain->by_master)
-        dispatch_to_master(r);
-    else if (!r->plain || r->plain->serve != past_enter)
-        queue_request(r);
-    else if (!dispatch_refuses_objects(r))
-        past_enter(r);
+    else
+        dispatch_as_user(r);
 }
 
 /* Returns whether the request is served at once, without authenticating a token. */
@@ -396,7 +406,10 @@ static void dispatch(struct request *r)
         return;
     }
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
-    if (r->user || !bearer_identify(r, token, (struct mp){0}, dispatch_authenticated))
+    r->step = dispatch;
+    if (!r->user && delegation_is_enabled(r->api))
+        delegation_identify(r, token, dispatch_authenticated);
+    else if (r->user || !bearer_identify(r, token, (struct mp){0}, dispatch_authenticated))
         dispatch_authenticated(r, NULL);
 }
 
@@ -416,7 +429,7 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
     bool masters;
     if (!a->options.tls ||
         auth_user(a->auth, http_peer(x), authorization, gate_wall_s(a->options.gate), &masters) ||
-        bearer_admits_body(a, x) || dispatch_takes_any_body(a, x))
+        bearer_admits_body(a, x) || delegation_admits_body(a, x) || dispatch_takes_any_body(a, x))
         return 0;
     /* The request is freed together with the exchange. */
     dispatch_audit(request_new(a, x), NULL, false);

@@ -32,7 +32,7 @@ struct access_events {
 
 struct access_events *access_events_new(struct api *a, unsigned policy)
 {
-    if (!policy || a->options.gate->read_only) return NULL;
+    if (!policy || a->options.gate->read_only || a->recording) return NULL;
     struct access_events *t = mem_new(struct access_events);
     t->api = a;
     t->policy = policy;

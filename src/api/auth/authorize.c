@@ -1,6 +1,7 @@
 #include "api/auth/authorize.h"
 
 #include "api/auth/access_events.h"
+#include "api/auth/delegation.h"
 #include "api/auth/nodes/node_permissions.h"
 #include "api/auth/user_info.h"
 #include "api/routing/verbs.h"
@@ -119,15 +120,26 @@ static bool authorize_freely(struct request *r)
     return true;
 }
 
+static enum verdict authorize_decide(struct request *r, const struct rbac_access *a,
+                                     struct buf *why)
+{
+    if (r->masters || !request_authorizer(r)) return ACCESS_ALLOWED;
+    if (delegation_is_enabled(r->api)) return delegation_decide(r, a);
+    struct request_user u;
+    request_user_init(&u, r);
+    enum verdict verdict = authorizer_decide(request_authorizer(r), &u.user, a, why);
+    request_user_free(&u);
+    return verdict;
+}
+
 static bool authorize_or_advise(struct request *r, const struct rbac_access *a, const char *advice)
 {
     if (authorize_freely(r)) return true;
-    struct request_user u;
     buf_auto struct buf why = BUF_INIT, text = BUF_INIT;
-    request_user_init(&u, r);
-    enum verdict verdict = authorizer_decide(request_authorizer(r), &u.user, a, &why);
-    request_user_free(&u);
-    if (verdict == ACCESS_UNKNOWN)
+    enum verdict verdict = authorize_decide(r, a, &why);
+    if (verdict == ACCESS_UNKNOWN && delegation_is_enabled(r->api))
+        delegation_wait(r);
+    else if (verdict == ACCESS_UNKNOWN)
         reply_error(r, 503, NULL,
                     "this master has just started and has not read the roles yet; try again");
     if (verdict != ACCESS_UNKNOWN)
@@ -147,12 +159,7 @@ bool authorize(struct request *r, const struct rbac_access *a)
 
 bool authorize_is_denied(struct request *r, const struct rbac_access *a)
 {
-    if (r->masters || !request_authorizer(r)) return false;
-    struct request_user u;
-    request_user_init(&u, r);
-    bool denied = authorizer_decide(request_authorizer(r), &u.user, a, NULL) == ACCESS_REFUSED;
-    request_user_free(&u);
-    return denied;
+    return authorize_decide(r, a, NULL) == ACCESS_REFUSED;
 }
 
 struct str authorize_node(struct request *r)
@@ -198,13 +205,17 @@ static bool decide_route(struct request *r, uint32_t verb,
 
 bool authorize_past_quietly(struct request *r)
 {
-    if (r->masters || !request_authorizer(r) || r->route.kind != kind_secret) return true;
-    struct request_user u;
     struct rbac_access a = access_to_old_secrets(r->route.ns, r->route.name);
-    request_user_init(&u, r);
-    bool allowed = authorizer_decide(request_authorizer(r), &u.user, &a, NULL) == ACCESS_ALLOWED;
-    request_user_free(&u);
-    return allowed;
+    return r->route.kind != kind_secret || authorize_decide(r, &a, NULL) == ACCESS_ALLOWED;
+}
+
+bool authorize_prepare_past(struct request *r)
+{
+    if (r->route.kind != kind_secret || !delegation_is_enabled(r->api)) return true;
+    struct rbac_access a = access_to_old_secrets(r->route.ns, r->route.name);
+    if (authorize_decide(r, &a, NULL) != ACCESS_UNKNOWN) return true;
+    delegation_wait(r);
+    return false;
 }
 
 bool authorize_route(struct request *r, uint32_t verb)
@@ -273,7 +284,7 @@ bool authorize_anonymous_path(struct request *r)
     record_write(&groups, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "system:unauthenticated")));
     const struct rbac_user anonymous = {.name = STR("system:anonymous"),
                                         .groups = mp_read_buf(&groups)};
-    return request_authorizer(r) &&
+    return request_authorizer(r) && !r->api->recording &&
            authorizer_decide(request_authorizer(r), &anonymous, &a, NULL) == ACCESS_ALLOWED;
 }
 

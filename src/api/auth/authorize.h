@@ -19,7 +19,8 @@ const char *authorize_node_field(const struct kind *kind);
 
 /* Returns the authorizer that applies to the request, or NULL if everything is allowed. */
 const struct authorizer *request_authorizer(const struct request *r);
-/* Returns whether the request's user is allowed this access. If not, the request has been answered with 403 or 503. */
+/* Returns whether the request's user is allowed this access. If not, the request has been answered with 403 or 503,
+ * or waits for a recording's source (delegation.h). */
 bool authorize(struct request *r, const struct rbac_access *a);
 bool authorize_route(struct request *r, uint32_t verb);
 /* Adds a warning if an impersonated user reads an earlier state in which they lacked the permission, so that nobody
@@ -46,6 +47,9 @@ bool authorize_unknown(struct request *r);
 struct rbac_access access_to_old_secrets(struct str ns, struct str name);
 /* Returns whether the user may read old versions of the object that the route names. It never sends a response. */
 bool authorize_past_quietly(struct request *r);
+/* Obtains the decision that authorize_past_quietly needs on a shared recording. If it returns false, the request waits
+ * or has been answered. */
+bool authorize_prepare_past(struct request *r);
 
 /* Replies with 403 and names the route's object in the Status details. The message has the form
  * 'roles.rbac.authorization.k8s.io "x" is forbidden: ...'. */

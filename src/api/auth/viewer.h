@@ -15,6 +15,11 @@ struct viewer *viewer_new(struct request *r);
 void viewer_free(struct viewer *v);
 /* Returns whether the roles are loaded. They are briefly unavailable when the whole state is replaced. */
 bool viewer_is_ready(const struct viewer *v);
+/* On a shared recording, the viewer_may functions also return false while the source has not decided (delegation.h).
+ * viewer_waits then returns true, and calls `then` when the caller should ask again, unless the viewer is freed first.
+ * viewer_failure returns why the source cannot decide, or NULL. After a failure, the response would be incomplete. */
+bool viewer_waits(const struct viewer *v, void (*then)(void *arg), void *arg);
+const char *viewer_failure(const struct viewer *v);
 /* Returns false if the request is confined to one namespace (history_access.h) and the object is outside it. Such an
  * object should not even be counted as hidden. */
 bool viewer_covers(const struct viewer *v, const struct kind *kind, struct str ns, struct str name);

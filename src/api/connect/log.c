@@ -58,6 +58,8 @@ void serve_log(struct request *r)
 {
     struct str to;
     bool socket = http_wants_upgrade(r->x, &to); /* The node's server supports WebSocket too. */
-    if (log_check_numbers(r) && node_call_new(r, socket ? NODE_CALL_STREAM : NODE_CALL_LOG))
+    if (r->api->recording)
+        serve_source_log(r);
+    else if (log_check_numbers(r) && node_call_new(r, socket ? NODE_CALL_STREAM : NODE_CALL_LOG))
         fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE, log_with_pod);
 }

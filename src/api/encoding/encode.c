@@ -12,10 +12,26 @@
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { REVISION_TEXT = 24 };
+
 static const char *encode_meta_version(const struct encoder *e)
 {
     return e->form.beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1";
 }
+
+/* Returns the resourceVersion of a list or a bookmark, which is formatted in `text`. */
+static const char *encode_revision(const struct encoder *e, uint64_t revision,
+                                   char text[REVISION_TEXT])
+{
+    snprintf(text, REVISION_TEXT, "%s%" PRIu64, e->is_recording ? RECORDING_REVISION_PREFIX : "",
+             revision);
+    return text;
+}
+#define FIELD_REVISION(e, revision)                                                                \
+    FIELD_TEXT("resourceVersion", encode_revision(e, revision, (char[REVISION_TEXT]){0}))
 
 /* A custom resource may have been stored under an older schema, which served_put_doc compensates for. */
 static void encode_custom(const struct encoder *e, const struct object *o, struct buf *json)
@@ -135,15 +151,15 @@ void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_en
         json,
         RECORD(FIELD_TEXT("kind", whole ? e->version->kind->kind : "PartialObjectMetadata"),
                FIELD_TEXT("apiVersion", whole ? e->version->api_version : encode_meta_version(e)),
-               FIELD_MAP("metadata", FIELD_DIGITS("resourceVersion", revision),
+               FIELD_MAP("metadata", FIELD_REVISION(e, revision),
                          FIELD_IF(initial_end,
                                   FIELD_MAP("annotations",
                                             FIELD_TEXT("k8s.io/initial-events-end", "true"))))));
 }
 
-#define LIST_METADATA(head)                                                                        \
+#define LIST_METADATA(e, head)                                                                     \
     FIELD_MAP(                                                                                     \
-        "metadata", FIELD_DIGITS("resourceVersion", (head)->revision),                             \
+        "metadata", FIELD_REVISION(e, (head)->revision),                                           \
         FIELD_IF((head)->next, FIELD_TEXT("continue", (head)->next)),                              \
         FIELD_IF((head)->remaining >= 0, FIELD_INT("remainingItemCount", (head)->remaining)))
 
@@ -162,8 +178,8 @@ static void encode_table_head(const struct encoder *e, const struct list_head *h
     buf_auto struct buf definitions = BUF_INIT;
     if (columns) table_put_columns(e->version->kind, e->form.without_legacy, &definitions);
     encode_open(json, RECORD(FIELD_TEXT("kind", "Table"),
-                             FIELD_TEXT("apiVersion", encode_meta_version(e)), LIST_METADATA(head),
-                             FIELD_JSON("columnDefinitions", &definitions),
+                             FIELD_TEXT("apiVersion", encode_meta_version(e)),
+                             LIST_METADATA(e, head), FIELD_JSON("columnDefinitions", &definitions),
                              FIELD_ARRAY("rows", FIELD_NONE)));
 }
 
@@ -200,7 +216,7 @@ void encode_list_head(const struct encoder *e, const struct list_head *head, str
     encode_open(json, RECORD(FIELD_TEXT("kind", kind),
                              FIELD_TEXT("apiVersion",
                                         partial ? encode_meta_version(e) : e->version->api_version),
-                             LIST_METADATA(head), FIELD_ARRAY("items", FIELD_NONE)));
+                             LIST_METADATA(e, head), FIELD_ARRAY("items", FIELD_NONE)));
 }
 
 /* Appends one item of a plain list. As in Kubernetes, only custom resources repeat apiVersion and kind in each item. */

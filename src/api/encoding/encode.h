@@ -15,7 +15,12 @@ struct encoder {
     int64_t now_s; /* The time from which ages are computed, or 0 to use the gate's clock. */
     /* Provides the clock if now_s is 0. If neither is set, no ages are shown. */
     struct gate *gate;
+    bool is_recording;
 };
+
+/* On a recording, objects have the source's resourceVersions, whereas lists and watches count revisions. A revision is
+ * shown with this prefix, which no version of the source has, so that a watch cannot start from the wrong number. */
+#define RECORDING_REVISION_PREFIX "0"
 
 /* Appends one object. If the form is a Table, `columns` says whether to include the column definitions. Returns
  * E_CORRUPT, and writes nothing, if the object cannot be decrypted. */

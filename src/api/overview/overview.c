@@ -74,6 +74,13 @@ static void overview_drained(struct http_exchange *x)
     request_run_later(http_data(x), overview_step);
 }
 
+static void overview_resume(void *request)
+{
+    struct request *r = request;
+    ((struct overview *)r->state)->judged = NULL;
+    if (r->x) request_run_later(r, overview_step);
+}
+
 /* Writes the next piece of the response. The work is split into steps so that a large cluster does not block other
  * requests. */
 static void overview_step(struct task *t)
@@ -85,7 +92,13 @@ static void overview_step(struct task *t)
     for (; v->at < v->count && json->len < OVERVIEW_PIECE && !budget_is_spent(&budget); v->at++) {
         const struct object *o = v->objects[v->at];
         if (!viewer_covers(v->viewer, o->id->kind, istr_str(o->id->ns), object_name(o))) continue;
-        (overview_shows(v, o) ? overview_rows_add : overview_rows_hide)(&v->rows, o);
+        bool shows = overview_shows(v, o);
+        if (viewer_waits(v->viewer, overview_resume, r)) return;
+        (shows ? overview_rows_add : overview_rows_hide)(&v->rows, o);
+    }
+    if (viewer_failure(v->viewer)) {
+        http_abort(r->x);
+        return;
     }
     bool over = v->at == v->count;
     if (over) {

@@ -2,6 +2,7 @@
 
 #include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
+#include "api/auth/delegation.h"
 #include "api/auth/history_access.h"
 #include "api/discovery/openapi_cache.h"
 #include "api/read/snapshot.h"
@@ -31,6 +32,7 @@ static struct api *past_instance_open(struct api *a, const struct past_query *q)
                       .server = a->server,
                       .auth = a->auth,
                       .authorizer = a->authorizer,
+                      .recording = a->recording,
                       .flows = a->flows,
                       .callers = a->callers,
                       .equal_pods = a->equal_pods,
@@ -274,7 +276,7 @@ static bool past_authorize_review(struct request *r)
 {
     const struct rbac_access read = {.verb = STR("get"), .path = str_of(r->path)};
     const struct rbac_user asker = {istr_str(r->own_user), mp_read_buf(&r->own_groups)};
-    return (r->impersonates &&
+    return (r->impersonates && !delegation_is_enabled(r->api) &&
             authorizer_decide(r->api->authorizer, &asker, &read, NULL) == ACCESS_ALLOWED) ||
            authorize(r, &read);
 }

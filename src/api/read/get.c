@@ -13,6 +13,7 @@
 static bool get_is_too_early(struct request *r, const struct fetch *f)
 {
     uint64_t wanted = 0;
+    if (list_has_source_version(r)) return false;
     if (!str_to_u64(http_param(r->x, "resourceVersion"), &wanted) || f->revision >= wanted)
         return false;
     reply_version_too_large(r, wanted, f->revision);

@@ -71,3 +71,10 @@ bool list_version(struct request *r, uint64_t *out);
 /* Returns FRESH_ANY for ?resourceVersion=0, which accepts whatever state this master has, and FRESH_LINEARIZABLE
  * otherwise. */
 enum freshness list_freshness(struct request *r);
+
+/* Returns whether ?resourceVersion is a version of a recording's source. list_version ignores such a version, because
+ * the current state is at least as new as any object that the client has read from the recording. */
+bool list_has_source_version(struct request *r);
+#define LIST_SOURCE_VERSION_MESSAGE                                                                \
+    "too old resource version: a recording accepts the resourceVersion of its lists and "          \
+    "bookmarks, but not that of an object"

@@ -69,10 +69,16 @@ bool list_number(struct request *r, const char *param, int64_t *out)
     return false;
 }
 
+bool list_has_source_version(struct request *r)
+{
+    struct str text = http_param(r->x, "resourceVersion");
+    return r->api->recording && text.n && !str_starts(text, RECORDING_REVISION_PREFIX);
+}
+
 bool list_version(struct request *r, uint64_t *out)
 {
     struct str text = http_param(r->x, "resourceVersion");
-    if (!text.n || str_to_u64(text, out)) return true;
+    if (!text.n || list_has_source_version(r) || str_to_u64(text, out)) return true;
     reply_error(r, 400, NULL,
                 "invalid resource version: resourceVersion: Invalid value: \"%.*s\": "
                 "strconv.ParseUint: parsing \"%.*s\": invalid syntax",
@@ -117,5 +123,7 @@ bool list_parse(struct request *r, struct listing *l)
         return false;
     l->limit = limit > 0 ? (uint64_t)limit : 0; /* 0 means no limit, as in Kubernetes. */
     l->moment = list_moment(r, l);
-    return true;
+    if (l->moment != LIST_EXACT || !list_has_source_version(r)) return true;
+    reply_error(r, 410, NULL, LIST_SOURCE_VERSION_MESSAGE);
+    return false;
 }

@@ -34,6 +34,7 @@ struct api {
     /* In an instance for an earlier state, the roles of that time, or NULL until a request needs them. `authorizer` has
      * the current roles. */
     struct authorizer *past_authorizer;
+    struct api_recording *recording; /* This is NULL on an ordinary cluster. */
     struct watch_hub *watches;
     struct network_feed *network; /* The network streams of nodes. */
     struct definitions *definitions;

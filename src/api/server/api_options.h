@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct api_source;
 struct audit_trail;
 struct derived_ca;
 struct flow_limits;
@@ -79,6 +80,8 @@ struct api_options {
     struct tls_config *node_tls;
     /* The front proxy CA for aggregated APIs. If it is NULL, they are not served. */
     const struct derived_ca *front_proxy;
+    /* How a recording reaches its source (api/source/source_client.h), or NULL. */
+    const struct api_source *source;
     /* An array with the limits for each flow class (flow.h), or NULL for the defaults. */
     const struct flow_limits *flow;
     /* The metrics that all instances of a master share. If this is NULL, the instance creates its own. */

@@ -147,7 +147,7 @@ static void health_done(struct gate_query *a, int status)
             &r->headers,
             "X-Kubernetes-PF-FlowSchema-UID: %s\r\nX-Kubernetes-PF-PriorityLevel-UID: %s\r\n",
             h->schema, h->level);
-    if (r->x) health_answer(r, status == 0, h->bootstrapped, NULL);
+    if (r->x) health_answer(r, status == 0, h->bootstrapped || r->api->recording, NULL);
     mem_free(h);
     request_unref(r);
 }

@@ -6,7 +6,7 @@
 static void legacy_setting_put(void *instance, const struct object *o)
 {
     struct api *a = instance;
-    if (!legacy_behavior_is_held_by(o) || o->revision < a->legacy_revision) return;
+    if (a->recording || !legacy_behavior_is_held_by(o) || o->revision < a->legacy_revision) return;
     a->legacy_disabled = !legacy_behavior_is_enabled(o);
     a->legacy_revision = o->revision;
 }

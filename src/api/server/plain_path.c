@@ -1,9 +1,18 @@
 #include "api/server/plain_path.h"
 
-#include "api/server/api_internal.h"
+#include "api/server/reply.h"
+
+static void plain_path_refuse_on_recording(struct request *r)
+{
+    reply_error(
+        r, 404, NULL,
+        "this is a recording, which has no %s: only the options of 'logship record' configure it",
+        r->plain->path);
+}
 
 request_handler *plain_path_handler(const struct api *a, const struct plain_path *p)
 {
+    if (a->recording && p->needs_cluster) return plain_path_refuse_on_recording;
     return p->by_master ? a->options.master_handlers[p->by_master] : p->serve;
 }
 

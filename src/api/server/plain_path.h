@@ -48,6 +48,8 @@ struct plain_path {
     bool shows_objects; /* The path is rejected while this master is not serving its state. */
     /* The response is long-running and, unlike a watch, does not start with a list. */
     bool streams;
+    /* The path manages a cluster or serves its nodes and peers, so a recording refuses it. */
+    bool needs_cluster;
     bool has_past; /* The path is also served below /logship/at/MOMENT. */
     /* The path reads history, so its callers are recorded (api/auth/access_events.h). */
     bool reads_past;

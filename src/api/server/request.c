@@ -5,6 +5,7 @@
 #include "api/server/legacy_setting.h"
 #include "api/server/request_audit.h"
 #include "api/server/request_metrics.h"
+#include "api/source/source_reviews.h"
 #include "base/mem.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/scalar/timefmt.h"
@@ -159,6 +160,8 @@ void request_unref(struct request *r)
     buf_free(&r->account);
     doc_unref(r->requester);
     doc_unref(r->oidc_user);
+    if (r->review_wait) review_wait_cancel(r->review_wait);
+    mem_free(r->review_wait);
     if (r->api->live) replayed_state_leave(r->api);
     mem_free(r->path);
     coverage_free(r->coverage);
@@ -228,6 +231,7 @@ struct str request_host(const struct request *r)
 
 struct encoder request_encoder(const struct request *r)
 {
-    return (struct encoder){r->route.served, r->form, r->api->options.seal_key, r->now_s,
-                            r->api->options.gate};
+    return (struct encoder){r->route.served,          r->form,
+                            r->api->options.seal_key, r->now_s,
+                            r->api->options.gate,     r->api->recording != NULL};
 }

@@ -42,7 +42,7 @@ struct request {
     istr own_user;   /* If `impersonates` is set, the user that was authenticated. */
     /* If `impersonates` is set, the authenticated user's groups as a msgpack array. */
     struct buf own_groups;
-    /* The UserInfo of a client that authenticated with OpenID Connect, or NULL. */
+    /* The UserInfo of a client that authenticated with OpenID Connect or a TokenReview, or NULL. */
     struct doc *oidc_user;
     /* The credential ID that history records for a service account, node or OpenID Connect token, such as "JTI=...".
      * It is NULL for other credentials. */
@@ -79,6 +79,9 @@ struct request {
     bool refreshed;    /* The request was restarted after a linearizable read (api/dispatch.c). */
     void *state;       /* The handler's state, which is freed with the request. */
     void (*state_free)(void *state);
+    /* The step that is repeated after a wait for a recording's source (api/auth/delegation.h), and that wait or NULL. */
+    request_handler *step;
+    struct review_wait *review_wait;
     /* The callback for the result of request_command. */
     void (*on_result)(struct request *r, const struct result *result);
     /* A flag that is set when the client disconnects, to cancel work on other threads. It may be NULL. */

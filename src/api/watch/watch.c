@@ -87,6 +87,8 @@ static void watch_begin(struct watch *w)
     /* An outdated watch ends immediately, so that the client reconnects and sees the current CRD. */
     if (watch_is_outdated(r))
         watch_end(w);
+    else if (list_has_source_version(r) && !w->initial_events)
+        watch_fail(w, &(struct status){.code = 410, .message = LIST_SOURCE_VERSION_MESSAGE});
     else
         watch_pump(w);
 }

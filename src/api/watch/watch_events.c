@@ -14,6 +14,22 @@ void encoded_events_free(struct encoded_events *r)
     r->count = 0;
 }
 
+/* Returns whether both changes are parts of one version of a recorded object. */
+static bool watch_is_same_version(const struct feed_change *first, const struct feed_change *next)
+{
+    const struct object *a = first->after, *b = next->after;
+    return a && a->source_version && b && a->id == b->id && a->source_version == b->source_version;
+}
+
+bool watch_change_at(const struct feed_batch *b, size_t i, struct feed_change *out)
+{
+    *out = b->changes[i];
+    if (i + 1 < b->count && watch_is_same_version(out, &b->changes[i + 1])) return false;
+    while (i && watch_is_same_version(&b->changes[i - 1], out))
+        out->before = b->changes[--i].before;
+    return true;
+}
+
 bool watch_is_about(const struct watch *w, const struct object *o)
 {
     return o->id->kind->index == w->encoder.version->kind->index &&

@@ -116,9 +116,10 @@ static bool hub_dispatch(struct watch_hub *h, const struct feed_batch *b)
     h->dispatching = b;
     while (h->dispatched < b->count && h->topics.count) {
         struct encoded_events events = {.count = 0};
-        const struct feed_change *c = &b->changes[h->dispatched++];
-        h->api->is_loading |= change_affects_requests(c);
-        topic_each(h, c, hub_visit, &events);
+        struct feed_change c;
+        if (!watch_change_at(b, h->dispatched++, &c)) continue;
+        h->api->is_loading |= change_affects_requests(&c);
+        topic_each(h, &c, hub_visit, &events);
         encoded_events_free(&events);
         if (h->dispatched < b->count && inbox_task_yields()) return false;
     }

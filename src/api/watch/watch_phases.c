@@ -63,9 +63,10 @@ static bool pump_objects(struct watch *w)
 static bool pump_batch(struct watch *w, const struct feed_batch *b)
 {
     for (size_t i = 0; i < b->count; i++) {
-        if (b->changes[i].revision <= w->at) continue;
+        struct feed_change c;
+        if (b->changes[i].revision <= w->at || !watch_change_at(b, i, &c)) continue;
         struct encoded_events events = {.count = 0};
-        watch_send_change(w, &b->changes[i], &events);
+        watch_send_change(w, &c, &events);
         encoded_events_free(&events);
         w->at = b->changes[i].revision;
         if (watch_queued(w) > WATCH_AHEAD) return true;

@@ -102,7 +102,7 @@ static const char *capsule_refusal(struct capsule_request *r, struct request *re
 {
     const char *why = NULL;
     struct str secrets = http_param(request->x, "secretNames");
-    struct viewer *viewer = viewer_new(request);
+    const struct viewer *viewer = request->state;
     r->options = (struct extract_options){.ns = r->ns,
                                           .secret_names = str_is(secrets, "true"),
                                           .confined_since = request->confined.since};
@@ -116,14 +116,16 @@ static const char *capsule_refusal(struct capsule_request *r, struct request *re
         *code = 503, why = "this master has just started and has not read the roles yet; try again";
     else if (viewer && !capsule_note_permissions(r, viewer))
         *code = 403, why = "you may not list anything in that namespace";
-    viewer_free(viewer);
+    if (viewer_failure(viewer)) *code = 503, why = viewer_failure(viewer);
     return why;
 }
 
-void capsule_endpoint_serve(struct request *request)
+/* The request's state is its viewer. */
+static void capsule_begin(void *arg)
 {
+    struct request *request = arg;
     const struct endpoints *edge = endpoints_of(request);
-    if (!params_are_known(request->x, " namespace since until secretNames ")) return;
+    if (!request->x || !params_are_known(request->x, " namespace since until secretNames ")) return;
     struct capsule_request *r = mem_new(struct capsule_request);
     *r = (struct capsule_request){.store = edge->store,
                                   .ns = params_text(request->x, "namespace"),
@@ -132,6 +134,10 @@ void capsule_endpoint_serve(struct request *request)
                                   .now_ms = gate_wall_ms(edge->gate)};
     int code = 429;
     const char *why = capsule_refusal(r, request, &code);
+    if (viewer_waits(request->state, capsule_begin, request)) {
+        capsule_request_free(r);
+        return;
+    }
     if (!why && atomic_fetch_add(&capsules_under_way, 1) >= CAPSULES_AT_A_TIME) {
         atomic_fetch_sub(&capsules_under_way, 1);
         why = "this master is busy exporting other namespaces; try again, or use another master";
@@ -145,4 +151,17 @@ void capsule_endpoint_serve(struct request *request)
     http_set_data(r->x, r, capsule_client_gone);
     http_watch_client(r->x, 0);
     uv_queue_work(edge->loop, &r->work, capsule_work, capsule_work_done);
+}
+
+static void capsule_free_viewer(void *viewer)
+{
+    viewer_free(viewer);
+}
+
+void capsule_endpoint_serve(struct request *request)
+{
+    request_clear_state(request);
+    request->state = viewer_new(request);
+    request->state_free = capsule_free_viewer;
+    capsule_begin(request);
 }

@@ -34,6 +34,8 @@ struct log_reading {
     /* The changes that --keep-past has preserved from before the start of the log. It is open while they are being
      * sent, which happens before the log itself is sent. */
     struct kept_past kept;
+    struct kept_change change;
+    bool repeats; /* The last change or entry must be read again when the viewer has decided. */
     uint64_t index;
     uint64_t turn_end_ns;
     bool json, follow;
@@ -68,11 +70,30 @@ static bool reading_wants(void *ctx, const struct txn *txn, uint64_t revision,
     return event_filter_wants(&((struct log_reading *)ctx)->filter, revision, txn, e);
 }
 
+static void reading_pump(struct log_reading *r);
+
+static void reading_resume(void *reading)
+{
+    struct log_reading *r = reading;
+    if (r->x) reading_pump(r);
+}
+
+/* Takes back the lines from `start` on if the viewer could not decide about all their events. */
+static int reading_confirm(struct log_reading *r, size_t start, int rc)
+{
+    r->repeats = !rc && viewer_waits(r->viewer, reading_resume, r);
+    if (!r->repeats && !viewer_failure(r->viewer)) return rc;
+    r->lines.len = start;
+    return r->repeats ? E_UNKNOWN : E_BUSY;
+}
+
 static int reading_fill_kept(struct log_reading *r)
 {
-    struct kept_change c;
-    int rc = kept_past_next(&r->kept, &c, NULL);
-    if (!rc) return kept_change_find(&c, reading_wants, reading_event, r, NULL);
+    size_t start = r->lines.len;
+    int rc = r->repeats ? 0 : kept_past_next(&r->kept, &r->change, NULL);
+    if (!rc)
+        return reading_confirm(r, start,
+                               kept_change_find(&r->change, reading_wants, reading_event, r, NULL));
     kept_past_close(&r->kept);
     return rc == E_NOTFOUND ? 0 : rc;
 }
@@ -95,16 +116,16 @@ static int reading_fill(struct log_reading *r)
         struct record record;
         rc = undamaged_next(cursor, &record, reading_left_out, r, &err);
         if (rc) break;
-        r->index = record.index + 1;
+        size_t start = r->lines.len;
         if (!r->viewer && event_line_masters(&r->filter, &record, r->json, &r->lines))
             buf_putc(&r->lines, '\n');
         if (record.type == RAFT_COMMAND) rc = entry_read(record.payload, reading_event, r, &err);
+        rc = reading_confirm(r, start, rc);
+        r->index = record.index + !r->repeats;
     }
     store_cursor_close(cursor);
     return rc;
 }
-
-static void reading_pump(struct log_reading *r);
 
 static void reading_timer(uv_timer_t *timer)
 {
@@ -132,12 +153,12 @@ static void reading_pump(struct log_reading *r)
         if (r->lines.len) http_stream_write(r->x, r->lines.data, r->lines.len);
         buf_clear(&r->lines);
     }
-    if (!r->x || !rc) return;
+    if (!r->x || !rc || (rc == E_UNKNOWN && r->repeats)) return;
     if (rc == E_NOTFOUND && r->follow)
         uv_timer_start(&r->timer, reading_timer, LOG_FOLLOW_MS, 0);
     else if (rc == E_NOTFOUND)
         http_stream_end(r->x);
-    /* The log is damaged or the roles are not loaded. Abort, so that the client notices that the response is
+    /* The log is damaged or the permissions are unknown. Abort, so that the client notices that the response is
      * incomplete. */
     else
         http_abort(r->x);

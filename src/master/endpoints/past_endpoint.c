@@ -97,14 +97,19 @@ struct right_query {
     sem_t known;
 };
 
-static void right_decide(struct inbox_task *n)
+static void right_ask(void *query)
 {
-    struct right_query *r = container_of(n, struct right_query, task);
+    struct right_query *r = query;
     const struct viewer *v = r->history_request->viewer;
     r->may = r->right == PAST_RIGHT_LIST     ? viewer_may_read(v, r->kind, r->ns, r->name)
              : r->right == PAST_RIGHT_REVIEW ? viewer_may_review(v, r->ns)
                                              : viewer_may_read_old_secret(v, r->ns, r->name);
-    sem_post(&r->known);
+    if (!viewer_waits(v, right_ask, r)) sem_post(&r->known);
+}
+
+static void right_decide(struct inbox_task *n)
+{
+    right_ask(container_of(n, struct right_query, task));
 }
 
 static bool history_request_may(struct past_reader *reader, enum past_right right,
@@ -308,7 +313,9 @@ static void history_request_reply(struct inbox_task *n)
     request_return_exchange(r, a->x);
     r->state = a;
     r->state_free = history_request_free;
-    if (a->status)
+    if (viewer_failure(a->viewer))
+        plain_path_refuse(r->x, 503, viewer_failure(a->viewer));
+    else if (a->status)
         plain_path_refuse(r->x, refusal_code(a->status), a->question.err.text);
     else if (a->secrets.len)
         access_note_old_secrets(r, buf_str(&a->secrets), buf_str(&a->moment),

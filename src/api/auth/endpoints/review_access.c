@@ -1,6 +1,7 @@
 /* Serves access reviews, which report what a user may do by running the same authorizer as real requests. `kubectl auth
  * can-i` uses them. */
 #include "api/auth/authorize.h"
+#include "api/auth/delegation.h"
 #include "api/auth/endpoints/review.h"
 #include "api/server/reply.h"
 #include "kube/selector/field_selector.h"
@@ -77,8 +78,24 @@ static void answer_access(struct request *r, const struct rbac_user *u)
     review_answer(r, &status);
 }
 
+static void answer_delegated_access(struct request *r)
+{
+    buf_auto struct buf status = BUF_INIT;
+    const struct rbac_access a = access_of_spec(review_spec(r));
+    enum verdict verdict = delegation_decide(r, &a);
+    record_write(&status, RECORD(FIELD_BOOL("allowed", verdict == ACCESS_ALLOWED)));
+    if (verdict == ACCESS_UNKNOWN)
+        delegation_wait(r);
+    else
+        review_answer(r, &status);
+}
+
 void review_own_access(struct request *r)
 {
+    if (delegation_is_enabled(r->api) && !r->masters && !r->api->live) {
+        answer_delegated_access(r);
+        return;
+    }
     struct request_user u;
     request_user_init(&u, r);
     answer_access(r, &u.user);
