@@ -57,7 +57,7 @@ const struct plain_path plain_paths[] = {
      .shows_objects = true,
      .has_past = true},
     {.path = "/logship/recording", .serve = serve_recording, .checks_permissions = true},
-    {.path = "/logship/status", .serve = logship_status},
+    {.path = "/logship/status", .serve = serve_status},
     {.path = "/logship/log", .by_master = MASTER_LOG, .reads_past = true},
     {.path = "/logship/backup",
      .by_master = MASTER_BACKUP,

@@ -1,9 +1,10 @@
 #include "api/past/recording.h"
 
-#include "api/auth/viewer.h"
+#include "api/auth/authorize.h"
 #include "api/encoding/status.h"
 #include "api/server/catch_up.h"
 #include "api/server/core_access.h"
+#include "api/server/handlers.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "proto/record/record.h"
@@ -73,11 +74,9 @@ static void recording_reply(struct request *r)
     for (size_t i = 0; i < c->count; i++)
         record_list_add(&gaps,
                         FIELD_EDIT(NULL, doc_root(c->gaps[i].body), FIELD_REMOVED("metadata")));
-    struct viewer *viewer = viewer_new(r);
-    bool sees_namespaces =
-        viewer_is_ready(viewer) &&
-        viewer_may_read(viewer, kind_namespace, (struct str){0}, (struct str){0});
-    viewer_free(viewer);
+    const struct rbac_access all = {.verb = STR("list"), .resource = STR("namespaces")};
+    bool sees_namespaces = !authorize_is_denied(r, &all);
+    if (sees_namespaces && !authorize(r, &all)) return;
     record_write_json(&json,
                       FIELD_EDIT(NULL, doc_root(c->source), FIELD_REMOVED("metadata"),
                                  FIELD_IF(!sees_namespaces, FIELD_REMOVED("namespaces")),
@@ -93,4 +92,9 @@ void serve_recording(struct request *r)
         reply_no_such_method(r);
     else if (request_has_coverage(r, recording_reply))
         recording_reply(r);
+}
+
+void serve_status(struct request *r)
+{
+    if (request_has_coverage(r, logship_status)) logship_status(r);
 }

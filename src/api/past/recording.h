@@ -13,3 +13,5 @@ void request_warn_of_coverage(struct request *r, const struct coverage_scope *sc
 void request_warn_of_state(struct request *r);
 /* Serves GET /logship/recording. */
 void serve_recording(struct request *r);
+/* Serves GET /logship/status, which on a recording also reports open gaps. */
+void serve_status(struct request *r);

@@ -2,6 +2,7 @@
  * state. */
 #include "api/server/cluster_health.h"
 #include "api/server/core_access.h"
+#include "api/server/coverage.h"
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
 #include "proto/log/audit_words.h"
@@ -60,6 +61,16 @@ static void write_backups(const struct gate_status *s, struct buf *out)
                              FIELD_BOOL("expected", s->manages_keys)));
 }
 
+static void add_open_gaps(const struct coverage *c, struct record_list *problems)
+{
+    buf_auto struct buf lines = BUF_INIT;
+    coverage_put_lines(c, &(struct coverage_scope){.from_ms = INT64_MAX, .to_ms = INT64_MAX},
+                       &lines);
+    for (struct str rest = buf_str(&lines), line; str_split(&rest, '\n', &line);)
+        if (str_starts(line, COVERAGE_WARNING "has "))
+            record_list_add(problems, FIELD_TEXT(NULL, line));
+}
+
 static void master_status_answer(struct request *r, struct fetch *f)
 {
     const struct gate_status *s = f->status;
@@ -76,6 +87,7 @@ static void master_status_answer(struct request *r, struct fetch *f)
     for (struct str rest = buf_str(&lines), line;
          health_problems.count < count && str_split(&rest, '\n', &line);)
         record_list_add(&health_problems, FIELD_TEXT(NULL, line));
+    add_open_gaps(r->coverage, &health_problems);
     record_write_json(
         &json,
         RECORD(FIELD_UINT("revision", s->revision), FIELD_UINT("term", s->term),
@@ -105,6 +117,7 @@ static void master_status_answer(struct request *r, struct fetch *f)
                FIELD_IF(s->sites_json, FIELD_JSON("sites", s->sites_json)),
                FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
                          FIELD_UINT("ready", s->nodes.ready)),
+               OMIT_EMPTY(FIELD_BOOL("recording", r->coverage)),
                FIELD_BOOL("serves", !atomic_load(&o->gate->not_serving)),
                FIELD_LIST("concerns", &health_problems)));
     reply_json(r, 200, &json);

@@ -307,6 +307,13 @@ void status_put_screen(struct mp status, bool is_detour, const struct time_zone 
     if (sites.type == MP_MAP) sites_put_screen(sites, zone, colours, out);
     int64_t nodes = mp_i64(mp_path(status, "nodes.count"), 0),
             ready = mp_i64(mp_path(status, "nodes.ready"), 0);
+    if (mp_bool(mp_get(status, "recording"), false)) {
+        buf_puts(out, "\nThis is a recording. For the health of the recorded cluster, run 'logship "
+                      "past what-broke -A'.\n");
+        put_history(status, out);
+        put_health_problems(status, is_detour, zone, colours, out);
+        return;
+    }
     if (!reports_health(status))
         buf_puts(out, "\n"
                       "The master that was asked runs an older version, which does not report "
