@@ -34,6 +34,8 @@ struct master_options {
     unsigned
         max_lag_ms; /* The lag above which a standby master is not ready, or 0 for the default. */
     const char *ca_file, *cert_file, *key_file;
+    /* Unless they are NULL, these replace the files above for the API. */
+    const char *client_ca_file, *api_cert_file, *api_key_file;
     /* The CA key that signs approved certificates. If NULL, this master signs none. */
     const char *ca_key_file;
     const char *join_token_file; /* The file with the token that nodes use to join. */

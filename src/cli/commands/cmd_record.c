@@ -32,6 +32,12 @@ int cmd_record(struct invocation *c, struct error *err)
          OPTION_IN(a.listen),
          .help =
              "ADDR  address at which the recording is served (default: a free port at 127.0.0.1)"},
+        {.name = "shared",
+         OPTION_IN(a.is_shared),
+         .help = "admit the cluster's users, with the permissions that the cluster gives them"},
+        {.name = "tls-dir",
+         OPTION_IN(a.tls_dir),
+         .help = "DIR  serve the recording with the tls.crt and tls.key in this directory"},
         {.name = "offline",
          OPTION_IN(a.source.is_offline),
          .help = "serve an existing recording without connecting to the cluster"},
@@ -49,6 +55,9 @@ int cmd_record(struct invocation *c, struct error *err)
             return cli_usage(c,
                              "'%s' is not the name of a namespace; repeat --namespace for each one",
                              a.source.namespaces.items[i]);
+    if (a.is_shared && a.source.is_offline)
+        return cli_usage(
+            c, "--shared asks the cluster about each user, so it cannot be used with --offline");
     struct keep_policy policy;
     if (a.keep_past && keep_policy_parse(a.keep_past, &policy, err))
         return cli_usage(c, "--keep-past: %s", err->text);

@@ -252,7 +252,9 @@ static int loop_open_tls(struct master *m, struct error *err)
     int rc = tls_config_load(&m->peer_tls, o->cert_file, o->key_file, o->ca_file, TLS_PEER_REQUIRED,
                              err);
     if (!rc)
-        rc = tls_config_load(&m->api_tls, o->cert_file, o->key_file, o->ca_file, TLS_PEER_REQUESTED,
+        rc = tls_config_load(&m->api_tls, o->api_cert_file ? o->api_cert_file : o->cert_file,
+                             o->api_key_file ? o->api_key_file : o->key_file,
+                             o->client_ca_file ? o->client_ca_file : o->ca_file, TLS_PEER_REQUESTED,
                              err);
     if (!rc)
         rc = tls_config_load(&m->node_tls, o->cert_file, o->key_file, o->ca_file, TLS_PEER_OPTIONAL,

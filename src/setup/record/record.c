@@ -6,6 +6,7 @@
 #include "master/master.h"
 #include "recorder/secrets/digest_key.h"
 #include "setup/master/master_args.h"
+#include "setup/record/record_access.h"
 #include "setup/record/record_dir.h"
 #include "terminal/print.h"
 
@@ -30,9 +31,11 @@ static void record_print_ready(void *recording, const char *description)
     else
         print_line(stdout, "Recording %s until Ctrl-C, with --keep-past %s.", description,
                    r->args->keep_past);
-    printf("\nTry this in another terminal:\n  %s\n"
-           "  logship past changes -A\n  logship past what-broke -A\n  logship ui\n",
-           export);
+    /* The directory's kubeconfig does not trust a certificate from elsewhere. */
+    if (!r->args->tls_dir)
+        printf("\nTry this in another terminal:\n  %s\n"
+               "  logship past changes -A\n  logship past what-broke -A\n  logship ui\n",
+               export);
     fflush(stdout);
 }
 
@@ -128,5 +131,6 @@ int record_run(struct record_args *args, struct error *err)
     options.started = record_on_started;
     options.started_ctx = &r;
     trace_level = TRACE_WARN;
-    return master_run(&options, err);
+    rc = record_access_configure(args, &r.dir, &options, err);
+    return rc ? rc : master_run(&options, err);
 }

@@ -10,6 +10,8 @@
 struct record_args {
     const char *dir, *listen, *keep_past, *digest_key;
     bool keeps_secret_values;
+    bool is_shared;
+    const char *tls_dir;
     struct source_options source;
 };
 
