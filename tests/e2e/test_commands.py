@@ -36,7 +36,7 @@ READS = {
     "past get": "cm settings --at {good}", "past describe": "cm settings --at {good}", "past what-broke": "",
     "past bisect": "--good {good} 'cm/settings .data.mode == safe'", "past outages": "", "past access": "",
     "past drift": "-f settings.json", "past audit": "--user admin", "past trail": "admin", "past search": "safe",
-    "past who-can": "get secrets",
+    "past who-can": "get secrets", "connect": "default/settings",
     "past undo": "cm/settings --since {good} --dry-run", "past restore": "cm/settings --at {good} --dry-run",
     "import": "--from-kubeconfig source/kubeconfig default --dry-run --keep-existing",
     "backup": "--to backup-{run}",
@@ -66,7 +66,7 @@ WITHOUT_IMPERSONATION = ("token create", "keys", "settings", "address", "backup 
 REFUSALS = {
     "status": "m1 +Down", "master move": "there is no master m9", "keys rotate": "m1 is down",
     "keys retire": "m1 is down", "site promote": "a master of the leading site", "site yield": "no other site",
-    "backup delete": "there is no backup none",
+    "backup delete": "there is no backup none", "connect": "does not describe a recorder",
 }
 # The last request of these commands is optional. If it fails, they say what they do not know.
 CAVEATS = {"past access": "--audit", "past trail": "--audit"}

@@ -164,6 +164,8 @@ static const struct cli_command all_commands[] = {
      .summary = "Permanently erase old values"},
     {.path = "record", .group = CLI_GROUP_HISTORY, .run = cmd_record, .uses = USES_CLUSTER,
      .summary = "Record the history of any Kubernetes cluster"},
+    {.path = "connect", .operands = "NAMESPACE/RELEASE", .group = CLI_GROUP_HISTORY, .run = cmd_connect,
+     .uses = USES_CLUSTER, .summary = "Add a context for the recorder that runs in a cluster"},
     {.path = "ui", .operands = "[LINK]", .group = CLI_GROUP_HISTORY, .run = cmd_ui, .uses = USES_CLUSTER,
      .summary = "Browse a cluster and its history in the web UI"},
     {.path = "mcp", .group = CLI_GROUP_HISTORY, .run = cmd_mcp, .uses = USES_CLUSTER,
