@@ -175,6 +175,7 @@ static int source_await_server(struct recorder *r, struct error *err)
 
 static void source_begin_recording(struct recorder *r)
 {
+    first_start_reconstruct(r);
     r->started_ms = r->now_ms = clock_wall_ms();
     r->is_first_start = true;
     identity_save(r);

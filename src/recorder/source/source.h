@@ -13,6 +13,7 @@ struct source_options {
     struct option_list namespaces, excluded;
     const char *positions_file;
     struct redaction redaction;
+    int64_t kept_ms; /* The age up to which the log is kept. */
     bool is_offline, has_audit;
     /* This is called once, when the recording has caught up with the source or is ready for offline use. */
     void (*ready)(void *ctx, const char *description);

@@ -193,6 +193,10 @@ void kinds_note_crd(struct recorder *r, const struct watch_line *event);
 /* Chooses the API version for the next request. Returns E_NOTFOUND if the kind has ceased to exist. */
 MUST_CHECK int kinds_choose(struct recorder *r, struct collection *c, struct error *err);
 
+/* --- first_start.c --- */
+
+void first_start_reconstruct(struct recorder *r);
+
 /* --- gaps.c --- */
 
 /* Makes the gap objects agree with the state of the collections. */

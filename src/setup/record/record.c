@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "base/trace.h"
+#include "history/retention/policy.h"
 #include "master/master.h"
 #include "recorder/secrets/digest_key.h"
 #include "setup/master/master_args.h"
@@ -110,8 +111,11 @@ static int record_prepare_source(struct recording *r, struct error *err)
     source->ready = record_print_ready;
     source->ctx = r;
     if (source->is_offline) return 0;
-    int rc =
-        digest_key_load(r->dir.path, r->args->digest_key, source->redaction.key, &warning, err);
+    struct keep_policy policy;
+    int rc = keep_policy_parse(r->args->keep_past, &policy, err);
+    if (rc) return rc;
+    source->kept_ms = policy.age_ms;
+    rc = digest_key_load(r->dir.path, r->args->digest_key, source->redaction.key, &warning, err);
     if (warning.len) print_line(stderr, "Warning: %s", warning.data);
     return rc;
 }
