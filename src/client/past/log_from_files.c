@@ -2,6 +2,7 @@
 #include "client/past/log_print.h"
 
 #include "client/polling.h"
+#include "history/replay/attributions.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
 #include "history/replay/log_source.h"
@@ -15,6 +16,7 @@
 struct log_reader {
     struct event_filter filter;
     struct caller_finder callers;
+    struct attributions attributions;
     bool json;
     struct buf line;
     /* The number of events shown so far, and the number still to be skipped for --last. */
@@ -83,7 +85,8 @@ static int log_read(struct store *s, struct store_cursor *cursor, struct log_rea
         log_masters(r, &record);
         bool command = record.type == RAFT_COMMAND;
         if (command && r->filter.until && record.first_revision > r->filter.until) return 0;
-        if (command) rc = entry_read(record.payload, log_print, r, err);
+        if (command)
+            rc = attributions_read_entry(&r->attributions, s, &record, NULL, log_print, r, err);
         if (rc) return error_wrap(err, rc, "entry %llu", (unsigned long long)record.index);
     }
     return rc == E_NOTFOUND ? 0 : rc;
@@ -146,11 +149,13 @@ static int log_follow(struct store *s, uint64_t index, struct log_reader *r, str
         while (!rc && index <= store_committed_get(s) &&
                (rc = store_cursor_next(cursor, &record, err)) == 0) {
             log_masters(r, &record);
-            if (record.type == RAFT_COMMAND) rc = entry_read(record.payload, log_print, r, err);
+            if (record.type == RAFT_COMMAND)
+                rc = attributions_read_entry(&r->attributions, s, &record, NULL, log_print, r, err);
             index = record.index + 1;
         }
         store_cursor_close(cursor);
         if (rc && rc != E_NOTFOUND) return rc;
+        r->filter.shows_attributions = true;
         fflush(stdout);
         polling_pause(100);
     }
@@ -185,6 +190,7 @@ int log_from_files(const struct log_args *w, struct error *err)
               stderr);
     buf_free(&r.line);
     caller_finder_clear(&r.callers);
+    attributions_clear(&r.attributions);
     store_close(s);
     return rc;
 }

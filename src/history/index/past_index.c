@@ -5,8 +5,8 @@
 #include "base/trace.h"
 #include "history/index/index_file.h"
 #include "history/index/index_groups.h"
+#include "history/index/index_postings.h"
 #include "history/index/index_reader.h"
-#include "history/replay/caller_finder.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -14,20 +14,9 @@
 struct index_part {
     uint64_t number;
     bool has_file;
+    /* The part was indexed before, so the older parts already reflect its attributions. */
+    bool was_outdated;
     bool unreadable; /* The log is damaged in this part, so any block may match. */
-};
-
-struct postings {
-    uint64_t *items;
-    size_t count, cap;
-    size_t sorted; /* The number of items in finished blocks; each block is sorted. */
-    size_t ends[PART_BLOCKS], blocks; /* The sorted blocks' end positions, and their number. */
-    uint64_t block;
-    uint64_t revision; /* The last indexed revision. Events up to it are not indexed again. */
-    struct caller_finder callers;
-    uint64_t caller; /* The revision of the last caller looked up, whose user is cached. */
-    past_term caller_user;
-    bool caller_is_person;
 };
 
 enum { FOUND_KEPT = 256 };
@@ -50,11 +39,6 @@ struct past_index {
     struct index_groups *groups;
     struct index_reader reader;
 };
-
-static uint64_t part_of(uint64_t block)
-{
-    return block / PART_BLOCKS;
-}
 
 struct past_index *past_index_new(const char *dir)
 {
@@ -79,87 +63,6 @@ void past_index_free(struct past_index *x)
 static struct index_place place_of(const struct past_index *x, const struct past_log *log)
 {
     return (struct index_place){x->dir, log->cluster};
-}
-
-/* --- building postings --- */
-
-static int by_value(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
-/* Sorts the block's postings and removes duplicates, since its events mostly share their users and kinds. */
-static void postings_end_block(struct postings *p)
-{
-    size_t kept = p->sorted;
-    if (p->count > p->sorted)
-        qsort(p->items + p->sorted, p->count - p->sorted, sizeof *p->items, by_value);
-    for (size_t i = p->sorted; i < p->count; i++)
-        if (i == p->sorted || p->items[i] != p->items[kept - 1]) p->items[kept++] = p->items[i];
-    if (kept > p->sorted && p->blocks < PART_BLOCKS) p->ends[p->blocks++] = kept;
-    p->count = p->sorted = kept;
-}
-
-static void postings_add(struct postings *p, uint64_t hash)
-{
-    if (p->count == p->cap) {
-        p->cap = p->cap ? p->cap * 2 : 1024;
-        p->items = mem_resize(p->items, p->cap * sizeof *p->items);
-    }
-    p->items[p->count++] = posting_of(hash, p->block);
-}
-
-/* Adds the postings for the user and the caller, and returns whether either is a person. The caller is cached, because
- * thousands of consecutive changes have the same one. */
-static bool add_user(struct postings *p, const struct txn *txn)
-{
-    past_term user = term_of_user(txn->user);
-    postings_add(p, user.hash);
-    if (!past_may_be_impersonated(txn)) return past_is_person(txn->user);
-    if (txn->caller.revision != p->caller) {
-        struct str name = mp_str(mp_get(caller_find(&p->callers, txn), "user"));
-        p->caller = txn->caller.revision;
-        p->caller_user = name.n ? term_of_user(name) : (past_term){0};
-        p->caller_is_person = past_is_person(name);
-    }
-    if (p->caller_user.also && p->caller_user.hash != user.hash)
-        postings_add(p, p->caller_user.also);
-    return p->caller_is_person || past_is_person(txn->user);
-}
-
-/* Indexes one event. Always returns false, because the header is enough and the documents need no decoding. */
-static bool index_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
-{
-    struct postings *p = ctx;
-    if (revision <= p->revision) return false;
-    p->revision = revision;
-    if (block_of(revision) != p->block) {
-        postings_end_block(p);
-        p->block = block_of(revision);
-    }
-    bool created = e->type == EVENT_CREATED;
-    postings_add(p, (created ? term_of_created : term_of_object)(e->kind, e->ns, e->name).hash);
-    postings_add(p, term_of_kind(e->kind).hash);
-    bool person = add_user(p, txn);
-    if (e->ns.n) postings_add(p, term_of_namespace(e->ns).hash);
-    if (request_id_is_given(&txn->request)) postings_add(p, term_of_request(&txn->request).hash);
-    if (past_is_origin(txn, e)) {
-        postings_add(p, term_of_origins().hash);
-        if (person) postings_add(p, term_of_people().hash);
-    }
-    return false;
-}
-
-static int no_event(void *ctx, const struct entry_head *head, const struct txn *txn,
-                    uint64_t revision, const struct event *e)
-{
-    (void)ctx;
-    (void)head;
-    (void)txn;
-    (void)revision;
-    (void)e;
-    return 0;
 }
 
 /* --- parts --- */
@@ -259,6 +162,39 @@ static void give_up_files(struct past_index *x, const struct past_log *log)
     x->given_up = true;
 }
 
+/* Returns the position of the first part with at least this number, or x->count if there is none. */
+static size_t part_find(const struct past_index *x, uint64_t number)
+{
+    size_t low = 0, high = x->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (x->parts[middle].number < number)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* Deletes the files of the parts whose changes have got other users, so that they are rebuilt. */
+static void remove_outdated(struct past_index *x, const struct past_log *log, struct postings *p)
+{
+    struct index_place place = place_of(x, log);
+    if (p->outdated_first >= p->outdated_end) return;
+    for (size_t i = part_find(x, p->outdated_first);
+         i < x->count && x->parts[i].number < p->outdated_end; i++) {
+        if (!x->parts[i].has_file) continue;
+        mem_auto char *path = index_part_path(&place, x->parts[i].number);
+        index_groups_remove(x->groups, &place, x->parts[i].number / GROUP_PARTS);
+        files_remove(path, NULL);
+        x->parts[i].has_file = false;
+        x->parts[i].was_outdated = true;
+    }
+    memset(x->found, 0, sizeof x->found);
+    index_reader_clear(&x->reader);
+    p->outdated_first = p->outdated_end = 0;
+}
+
 void past_index_follow(struct past_index *x, struct past_log *log)
 {
     if (!log->first_revision) return;
@@ -269,16 +205,18 @@ void past_index_follow(struct past_index *x, struct past_log *log)
     /* The in-memory part is complete, so its file can be written without reading the whole part again. */
     if (same && log->last_revision > part_last_revision(last->number)) {
         last->unreadable =
-            past_log_read(log, x->head_revision + 1, part_last_revision(last->number), index_event,
-                          no_event, &x->head, NULL) != 0;
+            past_log_scan(log, x->head_revision + 1, part_last_revision(last->number),
+                          postings_add_event, &x->head, NULL) != 0;
+        remove_outdated(x, log, &x->head);
         if (!last->unreadable && !last->has_file && part_is_whole(log, last->number) &&
             !x->given_up)
             write_part(x, log, last, &x->head);
     }
     if (!same || log->last_revision > part_last_revision(last->number)) list_parts(x, log);
-    if (past_log_read(log, x->head_revision + 1, log->last_revision, index_event, no_event,
-                      &x->head, NULL) == 0)
+    if (past_log_scan(log, x->head_revision + 1, log->last_revision, postings_add_event, &x->head,
+                      NULL) == 0)
         x->head_revision = log->last_revision;
+    remove_outdated(x, log, &x->head);
 }
 
 /* Returns a bit mask of the parts in the group of parts[i], or 0 unless all of them are complete and have files. Sets
@@ -324,8 +262,9 @@ bool past_index_work(struct past_index *x, struct past_log *log)
         if (part->has_file || part->unreadable || !part_is_whole(log, part->number)) continue;
         struct postings p = {.block = part->number * PART_BLOCKS, .callers.store = log->store};
         part->unreadable =
-            past_log_read(log, block_first(p.block), part_last_revision(part->number), index_event,
-                          no_event, &p, NULL) != 0;
+            past_log_scan(log, block_first(p.block), part_last_revision(part->number),
+                          postings_add_event, &p, NULL) != 0;
+        if (!part->was_outdated) remove_outdated(x, log, &p);
         if (!part->unreadable) write_part(x, log, part, &p);
         caller_finder_clear(&p.callers);
         mem_free(p.items);
@@ -431,20 +370,6 @@ static bool part_may_hold(struct past_index *x, const struct past_log *log, uint
         parts &= found;
     }
     return parts >> part % GROUP_PARTS & 1;
-}
-
-/* Returns the position of the first part with at least this number, or x->count if there is none. */
-static size_t part_find(const struct past_index *x, uint64_t number)
-{
-    size_t low = 0, high = x->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (x->parts[middle].number < number)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
 }
 
 static bool block_set_has(const struct block_set *s, uint64_t i)

@@ -88,6 +88,7 @@ struct range {
     entry_wants_fn *wants;
     entry_event_fn *fn;
     void *ctx;
+    bool has_attributions;
 };
 
 static bool range_wants(void *ctx, const struct txn *txn, uint64_t revision,
@@ -95,6 +96,7 @@ static bool range_wants(void *ctx, const struct txn *txn, uint64_t revision,
 {
     struct range *r = ctx;
     return revision >= r->from && revision <= r->to &&
+           (head->type != EVENT_ATTRIBUTED || r->has_attributions) &&
            (!r->wants || r->wants(r->ctx, txn, revision, head));
 }
 
@@ -105,21 +107,20 @@ static int range_event(void *ctx, const struct entry_head *head, const struct tx
     return r->fn(r->ctx, head, txn, revision, e);
 }
 
-int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_fn *wants,
-                  entry_event_fn *fn, void *ctx, struct error *err)
+static int range_read(struct past_log *log, struct range range, struct error *err)
 {
-    struct range range = {from, to < log->last_revision ? to : log->last_revision, wants, fn, ctx};
     struct store_cursor *cursor;
     uint64_t index;
-    if (from <= log->base_revision) range.from = from = log->base_revision + 1;
-    if (from > range.to) return 0;
+    if (range.to > log->last_revision) range.to = log->last_revision;
+    if (range.from <= log->base_revision) range.from = log->base_revision + 1;
+    if (range.from > range.to) return 0;
     if (log->left && atomic_load(log->left))
         return error_set(err, E_CLOSED, "the client has disconnected");
     if (log->end_ms && clock_now_ms() > log->end_ms)
         return error_set(err, E_TOOBIG,
                          "the query takes too long: ask for a single object, for a shorter period "
                          "with since and until, or for fewer changes with limit");
-    int rc = store_find_revision(log->store, from, &index, err);
+    int rc = store_find_revision(log->store, range.from, &index, err);
     if (!rc) rc = store_cursor_open(log->store, index, &cursor, err);
     if (rc) return rc;
     while (!rc) {
@@ -127,12 +128,25 @@ int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
         rc = undamaged_next(cursor, &record, tell_left_out, log, err);
         if (rc || record.first_revision > range.to || record.index > log->last_index) break;
         if (record.type == RAFT_COMMAND)
-            rc = entry_find(record.payload, range_wants, range_event, &range, err);
+            rc = attributions_read_entry(&log->attributions, log->store, &record, range_wants,
+                                         range_event, &range, err);
     }
     store_cursor_close(cursor);
     if (store_bounds(log->store).first_index > log->first_index)
         return error_set(err, E_GONE, "the oldest history was dropped during the query; try again");
     return rc == E_NOTFOUND ? 0 : rc;
+}
+
+int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_fn *wants,
+                  entry_event_fn *fn, void *ctx, struct error *err)
+{
+    return range_read(log, (struct range){from, to, wants, fn, ctx, false}, err);
+}
+
+int past_log_scan(struct past_log *log, uint64_t from, uint64_t to, entry_wants_fn *visit,
+                  void *ctx, struct error *err)
+{
+    return range_read(log, (struct range){from, to, visit, NULL, ctx, true}, err);
 }
 
 uint64_t past_log_block_after(struct past_log *log, uint64_t block)

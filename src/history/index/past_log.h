@@ -3,7 +3,7 @@
 #pragma once
 
 #include "history/index/past_event.h"
-#include "store/store.h"
+#include "history/replay/attributions.h"
 
 #include <stdatomic.h>
 
@@ -44,16 +44,21 @@ struct past_log {
      * earlier namespaces of that name. Otherwise they are NULL and 0. */
     istr confined_ns;
     uint64_t confined_since;
+    struct attributions attributions; /* The owner of a recording's past_log must clear it. */
 };
 
 /* Updates `log` with the current start and end of the log. */
 int past_log_refresh(struct past_log *log, struct error *err);
 
 /* Calls `fn`, in order, for each event from revision `from` to `to`, inclusive, that `wants` accepts. Damaged entries
- * are skipped and noted in log->left_out. Returns E_GONE if the start of the log was dropped in the meantime. */
+ * are skipped and noted in log->left_out. Returns E_GONE if the start of the log was dropped in the meantime. The
+ * changes of a recording have their attributed users, and the Attributed events themselves are left out. */
 MUST_CHECK int past_log_read(struct past_log *log, uint64_t from, uint64_t to,
                              entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
                              struct error *err);
+/* Works like past_log_read, but includes the Attributed events, and decodes nothing. `visit` must return false. */
+MUST_CHECK int past_log_scan(struct past_log *log, uint64_t from, uint64_t to,
+                             entry_wants_fn *visit, void *ctx, struct error *err);
 
 /* These functions return the nearest block before or after `block` that has events, or NO_BLOCK. Blocks can be empty,
  * because a restored cluster skips billions of revisions. */

@@ -9,7 +9,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-enum { WAITING_MAX = 100, NICENESS = 10, IDLE_MS = 5000, WORK_PAUSE_MS = 100 };
+enum { WAITING_MAX = 100, NICENESS = 10, IDLE_MS = 5000, WORK_PAUSE_MS = 100, WORK_ENTRIES = 8192 };
 
 struct past_thread {
     pthread_t thread;
@@ -52,6 +52,7 @@ static void *thread_main(void *arg)
         wipe_stack();
         if (t && !more) continue;
         more = !past_log_refresh(&p->log, NULL) && past_index_work(p->log.index, &p->log);
+        more |= attributions_prepare(&p->log.attributions, p->log.store, NULL, WORK_ENTRIES);
         wait_ms = more ? WORK_PAUSE_MS : IDLE_MS;
     }
     return NULL;

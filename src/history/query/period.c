@@ -151,6 +151,7 @@ int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *f
             error_set(err, E_CORRUPT, "the log is damaged in that period: %.*s; use another master",
                       (int)strcspn(log.left_out.data, "\n"), log.left_out.data);
     caller_finder_clear(&r.callers);
+    attributions_clear(&log.attributions);
     buf_free(&log.left_out);
     return rc;
 }

@@ -96,6 +96,7 @@ static void put_drop(const struct event *e, struct buf *out)
 static void put_details(const struct event *e, struct buf *out)
 {
     static const char *const names[] = {"type", "status", "reason", "message"};
+    if (e->type == EVENT_ATTRIBUTED) return;
     if (!event_changes_object(e->type)) {
         (e->type == EVENT_ERASED ? put_erasure : put_drop)(e, out);
         return;
@@ -341,6 +342,7 @@ bool request_id_same(const struct request_id *a, const struct request_id *b)
 bool event_filter_wants(const struct event_filter *f, uint64_t revision, const struct txn *txn,
                         const struct event *e)
 {
+    if (e->type == EVENT_ATTRIBUTED && !f->shows_attributions) return false;
     if (f->by_request && !request_id_same(&f->request, &txn->request)) return false;
     if (revision < f->since || (f->until && revision > f->until)) return false;
     if (f->kind && *f->kind && !kind_is_called(e->kind, f->kind)) return false;

@@ -43,6 +43,9 @@ struct event_filter {
     const char *user; /* The user in whose name the change was made. */
     bool by_request;  /* Whether to match only the changes of `request`. */
     struct request_id request;
+    /* A reader that follows the log sets this at its end, because from then on a change is shown before its user is
+     * known (attributions.h). */
+    bool shows_attributions;
 };
 /* Parses a request ID, as clients receive it in the Audit-Id header, into the filter. An empty or NULL ID matches
  * everything. */

@@ -27,6 +27,7 @@ static bool is_kept(void *ctx, const struct txn *txn, uint64_t revision, const s
 {
     struct kept_writer *k = ctx;
     (void)revision;
+    if (e->type == EVENT_ATTRIBUTED) return false;
     /* The events of --keep-past itself are not retained. */
     if (!event_changes_object(e->type) && !past_is_person(txn->user)) return false;
     for (unsigned i = 0; i < k->drop.rule_count; i++)
@@ -210,7 +211,7 @@ int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record
     }
     buf_clear(&k->entries);
     k->time_ms = r->time_ms;
-    int rc = entry_find(r->payload, is_kept, add_event, k, k->err);
+    int rc = attributions_read_entry(&k->attributions, k->store, r, is_kept, add_event, k, k->err);
     k->next = (struct mp_cursor){0};
     if (k->entries.len)
         k->next = (struct mp_cursor){k->entries.data, k->entries.data + k->entries.len};
@@ -222,6 +223,7 @@ int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record
 void kept_writer_free(struct kept_writer *k)
 {
     caller_finder_clear(&k->callers);
+    attributions_clear(&k->attributions);
     buf_free(&k->record);
     buf_free(&k->entries);
     buf_free(&k->sizes);

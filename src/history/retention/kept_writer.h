@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/objects/world/world.h"
+#include "history/replay/attributions.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/kept_past.h"
 
@@ -22,6 +23,7 @@ struct kept_writer {
     /* The kind of each rule, or NULL for the rule about people. */
     const struct kind *kinds[KEPT_RULES_MAX];
     struct caller_finder callers;
+    struct attributions attributions;
     struct buf record;
     /* The remaining fields are used while an entry is being folded. */
     struct subscriber subscriber;

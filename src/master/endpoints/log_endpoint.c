@@ -7,6 +7,7 @@
 #include "api/auth/viewer.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "history/replay/attributions.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
 #include "history/replay/replay.h"
@@ -16,7 +17,12 @@
 #include <raft.h>
 #include <uv.h>
 
-enum { LOG_AHEAD_BYTES = 256 * 1024, LOG_FOLLOW_MS = 100, LOG_ENTRIES_A_TURN = 64 };
+enum {
+    LOG_AHEAD_BYTES = 256 * 1024,
+    LOG_FOLLOW_MS = 100,
+    LOG_ENTRIES_A_TURN = 64,
+    LOG_SEARCH_ENTRIES = 1024
+};
 /* After this time, a reader yields to other work on the edge thread. */
 enum { LOG_TURN_NS = 5 * 1000 * 1000 };
 
@@ -31,6 +37,7 @@ struct log_reading {
     /* The client's read permissions, or NULL if it may read everything. */
     struct viewer *viewer;
     struct caller_finder callers;
+    struct attributions attributions;
     /* The changes that --keep-past has preserved from before the start of the log. It is open while they are being
      * sent, which happens before the log itself is sent. */
     struct kept_past kept;
@@ -116,10 +123,14 @@ static int reading_fill(struct log_reading *r)
         struct record record;
         rc = undamaged_next(cursor, &record, reading_left_out, r, &err);
         if (rc) break;
+        r->index = record.index;
+        if (attributions_prepare(&r->attributions, r->store, &record, LOG_SEARCH_ENTRIES)) break;
         size_t start = r->lines.len;
         if (!r->viewer && event_line_masters(&r->filter, &record, r->json, &r->lines))
             buf_putc(&r->lines, '\n');
-        if (record.type == RAFT_COMMAND) rc = entry_read(record.payload, reading_event, r, &err);
+        if (record.type == RAFT_COMMAND)
+            rc = attributions_read_entry(&r->attributions, r->store, &record, NULL, reading_event,
+                                         r, &err);
         rc = reading_confirm(r, start, rc);
         r->index = record.index + !r->repeats;
     }
@@ -154,6 +165,7 @@ static void reading_pump(struct log_reading *r)
         buf_clear(&r->lines);
     }
     if (!r->x || !rc || (rc == E_UNKNOWN && r->repeats)) return;
+    r->filter.shows_attributions = true;
     if (rc == E_NOTFOUND && r->follow)
         uv_timer_start(&r->timer, reading_timer, LOG_FOLLOW_MS, 0);
     else if (rc == E_NOTFOUND)
@@ -173,6 +185,7 @@ static void reading_free(uv_handle_t *timer)
     mem_free((char *)r->filter.user);
     kept_past_close(&r->kept);
     caller_finder_clear(&r->callers);
+    attributions_clear(&r->attributions);
     buf_free(&r->lines);
     viewer_free(r->viewer);
     mem_free(r);

@@ -1,0 +1,90 @@
+#include "history/index/index_postings.h"
+
+#include "base/mem.h"
+
+static int by_value(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+void postings_end_block(struct postings *p)
+{
+    size_t kept = p->sorted;
+    if (p->count > p->sorted)
+        qsort(p->items + p->sorted, p->count - p->sorted, sizeof *p->items, by_value);
+    for (size_t i = p->sorted; i < p->count; i++)
+        if (i == p->sorted || p->items[i] != p->items[kept - 1]) p->items[kept++] = p->items[i];
+    if (kept > p->sorted && p->blocks < PART_BLOCKS) p->ends[p->blocks++] = kept;
+    p->count = p->sorted = kept;
+}
+
+static void postings_add(struct postings *p, uint64_t hash)
+{
+    if (p->count == p->cap) {
+        p->cap = p->cap ? p->cap * 2 : 1024;
+        p->items = mem_resize(p->items, p->cap * sizeof *p->items);
+    }
+    p->items[p->count++] = posting_of(hash, p->block);
+}
+
+/* Adds the postings for the user and the caller, and returns whether either is a person. The caller is cached, because
+ * thousands of consecutive changes have the same one. */
+static bool add_user(struct postings *p, const struct txn *txn)
+{
+    past_term user = term_of_user(txn->user);
+    postings_add(p, user.hash);
+    if (!past_may_be_impersonated(txn)) return past_is_person(txn->user);
+    if (txn->caller.revision != p->caller) {
+        struct str name = mp_str(mp_get(caller_find(&p->callers, txn), "user"));
+        p->caller = txn->caller.revision;
+        p->caller_user = name.n ? term_of_user(name) : (past_term){0};
+        p->caller_is_person = past_is_person(name);
+    }
+    if (p->caller_user.also && p->caller_user.hash != user.hash)
+        postings_add(p, p->caller_user.also);
+    return p->caller_is_person || past_is_person(txn->user);
+}
+
+static void add_txn(struct postings *p, const struct txn *txn, bool is_origin)
+{
+    bool person = add_user(p, txn);
+    if (request_id_is_given(&txn->request)) postings_add(p, term_of_request(&txn->request).hash);
+    if (is_origin) postings_add(p, term_of_origins().hash);
+    if (is_origin && person) postings_add(p, term_of_people().hash);
+}
+
+/* The change may have been indexed before it was attributed, so its block gets the new terms too. */
+static void add_attribution(struct postings *p, const struct txn *txn)
+{
+    uint64_t own = p->block, part = part_of(block_of(txn->cause));
+    if (part == part_of(own)) {
+        p->block = block_of(txn->cause);
+        add_txn(p, txn, true);
+        p->block = own;
+        return;
+    }
+    if (!p->outdated_end || part < p->outdated_first) p->outdated_first = part;
+    if (part >= p->outdated_end) p->outdated_end = part + 1;
+}
+
+bool postings_add_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct postings *p = ctx;
+    if (revision <= p->revision) return false;
+    p->revision = revision;
+    if (block_of(revision) != p->block) {
+        postings_end_block(p);
+        p->block = block_of(revision);
+    }
+    if (e->type == EVENT_ATTRIBUTED) {
+        add_attribution(p, txn);
+        return false;
+    }
+    bool created = e->type == EVENT_CREATED;
+    postings_add(p, (created ? term_of_created : term_of_object)(e->kind, e->ns, e->name).hash);
+    postings_add(p, term_of_kind(e->kind).hash);
+    if (e->ns.n) postings_add(p, term_of_namespace(e->ns).hash);
+    add_txn(p, txn, past_is_origin(txn, e));
+    return false;
+}

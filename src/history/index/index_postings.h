@@ -1,0 +1,31 @@
+/* Collects the postings (index_file.h) of one part of the log's search index. */
+#pragma once
+
+#include "history/index/index_file.h"
+#include "history/index/past_index.h"
+#include "history/replay/caller_finder.h"
+
+struct postings {
+    uint64_t *items;
+    size_t count, cap;
+    size_t sorted; /* The number of items in finished blocks; each block is sorted. */
+    size_t ends[PART_BLOCKS], blocks; /* The sorted blocks' end positions, and their number. */
+    uint64_t block;
+    uint64_t revision; /* The last indexed revision. Events up to it are not indexed again. */
+    struct caller_finder callers;
+    uint64_t caller; /* The revision of the last caller looked up, whose user is cached. */
+    past_term caller_user;
+    bool caller_is_person;
+    /* The range of earlier parts with changes that this part attributes to other users. It excludes its end. */
+    uint64_t outdated_first, outdated_end;
+};
+
+static inline uint64_t part_of(uint64_t block)
+{
+    return block / PART_BLOCKS;
+}
+
+/* Indexes one event, as a callback of past_log_scan whose context is a struct postings. */
+bool postings_add_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e);
+/* Sorts the block's postings and removes duplicates, since its events mostly share their users and kinds. */
+void postings_end_block(struct postings *p);
