@@ -10,7 +10,7 @@ from job import TOP, Job, Kind, read_table
 from steps import RELEASE_FOLDER_IDLE
 
 MODULES = ("base", "proto", "kube", "store", "raft", "net", "actors", "api", "node", "history", "master",
-           "terminal", "client", "setup", "transfer", "bench", "cli")
+           "terminal", "client", "setup", "transfer", "recorder", "bench", "cli")
 LEVELS = "unit", "integration"  # integration tests need root or real time
 BUILD_FOLDERS = {"release": "build", "sanitized": "build/sanitized", "threads": "build/threads"}
 PYTHON_TESTS = sys.executable, "tests/runner/python_tests.py"

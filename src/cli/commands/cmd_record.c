@@ -41,6 +41,13 @@ int cmd_record(struct invocation *c, struct error *err)
         {.name = "offline",
          OPTION_IN(a.source.is_offline),
          .help = "serve an existing recording without connecting to the cluster"},
+        {.name = "audit-log",
+         OPTION_IN(a.audit_logs),
+         .help = "FILE  name the users of changes from this audit log, or from standard input with "
+                 "-; may be repeated"},
+        {.name = "audit-webhook",
+         OPTION_IN(a.audit_webhook),
+         .help = "ADDR  receive audit records from kube-apiserver at this address"},
         {.name = "keep-secret-values",
          OPTION_IN(a.keeps_secret_values),
          .help = "store the values of Secrets, encrypted, instead of their digests"},

@@ -5,6 +5,7 @@
 #include "base/trace.h"
 #include "history/retention/policy.h"
 #include "master/master.h"
+#include "recorder/audit/audit_feed.h"
 #include "recorder/secrets/digest_key.h"
 #include "setup/master/master_args.h"
 #include "setup/record/record_access.h"
@@ -27,7 +28,7 @@ static void record_print_ready(void *recording, const char *description)
     mem_auto char *export =
         printable_command("export KUBECONFIG=%s", cluster_file(&r->dir, "kubeconfig"));
     if (r->args->source.is_offline)
-        print_line(stdout, "Recording of %s is open until Ctrl-C. Nothing is added to it.",
+        print_line(stdout, "Recording of %s is open until Ctrl-C. The cluster is not contacted.",
                    description);
     else
         print_line(stdout, "Recording %s until Ctrl-C, with --keep-past %s.", description,
@@ -45,6 +46,7 @@ static void *record_thread(void *recording)
     struct recording *r = recording;
     struct error err = {0};
     struct journal *journal = journal_open(r->gate);
+    audit_feed_start(r->store, journal);
     if (source_run(&r->args->source, journal, r->store, &err)) _exit(cli_fail("record", &err));
     return NULL;
 }
@@ -120,12 +122,23 @@ static int record_prepare_source(struct recording *r, struct error *err)
     return rc;
 }
 
+static int record_prepare_audit(struct record_args *args, struct error *err)
+{
+    const struct audit_feed_options options = {.dir = args->dir,
+                                               .logs = args->audit_logs,
+                                               .webhook = args->audit_webhook,
+                                               .namespaces = args->source.namespaces};
+    args->source.has_audit = args->audit_logs.count || args->audit_webhook;
+    return args->source.has_audit ? audit_feed_open(&options, err) : 0;
+}
+
 int record_run(struct record_args *args, struct error *err)
 {
     static struct recording r;
     r.args = args;
     int rc = record_dir_open(args, &r.dir, err);
     if (!rc) rc = record_choose_retention(&r, err);
+    if (!rc) rc = record_prepare_audit(args, err);
     if (!rc) rc = record_prepare_source(&r, err);
     if (rc) return rc;
     if (!record_parse_master_options(&r)) return 1;

@@ -9,6 +9,8 @@
 
 struct record_args {
     const char *dir, *listen, *keep_past, *digest_key;
+    struct option_list audit_logs;
+    const char *audit_webhook;
     bool keeps_secret_values;
     bool is_shared;
     const char *tls_dir;

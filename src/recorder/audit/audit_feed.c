@@ -1,0 +1,193 @@
+#include "recorder/audit/audit_feed.h"
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/trace.h"
+#include "recorder/audit/attributor.h"
+#include "recorder/audit/audit_input.h"
+#include "recorder/audit/audit_listener.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <uv.h>
+
+enum {
+    TURN_MS = 250,
+    PAUSE_MAX_MS = 5000,
+    READ_MAX_MS = 5000,
+    CHECKPOINT_MS = 5 * 60 * 1000,
+    SUMMARY_MAX_MS = 10 * 1000,
+    /* A cloud merges the logs of several API servers, and each of those batches a webhook's records for 30 seconds. */
+    FILE_PATIENCE_MS = 1000,
+    PIPE_PATIENCE_MS = 15 * 1000,
+    WEBHOOK_PATIENCE_MS = 35 * 1000,
+};
+
+static struct audit_feed {
+    struct audit_feed_options options;
+    struct audit_input **inputs;
+    size_t input_count;
+    uv_loop_t loop;
+    uv_timer_t timer;
+    struct http_server_options listener;
+    struct http_server *server;
+    struct attributor *attributor;
+    struct attributor_clock clock;
+    uint64_t checkpoint_ms, records, lost_events, caught_up_ms;
+    char *cluster; /* The cluster that GKE's records name. */
+    bool mixes_clusters, is_failing, has_summary;
+} the_feed;
+
+static void feed_read_clock(struct audit_feed *f)
+{
+    f->clock = (struct attributor_clock){clock_now_ms(), clock_wall_ms(), FILE_PATIENCE_MS};
+    for (size_t i = 0; i < f->input_count; i++)
+        if (audit_input_is_open_pipe(f->inputs[i])) f->clock.patience_ms = PIPE_PATIENCE_MS;
+    if (f->server) f->clock.patience_ms = WEBHOOK_PATIENCE_MS;
+}
+
+static void feed_work(struct audit_feed *f)
+{
+    struct error err = {0};
+    feed_read_clock(f);
+    int rc = f->mixes_clusters ? 0 : attributor_work(f->attributor, &f->clock, &err);
+    if (rc && !f->is_failing) trace_warn("audit", "cannot attribute changes: %s", err.text);
+    f->is_failing = rc || f->mixes_clusters;
+}
+
+/* A Google Cloud project has one log for all its clusters, whose objects often have the same names. */
+static bool is_of_one_cluster(struct audit_feed *f, struct str cluster)
+{
+    if (cluster.n && !f->cluster) f->cluster = mem_strndup(cluster.p, cluster.n);
+    if (cluster.n && !f->mixes_clusters && !str_is(cluster, f->cluster)) {
+        f->mixes_clusters = true;
+        trace_error("audit", "the audit log is of several clusters, so it is not used: filter it "
+                             "by resource.labels.cluster_name, and restart the recorder");
+    }
+    return !f->mixes_clusters;
+}
+
+static void feed_record(void *ctx, const struct audit_record *r)
+{
+    struct audit_feed *f = ctx;
+    bool is_recorded = !r->ns.n || !f->options.namespaces.count;
+    for (size_t i = 0; i < f->options.namespaces.count; i++)
+        is_recorded |= str_is(r->ns, f->options.namespaces.items[i]);
+    f->records++;
+    if (!is_of_one_cluster(f, r->cluster) || !is_recorded) return;
+    attributor_add(f->attributor, r, &f->clock);
+    if (attributor_is_full(f->attributor)) feed_work(f);
+}
+
+static void feed_batch(void *ctx, struct http_exchange *x)
+{
+    struct audit_stream s = {.found = feed_record, .ctx = ctx};
+    feed_read_clock(ctx);
+    audit_stream_feed(&s, http_body(x));
+    audit_stream_end(&s);
+    bool is_valid = !s.damaged && !s.has_other_text && str_is(http_method(x), "POST");
+    mem_auto char *body = is_valid ? mem_strdup("{}")
+                                   : http_failure_body(400, "BadRequest",
+                                                       "expected a POST with an EventList in JSON");
+    http_reply(x, is_valid ? 200 : 400, "application/json", NULL, body, strlen(body));
+}
+
+static void feed_report(struct audit_feed *f)
+{
+    struct attributor_counts counts = attributor_counts(f->attributor);
+    if (counts.lost_events > 2 * f->lost_events) {
+        f->lost_events = counts.lost_events;
+        trace_warn("audit", "%" PRIu64 " denials and accesses came too fast to be recorded",
+                   f->lost_events);
+    }
+    if (f->has_summary || !f->records) return;
+    if (!f->caught_up_ms) f->caught_up_ms = f->clock.now_ms;
+    if (!counts.is_idle &&
+        f->clock.now_ms < f->caught_up_ms + f->clock.patience_ms + SUMMARY_MAX_MS)
+        return;
+    f->has_summary = true;
+    printf("Audit records read: %" PRIu64 ". Changes newly attributed: %" PRIu64
+           ". Changes with several candidates: %" PRIu64 ".\n",
+           f->records, counts.named, counts.contested);
+    fflush(stdout);
+}
+
+/* Returns false if a file has more. The inputs take turns, so that the logs of several API servers advance together. */
+static bool feed_read(struct audit_feed *f)
+{
+    uint64_t end_ms = clock_now_ms() + READ_MAX_MS;
+    bool has_read = true, is_behind = false;
+    while (has_read && clock_now_ms() < end_ms) {
+        feed_read_clock(f);
+        has_read = is_behind = false;
+        for (size_t i = 0; i < f->input_count; i++) {
+            if (!audit_input_read(f->inputs[i])) continue;
+            has_read = true;
+            is_behind |= !audit_input_is_open_pipe(f->inputs[i]);
+        }
+    }
+    return !is_behind;
+}
+
+static void feed_turn(uv_timer_t *timer)
+{
+    struct audit_feed *f = container_of(timer, struct audit_feed, timer);
+    uint64_t pause_ms = 1;
+    if (feed_read(f)) {
+        feed_work(f);
+        if (!f->is_failing) feed_report(f);
+        /* In a busy cluster, fewer and larger rounds take less time. */
+        pause_ms = TURN_MS + 4 * (clock_now_ms() - f->clock.now_ms);
+        if (!f->is_failing && f->clock.now_ms >= f->checkpoint_ms) {
+            for (size_t i = 0; i < f->input_count; i++) audit_input_checkpoint(f->inputs[i]);
+            f->checkpoint_ms = f->clock.now_ms + CHECKPOINT_MS;
+        }
+    }
+    uv_update_time(&f->loop);
+    uv_timer_start(timer, feed_turn, pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS, 0);
+}
+
+static void *feed_main(void *arg)
+{
+    struct audit_feed *f = arg;
+    pthread_setname_np(pthread_self(), "logship-audit");
+    feed_work(f);
+    uv_timer_init(&f->loop, &f->timer);
+    feed_turn(&f->timer);
+    uv_run(&f->loop, UV_RUN_DEFAULT);
+    return NULL;
+}
+
+int audit_feed_open(const struct audit_feed_options *options, struct error *err)
+{
+    struct audit_feed *f = &the_feed;
+    mem_auto char *dir = mem_printf("%s/audit", options->dir);
+    f->options = *options;
+    f->input_count = options->logs.count;
+    f->inputs = mem_zalloc((f->input_count + 1) * sizeof(struct audit_input *));
+    int rc = files_make_dir(dir, err);
+    for (size_t i = 0; !rc && i < f->input_count; i++)
+        rc = audit_input_open(&f->inputs[i], options->logs.items[i], dir, feed_record, f, err);
+    if (!rc && uv_loop_init(&f->loop)) rc = error_set(err, E_IO, "cannot create an event loop");
+    if (rc || !options->webhook) return rc;
+    f->listener = (struct http_server_options){
+        .loop = &f->loop, .address = options->webhook, .handle = feed_batch, .ctx = f};
+    rc = audit_listener_start(&f->server, &f->listener, dir, err);
+    if (rc) return error_wrap(err, rc, "--audit-webhook");
+    printf("Start kube-apiserver with --audit-webhook-config-file=%s/" AUDIT_WEBHOOK_KUBECONFIG
+           "\n",
+           dir);
+    return 0;
+}
+
+void audit_feed_start(struct store *s, struct journal *j)
+{
+    pthread_t thread;
+    if (!the_feed.inputs) return;
+    the_feed.attributor = attributor_new(s, journal_write, j);
+    if (pthread_create(&thread, NULL, feed_main, &the_feed))
+        trace_fatal("audit", "cannot start a thread");
+    pthread_detach(thread);
+}

@@ -1,0 +1,21 @@
+/* The thread that feeds audit logs and the audit webhook into a recording. It lives as long as the process. */
+#pragma once
+
+#include "recorder/journal/journal.h"
+#include "terminal/options.h"
+
+struct store;
+
+/* The strings and lists must stay valid. */
+struct audit_feed_options {
+    const char *dir;         /* The recording's directory. */
+    struct option_list logs; /* Files, or "-" for standard input. */
+    const char *webhook;     /* The address to listen on, or NULL. */
+    /* If there are any, records about other namespaces are ignored. */
+    struct option_list namespaces;
+};
+
+/* Opens the inputs, so that mistakes are reported before the recording starts. A process can have only one feed. */
+MUST_CHECK int audit_feed_open(const struct audit_feed_options *options, struct error *err);
+/* Starts the thread, if the feed is open. */
+void audit_feed_start(struct store *s, struct journal *j);

@@ -1,0 +1,38 @@
+/* What the recorder needs from one record of an audit log, in the format of Kubernetes or of GKE. This code does no
+ * I/O. Bodies and error messages can quote Secrets, so only names and versions are taken from them. */
+#pragma once
+
+#include "proto/log/event.h"
+
+enum audit_outcome {
+    OUTCOME_NO_EFFECT, /* The request failed, was a dry run, or has not been answered yet. */
+    OUTCOME_SUCCEEDED,
+    OUTCOME_UNCERTAIN, /* The server failed or timed out, perhaps after the write. */
+    OUTCOME_DENIED,    /* Authorization denied the request. */
+};
+
+/* The strings point into the parsed value. */
+struct audit_record {
+    struct request_id id;
+    struct str verb, group, resource, subresource, ns, name;
+    /* The user whose permissions applied, and the authenticated one. They differ with impersonation. */
+    struct str user, own_user;
+    struct mp groups, acting_groups;
+    struct str credential, address, agent;
+    struct str uri;     /* GKE omits it. */
+    struct str cluster; /* Only GKE names the cluster. */
+    enum audit_outcome outcome;
+    int code;                 /* The HTTP status, or 0 if it is unknown. */
+    int64_t start_ms, end_ms; /* By the clock of the API server. */
+    /* The version that an update replaces, and that of the response. 0 stands for an unknown version. */
+    uint64_t precondition, result;
+    bool is_terminating; /* The response has a deletionTimestamp. */
+    struct mp items;     /* The objects in the response to the deletion of a collection. */
+};
+
+/* Returns false if the value is not an audit record. */
+MUST_CHECK bool audit_record_read(struct mp value, struct audit_record *out);
+/* Appends the first value of a query parameter, and returns whether it is not empty. */
+bool audit_record_param(const struct audit_record *r, const char *name, struct buf *out);
+/* Appends the caller document (proto/log/callers.h). */
+void audit_record_put_caller(const struct audit_record *r, struct buf *out);
