@@ -189,7 +189,8 @@ void batch_propose(struct system *s)
 int system_import(struct system *s, struct system_import *i)
 {
     if (!s->leads || s->in_flight || s->open.event_count) return E_BUSY;
-    if (s->space != SYSTEM_SPACE_ENOUGH) return E_FULL;
+    /* An entry without a time of its own is a short note, such as that of the gap that a full disk causes. */
+    if (s->space != SYSTEM_SPACE_ENOUGH && i->time_ms) return E_FULL;
     int64_t now_ms = s->options.host->wall_ms(s->options.host), last_ms = s->world->time_ms;
     if (last_ms > now_ms + ORDERLY_STEP_MS) last_ms = now_ms;
     i->write(i, s->world, &s->open);

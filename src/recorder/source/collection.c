@@ -87,6 +87,7 @@ void collection_lose(struct recorder *r, struct collection *c, const char *reaso
     c->written = 0;
     c->lacks_heartbeats = false;
     c->loss = reason;
+    if (c->kind == kind_crd) kinds_forget_crds(r);
     r->must_save = true;
 }
 

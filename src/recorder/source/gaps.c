@@ -39,7 +39,7 @@ static void gaps_close(struct recorder *r, const struct collection *first)
     const char *reason = first->loss;
     const struct kind *last = NULL;
     int64_t about_ms = first->complete_ms, from_ms = about_ms, to_ms = 0;
-    bool is_all = !r->namespaces.count || !first->has_own_gap;
+    bool is_all = true;
     each_collection(c, r) {
         if (!gaps_can_close(r, c) || strcmp(c->loss, reason) != 0 ||
             llabs(c->complete_ms - about_ms) > GAP_OPEN_AFTER_MS) {
@@ -101,7 +101,8 @@ static struct map gaps_find_behind(struct recorder *r)
         else if (!r->outage && r->now_ms - c->complete_ms > GAP_OPEN_AFTER_MS)
             c->has_own_gap = true;
         /* A kind that could never be read is named as unrecorded instead. */
-        if (!c->has_own_gap || (!c->listed_ms && (c->failures || r->outage))) continue;
+        if (!c->has_own_gap || (!c->listed_ms && c->failures) || (r->outage && !c->failures))
+            continue;
         const struct collection *other = map_get(&behind, c->kind->key, strlen(c->kind->key));
         if (!other || c->complete_ms < other->complete_ms)
             map_put(&behind, c->kind->key, strlen(c->kind->key), c);
@@ -109,8 +110,21 @@ static struct map gaps_find_behind(struct recorder *r)
     return behind;
 }
 
+/* A custom resource has had no changes before its CRD was created. */
+static void gaps_shorten(struct recorder *r, struct collection *c)
+{
+    struct object *crd = recorded_get(r, kind_crd, NULL, str_of(c->kind->key));
+    int64_t created_ms =
+        crd ? crd->id->created_s * 1000 - session_clock_offset_ms(r->session) - 1000 : 0;
+    if (created_ms > c->complete_ms && created_ms < c->listed_ms) c->complete_ms = created_ms;
+    object_unref(crd);
+}
+
 void gaps_update(struct recorder *r)
 {
+    each_collection(c, r) {
+        if (gaps_can_close(r, c) && !strcmp(c->loss, LOSS_NEW)) gaps_shorten(r, c);
+    }
     each_collection(c, r) {
         if (gaps_can_close(r, c)) gaps_close(r, c);
     }

@@ -44,6 +44,7 @@ int identity_load(struct recorder *r, struct error *err)
                 err, E_CONFLICT,
                 "this recording also has the namespace %s; name it too, or use another --dir",
                 r->namespaces.items[i]);
+    r->has_new_namespaces = given->count > r->namespaces.count;
     for (size_t i = 0; i < given->count; i++)
         if (!identity_lists(&r->namespaces, given->items[i]))
             option_list_add(&r->namespaces, istr_of(given->items[i]));
@@ -210,15 +211,14 @@ void identity_check_history(struct recorder *r)
 
 static void identity_put_reason(const struct collection *c, struct buf *out)
 {
-    printable_put(str_of(c->problem.code == E_DENIED ? "the recorder may not list or watch it"
-                                                     : c->problem.text),
-                  out);
+    printable_put(
+        str_of(c->problem.code == E_DENIED ? "no permission to list or watch" : c->problem.text),
+        out);
     if (!c->ns || c->problem.code == E_UNSUPPORTED) return;
-    buf_printf(out, " (in %s", c->ns);
+    buf_printf(out, " in %s", c->ns);
     for (const struct collection *other = c->next; other && other->kind == c->kind;
          other = other->next)
         if (collection_is_failing(other)) buf_printf(out, ", %s", other->ns);
-    buf_putc(out, ')');
 }
 
 /* Prints one line for each reason. */
@@ -233,8 +233,8 @@ static void identity_report(struct recorder *r, struct mp unrecorded)
                 !map_put(&r->reported, istr_get(it.value.raw), it.value.raw.n, r))
                 buf_printf(&names, "%s%.*s", names.len ? ", " : "",
                            STR_ARGS(mp_str(mp_get(it.value, "resource"))));
-        print_line(stderr, "Not recorded, because %.*s: %s", STR_ARGS(mp_str(reason)),
-                   str_not_null(names.data));
+        print_line(stderr, "Not recorded: %s (%.*s)", str_not_null(names.data),
+                   STR_ARGS(mp_str(reason)));
     }
 }
 

@@ -26,7 +26,7 @@ struct discovery {
 struct new_crd {
     uint64_t version;
     int64_t created_ms;
-    bool is_established;
+    bool is_established, is_discovered;
 };
 
 void kinds_refresh_soon(struct recorder *r)
@@ -36,10 +36,29 @@ void kinds_refresh_soon(struct recorder *r)
     r->kinds_changed_ms = r->now_ms;
 }
 
+void kinds_forget_crds(struct recorder *r)
+{
+    struct new_crd *crd;
+    for (size_t at = 0; (crd = map_next(&r->new_crds, &at));) mem_free(crd);
+    map_free(&r->new_crds);
+    r->new_crds = (struct map){0};
+    kinds_refresh_soon(r);
+}
+
+/* A CRD that is deleted before it is discovered may have had objects that nobody watched. */
+static void kinds_end_crd(struct recorder *r, struct str name)
+{
+    mem_auto struct new_crd *crd = map_del(&r->new_crds, name.p, name.n);
+    record_list_auto struct record_list resources = {0};
+    if (!crd || !crd->is_established || crd->is_discovered) return;
+    record_list_add(&resources, FIELD_TEXT(NULL, name));
+    gaps_add(r, crd->created_ms, r->now_ms, &resources, LOSS_NEW);
+}
+
 void kinds_note_crd(struct recorder *r, const struct watch_line *event)
 {
     struct str name = istr_str(istr_get(mp_str(mp_path(event->object, "metadata.name"))));
-    if (event->type != WATCH_LINE_MODIFIED) mem_free(map_del(&r->new_crds, name.p, name.n));
+    if (event->type != WATCH_LINE_MODIFIED) kinds_end_crd(r, name);
     if (event->type == WATCH_LINE_ADDED)
         map_put(&r->new_crds, name.p, name.n, mem_new(struct new_crd));
     struct new_crd *crd = map_get(&r->new_crds, name.p, name.n);
@@ -141,21 +160,19 @@ int kinds_choose(struct recorder *r, struct collection *c, struct error *err)
     struct object *crd = c->kind->custom ? recorded_get(r, kind_crd, NULL, key) : NULL;
     const struct api_type *t = kinds_best_type(&r->catalog, c->kind, crd);
     bool has_crd = crd || map_get(&r->new_crds, key.p, key.n);
-    int64_t created_ms =
-        crd ? crd->id->created_s * 1000 - session_clock_offset_ms(r->session) - 1000 : 0;
     object_unref(crd);
     if (!t && !collection_is_failing(c)) kinds_refresh_soon(r);
     if (!t)
         return error_set(err,
                          has_crd || kinds_group_has_failed(r, c->kind->group) ? E_IO : E_NOTFOUND,
                          "its API is unavailable");
-    if (kinds_is_excluded(r, c->kind)) return error_set(err, E_UNSUPPORTED, "--exclude names it");
+    if (kinds_is_excluded(r, c->kind))
+        return error_set(err, E_UNSUPPORTED, "excluded with --exclude");
     c->type = (struct api_type){.group = c->kind->group,
                                 .api_version = istr_of(t->api_version),
                                 .resource = c->kind->resource,
                                 .namespaced = t->namespaced};
     c->version = kinds_builtin_version(t);
-    if (created_ms > c->complete_ms && c->loss && !c->listed_ms) c->complete_ms = created_ms;
     /* Large clusters keep Events in an etcd of their own, and aggregated APIs have their own storage. */
     if (!c->queued) c->is_apart = c->kind == kind_event || (c->kind->custom && !has_crd);
     if (has_crd)
@@ -170,20 +187,21 @@ int kinds_choose(struct recorder *r, struct collection *c, struct error *err)
 static void kinds_add_collection(struct recorder *r, const struct kind *kind, istr ns)
 {
     struct collection *c = collection_get(r, kind, ns);
+    struct new_crd *fresh = map_get(&r->new_crds, kind->key, strlen(kind->key));
+    if (fresh) fresh->is_discovered = true;
     if (c->state != COLLECTION_GONE) return;
     c->state = COLLECTION_WAITING;
     c->failures = 0;
     c->has_ended = false;
     r->must_save = true;
     if (c->loss) return;
-    const struct new_crd *fresh = map_get(&r->new_crds, kind->key, strlen(kind->key));
     c->complete_ms = r->unknown_ms > r->started_ms ? r->unknown_ms : r->started_ms;
     if (fresh && fresh->version) {
         c->complete_ms = fresh->created_ms;
         buf_put_uint(&c->received, fresh->version);
         c->listed_ms = c->complete_ms;
     } else if (!r->is_first_start) {
-        c->loss = "the recorder had not yet found these resources";
+        c->loss = LOSS_NEW;
         c->has_own_gap = true;
     }
 }

@@ -82,7 +82,7 @@ static void listing_remove_unseen(struct recorder *r, struct collection *c,
                                       OMIT_EMPTY(FIELD_TEXT("resourceVersion", l->version)))));
         const struct observation seen = {.object = doc_from_buf(&bytes),
                                          .is_deleted = true,
-                                         .how = OBSERVED_AFTER_GAP,
+                                         .how = c->loss ? OBSERVED_AFTER_GAP : OBSERVED_EXISTING,
                                          .time_ms = l->listed_ms};
         output_queue(r, c, seen, response_version(str_of(l->version)), 0);
     }

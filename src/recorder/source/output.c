@@ -139,6 +139,8 @@ int output_try_put(struct recorder *r, const char *kind_key, const char *name,
     /* Times in the log cannot go back, so the present time would spoil those of the changes that are still to come. */
     int64_t time_ms = r->now_ms - SOURCE_LAG_MS;
     if (r->outage || r->is_blocked || time_ms < r->started_ms) time_ms = r->started_ms;
+    /* Without a time, the entry may use the reserve of the disk. */
+    if ((r->outage || r->is_blocked) && !strcmp(kind_key, RECORDING_GAPS)) time_ms = 0;
     return is_same ? 0 : journal_put(r->journal, time_ms, kind_key, str_of(name), body, err);
 }
 
@@ -146,5 +148,8 @@ void output_put(struct recorder *r, const char *kind_key, const char *name,
                 struct record_field members)
 {
     struct error err = {0};
-    while (output_try_put(r, kind_key, name, members, &err)) output_pause(r, &err);
+    int rc;
+    while ((rc = output_try_put(r, kind_key, name, members, &err)) && rc != E_INVALID)
+        output_pause(r, &err);
+    if (rc) output_warn(r, err.text);
 }

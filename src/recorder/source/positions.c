@@ -27,6 +27,7 @@ int positions_save(struct recorder *r, struct error *err)
     }
     record_write_json(&text, RECORD(FIELD_INT("startedMs", r->started_ms),
                                     FIELD_UINT("index", recorded_bounds(r).index),
+                                    FIELD_INT("discoveredMs", r->unknown_ms),
                                     FIELD_LIST("collections", &list)));
     r->save_due_ms = clock_now_ms() + POSITIONS_EVERY_MS;
     int rc = files_replace(r->options.positions_file, text.data, text.len, 0600, true, err);
@@ -113,10 +114,12 @@ void positions_load(struct recorder *r)
     if (is_usable && index <= log.index && mp_i64(mp_get(file, "startedMs"), 0) == r->started_ms) {
         for (struct mp_iter it = mp_items(mp_get(file, "collections")); mp_iter_next(&it);)
             positions_add(r, it.value);
+        r->unknown_ms = mp_i64(mp_get(file, "discoveredMs"), 0);
         is_usable = !positions_read_log(r, index, log.index);
     } else {
         positions_assume(r, log.last_ms);
     }
+    if (r->has_new_namespaces) r->unknown_ms = 0;
     each_collection(c, r) {
         if (is_usable && c->written)
             buf_put_uint(&c->received, c->written);

@@ -226,7 +226,7 @@ static void source_disconnect(struct recorder *r, const char *reason)
 static void source_report_outage(struct recorder *r, const struct error *err, int *reported_code)
 {
     if (err->code == E_DENIED && !strcmp(r->outage, LOSS_UNREACHABLE))
-        r->outage = "the recorder's credentials were rejected";
+        r->outage = "the recorder could not log in to the cluster";
     gaps_update(r);
     if (r->has_reported_outage && err->code == *reported_code) return;
     print_line(stderr, "Warning: not recording, and trying again: %.*s",
@@ -248,7 +248,7 @@ static int source_record(struct recorder *r, struct error *err)
         session_close(r->session);
         r->session = NULL;
         if (rc && (!r->started_ms || (rc == E_CONFLICT && !r->connected_ms))) return rc;
-        if (!rc && (!failures || !err->code)) continue;
+        if (!rc && (!failures || !err->code) && err->code != E_TIMEOUT) continue;
         source_report_outage(r, err, &reported_code);
         sleep(failures < 10 * SOURCE_PAUSE_MAX_S ? failures / 10 + 1 : SOURCE_PAUSE_MAX_S);
     }

@@ -25,6 +25,7 @@ enum {
 
 #define LOSS_DISK     "the disk of the recorder was full"
 #define LOSS_UNREAD   "the recorder could not read these resources"
+#define LOSS_NEW      "the recorder had not yet found these resources"
 #define LOSS_RESTORED "the cluster was restored from a backup"
 
 enum collection_state {
@@ -61,8 +62,10 @@ struct collection {
     int64_t complete_ms; /* Each earlier change is in the log or in a closed gap. */
     int64_t listed_ms;   /* The time of the latest complete list, or 0 if there was none. */
     int64_t late_ms;     /* When the watch was accepted, or last delivered a missed change. */
+    int64_t expired_ms;  /* When a watch last reached its time limit. */
+    bool has_progressed; /* This watch has delivered a change. */
     bool is_current;     /* The watch runs and has caught up. */
-    bool has_ended;      /* The server has ended the watch of a current collection in good order. */
+    bool has_ended;      /* The server has ended the last watch in good order. */
     const char *loss; /* Why changes since complete_ms may be missing, until that gap is closed. */
     bool has_own_gap; /* Its gap is not the one of an outage. */
     int64_t rejected_ms; /* The start of the gap for objects that cannot be recorded. */
@@ -102,7 +105,7 @@ struct recorder {
     /* Why the whole recording is behind, or NULL. The queue is held while the collections catch up. */
     const char *outage;
     int64_t outage_ms, connected_ms;
-    bool is_first_start, is_ready, has_reported_outage;
+    bool is_first_start, has_new_namespaces, is_ready, has_reported_outage;
     bool is_blocked; /* A write has waited for disk space since the last connection was made. */
     bool must_save;  /* The positions on disk must be replaced before anything else is recorded. */
     uint64_t save_due_ms;
@@ -188,6 +191,7 @@ void watching_step(struct recorder *r, struct collection *c);
 
 MUST_CHECK int kinds_step(struct recorder *r, struct error *err);
 void kinds_stop(struct recorder *r);
+void kinds_forget_crds(struct recorder *r);
 void kinds_refresh_soon(struct recorder *r);
 void kinds_note_crd(struct recorder *r, const struct watch_line *event);
 /* Chooses the API version for the next request. Returns E_NOTFOUND if the kind has ceased to exist. */

@@ -21,6 +21,7 @@ static void watching_send(struct recorder *r, struct collection *c)
     c->state = COLLECTION_WATCHING;
     c->watch_ms = seconds * 1000;
     c->late_ms = 0;
+    c->has_progressed = false;
     transport_get(r->transport, &c->call, path.data, c->watch_ms + WATCH_OVERDUE_MS);
 }
 
@@ -46,8 +47,8 @@ static int watching_read_version(const struct transport_call *call, uint64_t *ve
 
 void watching_start(struct recorder *r, struct collection *c)
 {
-    bool is_fresh = c->state == COLLECTION_WAITING ? c->has_ended && !c->failures && !r->outage
-                                                   : r->now_ms - c->listed_ms < SOURCE_HOLD_MS;
+    bool is_fresh =
+        r->now_ms - c->listed_ms < SOURCE_HOLD_MS || r->now_ms - c->expired_ms < SOURCE_HOLD_MS;
     c->late_until = 0;
     c->state = COLLECTION_CHECKING;
     if (is_fresh)
@@ -79,6 +80,7 @@ static void watching_take(struct recorder *r, struct collection *c, const struct
         if (!c->queued) c->written = response_version(buf_str(&c->received));
         output_queue(r, c, seen, version > c->order ? version : c->order, version);
         if (is_late) c->late_ms = r->now_ms;
+        c->has_progressed |= version > response_version(buf_str(&c->received));
         if (c->kind == kind_crd) kinds_note_crd(r, event);
         if (c->kind == kind_crd || c->kind == kind_apiservice) kinds_refresh_soon(r);
     }
@@ -160,11 +162,13 @@ void watching_step(struct recorder *r, struct collection *c)
     int rc = call->status == 200 && call->body.len ? watching_read(r, c, &err) : 0;
     if (!rc && call->is_done && (call->err.code || call->status != 200))
         rc = transport_result(call, &packed, &err);
-    if (!rc && call->is_done && !c->is_current)
+    if (!rc && call->is_done && !c->is_current && !c->has_progressed)
         rc = error_set(&err, E_CLOSED, "the server ends each watch at once");
     if (rc) {
         watching_fail(r, c, &err);
     } else if (call->is_done) {
+        /* The server also ends a watch whose client is too slow, and the next one then has to catch up. */
+        if (r->now_ms - call->sent_ms >= c->watch_ms) c->expired_ms = r->now_ms;
         watching_use_bookmark(r, c);
         collection_stop(c);
         c->has_ended = true;
