@@ -74,6 +74,9 @@ class Recorder(Cluster):
         lines = self.logship("log", "--kubeconfig", self.kubeconfig, "-o", "json", *filters).stdout.splitlines()
         return [json.loads(line) for line in lines]
 
+    def gaps(self) -> list[Any]:
+        return list(self.get("/logship/recording")["gaps"])
+
     def wait_for(self, source: Cluster, path: str) -> None:
         """Waits until the recording has the source's version of the object at this path, or lacks it too."""
         def version(cluster: Cluster) -> object:
@@ -103,3 +106,13 @@ class RecordingTest(unittest.TestCase):
 
     def wait_for(self, path: str) -> None:
         self.recorder.wait_for(self.source, path)
+
+
+def definition(plural: str) -> dict[str, Any]:
+    """A CRD in the group example.com whose objects may have any fields."""
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+            "metadata": {"name": f"{plural}.example.com"},
+            "spec": {"group": "example.com", "scope": "Namespaced",
+                     "names": {"plural": plural, "kind": plural[:-1].title()},
+                     "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]}}

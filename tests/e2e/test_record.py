@@ -1,0 +1,95 @@
+"""`logship record` follows a cluster, resumes after a crash, and says what it may have missed."""
+import time
+from typing import Any
+
+from cluster import Cluster, config_map, eventually
+from recorder import Recorder, RecordingTest, definition
+
+CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
+
+
+class Record(RecordingTest):
+    source_options = ["--nodes", "0", "--runtime", "sim"]
+
+    @classmethod
+    def prepare_source(cls) -> None:
+        for n in range(6):  # Together they exceed the size of a page.
+            cls.source.create(config_map(f"large-{n}", text=str(n) * 900_000))
+
+    def write(self, name: str, value: str) -> None:
+        self.assertEqual(self.source.call("PUT", f"{CONFIG_MAPS}/{name}", config_map(name, v=value))[0], 200)
+
+    def history(self, name: str) -> list[tuple[Any, Any]]:
+        return [(event["body"]["data"]["v"] if "body" in event else event["event"], event["caller"].get("observed"))
+                for event in self.recorder.events("--kind", "configmaps", "--name", name)]
+
+    def test_a_crash_neither_loses_nor_repeats_a_change(self) -> None:
+        gaps, positions = self.recorder.gaps(), (self.recorder.dir / "positions.json").read_text()
+        self.source.create(config_map("kept", v="a"))
+        self.source.create(config_map("brief", v="a"))
+        self.source.call("DELETE", f"{CONFIG_MAPS}/brief")
+        eventually(lambda: len(self.history("brief")), equals=2)
+        self.recorder.stop()
+        (self.recorder.dir / "positions.json").write_text(positions)
+        self.write("kept", "b")
+        self.write("kept", "a")
+        self.recorder.start("--offline")
+        self.assertEqual([gap["reason"] for gap in self.recorder.gaps() if "toMs" not in gap],
+                         ["the recorder was not running"])
+        self.recorder.stop()
+        self.recorder.start()
+        self.wait_for(f"{CONFIG_MAPS}/kept")
+        self.assertEqual(self.history("kept")[1:], [("b", "late"), ("a", "late")])
+        self.assertEqual(len(self.history("brief")), 2)
+        self.assertEqual(self.recorder.gaps(), gaps)
+
+    def test_a_new_list_finds_the_versions_within_its_gap(self) -> None:
+        self.recorder.stop()
+        self.source.create(config_map("flipped", v="a"))
+        self.write("flipped", "b")
+        self.write("flipped", "a")
+        self.source.call("DELETE", f"{CONFIG_MAPS}/large-0")
+        changed_ms = time.time() * 1000
+        (self.recorder.dir / "positions.json").write_text("damaged")
+        self.recorder.start()
+        self.wait_for(f"{CONFIG_MAPS}/large-0")
+        self.assertEqual([value for value, _ in self.history("flipped")], ["a", "b", "a"])
+        eventually(lambda: any(gap["fromMs"] < changed_ms < gap["toMs"] for gap in self.recorder.gaps()))
+        self.assertTrue(self.recorder.get(CONFIG_MAPS)["items"] == self.source.get(CONFIG_MAPS)["items"])
+
+    def test_a_new_crd_is_followed(self) -> None:
+        self.source.create(definition("widgets"), namespace=None)
+        widget = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "w"}, "size": 3}
+        made = eventually(lambda: self.source.create(widget))
+        eventually(lambda: self.recorder.get("/apis/example.com/v1/namespaces/default/widgets/w"), equals=made)
+
+    def test_a_user_of_one_namespace_is_told_what_is_missing(self) -> None:
+        self.source.create({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
+                            "metadata": {"name": "ann"}, "roleRef": {"kind": "ClusterRole", "name": "view"},
+                            "subjects": [{"kind": "User", "name": "ann"}]})
+        recorder = Recorder(self.source.kubeconfig, "--as", "ann", "--exclude", "cm")
+        self.addCleanup(recorder.close)
+        recording = recorder.get("/logship/recording")
+        self.assertEqual((recording["namespaces"], recording["gaps"]), (["default"], []))
+        self.assertLess({"secrets", "nodes", "configmaps"}, {kind["resource"] for kind in recording["unrecorded"]})
+        self.assertRegex(recorder.output(), "Not recorded: .*secrets.*no permission")
+        self.assertIn("logship_recorder_connected 1", recorder.get("/metrics"))
+        recorder.wait_for(self.source, "/api/v1/namespaces/default/serviceaccounts/default")
+
+        recorder.stop()
+        other = Cluster(*self.source_options, masters=1)
+        self.addCleanup(other.close)
+        recorder.source_kubeconfig, recorder.options = other.kubeconfig, []
+        self.assertEqual(recorder.launch().wait(60), 1)
+        self.assertIn("is another cluster", recorder.output())
+
+    def test_mistakes_are_refused(self) -> None:
+        new = self.recorder.home / "new"
+        for options, message in (([self.recorder.dir], "another recorder"), ([self.source.dir], "not a recording"),
+                                 ([new, "--offline"], "has no recording"), ([new, "--keep-past", "x"], "--keep-past"),
+                                 ([new, "-n", "a,b"], "repeat --namespace"), ([new, "--listen", "80"], "--listen"),
+                                 ([new, "--token", "wrong"], "rejected the credentials")):
+            done = self.source.logship("record", "--kubeconfig", self.source.kubeconfig, "--dir", *options, check=False)
+            self.assertIn(message, done.stderr)
+            self.assertTrue(done.returncode and not new.exists(), options)
+        self.assertIn("is a recording", self.source.logship("up", "--dir", self.recorder.dir, check=False).stderr)
