@@ -2,8 +2,8 @@
  * sync by Argo CD or Flux. All of these are called releases here.
  *
  * Labels and annotations only say which tool manages an object. A change belongs to a release only if the tool's own
- * records show a run in progress at that revision, and the change came from the tool's client. A recording may know only
- * the client's program, or for a deletion not even that. */
+ * records show a run in progress at that revision, and the change came from the tool's client. A recording may know
+ * only the client's program, or for a deletion not even that. */
 #pragma once
 
 #include "history/query/describer.h"

@@ -139,7 +139,7 @@ struct release_search {
  * a list. */
 void release_walk(struct release_finder *f, const struct release_search *s,
                   bool (*visit)(void *ctx, struct past_event *e), void *ctx);
-/* Returns the object's separately stored status at the revision, or MP_END. `holder` receives the event that wrote it. */
+/* Returns the separately stored status at the revision, or MP_END. `holder` receives the event that wrote it. */
 struct mp release_status_at(struct release_finder *f, const struct kind *kind,
                             struct release_owner object, uint64_t revision,
                             struct past_events *holder);

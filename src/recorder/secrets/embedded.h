@@ -3,7 +3,7 @@
 
 #include "proto/codec/mp.h"
 
-/* Returns the name of a member that holds values of Secrets in this map, or NULL. It is "data" for a Secret, even if the
+/* Returns the member that holds values of Secrets in this map, or NULL. It is "data" for a Secret, even if the
  * values are in stringData, "items" for a SecretList, and "patch" for a Kustomize patch of a Secret. */
 const char *embedded_secret_member(struct mp map);
 /* Returns whether the value contains such a map at any depth. Strings are searched too, as JSON, YAML, templates or

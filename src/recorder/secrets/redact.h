@@ -13,7 +13,7 @@ struct redaction {
     const struct seal_keys *seal_keys;
 };
 
-/* Consumes a reference to an object of any kind in its Kubernetes form, and returns a reference to what may be recorded.
+/* Consumes a reference to an object of any kind in its Kubernetes form, and returns one to what may be recorded.
  * The same object always gives the same result. */
 struct doc *redact_object(const struct redaction *options, const struct kind *kind,
                           struct doc *object);
