@@ -52,6 +52,16 @@ void webhook_clients_close(struct webhook_clients *all)
 
 /* --- looking up a client --- */
 
+/* Kubernetes merges repeated slashes, and envtest relies on that: its URLs look like https://HOST//validate. */
+static char *webhook_path_of(struct str given)
+{
+    struct buf path = BUF_INIT;
+    buf_putc(&path, '/');
+    for (size_t i = 0; i < given.n; i++)
+        if (given.p[i] != '/' || path.data[path.len - 1] != '/') buf_putc(&path, given.p[i]);
+    return buf_detach(&path);
+}
+
 static int read_url(struct webhook_client *c, struct str url, struct error *err)
 {
     static const char scheme[] = "https://";
@@ -63,7 +73,7 @@ static int read_url(struct webhook_client *c, struct str url, struct error *err)
     const char *bracket = memchr(host.p, ']', host.n), *from = bracket ? bracket : host.p;
     bool has_port = memchr(from, ':', (size_t)(host.p + host.n - from)) != NULL;
     c->address = mem_printf("%.*s%s", STR_ARGS(host), has_port ? "" : ":443");
-    c->path = slash ? mem_strndup(slash, rest.n - host.n) : mem_strdup("/");
+    c->path = webhook_path_of((struct str){slash, rest.n - host.n});
     return 0;
 }
 
@@ -76,7 +86,7 @@ static int read_service(struct webhook_client *c, struct mp service, struct erro
     c->service = mem_strndup(name.p, name.n);
     c->port = (unsigned)mp_i64(mp_get(service, "port"), 443);
     c->address = mem_printf("%s.%s.svc:%u", c->service, c->ns, c->port);
-    c->path = mem_printf("%s%.*s", path.n && *path.p == '/' ? "" : "/", STR_ARGS(path));
+    c->path = webhook_path_of(path);
     return 0;
 }
 
