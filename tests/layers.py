@@ -246,6 +246,7 @@ FOLDERS = {
     "setup": [
         "users",
         "master",
+        "envtest",
         "settings",
         "local",
         "record",

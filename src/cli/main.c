@@ -14,12 +14,21 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-/* Returns whether this program was started as a kubectl plugin. For `kubectl past`, kubectl runs `kubectl-past`, which
- * is a link to this program. */
-static bool is_plugin(const char *path)
+/* Returns the name by which this program was started, which may be that of a link to it. */
+static char *started_as(char *path)
 {
-    const char *slash = strrchr(path, '/');
-    return strcmp(slash ? slash + 1 : path, "kubectl-past") == 0;
+    char *slash = strrchr(path, '/');
+    return slash ? slash + 1 : path;
+}
+
+/* Runs the command line with the path of a command inserted before the arguments. */
+static int run_below(char *const *path, int depth, int argc, char **argv)
+{
+    mem_auto char **words = mem_zalloc(((size_t)argc + (size_t)depth + 1) * sizeof *words);
+    memcpy(words + depth, argv, (size_t)argc * sizeof *words);
+    memcpy(words + 1, path, (size_t)depth * sizeof *words);
+    words[0] = argv[0];
+    return commands_run(argc + depth, words);
 }
 
 static void exit_on_signal(int number)
@@ -45,11 +54,11 @@ int main(int argc, char **argv)
     if (sodium_init() < 0) return 1;
     schema_init();
     time_zone_database = zone_files_read;
-    if (!argc || !is_plugin(argv[0])) return commands_run(argc, argv);
-    mem_auto char **words = mem_zalloc(((size_t)argc + 2) * sizeof *words);
-    memcpy(words + 1, argv, (size_t)argc * sizeof *words);
-    words[0] = argv[0];
-    words[1] = "past";
+    char *name = argc ? started_as(argv[0]) : "";
+    if (strcmp(name, "etcd") == 0 || strcmp(name, "kube-apiserver") == 0)
+        return run_below((char *[]){"envtest", name}, 2, argc, argv);
+    /* For `kubectl past`, kubectl runs the plugin `kubectl-past`. */
+    if (strcmp(name, "kubectl-past") != 0) return commands_run(argc, argv);
     cli_program = "kubectl";
-    return commands_run(argc + 1, words);
+    return run_below((char *[]){"past"}, 1, argc, argv);
 }

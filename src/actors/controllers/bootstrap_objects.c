@@ -112,8 +112,10 @@ static struct doc *with_addresses(struct doc *service, const struct system_optio
 
 struct doc *bootstrap_object_body(const struct bootstrap_object *o, const struct bootstrap_info *f)
 {
-    bool is_served_by_nodes = o->place == SERVICE_PLACE_DNS || o->kind == kind_ingressclass;
-    if (is_served_by_nodes && f->options->leader_actors == LEADER_ACTORS_API_SERVER) return NULL;
+    /* In Kubernetes, these come with add-ons. */
+    bool is_add_on =
+        o->place == SERVICE_PLACE_DNS || o->kind == kind_ingressclass || o->kind == kind_crd;
+    if (is_add_on && f->options->leader_actors == LEADER_ACTORS_API_SERVER) return NULL;
     struct doc *body = o->make ? o->make(f, o->number) : doc_new(o->encoded.p, o->encoded.n);
     return body && o->place ? with_addresses(body, f->options, o->place) : body;
 }

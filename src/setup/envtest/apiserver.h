@@ -1,0 +1,11 @@
+/* The stand-in for kube-apiserver: a single master that takes its options, and does only its work. */
+#pragma once
+
+#include "terminal/options.h"
+
+/* Appends the supported options to an array of rows. Their values are global, like those of a master. */
+void envtest_apiserver_put_options(struct buf *rows);
+/* Checks that Logship can honor the parsed options. */
+MUST_CHECK int envtest_apiserver_check(struct error *err);
+/* Runs the master until a signal ends the process. It returns only an error. */
+MUST_CHECK int envtest_apiserver_run(struct error *err);

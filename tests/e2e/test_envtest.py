@@ -1,0 +1,181 @@
+"""`logship envtest`. These tests start its programs with the options, keys and health checks of controller-runtime's
+envtest."""
+import contextlib
+import http.client
+import os
+import pathlib
+import ssl
+import subprocess
+import tempfile
+import unittest
+from typing import Any
+
+from cluster import LOGSHIP, eventually, exchange, reserve_ports
+from webhook_server import WebhookServer
+
+DEFAULT = "/api/v1/namespaces/default"
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+POD_SPEC = {"containers": [{"name": "c", "image": "i"}]}
+
+
+def run(*words: object, **options: Any) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([*map(str, words)], capture_output=True, text=True, timeout=120, **options)
+
+
+class Envtest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        cls.dir = pathlib.Path(folder.name)
+        cls.assets = pathlib.Path(run(LOGSHIP, "envtest", "my assets", cwd=cls.dir, check=True).stdout.rstrip("\n"))
+        signed = "-CA", "ca.crt", "-CAkey", "ca.key", "-addext", "basicConstraints=CA:FALSE"
+        for name, subject, more in (("ca", "/CN=ca", ()), ("sa-signer", "/CN=sa", ()),
+                                    ("apiserver", "/CN=localhost", ("-addext", "subjectAltName=IP:127.0.0.1")),
+                                    ("admin", "/CN=admin/O=system:masters", signed), ("bob", "/CN=bob", signed)):
+            run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                subject, "-keyout", f"{name}.key", "-out", f"{name}.crt", *more, cwd=cls.dir, check=True)
+
+    def setUp(self) -> None:
+        self.port, sockets = reserve_ports()
+        for reserved in sockets:
+            self.addCleanup(reserved.close)
+        etcd = f"http://127.0.0.1:{self.port + 1}"
+        self.etcd = [self.assets / "etcd", f"--advertise-client-urls={etcd}", f"--listen-client-urls={etcd}",
+                     f"--data-dir={tempfile.mkdtemp(dir=self.dir)}", "--unsafe-no-fsync=true",
+                     f"--listen-peer-urls=http://127.0.0.1:{self.port + 2}"]
+        self.apiserver = [
+            self.assets / "kube-apiserver", "--allow-privileged=true", "--authorization-mode=RBAC",
+            "--bind-address=127.0.0.1", f"--cert-dir={self.dir}", f"--client-ca-file={self.dir}/ca.crt",
+            "--disable-admission-plugins=ServiceAccount", f"--etcd-servers={etcd}", f"--secure-port={self.port}",
+            f"--service-account-issuer=https://127.0.0.1:{self.port}/", "--service-cluster-ip-range=10.0.0.0/24",
+            f"--service-account-key-file={self.dir}/sa-signer.crt",
+            f"--service-account-signing-key-file={self.dir}/sa-signer.key"]
+
+    def spawn(self, words: list[Any], **variables: str) -> subprocess.Popen[bytes]:
+        process = subprocess.Popen(words, env={**os.environ, **variables})
+        self.addCleanup(process.wait, 60)
+        self.addCleanup(process.terminate)
+        return process
+
+    def start_apiserver(self, *options: str, **variables: str) -> subprocess.Popen[bytes]:
+        process = self.spawn([*self.apiserver, *options], **variables)
+        eventually(lambda: process.poll() is not None or self.call("GET", "/healthz", user="")[0] == 200, every=0.005)
+        self.assertIsNone(process.poll())
+        return process
+
+    def start(self) -> subprocess.Popen[bytes]:
+        def health() -> int:
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port + 1, timeout=60)) as connection:
+                return exchange(connection, "GET", "/health")[0]
+        self.spawn(self.etcd)
+        eventually(health, equals=200)
+        return self.start_apiserver()
+
+    def call(self, method: str, path: str, body: Any = None, user: str = "admin", token: str = "") -> tuple[int, Any]:
+        tls = ssl.create_default_context(cafile=self.dir / "apiserver.crt")
+        if user and not token:
+            tls.load_cert_chain(self.dir / f"{user}.crt", self.dir / f"{user}.key")
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.port, context=tls, timeout=60)) as link:
+            return exchange(link, method, path, body, {"Authorization": f"Bearer {token}"} if token else None)
+
+    def create(self, path: str, name: str, expected: int = 201, **fields: Any) -> Any:
+        status, answer = self.call("POST", path, {"metadata": {"name": name}, **fields})
+        self.assertEqual(status, expected, answer)
+        return answer
+
+    def names(self, path: str) -> list[str]:
+        return [item["metadata"]["name"] for item in self.call("GET", path)[1]["items"]]
+
+    def test_the_directory_can_be_made_again_but_replaces_no_real_program(self) -> None:
+        cache = {**os.environ, "XDG_CACHE_HOME": str(self.dir)}
+        made = self.dir.resolve() / "logship/envtest"
+        for _ in range(2):
+            self.assertEqual(run(LOGSHIP, "envtest", env=cache, check=True).stdout, f"{made}\n")
+        self.assertRegex(run(made / "etcd", "--help", check=True).stdout, r"(?m)^\s*--unsafe-no-fsync\b")
+        self.assertNotIn("--insecure-port", run(made / "kube-apiserver", "--help", check=True).stdout)
+        (made / "etcd").unlink()
+        (made / "etcd").write_text("real")
+        done = run(LOGSHIP, "envtest", made)
+        self.assertEqual((done.returncode, done.stdout, (made / "etcd").read_text()), (1, "", "real"))
+
+    def test_it_does_only_the_work_of_an_api_server(self) -> None:
+        self.start()
+        self.assertIn("cluster-admin", self.names("/apis/rbac.authorization.k8s.io/v1/clusterroles"))
+        self.assertEqual(self.call("GET", f"{DEFAULT}/services/kubernetes")[1]["spec"]["clusterIP"], "10.0.0.1")
+        node = self.create("/api/v1/nodes", "n", status={"conditions": [{"type": "Ready", "status": "True"}]})
+        self.assertEqual(len(node["spec"]["taints"]), 1)
+        self.create(f"{DEFAULT}/replicationcontrollers", "rc",
+                    spec={"template": {"metadata": {"labels": {"a": "b"}}, "spec": POD_SPEC}})
+        quota = self.create(f"{DEFAULT}/resourcequotas", "q", spec={"hard": {"pods": "0"}})
+        pod = self.create(f"{DEFAULT}/pods", "p", spec={**POD_SPEC, "hostUsers": False})
+        self.assertFalse({"serviceAccountName", "volumes", "nodeName"} & {*pod["spec"]})
+        self.call("PUT", f"{DEFAULT}/resourcequotas/q/status", {**quota, "status": quota["spec"]})
+        self.create(f"{DEFAULT}/pods", "second", 403, spec=POD_SPEC)
+
+        schema = {"type": "object", "x-kubernetes-validations": [{"rule": "self.metadata.name != 'bad'"}]}
+        self.create(DEFINITIONS, "things.a.test", spec={
+            "group": "a.test", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]})
+        eventually(lambda: self.create("/apis/a.test/v1/things", "good", apiVersion="a.test/v1", kind="Thing"))
+        self.create("/apis/a.test/v1/things", "bad", 422, apiVersion="a.test/v1", kind="Thing")
+
+        self.assertEqual(self.call("GET", f"{DEFAULT}/pods/p")[1], pod)
+        for path, names in {"/api/v1/pods": ["p"], "/api/v1/services": ["kubernetes"], DEFINITIONS: ["things.a.test"],
+                            "/api/v1/serviceaccounts": [], "/api/v1/secrets": [], "/api/v1/events": [],
+                            "/apis/storage.k8s.io/v1/storageclasses": [],
+                            "/apis/networking.k8s.io/v1/ingressclasses": []}.items():
+            self.assertEqual(self.names(path), names, path)
+
+    def test_a_namespace_is_finalized_with_its_content(self) -> None:
+        self.start()
+        path = "/api/v1/namespaces/shop"
+        self.create("/api/v1/namespaces", "shop")
+        self.create(f"{path}/configmaps", "left")
+        terminating = self.call("DELETE", path)[1]
+        self.assertEqual(self.call("PUT", f"{path}/finalize", {**terminating, "spec": {}})[0], 200)
+        self.assertEqual(self.call("GET", path)[0], 404)
+        self.assertEqual(self.call("DELETE", f"{path}/configmaps/left")[0], 200)
+
+    def test_a_restart_keeps_the_objects_and_takes_new_options(self) -> None:
+        first = self.start()
+        secret = self.create(f"{DEFAULT}/secrets", "s", stringData={"a": "b"})
+        self.create(f"{DEFAULT}/serviceaccounts", "robot")
+        token = self.create(f"{DEFAULT}/serviceaccounts/robot/token", "robot", spec={})["status"]["token"]
+        for who in {"user": "bob"}, {"token": token}:
+            self.assertEqual(self.call("GET", f"{DEFAULT}/secrets/s", **who)[0], 403)
+        server = WebhookServer(self, **{"v1/deny": lambda _: {"allowed": False, "status": {"code": 403}}})
+        webhook = {**server.webhook("/v1//deny"), "name": "a.b.test"}  # envtest's URLs have repeated slashes.
+        self.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", "w", webhooks=[webhook])
+        self.create(f"{DEFAULT}/configmaps", "c", 403)
+        first.terminate()
+        self.assertEqual(first.wait(60), 0)
+
+        (self.dir / "tokens").write_text("static-token,carol,1\n")
+        self.apiserver.remove("--disable-admission-plugins=ServiceAccount")
+        self.start_apiserver(
+            "--authorization-mode=AlwaysAllow", f"--token-auth-file={self.dir}/tokens", "", "--v=2", "--profiling",
+            "--disable-admission-plugins=ValidatingAdmissionWebhook,TaintNodesByCondition", "--feature-gates=New=true",
+            "--enable-admission-plugins=ServiceAccount", "--feature-gates=WatchList=true", "--runtime-config=apps/v1",
+            f"--service-account-key-file={self.dir}/sa-signer.key",
+            LOGSHIP_ENVTEST_IGNORE="--profiling --feature-gates=New=true")
+        for who in {"user": "bob"}, {"token": token}, {"token": "static-token"}:
+            self.assertEqual(self.call("GET", f"{DEFAULT}/secrets/s", **who), (200, secret))
+        self.create(f"{DEFAULT}/configmaps", "c")
+        self.assertNotIn("taints", self.create("/api/v1/nodes", "n")["spec"])
+        self.create(f"{DEFAULT}/pods", "p", 403, spec=POD_SPEC)
+
+    def test_an_option_that_would_have_no_effect_is_refused(self) -> None:
+        for option in ("--watch-cache=false", "--allow-privileged=false", "--authorization-mode=Webhook",
+                       "--enable-admission-plugins=AlwaysPullImages", "--enable-admission-plugins=ServiceAccount",
+                       "--disable-admission-plugins=NamespaceLifecycle", "--feature-gates=WatchList=false",
+                       "--feature-gates=New=true", "--runtime-config=apps/v1=false", "--runtime-config=batch/v1beta1",
+                       f"--service-account-key-file={self.dir}/ca.crt"):
+            done = run(*self.apiserver, option)
+            self.assertEqual(done.returncode, 2, done.stderr)
+            self.assertIn(option, done.stderr)
+            self.assertIn("LOGSHIP_ENVTEST_IGNORE", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
