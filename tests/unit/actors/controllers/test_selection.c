@@ -89,9 +89,22 @@ static void each_duty_can_be_left_to_others(void **state)
     }
 }
 
+static void default_roles_are_kept_without_aggregation(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with("*,-clusterrole-aggregation");
+    fixture_delete(s, kind_clusterrole, "view");
+    fixture_advance(s, 70000);
+    const struct object *view = fixture_get(s, kind_clusterrole, "view");
+    assert_non_null(view);
+    assert_int_equal(doc_path(view->body, "rules").count, 0);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(default_roles_are_kept_without_aggregation),
         cmocka_unit_test(names_of_all_releases_are_known),
         cmocka_unit_test(each_duty_can_be_left_to_others),
     };
