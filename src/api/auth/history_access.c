@@ -5,10 +5,12 @@
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "proto/log/recording.h"
 #include "proto/scalar/names.h"
 
 struct waiting_reader {
     request_handler *then;
+    int64_t created_s; /* The creation time of the namespace. */
 };
 
 struct str history_query_namespace(struct request *r)
@@ -18,12 +20,28 @@ struct str history_query_namespace(struct request *r)
     return itself ? http_param(r->x, "name") : ns;
 }
 
+static void resume_reader(struct request *r)
+{
+    request_handler *then = ((struct waiting_reader *)r->state)->then;
+    request_clear_state(r);
+    then(r);
+}
+
+/* If the namespace is older than a recording, its objects and their reconstructed history may precede it in the log,
+ * and no namesake can. */
+static void confine_in_recording(struct request *r, struct fetch *f)
+{
+    const struct waiting_reader *waiting = r->state;
+    if (f->count &&
+        waiting->created_s < mp_i64(doc_path(f->objects[0]->body, "startedMs"), 0) / 1000)
+        r->confined.since = 1;
+    resume_reader(r);
+}
+
 /* An earlier namespace of the same name may have belonged to another team, so access starts when this one was
  * created. */
 static void confine(struct request *r, struct fetch *f)
 {
-    request_handler *then = ((struct waiting_reader *)r->state)->then;
-    request_clear_state(r);
     if (!f->count) {
         reply_error(r, 403, NULL,
                     "forbidden: the namespace \"%s\" does not exist, and namespaces/past does not "
@@ -33,7 +51,12 @@ static void confine(struct request *r, struct fetch *f)
     }
     r->confined.ns = istr_get(object_name(f->objects[0]));
     r->confined.since = f->objects[0]->id->created_revision;
-    then(r);
+    ((struct waiting_reader *)r->state)->created_s = f->objects[0]->id->created_s;
+    if (r->api->recording)
+        fetch_start(r, kind_by_key(STR(RECORDING_SOURCES)), (struct str){0},
+                    STR(RECORDING_SOURCE_NAME), FRESH_ANY, confine_in_recording);
+    else
+        resume_reader(r);
 }
 
 void history_authorize(struct request *r, struct str ns, request_handler *then)
