@@ -7,7 +7,6 @@
 #include "api/auth/credentials/account_claims.h"
 #include "api/auth/credentials/auth.h"
 #include "api/auth/endpoints/handlers.h"
-#include "api/auth/impersonate.h"
 #include "api/auth/user_info.h"
 #include "api/encoding/versions.h"
 #include "api/server/body.h"
@@ -85,8 +84,8 @@ static void answer_self_as(struct request *r, const struct account_user *account
 {
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
     buf_auto struct buf status = BUF_INIT, user = BUF_INIT;
-    if (r->impersonates)
-        impersonate_put_user(r, &user);
+    if (r->impersonates || r->oidc_user)
+        user_info_put_requester(r, &user);
     else
         user_info_put(r, r->user, account, token, &user);
     record_write(&status, RECORD(FIELD_VALUE("userInfo", &user)));
