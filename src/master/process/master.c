@@ -92,7 +92,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     master_audit_tick(m->audit, &m->core);
     if (option_files_tick(&m->option_files, &m->core)) cluster_settings_reload(&m->settings);
     extension_watch_tick(&m->extensions, &m->core);
-    if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
+    if (!m->core.stopping && !m->options.core.is_recording) reach_watch_tick(&m->reach, &m->core);
     if (!m->core.stopping) site_ports_tick(m->site_ports);
     directory_format_tick(&m->directory_format, &m->core);
     data_size_tick(&m->data_size, &m->pool.bulk);
