@@ -48,6 +48,10 @@ int cmd_record(struct invocation *c, struct error *err)
         {.name = "audit-webhook",
          OPTION_IN(a.audit_webhook),
          .help = "ADDR  receive audit records from kube-apiserver at this address"},
+        {.name = "audit-webhook-tls",
+         OPTION_IN(a.audit_webhook_tls),
+         .help = "DIR  the webhook's tls.crt and tls.key, and its sender's ca.crt (default: "
+                 "generated)"},
         {.name = "keep-secret-values",
          OPTION_IN(a.keeps_secret_values),
          .help = "store the values of Secrets, encrypted, instead of their digests"},
@@ -62,6 +66,8 @@ int cmd_record(struct invocation *c, struct error *err)
             return cli_usage(c,
                              "'%s' is not the name of a namespace; repeat --namespace for each one",
                              a.source.namespaces.items[i]);
+    if (a.audit_webhook_tls && !a.audit_webhook)
+        return cli_usage(c, "--audit-webhook-tls requires --audit-webhook");
     if (a.is_shared && a.source.is_offline)
         return cli_usage(
             c, "--shared asks the cluster about each user, so it cannot be used with --offline");

@@ -174,8 +174,11 @@ int audit_feed_open(const struct audit_feed_options *options, struct error *err)
     if (rc || !options->webhook) return rc;
     f->listener = (struct http_server_options){
         .loop = &f->loop, .address = options->webhook, .handle = feed_batch, .ctx = f};
-    rc = audit_listener_start(&f->server, &f->listener, dir, err);
+    rc = options->webhook_tls_dir
+             ? audit_listener_start_with(&f->server, &f->listener, options->webhook_tls_dir, err)
+             : audit_listener_start(&f->server, &f->listener, dir, err);
     if (rc) return error_wrap(err, rc, "--audit-webhook");
+    if (options->webhook_tls_dir) return 0;
     printf("Start kube-apiserver with --audit-webhook-config-file=%s/" AUDIT_WEBHOOK_KUBECONFIG
            "\n",
            dir);

@@ -8,9 +8,10 @@ struct store;
 
 /* The strings and lists must stay valid. */
 struct audit_feed_options {
-    const char *dir;         /* The recording's directory. */
-    struct option_list logs; /* Files, or "-" for standard input. */
-    const char *webhook;     /* The address to listen on, or NULL. */
+    const char *dir;             /* The recording's directory. */
+    struct option_list logs;     /* Files, or "-" for standard input. */
+    const char *webhook;         /* The address to listen on, or NULL. */
+    const char *webhook_tls_dir; /* The webhook's certificates, or NULL to generate them. */
     /* If there are any, records about other namespaces are ignored. */
     struct option_list namespaces;
 };

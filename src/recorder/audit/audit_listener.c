@@ -47,27 +47,33 @@ static int write_sender_config(char *const *paths, const char *address, struct e
     return files_update(paths[CONFIG], buf_str(&text), 0600, err);
 }
 
+int audit_listener_start_with(struct http_server **out, struct http_server_options *options,
+                              const char *dir, struct error *err)
+{
+    mem_auto char *cert = mem_printf("%s/tls.crt", dir), *key = mem_printf("%s/tls.key", dir),
+                  *ca = mem_printf("%s/ca.crt", dir);
+    options->body_max = BATCH_BYTES_MAX;
+    options->connections_max = LISTENER_CONNECTIONS;
+    int rc = tls_config_load(&options->tls, cert, key, ca, TLS_PEER_REQUIRED, err);
+    return rc ? rc : http_server_start(out, options, err);
+}
+
 int audit_listener_start(struct http_server **out, struct http_server_options *options,
                          const char *dir, struct error *err)
 {
     static const char *const names[LISTENER_FILES] = {"ca.crt",
                                                       "ca.key",
-                                                      "server.crt",
-                                                      "server.key",
+                                                      "tls.crt",
+                                                      "tls.key",
                                                       "sender.crt",
                                                       "sender.key",
                                                       AUDIT_WEBHOOK_KUBECONFIG};
     char *paths[LISTENER_FILES];
     for (int i = 0; i < LISTENER_FILES; i++) paths[i] = mem_printf("%s/%s", dir, names[i]);
-    options->body_max = BATCH_BYTES_MAX;
-    options->connections_max = LISTENER_CONNECTIONS;
     /* The CA's key is deleted last, so it marks an interrupted attempt. */
     bool is_issued = files_exists(paths[SENDER_CERT]) && !files_exists(paths[CA_KEY]);
     int rc = is_issued ? 0 : issue_certificates(paths, err);
-    if (!rc)
-        rc = tls_config_load(&options->tls, paths[SERVER_CERT], paths[SERVER_KEY], paths[CA_CERT],
-                             TLS_PEER_REQUIRED, err);
-    if (!rc) rc = http_server_start(out, options, err);
+    if (!rc) rc = audit_listener_start_with(out, options, dir, err);
     if (!rc) rc = write_sender_config(paths, http_server_address(*out), err);
     for (int i = 0; i < LISTENER_FILES; i++) mem_free(paths[i]);
     return rc;

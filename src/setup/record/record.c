@@ -127,6 +127,7 @@ static int record_prepare_audit(struct record_args *args, struct error *err)
     const struct audit_feed_options options = {.dir = args->dir,
                                                .logs = args->audit_logs,
                                                .webhook = args->audit_webhook,
+                                               .webhook_tls_dir = args->audit_webhook_tls,
                                                .namespaces = args->source.namespaces};
     args->source.has_audit = args->audit_logs.count || args->audit_webhook;
     return args->source.has_audit ? audit_feed_open(&options, err) : 0;

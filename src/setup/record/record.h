@@ -10,7 +10,7 @@
 struct record_args {
     const char *dir, *listen, *keep_past, *digest_key;
     struct option_list audit_logs;
-    const char *audit_webhook;
+    const char *audit_webhook, *audit_webhook_tls;
     bool keeps_secret_values;
     bool is_shared;
     const char *tls_dir;
