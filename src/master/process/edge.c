@@ -114,6 +114,7 @@ static int edge_open(struct edge *e)
     const struct master_options *o = &e->m->options;
     int rc = edge_open_api(e);
     if (rc) return error_wrap(&e->err, rc, "API at %s", o->api.address);
+    if (o->core.is_recording) return 0;
     struct node_gateway_options options = {
         .loop = &e->loop,
         .home = &e->inbox,

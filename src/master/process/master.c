@@ -337,6 +337,7 @@ static int loop_open_core(struct master *m, struct error *err)
                                   .server_count = o->core.server_count,
                                   .slot = quorum_stored_slot(m->store, o->core.id, o->core.joins),
                                   .listen_address = behind_nat,
+                                  .is_alone = o->core.is_recording,
                                   .tls = m->peer_tls};
     bool follows = m->site.start.file.follows;
     int rc = follows ? 0 : peers_open(&m->peers, &peers, err);

@@ -211,8 +211,10 @@ int peers_open(struct peers **out, const struct peers_options *options, struct e
     for (unsigned i = 0; i < options->server_count; i++)
         if (options->servers[i].id == place) address = options->servers[i].address;
     if (address && options->listen_address) address = options->listen_address;
-    int rc = address ? incoming_listen(p, address, err)
-                     : error_set(err, E_INVALID, "this master's ID is not in the list of masters");
+    int rc = options->is_alone ? 0
+             : address
+                 ? incoming_listen(p, address, err)
+                 : error_set(err, E_INVALID, "this master's ID is not in the list of masters");
     if (rc) {
         mem_free(p);
         return error_wrap(err, rc, "peer listener %s", address ? address : "");
@@ -269,7 +271,7 @@ void peers_close(struct peers *p, void (*closed)(void *arg), void *arg)
     p->closed_arg = arg;
     p->quorum = NULL;
     peers_refuse_all(p);
-    link_listener_close(p->listener, peers_listener_closed, p);
+    if (p->listener) link_listener_close(p->listener, peers_listener_closed, p);
     list_each_safe(it, &p->incoming)
         link_close(container_of(it, struct incoming, list)->link, E_CLOSED, "shutting down");
     for (unsigned i = 0; i < MEMBER_SLOTS; i++)

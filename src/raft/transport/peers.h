@@ -32,6 +32,7 @@ struct peers_options {
     uint64_t slot;
     /* The address to listen on, if it differs from this master's entry in `servers`. Otherwise it is NULL. */
     const char *listen_address;
+    bool is_alone; /* No other master can ever join, so no port is opened. */
     /* The TLS configuration for both the server and the client side. It must verify peers. */
     struct tls_config *tls;
 };

@@ -36,7 +36,8 @@ static void record_print_ready(void *recording, const char *description)
     /* The directory's kubeconfig does not trust a certificate from elsewhere. */
     if (!r->args->tls_dir)
         printf("\nTry this in another terminal:\n  %s\n"
-               "  logship past changes -A\n  logship past what-broke -A\n  logship ui\n",
+               "  logship past changes -A --no-consequences\n"
+               "  logship past what-broke -A\n  logship ui\n",
                export);
     fflush(stdout);
 }
@@ -74,7 +75,7 @@ static bool record_parse_master_options(const struct recording *r)
 {
     static struct arg_list a;
     const struct cluster_dir *d = &r->dir;
-    const char *any_port = "127.0.0.1:0"; /* No other master and no node ever connects. */
+    const char *any_port = "127.0.0.1:0"; /* A recording opens no port for masters or nodes. */
     arg_list_add(&a, "record", NULL);
     arg_list_add(&a, "--dir", cluster_file(d, "m1"));
     arg_list_add(&a, "--id", "1");
