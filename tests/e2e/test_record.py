@@ -1,4 +1,5 @@
 """`logship record` follows a cluster, resumes after a crash, and says what it may have missed."""
+import re
 import time
 from typing import Any
 
@@ -56,6 +57,15 @@ class Record(RecordingTest):
         self.assertEqual([value for value, _ in self.history("flipped")], ["a", "b", "a"])
         eventually(lambda: any(gap["fromMs"] < changed_ms < gap["toMs"] for gap in self.recorder.gaps()))
         self.assertTrue(self.recorder.get(CONFIG_MAPS)["items"] == self.source.get(CONFIG_MAPS)["items"])
+
+    def test_an_undated_change_leaves_a_gap(self) -> None:
+        self.recorder.stop()
+        self.source.call("DELETE", f"{CONFIG_MAPS}/large-1")
+        positions = self.recorder.dir / "positions.json"
+        positions.write_text(re.sub(r'"completeMs":\d+', '"completeMs":1000', positions.read_text()))
+        self.recorder.start()
+        eventually(lambda: [gap["resources"] for gap in self.recorder.gaps() if gap["fromMs"] == 1000],
+                   equals=[["configmaps"]])
 
     def test_a_new_crd_is_followed(self) -> None:
         self.source.create(definition("widgets"), namespace=None)

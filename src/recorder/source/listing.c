@@ -2,8 +2,8 @@
 #include "recorder/source/source_internal.h"
 
 enum {
-    PAGE_ITEMS = 256,
-    PAGE_BYTES = 4 << 20,
+    PAGE_ITEMS = 128,
+    PAGE_BYTES = 2 << 20,
     PAGE_UNLIMITED_BYTES = 256 << 20, /* Some aggregated APIs ignore the limit of a list. */
     /* A watch can start at the version of the first list only while the server's cache reaches back to it. */
     FIRST_VERSION_MS = 45 * 1000,

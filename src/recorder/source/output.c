@@ -5,7 +5,11 @@
 
 #include <unistd.h>
 
-enum { OUTPUT_QUEUE_BYTES = 24 << 20, OUTPUT_GAP_MS = 60 * 60 * 1000 };
+enum {
+    OUTPUT_QUEUE_BYTES = 24 << 20,
+    OUTPUT_GAP_MS = 60 * 60 * 1000,
+    OUTPUT_ESTIMATE_MS = 60 * 1000,
+};
 
 void output_warn(struct recorder *r, const char *text)
 {
@@ -59,6 +63,18 @@ struct doc *output_prepare(struct recorder *r, struct collection *c, struct mp o
     return redact_object(&r->options.redaction, c->kind, doc_new(object.raw.p, object.raw.n));
 }
 
+/* After a long interruption, a change may be dated far from its real time. A question about that time would then find
+ * nothing, so the period is kept as a gap although the watch has resumed. */
+static void output_check_estimate(const struct recorder *r, struct collection *c,
+                                  const struct observation *seen)
+{
+    bool is_undated = seen->is_deleted || seen->time_ms < c->complete_ms;
+    int64_t error_ms = is_undated ? r->now_ms - c->complete_ms : r->log_ms - seen->time_ms;
+    if (c->loss || !r->listed_ms || error_ms < OUTPUT_ESTIMATE_MS) return;
+    c->loss = "some changes arrived too late to be dated";
+    c->listed_ms = r->now_ms;
+}
+
 void output_queue(struct recorder *r, struct collection *c, struct observation seen, uint64_t order,
                   uint64_t position)
 {
@@ -70,6 +86,7 @@ void output_queue(struct recorder *r, struct collection *c, struct observation s
         int64_t offset_ms = session_clock_offset_ms(r->session);
         seen.time_ms =
             response_written_ms(doc_root(seen.object)) - (llabs(offset_ms) > 2000 ? offset_ms : 0);
+        if (position) output_check_estimate(r, c, &seen);
         if (seen.time_ms <= c->complete_ms) seen.time_ms = c->complete_ms + 1;
     }
     if (order > c->order) c->order = order;

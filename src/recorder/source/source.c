@@ -98,6 +98,7 @@ static void source_upkeep(struct recorder *r)
         heartbeats_release(&c->heartbeats, r->now_ms, &heartbeats);
     }
     output_write(r, &heartbeats);
+    r->log_ms = recorded_bounds(r).last_ms;
     gaps_update(r);
     if (!r->outage) identity_save(r);
     if (clock_now_ms() >= r->save_due_ms && positions_save(r, &err)) output_warn(r, err.text);

@@ -105,6 +105,7 @@ struct recorder {
     /* Why the whole recording is behind, or NULL. The queue is held while the collections catch up. */
     const char *outage;
     int64_t outage_ms, connected_ms;
+    int64_t log_ms; /* The time of a recent entry. No later entry can have an earlier one. */
     bool is_first_start, has_new_namespaces, is_ready, has_reported_outage;
     bool is_blocked; /* A write has waited for disk space since the last connection was made. */
     bool must_save;  /* The positions on disk must be replaced before anything else is recorded. */
