@@ -113,8 +113,8 @@ class RecordedHelm(unittest.TestCase):
         return sorted(c["release"]["version"] for c in json.loads(output)["items"] if "release" in c)
 
     def check_recording(self) -> None:
-        history = self.tool("helm", "history", "shop", "-o", "json")
-        self.assertEqual(self.tool("helm", "history", "shop", "-o", "json", "--kubeconfig", self.recorder.kubeconfig), history)
+        history = ["helm", "history", "shop", "-o", "json"]
+        self.assertEqual(self.tool(*history, "--kubeconfig", self.recorder.kubeconfig), self.tool(*history))
         for target in "deployment/web", "statefulset/web", "configmap/config":
             self.assertEqual(self.releases(target), [2, 3], target)
         self.assertEqual(self.releases("serviceaccount/only-2"), [3])
