@@ -180,10 +180,28 @@ static bool job_has_ended(const struct object *job)
            status_condition_is_true(job->status, "Failed");
 }
 
+static bool job_gives_up(const struct object *job, const struct object *pod, int64_t time_ms)
+{
+    struct mp spec = doc_path(job->body, "spec"),
+              container = mp_at(status_path(pod->status, "containerStatuses"), 0);
+    int64_t age_s = (time_ms + PROMPTLY_MS) / 1000 - job->id->created_s;
+    int64_t restarts = mp_i64(mp_get(container, "restartCount"), 0);
+    if (pod_is_finished(pod)) return false;
+    return mp_bool(mp_get(spec, "suspend"), false) ||
+           status_condition_is_true(job->status, "FailureTarget") ||
+           age_s >= mp_i64(mp_get(spec, "activeDeadlineSeconds"), INT64_MAX) ||
+           (restarts && restarts >= mp_i64(mp_get(spec, "backoffLimit"), INT64_MAX));
+}
+
 static bool pod_is_outdated(const struct object *pod, const struct object *owner)
 {
     struct mp labels = object_labels(pod), notes = doc_path(owner->body, "metadata.annotations");
-    if (mp_is(doc_path(owner->body, "spec.updateStrategy.type"), "OnDelete")) return false;
+    struct mp strategy = doc_path(owner->body, "spec.updateStrategy");
+    uint64_t ordinal;
+    if (mp_is(mp_get(strategy, "type"), "OnDelete") ||
+        (str_to_u64(mp_str(mp_get(labels, "apps.kubernetes.io/pod-index")), &ordinal) &&
+         ordinal < (uint64_t)mp_i64(mp_path(strategy, "rollingUpdate.partition"), 0)))
+        return false;
     if (mp_i64(status_path(owner->status, "observedGeneration"), 0) < owner->generation)
         return true;
     return owner->id->kind == kind_daemonset
@@ -206,11 +224,7 @@ static bool owner_discards(struct tracked_objects *t, const struct observed_chan
                mp_is(doc_path(owner->body, "spec.concurrencyPolicy"), "Replace");
     if (o->id->kind != kind_pod) return o->id->kind == kind_controllerrevision;
     if (r->surplus && changed_within(r, c, EVENTUALLY_MS)) return true;
-    if (kind == kind_job)
-        return mp_bool(doc_path(owner->body, "spec.suspend"), false) ||
-               doc_path(owner->body, "spec.activeDeadlineSeconds").type == MP_INT ||
-               mp_i64(mp_get(mp_at(status_path(o->status, "containerStatuses"), 0), "restartCount"),
-                      0);
+    if (kind == kind_job) return job_gives_up(owner, o, c->time_ms);
     return (kind == kind_statefulset || kind == kind_daemonset) &&
            (pod_is_finished(o) || pod_is_outdated(o, owner));
 }
@@ -226,10 +240,10 @@ static struct author disruption_author(struct tracked_objects *t, const struct o
     struct mp reason = mp_get(status_condition(pod->status, "DisruptionTarget"), "reason");
     const char *component = component_named(by_disruption, mp_str(reason));
     if (!component) return (struct author){0};
-    if (strcmp(component, SCHEDULER) != 0)
-        return reacting(component,
-                        changed_within(tracked_by_name(t, kind_node, NULL, istr_str(pod->node)), c,
-                                       EVENTUALLY_MS));
+    if (strcmp(component, SCHEDULER) != 0) {
+        const struct tracked *node = tracked_by_name(t, kind_node, NULL, istr_str(pod->node));
+        return reacting(component, !node ? 0 : node->is_removed ? node->changed : node->evicting);
+    }
     const struct object *urgent = tracked_more_urgent(t, pod);
     return reacting(component,
                     urgent ? changed_within(tracked_of(t, urgent), c, PREEMPTION_MS) : 0);
@@ -332,7 +346,9 @@ static struct author controller_manager_author(struct tracked_objects *t,
     if (c->before && str_is(c->subresource, "scale")) {
         const struct tracked *r = tracked_of(t, c->before);
         return reacting(CONTROLLER("horizontal-pod-autoscaler"),
-                        r->autoscaler > r->changed ? r->autoscaler : 0);
+                        r->autoscaler > r->changed && c->time_ms - r->autoscaler_ms < EVENTUALLY_MS
+                            ? r->autoscaler
+                            : 0);
     }
     if (c->type == EVENT_STATUS && o->id->kind == kind_pod &&
         !str_is(c->manager, "kube-controller-manager"))

@@ -21,26 +21,25 @@ void tracked_init(struct tracked_objects *t)
     list_init(&t->removed);
 }
 
-void tracked_clear(struct tracked_objects *t)
-{
-    struct tracked *r;
-    for (size_t i = 0; (r = map_next(&t->by_name, &i));) {
-        object_unref(r->version);
-        mem_free(r);
-    }
-    map_free(&t->by_uid);
-    map_free(&t->by_name);
-    tracked_init(t);
-}
-
 static void tracked_forget(struct tracked_objects *t, struct tracked *r)
 {
     if (map_get(&t->by_uid, &r->uid, sizeof r->uid) == r)
         map_del(&t->by_uid, &r->uid, sizeof r->uid);
-    map_del(&t->by_name, &r->key, sizeof r->key);
+    if (map_get(&t->by_name, &r->key, sizeof r->key) == r)
+        map_del(&t->by_name, &r->key, sizeof r->key);
     if (r->version || r->is_removed) list_remove(&r->link);
     object_unref(r->version);
     mem_free(r);
+}
+
+void tracked_clear(struct tracked_objects *t)
+{
+    struct tracked *r;
+    tracked_begin(t, NULL, INT64_MAX);
+    for (size_t i = 0; (r = map_next(&t->by_name, &i));) mem_free(r);
+    map_free(&t->by_uid);
+    map_free(&t->by_name);
+    tracked_init(t);
 }
 
 void tracked_begin(struct tracked_objects *t, struct world *w, int64_t time_ms)
@@ -53,7 +52,7 @@ void tracked_begin(struct tracked_objects *t, struct world *w, int64_t time_ms)
     }
     for (struct list *it = t->removed.next; it != &t->removed;) {
         struct tracked *r = container_of(it, struct tracked, link);
-        if (time_ms - r->changed_ms < REMOVED_MS) break;
+        if (time_ms < r->changed_ms + REMOVED_MS) break;
         it = it->next;
         tracked_forget(t, r);
     }
@@ -78,7 +77,9 @@ struct tracked *tracked_of(struct tracked_objects *t, const struct object *o)
     struct digest key = tracked_key(o->id->kind, o->id->ns, object_name(o));
     struct tracked *r = map_get(&t->by_name, &key, sizeof key);
     if (r && !r->is_removed) return r;
-    if (r) tracked_forget(t, r);
+    /* A predecessor with this name can still be found by its UID, until it expires. */
+    if (r) map_del(&t->by_name, &key, sizeof key);
+    if (r && uid_equal(&r->uid, &o->id->uid)) tracked_forget(t, r);
     r = mem_new(struct tracked);
     *r = (struct tracked){.uid = o->id->uid, .key = key, .changed = o->revision};
     map_put(&t->by_name, &r->key, sizeof r->key, r);
@@ -146,6 +147,14 @@ static void note_for_owner(struct tracked_objects *t, const struct object *befor
     if (r->surplus && has_ended(after)) r->surplus--;
 }
 
+static unsigned evicting_taints(const struct object *o)
+{
+    unsigned count = 0;
+    for (struct mp_iter it = mp_items(doc_path(o->body, "spec.taints")); mp_iter_next(&it);)
+        count += mp_is(mp_get(it.value, "effect"), "NoExecute");
+    return count;
+}
+
 static void note_intent(struct tracked_objects *t, struct tracked *r, const struct object *before,
                         const struct object *after)
 {
@@ -153,6 +162,7 @@ static void note_intent(struct tracked_objects *t, struct tracked *r, const stru
         r->surplus += (int32_t)mp_i64(doc_path(before->body, "spec.replicas"), 0);
         r->surplus -= (int32_t)mp_i64(doc_path(after->body, "spec.replicas"), 0);
         if (r->surplus < 0) r->surplus = 0;
+        if (evicting_taints(after) > evicting_taints(before)) r->evicting = r->changed;
     }
     struct mp target = doc_path(after->body, "spec.scaleTargetRef");
     if (target.type != MP_MAP) return;
@@ -161,7 +171,10 @@ static void note_intent(struct tracked_objects *t, struct tracked *r, const stru
         kind_by_gvk(mp_str(mp_get(target, "apiVersion")), mp_str(mp_get(target, "kind")), &version);
     const struct object *scaled =
         kind ? tracked_get(t, kind, after->id->ns, mp_str(mp_get(target, "name"))) : NULL;
-    if (scaled) tracked_of(t, scaled)->autoscaler = r->changed;
+    if (!scaled) return;
+    struct tracked *of_scaled = tracked_of(t, scaled);
+    of_scaled->autoscaler = r->changed;
+    of_scaled->autoscaler_ms = r->changed_ms;
 }
 
 void tracked_note(struct tracked_objects *t, const struct object *before, struct object *after,

@@ -18,8 +18,11 @@ struct tracked {
     uint64_t changed;
     int64_t changed_ms;
     uint64_t lost_dependent; /* The last revision at which one of its dependents ended. */
-    uint64_t serving;    /* The last revision at which a pod may have joined or left a Service. */
-    uint64_t autoscaler; /* The last change of its HorizontalPodAutoscaler's spec. */
+    uint64_t serving; /* The last revision at which a pod may have joined or left a Service. */
+    /* The last change of its HorizontalPodAutoscaler's spec, and its time. */
+    uint64_t autoscaler;
+    int64_t autoscaler_ms;
+    uint64_t evicting; /* The last revision at which a node got a taint that evicts pods. */
     int64_t surplus; /* How many pods its controller has yet to delete after it was scaled down. */
 };
 

@@ -122,7 +122,8 @@ static void add_changes(struct translation *x, struct doc *no_status)
     if (!body && !changes_status && before->source_version == x->version &&
         before->node == after->node && before->deleted_s == after->deleted_s)
         return;
-    bool updates = changes_body(x, old, changes_status);
+    /* A fast replay relies on a status event never changing the generation. */
+    bool updates = changes_body(x, old, changes_status) || before->generation != after->generation;
     if (before->deleted_s != after->deleted_s || before->grace_s != after->grace_s) {
         add_event(x, EVENT_DELETING)->body = body;
         body = NULL;

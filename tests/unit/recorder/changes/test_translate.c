@@ -189,15 +189,37 @@ static void a_controller_deletes_only_as_many_pods_as_it_has_reason_to(void **st
     observe(r, kind_pod, "c", UID(7) OWNER(2) BY_CONTROLLER, "'spec':{}");
     assert_string_equal(commit(r), "10 Removed unknown 0;11 Updated endpoint-controller 10;12 "
                                    "Created replicaset-controller 10;");
-    observe(r, kind_deployment, "d", UID(1), NULL);
+    observe(r, kind_deployment, "d", UID(8), "'spec':{}");
     observe(r, kind_replicaset, "r", UID(2), NULL);
-    assert_string_equal(commit(r), "13 Removed unknown 0;14 Removed generic-garbage-collector 13;");
+    assert_string_equal(
+        commit(r),
+        "13 Removed unknown 0;14 Created unknown 0;15 Removed generic-garbage-collector 13;");
+}
+
+static void a_bystander_is_not_the_cause_of_a_deletion(void **state)
+{
+    struct recording *r = *state;
+    observe(r, kind_node, "n", UID(1), "'spec':{}");
+    observe(r, kind_node, "n", UID(1), "'spec':{'taints':[{'effect':'NoExecute'}]}");
+    observe(r, kind_node, "n", UID(1),
+            "'spec':{'taints':[{'effect':'NoExecute'}],'unschedulable':true}");
+    observe(r, kind_pod, "a", UID(2),
+            "'spec':{'nodeName':'n'},'status':{'conditions':[{'type':'DisruptionTarget','status':'"
+            "True','reason':'DeletionByTaintManager'}]}");
+    observe(r, kind_job, "j", UID(3), "'spec':{'activeDeadlineSeconds':600}");
+    observe(r, kind_pod, "b", UID(4) OWNER(3), "'spec':{}");
+    commit(r);
+    observe(r, kind_pod, "a", UID(2), NULL);
+    observe(r, kind_pod, "b", UID(4), NULL);
+    assert_string_equal(commit(r), "7 Removed node-controller 2;8 Removed unknown 0;");
 }
 
 int main(void)
 {
     schema_init();
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_bystander_is_not_the_cause_of_a_deletion, recording_open,
+                                        recording_close),
         cmocka_unit_test_setup_teardown(any_sequence_of_versions_folds_to_the_last, recording_open,
                                         recording_close),
         cmocka_unit_test_setup_teardown(the_removal_of_a_field_names_no_program, recording_open,
