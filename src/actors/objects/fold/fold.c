@@ -165,8 +165,7 @@ struct fold_effect fold_effect_of(const struct event *e)
 {
     unsigned replaces =
         (e->body || e->made_body ? FOLD_BODY : 0) | (e->made_status ? FOLD_STATUS : 0);
-    if (e->source.version)
-        return (struct fold_effect){FOLD_BODY | FOLD_STATUS | FOLD_REST, replaces};
+
     switch (e->type) {
     case EVENT_UPDATED:
         return (struct fold_effect){replaces | (e->bumps_generation ? FOLD_REST : 0), replaces};

@@ -8,7 +8,7 @@
 enum { ENTRIES_MAX = 120, EVENTS_MAX = 6 };
 
 struct random_log {
-    uint64_t seed, revision;
+    uint64_t seed, revision, recorded_until;
     unsigned count, names, removals;
     struct buf entries[ENTRIES_MAX];
 };
@@ -55,6 +55,9 @@ static void add_event(struct random_log *l, struct entry_writer *w)
     if (!may_lack_body || below(l, 2)) e.body = some_doc(l);
     e.status = some_doc(l);
     for (unsigned i = 0; i < 4; i++) e.condition.all[i] = str_of(words[below(l, 3)]);
+    /* A fork of a recording has recorded and ordinary events. */
+    if (e.type <= EVENT_REMOVED && l->revision < l->recorded_until)
+        e.source = (struct event_source){1 + below(l, 1000), 7};
     entry_txn(w, &txn);
     entry_event(w, &e);
     doc_unref(e.body);
@@ -76,7 +79,7 @@ static void erase_something(struct random_log *l, struct buf *entry, uint64_t re
 
 static void log_make(struct random_log *l, uint64_t seed)
 {
-    *l = (struct random_log){.seed = seed};
+    *l = (struct random_log){.seed = seed, .recorded_until = seed % 4 ? 0 : seed};
     l->names = 1 + below(l, 3);
     l->removals = below(l, 5);
     for (unsigned count = 1 + below(l, ENTRIES_MAX); l->count < count; l->count++) {
