@@ -1,5 +1,5 @@
 /* The query `what-broke` lists the symptoms of an object or a namespace, the most serious first, with their causes. */
-#include "api/server/coverage.h"
+
 #include "history/diagnosis/diagnosis.h"
 #include "history/diagnosis/report.h"
 #include "history/diagnosis/triage.h"
@@ -365,7 +365,7 @@ static int add_unseen(struct report *r, struct selection *c, struct record_list 
     s.affected = c->around;
     s.text = "reports no failure, but Logship sees neither its traffic nor its output";
     if (!timeline_at(w, t, w->end.revision)) s.text = "does not exist";
-    if (coverage_has_gap(r->describer.q->coverage, NULL, r->since.ms, w->end.ms))
+    if (recorded_has_gap(w, t, r->since.ms, w->end.ms))
         s.text = "was not fully checked, because the recording has a gap";
     if (w->incomplete) s.text = "was not fully checked, because the search reached its limit";
     add_symptom(r, &(struct entry){.symptom = &s}, NULL, items);

@@ -1,6 +1,7 @@
 /* Traces a change back through controllers and operators to the person who set it off. */
 #include "history/diagnosis/causes/analysis.h"
 #include "history/query/cause.h"
+#include "proto/log/recording.h"
 
 enum { LINKS_MAX = 16, REACTION_MS = 10 * MINUTE_MS };
 
@@ -107,7 +108,10 @@ static struct object_change *reacted_to(struct window *w, struct object_change *
             window_is_late(w, 0))
             continue;
         struct object_change *earlier = timeline_change(w, u->of, u->event->revision);
-        if (!earlier) continue;
+        /* An unidentified program may be a person's tool, so coincidence must not lead from it to a named user. */
+        bool is_guess =
+            event_automatic_manager(c->event).n && !user_is_unidentified(u->event->txn.user);
+        if (!earlier || (is_guess && u->of != owner && !is_own)) continue;
         if (is_own ? is_new && instructs(w, earlier, program)
                    : changes_share_value(w, earlier, c, u->of == owner ? 1 : 4))
             return earlier;

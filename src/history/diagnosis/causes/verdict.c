@@ -216,6 +216,22 @@ static void consider_earlier_episodes(struct analysis *a)
         analysis_inherit(a, first, EVIDENCE_PLAUSIBLE, NULL);
 }
 
+/* If the cause may be missing from a recording, nothing is cleared, and indirect evidence names nobody. */
+static void consider_missing_history(struct analysis *a)
+{
+    enum { LEAD_MS = 15 * MINUTE_MS };
+    const struct symptom *s = a->symptom;
+    bool is_older = recorded_is_too_young(a->window, s->from.ms);
+    if (s->reason == SYMPTOM_CERTIFICATE ||
+        !(is_older || recorded_has_gap(a->window, s->subject, s->from.ms - LEAD_MS, s->from.ms)))
+        return;
+    a->verdict.explanation =
+        is_older ? "it began before the recording did"
+                 : "the recording has a gap shortly before it, which may hide the cause";
+    memset(a->verdict.checked, 0, sizeof a->verdict.checked);
+    if (a->needed < EVIDENCE_RECEIVED) a->needed = EVIDENCE_RECEIVED;
+}
+
 bool analysis_may_see(const struct analysis *a, const struct timeline *t)
 {
     return describer_may_show(a->window->describer,
@@ -265,11 +281,7 @@ const struct verdict *verdict_of(struct symptoms *all, struct symptom *s)
         w->too_short = was_too_short;
     if (window_is_late(w, 0)) a->needed = EVIDENCE_PROVEN;
     a->verdict.unfinished |= w->skipped != skipped || w->is_partial;
-    const char *blind_spot = recorded_blind_spot(w, s->from.ms);
-    if (blind_spot && s->reason != SYMPTOM_CERTIFICATE) {
-        a->verdict.explanation = blind_spot;
-        memset(a->verdict.checked, 0, sizeof a->verdict.checked);
-    }
+    consider_missing_history(a);
     if (w->is_partial)
         a->verdict.explanation = "the search reached its limit before it had read all changes; "
                                  "name one workload, or a shorter period";

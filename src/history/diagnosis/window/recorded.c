@@ -49,7 +49,7 @@ struct str event_automatic_manager(const struct past_event *e)
     struct str user = e->txn.user;
     if (!e->event.source.version || !str_starts(user, PROGRAM_USER_PREFIX) ||
         str_ends(user, ":helm") || str_ends(user, ":oc") ||
-        text_has(user, ":kubectl|:k9s|:Mozilla|:curl|:dashboard|:Terraform"))
+        text_has(user, ":kubectl|:k9s|:Mozilla|:curl|:dashboard|:Terraform|:node-fetch|:headlamp"))
         return (struct str){0};
     return text_after(user, PROGRAM_USER_PREFIX);
 }
@@ -61,13 +61,17 @@ bool events_have_same_user(const struct past_event *a, const struct past_event *
            (!is_vague || llabs(a->time_ms - b->time_ms) < SECOND_MS);
 }
 
-const char *recorded_blind_spot(const struct window *w, int64_t onset_ms)
+bool recorded_is_too_young(const struct window *w, int64_t onset_ms)
 {
-    enum { LEAD_MS = 15 * MINUTE_MS };
     const struct coverage *coverage = w->describer->q->coverage;
-    if (coverage && onset_ms <= coverage_start_ms(coverage))
-        return "it began before the recording did";
-    if (coverage_has_gap(coverage, NULL, onset_ms - LEAD_MS, onset_ms))
-        return "the recording has a gap shortly before it, which may hide the cause";
-    return NULL;
+    return coverage && onset_ms <= coverage_start_ms(coverage);
+}
+
+bool recorded_has_gap(const struct window *w, const struct timeline *t, int64_t from_ms,
+                      int64_t to_ms)
+{
+    const struct kind *kinds[] = {t->kind, kind_pod, kind_configmap, kind_service};
+    for (size_t i = 0; i < COUNT_OF(kinds); i++)
+        if (coverage_has_gap(w->describer->q->coverage, kinds[i], from_ms, to_ms)) return true;
+    return false;
 }

@@ -17,5 +17,8 @@ struct str event_automatic_manager(const struct past_event *e);
 /* Many people use one program, so unidentified users count as the same only within one run of it. */
 bool events_have_same_user(const struct past_event *a, const struct past_event *b);
 
-/* Returns why the cause of something that began at this time may be missing from the log, or NULL. */
-const char *recorded_blind_spot(const struct window *w, int64_t onset_ms);
+bool recorded_is_too_young(const struct window *w, int64_t onset_ms);
+/* Returns whether changes of the object's kind, or of the kinds that most failures involve, may be missing. Every
+ * response names all other gaps too. */
+bool recorded_has_gap(const struct window *w, const struct timeline *t, int64_t from_ms,
+                      int64_t to_ms);
