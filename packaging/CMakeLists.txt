@@ -11,6 +11,7 @@ install(FILES ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDI
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/scripts/make-image DESTINATION ${CMAKE_INSTALL_DATADIR}/logship)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/bench/workloads DESTINATION ${CMAKE_INSTALL_DATADIR}/logship)
+install(DIRECTORY helm DESTINATION ${CMAKE_INSTALL_DATADIR}/logship)
 install(FILES logship.sysusers DESTINATION lib/sysusers.d RENAME logship.conf)
 install(FILES logship.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME logship)
 
