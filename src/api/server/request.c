@@ -231,7 +231,10 @@ struct str request_host(const struct request *r)
 
 struct encoder request_encoder(const struct request *r)
 {
-    return (struct encoder){r->route.served,          r->form,
-                            r->api->options.seal_key, r->now_s,
-                            r->api->options.gate,     r->api->recording != NULL};
+    return (struct encoder){.version = r->route.served,
+                            .form = r->form,
+                            .seal_key = r->api->options.seal_key,
+                            .now_s = r->now_s,
+                            .gate = r->api->options.gate,
+                            .is_recording = r->api->recording != NULL};
 }

@@ -79,7 +79,7 @@ struct request {
     bool refreshed;    /* The request was restarted after a linearizable read (api/dispatch.c). */
     void *state;       /* The handler's state, which is freed with the request. */
     void (*state_free)(void *state);
-    /* The step that is repeated after a wait for a recording's source (api/auth/delegation.h), and that wait or NULL. */
+    /* The step to repeat after a wait for a recording's source (api/auth/delegation.h), and that wait or NULL. */
     request_handler *step;
     struct review_wait *review_wait;
     /* The callback for the result of request_command. */

@@ -155,5 +155,5 @@ void topic_each(struct watch_hub *h, const struct feed_change *c,
                 void (*visit)(struct watch *w, const struct feed_change *c, void *ctx), void *ctx);
 
 /* Reads a change of the batch as clients see it. One version of a recorded object can take several events, but clients
- * ignore a repeated resourceVersion. The last event therefore stands for all, and the result is false for the others. */
+ * ignore a repeated resourceVersion. The last event thus stands for all, and the result is false for the others. */
 bool watch_change_at(const struct feed_batch *b, size_t i, struct feed_change *out);

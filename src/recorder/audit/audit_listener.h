@@ -10,7 +10,7 @@
  * kubeconfig. The caller frees options->tls after the server has stopped. */
 MUST_CHECK int audit_listener_start(struct http_server **out, struct http_server_options *options,
                                     const char *dir, struct error *err);
-/* Works like audit_listener_start, but reads tls.crt, tls.key and the senders' ca.crt from `dir`, and writes nothing. */
+/* Works like audit_listener_start, but reads tls.crt, tls.key and the senders' ca.crt from `dir`. */
 MUST_CHECK int audit_listener_start_with(struct http_server **out,
                                          struct http_server_options *options, const char *dir,
                                          struct error *err);
