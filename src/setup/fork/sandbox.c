@@ -1,5 +1,6 @@
 #include "setup/fork/sandbox.h"
 
+#include "api/server/coverage.h"
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
@@ -107,6 +108,34 @@ static int fork_create(const struct fork_args *w, const struct fork_source *s, s
     return rc ? rc : cluster_dir_save(&d, err);
 }
 
+static void note_recorded(void *is_recorded, const struct object *o)
+{
+    *(bool *)is_recorded |= o->source_version != 0;
+}
+
+/* In a partial state, the fork's controllers would delete the objects whose owners or nodes are missing. */
+static int fork_check_recording(struct world *w, struct error *err)
+{
+    struct coverage *c = coverage_read(w);
+    bool has_namespaces = world_count(w, kind_namespace), is_recording = c->source;
+    bool is_listed = mp_i64(doc_path(c->source, "listedMs"), 0), lacks_nodes = false;
+    coverage_free(c);
+    /* Reconstructed versions may precede even the description of the source. */
+    if (!has_namespaces) capsule_each_object(w, note_recorded, &is_recording);
+    if (!is_recording) return 0;
+    if (!is_listed)
+        return error_set(
+            err, E_INVALID,
+            "the recorder had not listed all objects at that time; choose a later one");
+    for (struct actor *a = world_first(w, kind_pod, NULL); a; a = world_next(a, NULL))
+        lacks_nodes |= a->object->node && !world_count(w, kind_node);
+    if (has_namespaces && !lacks_nodes) return 0;
+    return error_set(err, E_UNSUPPORTED,
+                     "the recording has no %s; add -n NAMESPACE to fork one namespace with "
+                     "placeholders for them",
+                     lacks_nodes ? "Nodes" : "Namespaces");
+}
+
 int sandbox_create(const struct fork_args *w, struct forked *f, struct error *err)
 {
     struct fork_source source;
@@ -118,6 +147,7 @@ int sandbox_create(const struct fork_args *w, struct forked *f, struct error *er
     if (!rc) rc = fork_source_open(&source, &w->wanted, copy, err);
     if (rc) return rc;
     rc = log_source_replay(&at, source.store, source.until, err);
+    if (!rc && !source.capsule) rc = fork_check_recording(replay_world(at), err);
     if (!rc) rc = fork_create(w, &source, replay_world(at), f, err);
     replay_close(at);
     return fork_source_close(&source, rc, err);

@@ -34,6 +34,7 @@ void capsule_put(struct capsule *c, const struct object *o, struct object_texts 
     struct object *copy = object_new(id, docs_intern(&c->state->docs, body), status);
     copy->generation = o->generation;
     copy->revision = o->revision;
+    copy->source_version = o->source_version;
     copy->node = texts.node.n ? istr_get(texts.node) : NULL;
     copy->deleted_s = o->deleted_s;
     copy->grace_s = o->grace_s;

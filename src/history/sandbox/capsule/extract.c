@@ -4,6 +4,7 @@
 #include "base/arena.h"
 #include "base/mem.h"
 #include "history/query/period.h"
+#include "proto/log/recording.h"
 #include "proto/object/object_fields.h"
 
 #include <sodium.h>
@@ -28,6 +29,9 @@ struct extract {
     /* For each built-in kind index, whether this cluster-scoped kind is included. */
     bool *needed;
     bool exists; /* Whether the namespace existed at any time in the period. */
+    /* A recording may lack the Namespace and the Nodes, because the recorder may not read them. */
+    bool has_recorded_contents, has_nodes;
+    struct map node_names; /* The nodes of the pods. Each value is the name. */
     struct arena *arena;
     struct map uids;        /* Maps each original uid to its struct new_uid. */
     struct map volumes;     /* The names of the PersistentVolumes that the namespace claims. */
@@ -41,7 +45,6 @@ static const char *const needed_kinds[] = {
     "namespaces",
     "nodes",
     "persistentvolumes",
-    "customresourcedefinitions.apiextensions.k8s.io",
     "priorityclasses.scheduling.k8s.io",
     "runtimeclasses.node.k8s.io",
     "ingressclasses.networking.k8s.io",
@@ -62,10 +65,17 @@ static bool extract_may(const struct extract *x, const struct kind *kind)
     return !o->may_list || (kind->index < o->kinds && o->may_list[kind->index]);
 }
 
+/* A recording has its own definition of each kind without a readable CRD, which becomes a CRD in the capsule. */
+static bool extract_is_definition(const struct kind *kind)
+{
+    return kind == kind_crd || (kind->custom && strcmp(kind->key, RECORDING_DEFINITIONS) == 0);
+}
+
 static bool extract_includes(const struct extract *x, const struct kind *kind, struct str ns,
                              struct str name)
 {
     if (kind == kind_secret && !x->options.secret_names) return false;
+    if (extract_is_definition(kind)) return true;
     if (kind->namespaced) return str_is(ns, x->options.ns);
     return kind == kind_namespace ? str_is(name, x->options.ns) : x->needed[kind->index];
 }
@@ -74,7 +84,7 @@ static bool extract_includes(const struct extract *x, const struct kind *kind, s
 static bool extract_reaches(const struct extract *x, const struct kind *kind, uint64_t revision)
 {
     uint64_t since = x->options.confined_since;
-    if (!since || kind == kind_crd) return true;
+    if (!since || extract_is_definition(kind)) return true;
     return revision >= since && (kind->namespaced || kind == kind_namespace);
 }
 
@@ -102,7 +112,7 @@ static void extract_follow_definition(struct extract *x, const struct entry_head
     if (e.type == EVENT_DELETING || e.type == EVENT_REMOVED ||
         (!d->last && e.type != EVENT_CREATED))
         return;
-    e.uid = cluster_uid(x->original, revision);
+    if (!e.source.version) e.uid = cluster_uid(x->original, revision);
     if (!e.created_s) e.created_s = head->time_ms / 1000;
     struct object *next = fold_event(d->last, &e, head->time_ms);
     if (e.type == EVENT_CREATED) next->id->created_revision = 1;
@@ -175,10 +185,8 @@ static void extract_make_up(struct extract *x, const struct kind *kind, struct s
 }
 
 /* Creates a placeholder for a hidden Node. Its name is no secret, because the pod shows it. */
-static void extract_need_node(struct extract *x, struct str name)
+static void extract_make_up_node(struct extract *x, struct str name)
 {
-    if (!name.n || extract_may(x, kind_node) || world_get(x->c->state, kind_node, NULL, name))
-        return;
     struct record_field room = FIELD_GROUP(FIELD_TEXT("cpu", "1000"), FIELD_TEXT("memory", "4Ti"),
                                            FIELD_TEXT("pods", "1000"));
     struct record_field labels = FIELD_MAP("labels", FIELD_TEXT("kubernetes.io/hostname", name),
@@ -190,13 +198,33 @@ static void extract_need_node(struct extract *x, struct str name)
                                FIELD_ARRAY("conditions", ready)));
 }
 
-static void extract_need_namespace(struct extract *x)
+static void extract_make_up_namespace(struct extract *x)
 {
-    if (extract_may(x, kind_namespace)) return;
     struct record_field finalizers = FIELD_ARRAY("finalizers", FIELD_TEXT(NULL, "kubernetes"));
     extract_make_up(x, kind_namespace, str_of(x->options.ns),
                     RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), FIELD_MAP("spec", finalizers)),
                     RECORD_DOC(FIELD_TEXT("phase", "Active")));
+}
+
+/* Notes what an object or event in the capsule depends on. */
+static void extract_note_needs(struct extract *x, const struct kind *kind, struct str node,
+                               bool is_recorded)
+{
+    istr name = node.n ? istr_get(node) : NULL;
+    if (name) map_put(&x->node_names, name, node.n, (void *)name);
+    if (kind->custom) extract_definition(x, str_of(kind->key))->used = true;
+    x->has_nodes |= kind == kind_node;
+    x->has_recorded_contents |= is_recorded && kind->namespaced;
+}
+
+static void extract_add_placeholders(struct extract *x)
+{
+    const char *node;
+    if (!extract_may(x, kind_namespace) || !x->exists) extract_make_up_namespace(x);
+    x->c->head.made_up_nodes = !extract_may(x, kind_node) ||
+                               (x->has_recorded_contents && !x->has_nodes && x->node_names.count);
+    for (size_t i = 0; x->c->head.made_up_nodes && (node = map_next(&x->node_names, &i));)
+        extract_make_up_node(x, str_of(node));
 }
 
 /* --- the state --- */
@@ -219,14 +247,14 @@ static void extract_object(void *ctx, const struct object *o)
         return;
     x->exists |= kind == kind_namespace;
     if (kind == kind_pv && !extract_takes_volume(x, name, o->body)) return;
-    if (kind == kind_crd) {
+    if (extract_is_definition(kind)) {
+        if (extract_definition(x, name)->last) return;
         extract_definition(x, name)->last = object_ref((struct object *)o);
     } else if (!extract_may(x, kind)) {
         x->c->head.hidden_objects++;
     } else {
         extract_put(x, o);
-        extract_need_node(x, istr_str(o->node));
-        if (kind->custom) extract_definition(x, str_of(kind->key))->used = true;
+        extract_note_needs(x, kind, istr_str(o->node), o->source_version);
     }
 }
 
@@ -238,14 +266,12 @@ struct extract *extract_begin(const struct extract_options *options, struct worl
     x->arena = arena_new();
     x->c = capsule_new(head, cluster, then->revision ? then->revision : 1);
     x->c->state->format = then->format;
-    x->c->head.made_up_nodes = !extract_may(x, kind_node);
     snprintf(x->c->head.ns, sizeof x->c->head.ns, "%s", options->ns);
     snprintf(x->original, sizeof x->original, "%s", then->cluster);
     x->needed = mem_zalloc(kind_builtin_count() * sizeof *x->needed);
     for (size_t i = 0; i < COUNT_OF(needed_kinds); i++)
         x->needed[kind_by_key(str_of(needed_kinds[i]))->index] = true;
     capsule_each_object(then, extract_object, x);
-    extract_need_namespace(x);
     return x;
 }
 
@@ -298,8 +324,7 @@ static void extract_add(struct extract *x, const struct entry_head *head, const 
     buf_append(&x->revisions, &revision, sizeof revision);
     doc_unref(e.body);
     doc_unref(e.status);
-    extract_need_node(x, e.node);
-    if (e.kind->custom) extract_definition(x, str_of(e.kind->key))->used = true;
+    extract_note_needs(x, e.kind, e.node, e.source.version);
 }
 
 int extract_event(void *ctx, const struct entry_head *head, const struct txn *txn,
@@ -308,13 +333,14 @@ int extract_event(void *ctx, const struct entry_head *head, const struct txn *tx
     struct extract *x = ctx;
     struct event e = *original;
     x->exists |= e.kind == kind_namespace;
-    if (e.kind == kind_crd) {
+    if (extract_is_definition(e.kind)) {
         extract_follow_definition(x, head, revision, e);
         return 0;
     }
     if (e.kind == kind_pv && !map_get(&x->volumes, e.name.p, e.name.n)) {
         if (!extract_takes_volume(x, e.name, e.body)) return 0;
         e.type = EVENT_CREATED; /* In a capsule, a volume starts to exist when it is claimed. */
+        if (original->type != EVENT_CREATED) e.source = (struct event_source){0};
     }
     if (e.kind == kind_pv && e.type == EVENT_REMOVED) map_del(&x->volumes, e.name.p, e.name.n);
     if (!extract_may(x, e.kind)) {
@@ -322,21 +348,27 @@ int extract_event(void *ctx, const struct entry_head *head, const struct txn *tx
         x->c->head.hidden_changes++;
         return 0;
     }
-    if (original->type == EVENT_CREATED) extract_note_uid(x, revision);
+    /* A recorded object keeps its UID, which is in the event. */
+    if (original->type == EVENT_CREATED && !e.source.version) extract_note_uid(x, revision);
     extract_add(x, head, txn, revision, e);
     return x->c->log.items.len > CAPSULE_BYTES_MAX ? E_TOOBIG : 0;
 }
 
 struct capsule *extract_finish(struct extract *x)
 {
-    struct capsule *c = x->exists ? x->c : NULL;
+    struct capsule *c = x->exists || x->has_recorded_contents ? x->c : NULL;
     struct definition_use *d;
     for (size_t i = 0; (d = map_next(&x->definitions, &i));) {
-        if (d->used && d->last) extract_put(x, d->last);
+        if (d->used && d->last && d->last->id->kind == kind_crd)
+            extract_put(x, d->last);
+        else if (d->used && d->last)
+            extract_make_up(x, kind_crd, object_name(d->last), doc_ref(d->last->body), NULL);
         object_unref(d->last);
     }
+    extract_add_placeholders(x);
     capsule_finish(x->c);
     if (!c) capsule_free(x->c);
+    map_free(&x->node_names);
     map_free(&x->uids);
     map_free(&x->volumes);
     map_free(&x->definitions);

@@ -56,7 +56,8 @@ static enum mask_rule rule_in_caller(struct str key)
     if (word_list_has("groups actingGroups", key)) return MASK_GROUP;
     if (str_is(key, "address")) return MASK_CLIENT_ADDRESS;
     if (str_is(key, "agent")) return MASK_PROGRAM;
-    return word_list_has("verb subresource changedBy", key) ? MASK_TEXT : MASK_CREDENTIAL;
+    return word_list_has("verb subresource changedBy attribution observed", key) ? MASK_TEXT
+                                                                                 : MASK_CREDENTIAL;
 }
 
 static enum mask_rule rule_of_string(struct mask_place at, struct mp map, struct str key)

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "history/sandbox/capsule/vocabulary.h"
+#include "proto/log/recording.h"
 #include "proto/object/object.h"
 
 #include <ctype.h>
@@ -172,6 +173,13 @@ void mask_text(struct stand_ins *s, struct str text, struct buf *out)
 
 void mask_user(struct stand_ins *s, struct str user, struct buf *out)
 {
+    /* A recording must not seem to know a person where it knows only a program. */
+    if (user_is_unidentified(user)) {
+        size_t n = str_is(user, UNKNOWN_USER) ? user.n : strlen(PROGRAM_USER_PREFIX);
+        buf_append(out, user.p, n);
+        if (n < user.n) mask_program(s, (struct str){user.p + n, user.n - n}, out);
+        return;
+    }
     if (!user.n || str_starts(user, "system:")) {
         mask_text(s, user, out);
         return;

@@ -4,8 +4,10 @@
 #include "history/backup/backup_folder.h"
 #include "history/backup/backup_internal.h"
 #include "history/sandbox/fork/moved_times.h"
+#include "proto/log/recording.h"
 #include "proto/node/simulated_node.h"
 #include "proto/object/edit.h"
+#include "proto/object/legacy_behavior.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 #include "raft/wire/wire.h"
@@ -109,6 +111,39 @@ unsigned fork_count_extensions(struct world *w)
     return put_no_calls(NULL, w);
 }
 
+/* Real Kubernetes lacks the label, so its fork would otherwise behave like version 1.20. */
+static void put_no_legacy_behavior(struct entry_writer *entry, struct world *w,
+                                   const struct object *source)
+{
+    const struct object *holder =
+        world_get(w, kind_namespace, NULL, STR(LEGACY_BEHAVIOR_NAMESPACE));
+    struct str version = mp_str(doc_path(source->body, "version")), own = STR("+logship");
+    if (!holder || !version.n || memmem(version.p, version.n, own.p, own.n)) return;
+    put_event(entry, EVENT_UPDATED, holder,
+              edit_field(holder->body,
+                         FIELD_EDIT("metadata.labels", object_labels(holder),
+                                    FIELD_TEXT(LEGACY_BEHAVIOR_LABEL, LEGACY_BEHAVIOR_DISABLED))));
+}
+
+/* A fork is no recording, or an undo in it would be sent to the recorded cluster. Its custom kinds need CRDs. */
+static void put_no_recorder(struct entry_writer *entry, struct world *w)
+{
+    for (unsigned k = kind_builtin_count(); k < w->kind_count; k++) {
+        const struct kind *kind = w->kinds[k].objects ? kind_at(k) : NULL;
+        if (!kind || !kind_is_of_recorder(kind)) continue;
+        for (struct actor *a = world_first(w, kind, NULL); a; a = world_next(a, NULL)) {
+            struct str name = object_name(a->object);
+            put_event(entry, EVENT_REMOVED, a->object, NULL);
+            if (!strcmp(kind->key, RECORDING_SOURCES)) put_no_legacy_behavior(entry, w, a->object);
+            if (!strcmp(kind->key, RECORDING_DEFINITIONS) && !world_get(w, kind_crd, NULL, name))
+                entry_event(entry, &(struct event){.type = EVENT_CREATED,
+                                                   .kind = kind_crd,
+                                                   .name = name,
+                                                   .body = a->object->body});
+        }
+    }
+}
+
 void fork_put_detachment(struct world *w, struct fork_times times, struct buf *out)
 {
     struct entry_writer entry;
@@ -130,6 +165,7 @@ void fork_put_detachment(struct world *w, struct fork_times times, struct buf *o
     put_moved_times(&entry, w, kind_job, times);
     put_moved_times(&entry, w, kind_deployment, times);
     put_no_calls(&entry, w);
+    put_no_recorder(&entry, w);
     entry_finish(&entry, times.now_ms, w->revision + 1, out);
     entry_free(&entry);
 }

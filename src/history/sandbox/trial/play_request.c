@@ -4,6 +4,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "base/mem.h"
 #include "history/sandbox/trial/as_sent.h"
+#include "proto/log/recording.h"
 
 /* --- objects that were left out --- */
 
@@ -37,7 +38,8 @@ static void missing_add(struct pass *p, const struct played *e)
 {
     missing_drop(p, missing_find(p, e));
     struct missing *m = mem_new(struct missing);
-    *m = (struct missing){missing_key(e), world_uid(p->world, e->revision)};
+    *m = (struct missing){
+        missing_key(e), e->event.source.version ? e->event.uid : world_uid(p->world, e->revision)};
     map_put(&p->missing, m->key, strlen(m->key), m);
     map_put(&p->missing_uids, &m->uid, sizeof m->uid, m);
 }
@@ -193,13 +195,24 @@ static bool play_missing(struct pass *p, struct played *e, enum command_op op, s
     bool again = op == COMMAND_UPDATE && e->event.kind != kind_pod && !has_lost_its_reason(p, e) &&
                  !mp_str(mp_get(e->txn->caller.doc, "subresource")).n;
     if (again) e->event.type = EVENT_CREATED;
+    if (again) e->event.uid = m->uid;
     bool created = again && is_admitted(p, e, COMMAND_CREATE);
     if (created || e->event.type == EVENT_REMOVED) missing_drop(p, m);
     return created;
 }
 
+/* What a recorder found at its start, or notes for itself, was no request of the period. */
+static bool is_found_by_recorder(const struct txn *txn)
+{
+    return str_is(txn->user, RECORDER_USER) ||
+           mp_is(mp_get(txn->caller.doc, "observed"), observed_name(OBSERVED_RECONSTRUCTED));
+}
+
 bool play_request(struct pass *p, struct played *e)
 {
+    if (is_found_by_recorder(e->txn))
+        return e->event.type != EVENT_CREATED ||
+               !world_get(p->world, e->event.kind, e->ns, e->event.name);
     enum command_op op = op_of(p, e);
     struct missing *m = op == COMMAND_CREATE ? NULL : missing_find(p, e);
     if (m) return play_missing(p, e, op, m);
