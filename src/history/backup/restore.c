@@ -11,6 +11,7 @@
 #include "history/backup/schedule_secret.h"
 #include "history/backup/site_addresses.h"
 #include "history/site_view/site_view.h"
+#include "proto/log/recording.h"
 #include "raft/wire/wire.h"
 
 #include <assert.h>
@@ -267,11 +268,24 @@ static int restore_check_erased(struct world *w, struct error *err)
                      o->id->kind->kind, STR_ARGS(object_name(o)));
 }
 
+/* Controllers must never run on a recording, whose webhooks and volumes are those of the recorded cluster. */
+static int restore_check_recording(struct restore *r, struct error *err)
+{
+    const struct str sources = STR(RECORDING_SOURCES);
+    r->result.is_recording =
+        kind_known(sources) && world_count(replay_world(r->first->replay), kind_by_key(sources));
+    if (!r->result.is_recording || r->options.accepts_recording) return 0;
+    return error_set(err, E_UNSUPPORTED,
+                     "this is a copy of a recording. Use 'logship restore' with a new --dir to "
+                     "open it, or 'logship fork --from' to run a sandbox");
+}
+
 static int restore_write(struct restore *r, const struct backup_source *from, struct error *err)
 {
     int rc = restore_copy(r, from, err);
     if (!rc) rc = restore_check_erased(replay_world(r->first->replay), err);
-    if (!rc && r->options.check) rc = restore_ask_caller(r, err);
+    if (!rc) rc = restore_check_recording(r, err);
+    if (!rc && r->options.check && !r->result.is_recording) rc = restore_ask_caller(r, err);
     if (!rc && r->options.alone) rc = backup_writer_keep_one_master(r->first, err);
     if (!rc) rc = restore_choose_ids(r, err);
     if (!rc) rc = restore_check_free(r, err);

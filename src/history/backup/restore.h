@@ -32,6 +32,7 @@ struct restore_result {
     struct digest state;     /* The digest of the state with which the new masters start. */
     bool paused_backups;     /* The cluster has scheduled backups. */
     bool has_settings;       /* The cluster stores settings. */
+    bool is_recording;
     unsigned masters;
     uint64_t ids[STORE_PEERS_MAX]; /* The IDs of the new masters, indexed by member slot - 1. */
 };
@@ -43,6 +44,7 @@ struct restore_options {
     unsigned masters;
     /* Restore only one master, however many the source had. Others can be added later. */
     bool alone;
+    bool accepts_recording; /* The caller will not start a recording as a cluster. */
     /* The highest master ID that is in use, in addition to those that the source knows about. */
     uint64_t last_master;
     const char *host; /* The host of the new master (site_addresses.h), or NULL if it is unknown. */

@@ -12,6 +12,7 @@
 #include "setup/backup/restored_keys.h"
 #include "setup/local/cluster_create.h"
 #include "setup/local/cluster_dir.h"
+#include "setup/local/ports.h"
 #include "setup/local/processes.h"
 
 #include <inttypes.h>
@@ -97,6 +98,20 @@ static int restore_adopt(struct cluster_dir *d, const struct restore_result *r, 
     return rc ? rc : cluster_dir_save(d, err);
 }
 
+/* Turns the directory into one for `logship record`, with new certificates and keys. */
+static int restore_adopt_recording(const char *dir, const struct restore_result *r,
+                                   struct error *err)
+{
+    static struct cluster_dir d;
+    struct cluster_settings wanted = {
+        .masters = 1, .api_port = ports_find_free(0), .runtime = "sim"};
+    mem_auto char *marker = mem_printf("%s/" CLUSTER_RECORDING, dir);
+    snprintf(wanted.id, sizeof wanted.id, "%s", r->info.cluster);
+    int rc = files_replace(marker, "", 0, 0600, true, err);
+    if (!rc) rc = cluster_dir_open(&d, dir, &wanted, err);
+    return rc ? rc : restore_adopt(&d, r, err);
+}
+
 static void restore_say(const char *source, const struct backup_source *from,
                         const struct restore_result *r)
 {
@@ -120,6 +135,13 @@ static void restore_say(const char *source, const struct backup_source *from,
 static void restore_say_next(const struct restore_args *w, const struct restore_result *r,
                              bool local)
 {
+    if (r->is_recording) {
+        mem_auto char *open = printable_command("logship record --dir %s --offline", w->dir);
+        printf("  if it was recorded with --keep-secret-values, copy the original seal.key "
+               "there\nopen it:  %s\n",
+               open);
+        return;
+    }
     if (local) {
         mem_auto char *up = printable_command("logship up --dir %s --detach", w->dir);
         printf("start it:  %s\n", up);
@@ -202,12 +224,15 @@ static int restore_run(const struct restore_args *w, struct error *err)
     if (local) rc = restore_check_cluster(&d, &from, err);
     struct restore_options options = {
         .into = w->dir, .now_ms = clock_wall_ms(), .check = restore_check_state, .ctx = (void *)w};
+    /* A recording gets a kubeconfig and keys, which must not replace other files. */
+    options.accepts_recording = !folder_check_free(w->dir, NULL);
     if (local) options.masters = cluster_master_count(&d);
     if (local) options.last_master = restore_last_master(&d);
     mem_auto char *keys = mem_printf("%s/keys", w->dir);
     if (!local && w->fetched) rc = restored_keys_export(mp_read_buf(&w->bundles), keys, err);
     if (!rc) rc = restore_masters(&from, &options, &result, err);
     if (!rc && local) rc = restore_adopt(&d, &result, err);
+    if (!rc && result.is_recording) rc = restore_adopt_recording(w->dir, &result, err);
     if (!rc) restore_check_clock(&result, options.now_ms);
     if (!rc) restore_say(w->fetched ? w->from : from.dir, &from, &result);
     if (!rc) restore_say_next(w, &result, local);

@@ -76,17 +76,18 @@ static bool record_parse_master_options(const struct recording *r)
     static struct arg_list a;
     const struct cluster_dir *d = &r->dir;
     const char *any_port = "127.0.0.1:0"; /* A recording opens no port for masters or nodes. */
+    unsigned long long id = cluster_master(d, 1); /* A restored recording has a later ID than 1. */
     arg_list_add(&a, "record", NULL);
-    arg_list_add(&a, "--dir", cluster_file(d, "m1"));
-    arg_list_add(&a, "--id", "1");
+    arg_list_add(&a, "--dir", cluster_file(d, "m%llu", id));
+    arg_list_add(&a, "--id", istr_printf("%llu", id));
     arg_list_add(&a, "--cluster", d->settings.id);
     arg_list_add(&a, "--api", r->args->listen);
     arg_list_add(&a, "--peer", any_port);
     arg_list_add(&a, "--node", any_port);
     arg_list_add(&a, "--node-port-of", any_port);
     arg_list_add(&a, "--ca", cluster_file(d, "pki/ca.crt"));
-    arg_list_add(&a, "--cert", cluster_file(d, "pki/m1.crt"));
-    arg_list_add(&a, "--key", cluster_file(d, "pki/m1.key"));
+    arg_list_add(&a, "--cert", cluster_file(d, "pki/m%llu.crt", id));
+    arg_list_add(&a, "--key", cluster_file(d, "pki/m%llu.key", id));
     arg_list_add(&a, "--tokens", cluster_file(d, "tokens.csv"));
     arg_list_add(&a, "--join-tokens", cluster_file(d, "join-token"));
     arg_list_add(&a, "--seal-key", cluster_file(d, "seal.key"));
