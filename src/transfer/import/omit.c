@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "kube/manifest/release_marks.h"
+#include "kube/manifest/secret_digest.h"
 #include "proto/node/local_path.h"
 #include "transfer/import/helm_record.h"
 
@@ -170,6 +171,8 @@ static const char *omit_at_depth(struct import_plan *p, const struct import_item
     if (mp_path(i->source, "metadata.deletionTimestamp").type == MP_STR) return "being deleted";
     const char *reason = omit_by_type(p, i);
     if (reason) return reason;
+    if (secret_digest_is_in(i->source.raw))
+        return "a recording has only digests of their values; import them from the cluster itself";
     if (belongs_to_pods(i)) return "they belong to pods";
     if (is_system_part(p, i)) return "in kube-system, but in no Helm release; see --include";
     struct mp controller = object_controller(i->source);
