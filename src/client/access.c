@@ -100,7 +100,7 @@ int access_use_local_cluster(struct access_options *o, const char *dir, struct e
 int access_add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
                      struct error *err)
 {
-    const char *list = getenv("KUBECONFIG");
+    const char *list = o->file_list ? o->file_list : getenv("KUBECONFIG");
     if (o->kubeconfig) {
         ++*count;
         return add_file(files, o->kubeconfig, err);

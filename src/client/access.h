@@ -17,6 +17,8 @@ enum access_proxy {
 struct access_options {
     const char *kubeconfig, *context, *cluster, *server, *token, *ca, *cert, *key, *tls_server_name,
         *as, *user;
+    /* If this is set, it takes the place of $KUBECONFIG. */
+    const char *file_list;
     struct option_list as_groups;
     bool insecure;
     /* `server` is another master of the kubeconfig's cluster, so its proxy-url applies. */

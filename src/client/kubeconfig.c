@@ -153,6 +153,11 @@ static int choose_cluster(struct kubeconfig *k, struct kube_access *out, struct 
     out->tls_server_name = text_of(k, mp_get(c, "tls-server-name"));
     out->proxy_url = text_of(k, mp_get(c, "proxy-url"));
     out->insecure = mp_bool(mp_get(c, "insecure-skip-tls-verify"), false);
+    for (struct mp_iter it = mp_items(mp_get(file_root(from), "extensions")); mp_iter_next(&it);) {
+        if (!mp_is(mp_get(it.value, "name"), KUBECONFIG_SOURCE_EXTENSION)) continue;
+        out->source_kubeconfig = text_of(k, mp_path(it.value, "extension.kubeconfig"));
+        out->source_context = text_of(k, mp_path(it.value, "extension.context"));
+    }
     int rc = read_text(k, from, c, "certificate-authority", &out->ca, err);
     return rc ? error_wrap(err, rc, "cluster '%s'", out->cluster) : 0;
 }
@@ -226,6 +231,11 @@ const char *kubeconfig_context(struct kubeconfig *k, size_t i)
             if (name && i-- == 0) return name;
         }
     return NULL;
+}
+
+const char *kubeconfig_path(const struct kubeconfig *k, size_t i)
+{
+    return i < k->count ? k->files[i].path : NULL;
 }
 
 struct mp kubeconfig_keep_list(struct kubeconfig *k, const char *const *items, size_t count)

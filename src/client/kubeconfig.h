@@ -7,6 +7,9 @@
 
 struct kubeconfig;
 
+/* The extension of a kubeconfig that has the members `kubeconfig` and `context` of a recording's source. */
+#define KUBECONFIG_SOURCE_EXTENSION "recording.logship.io/source"
+
 struct kubeconfig *kubeconfig_new(void);
 void kubeconfig_free(struct kubeconfig *k);
 /* Adds the contents of the next file. As in kubectl, the first file that defines a given context, cluster or user wins,
@@ -26,6 +29,8 @@ struct kube_access {
     const char *context, *cluster, *user;
     const char *ns;
     const char *server, *tls_server_name, *proxy_url;
+    /* For a recording, the files (in the form of $KUBECONFIG) and the context that `logship record` was given. */
+    const char *source_kubeconfig, *source_context;
     bool insecure;
     struct kube_text ca, cert, key, token;
     const char *username, *password;
@@ -54,5 +59,7 @@ int kubeconfig_choose(struct kubeconfig *k, const struct kube_choice *choice,
                       struct kube_access *out, struct error *err);
 /* Returns the name of the i-th context across all files, or NULL if there are no more. */
 const char *kubeconfig_context(struct kubeconfig *k, size_t i);
+/* Returns the path of the i-th file, or NULL if there are no more. */
+const char *kubeconfig_path(const struct kubeconfig *k, size_t i);
 /* Returns the strings as an array that lives as long as `k`. */
 struct mp kubeconfig_keep_list(struct kubeconfig *k, const char *const *items, size_t count);

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
+#include "client/recorded_cluster.h"
 #include "node/host/exec.h"
 #include "proto/scalar/names.h"
 
@@ -52,7 +53,7 @@ static int connect_to_release(struct invocation *c, const char *ns, const char *
     struct mp data = mp_get(mp_read_buf(&answer.packed), "data"), url = mp_get(data, "url");
     mem_auto char *server =
         mp_str(url).n ? mem_strndup(url.s.p, url.s.n) : mem_printf("https://127.0.0.1:%u", port);
-    mem_auto char *context = mem_printf("%s-recording", own);
+    mem_auto char *context = mem_printf("%s" RECORDING_CONTEXT_SUFFIX, own);
     mem_auto char *tls_name = mem_printf("%s.%s.svc", release, ns);
     const struct recorder_route route = {.context = context,
                                          .server = server,

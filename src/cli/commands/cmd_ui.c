@@ -26,12 +26,14 @@ static const char *view_of(const char *link)
 int cmd_ui(struct invocation *c, struct error *err)
 {
     unsigned long long port = 0;
+    struct recorded_cluster source = {0};
     bool quiet = false;
     const struct option_row rows[] = {
         {.name = "port",
          OPTION_IN(port),
          .help = "PORT  port to listen on at 127.0.0.1 (default: any free port)"},
         {.name = "no-browser", OPTION_IN(quiet), .help = "print the URL without opening a browser"},
+        RECORDED_CLUSTER_OPTIONS(source),
     };
     int rc = CLI_PARSE(c, about, rows);
     if (rc) return rc;
@@ -48,8 +50,11 @@ int cmd_ui(struct invocation *c, struct error *err)
     rc = cli_connect(c, err);
     if (!rc)
         rc = ui_server_start(&server,
-                             &(struct ui_server_options){
-                                 .session = c->session, .port = (unsigned)port, .view = view},
+                             &(struct ui_server_options){.session = c->session,
+                                                         .source = source,
+                                                         .access = c->access,
+                                                         .port = (unsigned)port,
+                                                         .view = view},
                              err);
     if (rc) return rc;
     printf("%s\nServing the web UI for %s until Ctrl-C. Anyone with this URL acts as you.\n",

@@ -2,10 +2,13 @@
 #include "base/printable.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
+#include "kube/manifest/secret_digest.h"
 #include "proto/record/record.h"
+#include "terminal/confirm.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"
-#include "transfer/restore/carry_out.h"
+#include "transfer/restore/destination.h"
+#include "transfer/restore/recorded.h"
 
 #include <stdio.h>
 
@@ -16,13 +19,17 @@ static const char about[] =
     "Deployment, are left to those controllers. Objects that were added to the namespace later\n"
     "are listed, and are kept unless you pass --remove-added. After a failure, run the command\n"
     "again; objects that are already restored are left unchanged.\n\n"
+    "On a recording, the command shows a preview, asks for confirmation, and writes to the\n"
+    "recorded cluster with your own credentials.\n\n"
     "    kubectl past restore ns/payments --dry-run\n"
     "    kubectl past restore ns/payments\n"
     "    kubectl past restore cm/web-config --at 00:05:10";
 
 struct restore_args {
     struct past_cli past;
-    bool dry_run, remove_added;
+    struct destination to;
+    bool dry_run, remove_added, yes;
+    bool previews; /* The plan is only being shown. */
     unsigned done, failed, added;
     /* The objects that the user named but that are not restored, each with the reason. */
     struct buf refused;
@@ -33,7 +40,10 @@ static void put_line(struct restore_args *w, const struct restore_item *i, const
 {
     struct str name = mp_str(mp_path(i->past, "metadata.name"));
     print_line(stdout, "%s/%.*s %s%s%s%s", i->type->key, STR_ARGS(name), what,
-               w->dry_run ? " (dry run)" : "", why ? ": " : "", why ? why : "");
+               w->dry_run    ? " (dry run)"
+               : w->previews ? " (preview)"
+                             : "",
+               why ? ": " : "", why ? why : "");
     fflush(stdout);
 }
 
@@ -72,14 +82,15 @@ static void carry_out(struct restore_args *w, struct restore_run *r, struct rest
         put_line(w, i, i->action == RESTORE_SAME ? done[RESTORE_SAME] : "left out", i->reason);
         return;
     }
-    if (w->dry_run) {
+    if (w->previews) {
         buf_auto struct buf body = BUF_INIT;
         restore_body(r, i, &body);
-        put_line(w, i, done[i->action], NULL);
+        put_line(w, i, done[i->action], i->reason);
         show_fields(i, mp_read_buf(&body));
         return;
     }
-    int rc = restore_carry_out(r, i, &note, &err);
+    int rc = destination_is_recorded(&w->to) ? restore_write_recorded(r, i, &note, &err)
+                                             : restore_carry_out(r, i, &note, &err);
     w->done += !rc;
     w->failed += rc != 0;
     put_line(w, i, rc ? "NOT restored" : done[i->action], rc ? err.text : note);
@@ -92,12 +103,14 @@ static void take_added(struct restore_args *w, struct restore_run *r, const stru
     bool remove = w->remove_added && !i->reason;
     if (i->action != RESTORE_ADDED) return;
     if (!remove) {
-        w->added += !w->remove_added;
+        w->added += !w->remove_added && w->previews == w->dry_run;
         put_line(w, i, "was added later, and stays", w->remove_added ? i->reason : NULL);
         return;
     }
-    int rc = w->dry_run ? 0 : restore_remove(r, i, &err);
-    w->done += !rc && !w->dry_run;
+    int rc = w->previews                       ? 0
+             : destination_is_recorded(&w->to) ? restore_write_recorded(r, i, NULL, &err)
+                                               : restore_remove(r, i, &err);
+    w->done += !rc && !w->previews;
     w->failed += rc != 0;
     put_line(w, i, rc ? "was added later, and NOT deleted" : "was added later: deleted",
              rc ? err.text : NULL);
@@ -113,18 +126,64 @@ static void print_manifests(struct restore_args *w, struct restore_run *r,
         buf_auto struct buf manifest = BUF_INIT;
         if (plan->items[i].action > RESTORE_CHANGE) continue;
         restore_item_manifest(r, &plan->items[i], &manifest);
+        if (destination_is_recorded(&w->to) && secret_digest_is_in(buf_str(&manifest))) {
+            w->failed++;
+            continue;
+        }
         record_list_add(&items, FIELD_VALUE(NULL, &manifest));
     }
     record_write(&list, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "List"),
                                FIELD_LIST("items", &items)));
     past_cli_print_document(&w->past, buf_str(&list));
+    if (w->failed)
+        fputs("Some objects are not in these manifests, because the recording lacks their values "
+              "or is out of date. To list them, omit -o.\n",
+              stderr);
+}
+
+static void walk_plan(struct restore_args *w, struct restore_run *run, struct restore_plan *plan,
+                      bool previews)
+{
+    w->previews = previews;
+    /* Added objects are deleted before anything is restored, which frees their quota and addresses. The reverse order
+     * deletes workloads first. */
+    for (size_t i = plan->count; w->remove_added && i; i--) take_added(w, run, &plan->items[i - 1]);
+    for (size_t i = 0; i < plan->count; i++) carry_out(w, run, &plan->items[i]);
+    for (size_t i = 0; !w->remove_added && i < plan->count; i++)
+        take_added(w, run, &plan->items[i]);
+}
+
+/* The recorded cluster is not the one that the kubeconfig selects, so the user must see it before it is changed. */
+static bool confirm_plan(struct restore_args *w, struct restore_run *run, struct restore_plan *plan)
+{
+    buf_auto struct buf line = BUF_INIT;
+    size_t writes = 0;
+    for (const struct restore_item *i = plan->items; i < plan->items + plan->count; i++)
+        writes += i->action <= RESTORE_CHANGE ||
+                  (i->action == RESTORE_ADDED && w->remove_added && !i->reason);
+    if (!writes) return true;
+    if (!w->dry_run) walk_plan(w, run, plan, true);
+    destination_put_line(&w->to, &line);
+    fputs(line.data, stdout);
+    return w->dry_run || w->yes ||
+           confirm("Restore this in %zu object%s", writes, writes == 1 ? "" : "s");
 }
 
 static int run_plan(struct restore_args *w, struct restore_from *from, struct restore_plan *plan,
                     struct error *err)
 {
-    struct restore_run run = {.from = from};
+    bool is_recorded = destination_is_recorded(&w->to);
+    struct restore_run run = {.from = &(struct restore_from){.past = &w->to.cluster},
+                              .keeps_existing = is_recorded,
+                              .deletes_exact_version = is_recorded};
     restore_plan_make(plan);
+    int rc = is_recorded ? restore_review_recorded(from, &w->to.cluster, plan, &w->failed, err) : 0;
+    if (rc) return rc;
+    if (from->unrecorded.len)
+        print_line(
+            stderr,
+            "Warning: the recording lacks these types at that time, so they are not restored: %s",
+            from->unrecorded.data);
     if (plan->count == 1 && plan->items[0].action == RESTORE_SKIP) {
         struct str name = mp_str(mp_path(plan->items[0].past, "metadata.name"));
         buf_printf(&w->refused, "%s%s/%.*s (%s)", w->refused.len ? ", " : "",
@@ -142,13 +201,11 @@ static int run_plan(struct restore_args *w, struct restore_from *from, struct re
         restore_run_free(&run);
         return 0;
     }
-    /* Added objects are deleted before anything is restored, which frees their quota and addresses. The reverse order
-     * deletes workloads first. */
-    for (size_t i = plan->count; w->remove_added && i; i--)
-        take_added(w, &run, &plan->items[i - 1]);
-    for (size_t i = 0; i < plan->count; i++) carry_out(w, &run, &plan->items[i]);
-    for (size_t i = 0; !w->remove_added && i < plan->count; i++)
-        take_added(w, &run, &plan->items[i]);
+    if (is_recorded && !confirm_plan(w, &run, plan))
+        return error_set(
+            err, E_INVALID,
+            "not confirmed, so this was not restored. In a script, pass --yes or --dry-run");
+    walk_plan(w, &run, plan, w->dry_run);
     restore_run_free(&run);
     if (w->added)
         fprintf(
@@ -165,7 +222,7 @@ static int run_plan(struct restore_args *w, struct restore_from *from, struct re
                          "%u restored, %u not, and some resource types could not be read", w->done,
                          w->failed);
     }
-    if (!w->failed) return 0;
+    if (!w->failed || w->dry_run) return 0;
     return error_set(err, E_INVALID,
                      "%u restored, %u not. Fix the causes listed above, and run the command again "
                      "to restore the rest",
@@ -195,10 +252,11 @@ static int restore_targets(struct restore_args *w, char **words, int count, stru
     /* A restore reads every type of a namespace, including the deprecated ones that the user has never used. */
     w->past.quiet = true;
     int rc = past_cli_open(&w->past, err);
+    if (!rc) rc = destination_open(&w->to, &w->past, w->past.ns, w->dry_run, err);
     int step = words_per_target(words, count);
     for (int i = 0; !rc && i < count; i += step) {
         struct past_target t = {0};
-        struct restore_from from = {0};
+        struct restore_from from = {.recording = destination_recording(&w->to)};
         struct restore_plan plan = {0};
         rc = past_target_parse(words + i, step, &t, err);
         if (!rc) rc = past_cli_resolve(&w->past, &t, err);
@@ -228,13 +286,16 @@ int cmd_past_restore(struct invocation *c, struct error *err)
          OPTION_IN(w.remove_added),
          .help = "when restoring a namespace, also delete objects that were added later; "
                  "PersistentVolumeClaims and their data are kept"},
+        RECORDED_CLUSTER_OPTIONS(w.to.source),
     };
     int rc = PAST_PARSE(c, &w.past, about, rows,
                         "it writes objects, and each cluster has its own preview and result");
+    w.yes = c->yes;
     if (!rc) rc = check_targets(c, &w.past);
     if (!rc && (w.past.json || w.past.yaml) && !w.dry_run)
         print_line(stderr, "Warning: -o json and -o yaml have an effect only with --dry-run");
     if (!rc) rc = restore_targets(&w, c->operands, c->operand_count, err);
+    recorded_cluster_close(&w.to.source);
     past_cli_close(&w.past);
     buf_free(&w.refused);
     return rc;

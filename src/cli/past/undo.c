@@ -8,6 +8,7 @@
 #include "terminal/confirm.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"
+#include "transfer/restore/destination.h"
 #include "transfer/undo/plan_query.h"
 #include "transfer/undo/recovery.h"
 #include "transfer/undo/requests.h"
@@ -29,6 +30,7 @@ static const char about[] =
     "Pods that keep the bad values and are not ready are replaced, and the command offers the\n"
     "same for other such pods, Jobs and pending claims. If the changes had caused a symptom, it\n"
     "then waits, and reports whether it has ended.\n\n"
+    "On a recording, it writes to the recorded cluster with your own credentials.\n\n"
     "    kubectl past undo --revision 1042,1050\n"
     "    kubectl past undo --since 04:09 -n shop\n"
     "    kubectl past undo --since 1h -A --user bob --dry-run\n"
@@ -36,6 +38,7 @@ static const char about[] =
 
 struct undo_args {
     struct past_cli past;
+    struct destination to;
     struct undo_query query;
     const char *replace_pods;
     struct option_duration timeout;
@@ -75,6 +78,7 @@ static void print_same_command(const struct undo_args *w)
     if (w->stale.agreed[STALE_CLAIMS])
         record_list_add(&words, FIELD_TEXT(NULL, "--replace-claims"));
     undo_add_place(&w->past, &w->past.target, &words);
+    undo_add_source(&w->to.source, &words);
     record_list_add(&words, FIELD_TEXT(NULL, "--yes"));
     undo_print_command("Nothing was changed. To apply this preview and keep any later changes",
                        record_list_end(&words));
@@ -118,14 +122,15 @@ static void print_report(const struct undo_args *w, struct mp take_back)
     stale_list_put_report(&w->stale, kind_job, &jobs);
     stale_list_put_report(&w->stale, kind_pvc, &claims);
     undo_recovery_put_report(&w->recovery, &symptoms);
-    record_write(&more, RECORD(FIELD_TEXT("selection", &w->heading),
-                               FIELD_UINT("conflicts", count_conflicts(w, false)),
-                               OMIT_EMPTY(FIELD_VALUE("takeBack", take_back)),
-                               OMIT_EMPTY(FIELD_LIST("pods", &pods)),
-                               OMIT_EMPTY(FIELD_LIST("jobs", &jobs)),
-                               OMIT_EMPTY(FIELD_LIST("claims", &claims)),
-                               OMIT_EMPTY(FIELD_BOOL("staleIncomplete", w->stale.incomplete)),
-                               OMIT_EMPTY(FIELD_LIST("symptoms", &symptoms))));
+    record_write(
+        &more, RECORD(FIELD_TEXT("selection", &w->heading),
+                      OMIT_EMPTY(FIELD_TEXT("recordedCluster", destination_server(&w->to))),
+                      FIELD_UINT("conflicts", count_conflicts(w, false)),
+                      OMIT_EMPTY(FIELD_VALUE("takeBack", take_back)),
+                      OMIT_EMPTY(FIELD_LIST("pods", &pods)), OMIT_EMPTY(FIELD_LIST("jobs", &jobs)),
+                      OMIT_EMPTY(FIELD_LIST("claims", &claims)),
+                      OMIT_EMPTY(FIELD_BOOL("staleIncomplete", w->stale.incomplete)),
+                      OMIT_EMPTY(FIELD_LIST("symptoms", &symptoms))));
     undo_put_report(&w->steps, mp_read_buf(&more), &packed);
     past_cli_print_document(&w->past, buf_str(&packed));
 }
@@ -137,7 +142,7 @@ static bool finish_incident(struct undo_args *w, uint64_t before)
     FILE *log = is_for_people(w) ? stdout : NULL;
     bool recovered = true;
     fflush(stdout);
-    replace_stale(&w->stale, &w->past, w->timeout_s ? w->timeout_s : TIMEOUT_S, log);
+    replace_stale(&w->stale, &w->to.cluster, w->timeout_s ? w->timeout_s : TIMEOUT_S, log);
     if (w->wait && w->timeout_s) {
         struct error err = {0};
         recovered = !undo_recovery_find(&w->recovery, &w->past, &w->steps, &w->stale, before, &err);
@@ -159,27 +164,47 @@ static bool is_all_conflicts(const struct undo_args *w)
            count_conflicts(w, mp_i64(mp_get(w->steps.plan, "undone"), 0) > 0);
 }
 
+/* Prints the command that reverses the undo, and returns its words. */
+static struct mp offer_take_back(struct undo_args *w, uint64_t before, struct record_list *list)
+{
+    buf_auto struct buf revisions = BUF_INIT;
+    if (destination_is_recorded(&w->to) && !destination_is_unobserved(&w->to))
+        undo_await_recorded(&w->past, &w->steps, before, &revisions);
+    w->recovery.is_unobserved = destination_is_recorded(&w->to) && !revisions.len;
+    if (w->recovery.is_unobserved) {
+        if (is_for_people(w)) puts("This undo can be reversed only when the recorder has seen it.");
+        return (struct mp){0};
+    }
+    undo_add_take_back(&w->past, &w->steps, before, revisions.data, list);
+    undo_add_source(&w->to.source, list);
+    struct mp words = record_list_end(list);
+    if (is_for_people(w)) undo_print_command("To reverse this undo", words);
+    return words;
+}
+
 static int carry_out_all(struct undo_args *w, struct error *err)
 {
     record_list_auto struct record_list take_back = {0};
     size_t done = 0, missed = (size_t)mp_i64(mp_get(w->steps.plan, "hidden"), 0);
-    int rc = replace_prepare(&w->stale, &w->past, err);
+    int rc = replace_prepare(&w->stale, &w->to.cluster, err);
     if (rc) return rc;
     uint64_t before = undo_revision_now(&w->past, &w->steps);
     if (!before) before = (uint64_t)mp_i64(mp_get(w->steps.plan, "until"), 0);
-    undo_carry_out(&w->past, &w->steps, tell_result, w);
+    undo_carry_out(&w->to.cluster, &w->steps, tell_result, w);
     for (const struct undo_step *i = w->steps.items; i < w->steps.items + w->steps.count; i++) {
         done += i->done;
         /* The user has named this very change, so skipping it is a failure whatever the reason. */
         bool named =
             w->query.revisions.len && i->reason && !mp_bool(mp_get(i->planned, "followed"), false);
+        /* A recording can never revert Helm's records, which a diagnosis names along with the release's objects. */
+        if (i->action == UNDO_NONE && undo_step_is_recorded(i) && undo_step_helm_release(i).n &&
+            undo_steps_count(&w->steps, UNDO_NONE) < w->steps.count)
+            continue;
         missed += i->action == UNDO_NONE ? i->impossible || named : !i->done;
     }
     if (w->query.revisions.len && !done)
         missed += (size_t)mp_i64(mp_get(w->steps.plan, "remade"), 0);
-    if (done) undo_add_take_back(&w->past, &w->past.target, &w->steps, before, &take_back);
-    struct mp words = done ? record_list_end(&take_back) : (struct mp){0};
-    if (done && is_for_people(w)) undo_print_command("To reverse this undo", words);
+    struct mp words = done ? offer_take_back(w, before, &take_back) : (struct mp){0};
     bool recovered = !done || finish_incident(w, before);
     print_report(w, words);
     fflush(stdout);
@@ -215,6 +240,7 @@ static enum undo_doubt print_preview(struct undo_args *w, size_t objects)
     w->style = (struct undo_style){w->past.zone, w->past.wide, output_has_colors(), !ns};
     undo_put_heading(&times, w->steps.plan, &w->heading);
     buf_printf(&preview, "%s\n", w->heading.data);
+    destination_put_line(&w->to, &preview);
     undo_put_deletions(&w->steps, &preview);
     /* The document comes only after the undo, which is too late for a warning. */
     if (!is_for_people(w) && (isatty(STDERR_FILENO) || (!w->dry_run && !stderr_joins_stdout())))
@@ -380,7 +406,9 @@ static int undo_run(struct undo_args *w, struct error *err)
     if (rc) return rc;
     undo_steps_make(&w->steps, mp_read_buf(&w->plan.packed));
     if (t->name && !w->steps.count) rc = past_cli_check_existed(&w->past, t, err);
-    if (!rc) rc = undo_try_steps(&w->past, &w->steps, err);
+    const char *ns = w->steps.count && *w->steps.items->ns ? w->steps.items->ns : w->past.ns;
+    if (!rc) rc = destination_open(&w->to, &w->past, ns, w->dry_run, err);
+    if (!rc) rc = undo_try_steps(&w->to.cluster, &w->steps, err);
     if (!rc) stale_list_read(&w->stale, &w->past, &w->steps, w->steps.plan);
     return rc ? rc : undo_planned(w, err);
 }
@@ -396,12 +424,13 @@ static void undo_args_free(struct undo_args *w)
     mem_free(w->revisions.items);
     mem_free(w->users.items);
     mem_free(w->spared.items);
+    recorded_cluster_close(&w->to.source);
     past_cli_close(&w->past);
 }
 
 int cmd_past_undo(struct invocation *c, struct error *err)
 {
-    struct undo_args w = {.wait = true};
+    struct undo_args w = {.wait = true, .recovery.cluster = &w.to.cluster};
     const struct option_row rows[] = {
         {.name = "since",
          OPTION_IN(w.past.since),
@@ -434,6 +463,7 @@ int cmd_past_undo(struct invocation *c, struct error *err)
          OPTION_IN(w.timeout),
          .help = "DURATION  how long to wait for the symptoms to end (default: 60s)"},
         {.name = "dry-run", OPTION_IN(w.dry_run), .help = "only show what would be done"},
+        RECORDED_CLUSTER_OPTIONS(w.to.source),
     };
     for (int i = 1; i < c->argc; i++)
         w.must_recover |= !strcmp(c->argv[i], "--wait") || !strcmp(c->argv[i], "--wait=true");

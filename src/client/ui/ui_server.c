@@ -16,10 +16,15 @@
 
 enum { UI_CONNECT_MS = 5000, UI_SILENCE_MS = 60 * 1000, UI_STREAM_SILENCE_MS = 4 * 60 * 60 * 1000 };
 
+/* On a recording, the web UI sets this header on requests for the recorded cluster. */
+#define SOURCE_HEADER "logship-source"
+
 struct ui_server {
     struct uv_loop_s *loop;
     struct http_server *http;
     struct session *session;
+    struct recorded_cluster source;
+    struct access_options access;
     char secret[UI_SECRET_TEXT];
     char *link;
 };
@@ -27,6 +32,7 @@ struct ui_server {
 /* The state of one request that is being forwarded to the master. */
 struct ui_forwarding {
     struct ui_server *server;
+    struct session *session;
     struct http_client *client;
     const struct server_url *url; /* The master of this attempt. */
     size_t masters_left;          /* The number of other masters that may still be tried. */
@@ -51,8 +57,9 @@ static enum http_forward_action ui_response(void *ctx, int status, struct buf *h
     buf_printf(headers, "Logship-Server: https://%s%s\r\n", p->url->address, p->url->prefix);
     /* The web UI names the cluster as the user knows it. */
     buf_puts(headers, "Logship-Context: ");
-    http_put_escaped(str_of(session_access(p->server->session)->context), "", headers);
+    http_put_escaped(str_of(session_access(p->session)->context), "", headers);
     buf_puts(headers, "\r\n");
+    if (p->session != p->server->session) buf_puts(headers, SOURCE_HEADER ": true\r\n");
     return status == 401 ? FORWARD_REFUSE : FORWARD_PASS;
 }
 
@@ -60,7 +67,7 @@ static enum http_forward_action ui_response(void *ctx, int status, struct buf *h
 static bool ui_prepare_retry(struct ui_forwarding *p, struct http_exchange *x, int status,
                              struct error *err)
 {
-    struct session *session = p->server->session;
+    struct session *session = p->session;
     int failure = http_client_last_call_was_sent(p->client) ? E_UNKNOWN : E_IO;
     /* A WebSocket starts with GET, but runs a command. */
     enum retry_action action = retry_decide(&(struct retry_attempt){
@@ -85,8 +92,7 @@ static void ui_refused(void *ctx, struct http_exchange *x, int status, struct st
     struct error why = {0};
     (void)text;
     if (status == 401)
-        why.code = session_refusal(p->server->session, &(struct session_answer){.status = 401},
-                                   NULL, &why);
+        why.code = session_refusal(p->session, &(struct session_answer){.status = 401}, NULL, &why);
     else
         error_set(&why, E_IO, "%s://%s does not answer: %s", p->url->secure ? "https" : "http",
                   p->url->address, err->text);
@@ -110,16 +116,17 @@ static void ui_ended(void *ctx)
 
 static void ui_attempt(struct ui_forwarding *p, struct http_exchange *x)
 {
-    static const char *const of_browser[] = {"user-agent", "origin", "referer", "cookie", NULL};
+    static const char *const of_browser[] = {"user-agent", "origin",      "referer",
+                                             "cookie",     SOURCE_HEADER, NULL};
     const struct ui_server *s = p->server;
     bool streams = http_wants_websocket(x) || str_is(http_param(x, "follow"), "true");
     p->again = NULL;
-    p->url = session_url(s->session);
-    p->client = session_new_http_client(s->session, s->loop);
+    p->url = session_url(p->session);
+    p->client = session_new_http_client(p->session, s->loop);
     if (p->masters_left) http_client_limit_connect(p->client, UI_CONNECT_MS);
     mem_auto char *path = mem_printf("%s%.*s", p->url->prefix, STR_ARGS(http_target(x))),
                   *headers = mem_printf("User-Agent: logship-ui/%s\r\n%.*s", LOGSHIP_VERSION,
-                                        STR_ARGS(session_credential_headers(s->session)));
+                                        STR_ARGS(session_credential_headers(p->session)));
     http_forward(
         x, &(struct http_forward_options){.loop = s->loop,
                                           .client = p->client,
@@ -133,12 +140,30 @@ static void ui_attempt(struct ui_forwarding *p, struct http_exchange *x)
                                           .ended = ui_ended});
 }
 
+/* The first undo or restore makes the connection, because merely looking at a recording must not need the cluster. */
+static int ui_connect_source(struct ui_server *s, struct error *err)
+{
+    const struct recorded_cluster_search search = {s->session, &s->access, "logship-ui", NULL};
+    if (s->source.session) return 0;
+    int rc = recorded_cluster_describe(&s->source, s->session, err);
+    if (!rc && !recorded_cluster_exists(&s->source))
+        rc = error_set(err, E_INVALID, "%s is not a recording", session_server(s->session));
+    return rc ? rc : recorded_cluster_connect(&s->source, search, err);
+}
+
 static void ui_pass(struct ui_server *s, struct http_exchange *x)
 {
+    struct error err = {0};
+    bool is_for_source = http_header(x, SOURCE_HEADER).n;
+    if (is_for_source && ui_connect_source(s, &err)) {
+        ui_refuse(x, 424, err.text);
+        return;
+    }
     mem_auto char *path = mem_printf("%.*s", STR_ARGS(http_path(x)));
     struct ui_forwarding *p = mem_new(struct ui_forwarding);
     p->server = s;
-    p->masters_left = session_usable_masters(s->session, SESSION_CALL(.path = path)) - 1;
+    p->session = is_for_source ? s->source.session : s->session;
+    p->masters_left = session_usable_masters(p->session, SESSION_CALL(.path = path)) - 1;
     ui_attempt(p, x);
 }
 
@@ -173,6 +198,8 @@ int ui_server_start(struct ui_server **out, const struct ui_server_options *opti
     struct ui_server *s = mem_new(struct ui_server);
     s->loop = options->loop ? options->loop : uv_default_loop();
     s->session = options->session;
+    s->source = options->source;
+    s->access = options->access;
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(s->secret, sizeof s->secret, random, sizeof random);
     mem_auto char *address = mem_printf("127.0.0.1:%u", options->port);

@@ -2,14 +2,17 @@
  * master with the user's credentials. */
 #pragma once
 
-#include "client/session.h"
+#include "client/recorded_cluster.h"
 
 struct ui_server;
 
 struct ui_server_options {
     struct uv_loop_s *loop;  /* NULL means the default loop. */
     struct session *session; /* It must outlive the server. */
-    unsigned port;           /* The port on 127.0.0.1, or 0 for any free port. */
+    /* If the session leads to a recording, undo and restore write to this cluster. `access` opened the session. */
+    struct recorded_cluster source;
+    struct access_options access;
+    unsigned port; /* The port on 127.0.0.1, or 0 for any free port. */
     /* The view that the web UI shows first, as the part of a link after '#', or NULL for the default. */
     const char *view;
 };

@@ -30,6 +30,8 @@ struct coverage_scope history_scope_of(struct request *r)
     mem_auto char *since = params_text(r->x, "since"),
                   *until = params_text(r->x, http_param(r->x, "at").n ? "at" : "until"),
                   *resource = params_text(r->x, q ? "resource" : "kind");
+    /* An undo of single changes, which are usually listed in order, depends only on what followed them. */
+    if (!since && (since = params_text(r->x, "revisions"))) since[strcspn(since, ",")] = '\0';
     int64_t now_ms = gate_wall_ms(e->gate);
     struct coverage_scope s = {.to_ms = period_moment_ms(e->store, until, now_ms, INT64_MAX),
                                .ns = http_param(r->x, "namespace"),

@@ -29,6 +29,7 @@ struct timeline_request {
     const struct endpoints *edge;
     struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
     int64_t since_ms, until_ms;
+    uint64_t until_revision; /* If this is not 0, its time is the end. */
     bool ends_now;
     uint64_t steps;
     struct timeline_point first, last;
@@ -54,6 +55,18 @@ static int timeline_entry(struct store *s, uint64_t index, struct timeline_point
     return rc;
 }
 
+static int timeline_end_at_revision(struct timeline_request *t)
+{
+    struct timeline_point end = t->first;
+    uint64_t index = 0;
+    int rc = 0;
+    if (t->until_revision > t->first.revision)
+        rc = store_find_revision(t->edge->store, t->until_revision, &index, &t->err);
+    if (!rc && index) rc = timeline_entry(t->edge->store, index, &end, &t->err);
+    t->until_ms = end.time_ms > t->since_ms ? end.time_ms : t->since_ms;
+    return rc;
+}
+
 static int timeline_read(struct timeline_request *t)
 {
     struct store *s = t->edge->store;
@@ -62,6 +75,7 @@ static int timeline_read(struct timeline_request *t)
     if (!rc) rc = store_find_revision(s, UINT64_MAX, &index, &t->err);
     if (!rc) rc = timeline_entry(s, index, &t->last, &t->err);
     if (!rc) rc = replay_revision_at(s, INT64_MAX, &t->last.revision, &t->err);
+    if (!rc && t->until_revision) rc = timeline_end_at_revision(t);
     if (rc) return rc;
     if (t->ends_now && t->until_ms < t->last.time_ms) t->until_ms = t->last.time_ms;
     if (!t->since_ms) t->since_ms = t->first.time_ms;
@@ -140,7 +154,10 @@ static const char *timeline_parse(struct timeline_request *t)
     t->ends_now = !http_param(t->x, "until").n;
     t->steps = TIMELINE_STEPS;
     if (!str_is(http_method(t->x), "GET")) return "use GET";
-    if (!param_time(t->x, "since", &t->since_ms) || !param_time(t->x, "until", &t->until_ms))
+    bool has_revision =
+        str_to_u64(http_param(t->x, "until"), &t->until_revision) && t->until_revision;
+    if (!param_time(t->x, "since", &t->since_ms) ||
+        (!has_revision && !param_time(t->x, "until", &t->until_ms)))
         return "since and until must be times, such as 2026-01-31T03:12:00Z";
     if (t->until_ms < t->since_ms) return "since must not be later than until";
     if (steps.n && (!str_to_u64(steps, &t->steps) || !t->steps || t->steps > TIMELINE_STEPS_MAX))

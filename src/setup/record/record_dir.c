@@ -3,8 +3,8 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "proto/node/join_token.h"
-#include "setup/local/cluster_create.h"
 #include "setup/local/ports.h"
+#include "setup/record/record_kubeconfig.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -67,8 +67,8 @@ int record_dir_open(struct record_args *args, struct cluster_dir *d, struct erro
                                                                         : d->settings.api_port;
     mem_auto char *address = address_join(address_host(listen), (unsigned)port);
     args->listen = istr_of(address);
-    if (port == d->settings.api_port) return 0;
+    bool has_new_port = port != d->settings.api_port;
     d->settings.api_port = port;
-    rc = cluster_create_kubeconfig(d, err);
-    return rc ? rc : cluster_dir_save(d, err);
+    rc = record_kubeconfig_update(d, &args->source, has_new_port, err);
+    return rc || !has_new_port ? rc : cluster_dir_save(d, err);
 }

@@ -210,7 +210,7 @@ int restore_carry_out(struct restore_run *r, struct restore_item *i, const char 
     session_answer_auto struct session_answer answer = {0};
     *note = NULL;
     int rc = i->live.type == MP_END ? create(r, i, note, &answer, err) : change(r, i, &answer, err);
-    if (rc) return rc;
+    if (rc) return answer.status == 409 && i->live.type != MP_END ? E_CONFLICT : rc;
     const char *unowned = restore_hand_back(r, i->type, mp_read_buf(&answer.packed), i->owners);
     if (!*note) *note = unowned;
     remember_uid(r, i->past, mp_read_buf(&answer.packed));
@@ -223,9 +223,11 @@ int restore_remove(struct restore_run *r, const struct restore_item *i, struct e
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
     object_path(i, true, &path);
-    manifest_put_delete_options(mp_str(mp_path(i->live, "metadata.uid")), STR(""), &body);
+    struct str version = mp_str(mp_path(i->live, "metadata.resourceVersion"));
+    manifest_put_delete_options(mp_str(mp_path(i->live, "metadata.uid")),
+                                r->deletes_exact_version ? version : STR(""), &body);
     int rc = restore_send(r->from->past, "DELETE", path.data, &body, &answer, err);
-    return answer.status == 404 ? 0 : rc;
+    return answer.status == 404 ? 0 : answer.status == 409 ? E_CONFLICT : rc;
 }
 
 void restore_run_free(struct restore_run *r)

@@ -13,6 +13,7 @@ struct restore_run {
     /* If this is set, an object that someone else has created in the meantime is left unchanged, and the step returns
      * E_EXISTS. */
     bool keeps_existing;
+    bool deletes_exact_version; /* restore_remove requires the item's live resourceVersion. */
 };
 
 /* Writes the request body for the item into `out`, which must be empty. --dry-run uses it too. */

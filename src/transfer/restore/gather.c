@@ -4,6 +4,9 @@
 #include "base/printable.h"
 #include "client/past/past_list.h"
 #include "client/polling.h"
+#include "proto/log/recording.h"
+#include "proto/scalar/moment.h"
+#include "proto/scalar/timefmt.h"
 #include "terminal/local_time.h"
 #include "terminal/print.h"
 #include "terminal/who.h"
@@ -24,10 +27,29 @@ static int fail_with_changes_hint(const struct past_target *t, int code, const c
                      command);
 }
 
-static int find_deletion(struct past_cli *p, const struct past_target *t, struct buf *out,
+/* The deletions of a gap are recorded in no particular order, so only the state before the gap has all contents. */
+static bool put_start_of_gap(const struct restore_from *f, const struct past_target *t,
+                             struct mp deletion, struct buf *out)
+{
+    char time[TIME_TEXT];
+    int64_t time_us;
+    if (!mp_is(mp_path(deletion, "caller.observed"), observed_name(OBSERVED_AFTER_GAP)) ||
+        !time_parse(mp_str(mp_get(deletion, "time")), &time_us))
+        return false;
+    struct mp gap = find_gap_before(f->recording, t->key, time_us / 1000);
+    if (gap.type == MP_END) return false;
+    time_format_ms(mp_i64(mp_get(gap, "fromMs"), 0), time);
+    buf_puts(out, time);
+    print_line(stderr, "As of %s, before the gap in the recording in which %s/%s was deleted.",
+               time, t->type, t->name);
+    return true;
+}
+
+static int find_deletion(const struct restore_from *f, const struct past_target *t, struct buf *out,
                          struct error *err)
 {
     enum { MOST = 5000 }; /* The number of recent changes that are searched for the deletion. */
+    struct past_cli *p = f->past;
     buf_auto struct buf target = BUF_INIT, list = BUF_INIT;
     buf_puts(&target, "/logship/past/changes?order=newest");
     past_cli_target_params(p, t, &target);
@@ -39,6 +61,7 @@ static int find_deletion(struct past_cli *p, const struct past_target *t, struct
     if (deletion.type == MP_END)
         return fail_with_changes_hint(
             t, E_INVALID, "was not deleted; add --at TIME to restore an earlier state", err);
+    if (put_start_of_gap(f, t, deletion, out)) return 0;
     int64_t revision = mp_i64(mp_get(deletion, "revision"), 1) - 1;
     buf_auto struct buf who = BUF_INIT;
     who_put(deletion, true, &who);
@@ -48,13 +71,62 @@ static int find_deletion(struct past_cli *p, const struct past_target *t, struct
     return 0;
 }
 
+static int find_time_of_revision(struct restore_from *f, const struct past_target *t,
+                                 const char *revision, struct error *err)
+{
+    session_answer_auto struct session_answer answer = {0};
+    buf_auto struct buf path = BUF_INIT;
+    int64_t time_us;
+    buf_puts(&path, "/logship/past/timeline?steps=1");
+    session_put_param(&path, "until", revision);
+    session_put_param(&path, "namespace",
+                      strcmp(t->key, "namespaces") == 0 ? t->name : past_cli_namespace(f->past, t));
+    int rc = past_cli_ask(f->past, path.data, &answer, err);
+    if (rc) return rc;
+    if (!time_parse(mp_str(mp_get(mp_read_buf(&answer.packed), "until")), &time_us))
+        return error_set(err, E_INVALID, "the time of revision %s is unknown", revision);
+    f->time_ms = time_us / 1000;
+    return 0;
+}
+
+/* A revision names a version that was observed. A time, or a whole namespace, also needs a complete state. */
+static int check_recorded_moment(struct restore_from *f, const struct past_target *t,
+                                 const char *text, struct error *err)
+{
+    char limit[TIME_TEXT];
+    struct moment m = {0};
+    int rc = moment_parse(str_of(text), NULL, f->past->now_ms, &m, err);
+    f->time_ms = m.last_ms;
+    if (!rc && m.is_revision) rc = find_time_of_revision(f, t, text, err);
+    if (rc) return rc;
+    bool needs_all = !m.is_revision || strcmp(t->key, "namespaces") == 0;
+    int64_t start_ms = mp_i64(mp_get(f->recording, needs_all ? "listedMs" : "startedMs"), 0);
+    if (!start_ms)
+        return error_set(err, E_BUSY,
+                         "the recorder has not finished its first lists. Try again when it has");
+    time_format_ms(start_ms, limit);
+    if (f->time_ms < start_ms)
+        return error_set(err, E_INVALID,
+                         "that is before the start of the recording, so the state is unknown. Use "
+                         "--at %s or later",
+                         limit);
+    struct mp gap = find_gap_at(f->recording, t->key, f->time_ms);
+    if (!needs_all || gap.type == MP_END) return 0;
+    time_format_ms(mp_i64(mp_get(gap, "fromMs"), 0), limit);
+    return error_set(err, E_INVALID,
+                     "the recording has a gap at that time, so the state is unknown. For the last "
+                     "known state, use --at %s",
+                     limit);
+}
+
 int restore_from_open(struct restore_from *f, struct past_cli *past, const struct past_target *t,
                       const char *as_of, struct error *err)
 {
     buf_auto struct buf moment = BUF_INIT;
     f->past = past;
     int rc = as_of ? past_cli_put_fixed_moment(past, as_of, &moment, err)
-                   : find_deletion(past, t, &moment, err);
+                   : find_deletion(f, t, &moment, err);
+    if (!rc && f->recording.type != MP_END) rc = check_recorded_moment(f, t, moment.data, err);
     if (rc) return rc;
     f->prefix = mem_printf("/logship/at/%s", moment.data);
     rc = catalog_load(&f->then, past->session, f->prefix, err);
@@ -68,6 +140,7 @@ void restore_from_close(struct restore_from *f)
     catalog_free(&f->now);
     map_free(&f->uids);
     buf_free(&f->denied);
+    buf_free(&f->unrecorded);
 }
 
 /* ---- Objects */
@@ -151,15 +224,15 @@ static int add_type(struct restore_from *f, const struct api_type *t, const char
     return rc;
 }
 
-/* Records a type that the user may not read, so that the rest of the namespace can still be restored. Types that only
+/* Records a type that cannot be read, so that the rest of the namespace can still be restored. Types that only
  * controllers write are skipped silently, because nothing is lost without them. */
-static int go_on_without(struct restore_from *f, const struct api_type *t)
+static int go_on_without(struct buf *missing, const struct api_type *t)
 {
     static const char *const made[] = {"endpoints", "endpointslices", "controllerrevisions",
                                        "leases"};
     for (size_t i = 0; i < COUNT_OF(made); i++)
         if (strcmp(t->resource, made[i]) == 0) return 0;
-    buf_printf(&f->denied, "%s%s", f->denied.len ? ", " : "", t->key);
+    buf_printf(missing, "%s%s", missing->len ? ", " : "", t->key);
     return 0;
 }
 
@@ -169,6 +242,13 @@ static bool is_wanted(const struct catalog *c, size_t i)
     /* The resources in the "extensions" group are also served in newer groups. */
     bool unwanted = strcmp(t->resource, "events") == 0 || strcmp(t->group, "extensions") == 0;
     return t->namespaced && t->listed && t->created && !unwanted && catalog_is_first_version(c, t);
+}
+
+static bool is_unrecorded(const struct restore_from *f, const struct api_type *t)
+{
+    for (struct mp_iter it = mp_items(mp_get(f->recording, "unrecorded")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "resource"), t->key)) return true;
+    return find_gap_at(f->recording, t->key, f->time_ms).type != MP_END;
 }
 
 /* Adds the objects of types that did not exist at the restore point. Permission errors are ignored, because these types
@@ -195,8 +275,9 @@ static int add_namespace(struct restore_from *f, const char *ns, struct restore_
     int rc = 0;
     for (size_t i = 0; !rc && i < f->then.count; i++) {
         const struct api_type *t = &f->then.types[i];
-        if (is_wanted(&f->then, i)) rc = add_type(f, t, ns, plan, err);
-        if (rc == E_DENIED) rc = go_on_without(f, t);
+        if (!is_wanted(&f->then, i)) continue;
+        rc = is_unrecorded(f, t) ? go_on_without(&f->unrecorded, t) : add_type(f, t, ns, plan, err);
+        if (rc == E_DENIED) rc = go_on_without(&f->denied, t);
     }
     return rc ? rc : add_new_types(f, ns, plan, err);
 }

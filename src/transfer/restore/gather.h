@@ -9,6 +9,11 @@
 struct restore_from {
     struct past_cli *past;
     char *prefix; /* The path prefix of the earlier state, "/logship/at/MOMENT". */
+    /* The response to GET /logship/recording, or MP_END. The caller sets it. The next two are only for a recording. */
+    struct mp recording;
+    int64_t time_ms; /* The time of the restore point. */
+    struct buf
+        unrecorded; /* The types whose state at that time is unknown, in the form of `denied`. */
     struct catalog then, now;
     struct map uids; /* The set of UIDs of the objects in the plan. */
     /* The types that the user may not read, as text such as "secrets, jobs.batch". */

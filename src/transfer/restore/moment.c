@@ -21,3 +21,28 @@ struct mp find_last_deletion(struct mp changes)
     }
     return found;
 }
+
+static struct mp find_last_gap(struct mp recording, const char *resource, int64_t begins_before_ms,
+                               int64_t ends_after_ms)
+{
+    struct mp found = {0};
+    for (struct mp_iter it = mp_items(mp_get(recording, "gaps")); mp_iter_next(&it);) {
+        struct mp resources = mp_get(it.value, "resources");
+        int64_t from_ms = mp_i64(mp_get(it.value, "fromMs"), 0);
+        if ((!resources.count || mp_list_has(resources, str_of(resource))) &&
+            from_ms < begins_before_ms && from_ms >= mp_i64(mp_get(found, "fromMs"), 0) &&
+            mp_i64(mp_get(it.value, "toMs"), INT64_MAX) > ends_after_ms)
+            found = it.value;
+    }
+    return found;
+}
+
+struct mp find_gap_at(struct mp recording, const char *resource, int64_t time_ms)
+{
+    return find_last_gap(recording, resource, time_ms, time_ms);
+}
+
+struct mp find_gap_before(struct mp recording, const char *resource, int64_t time_ms)
+{
+    return find_last_gap(recording, resource, time_ms, 0);
+}

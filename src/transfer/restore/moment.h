@@ -10,3 +10,9 @@
  * The start matters because deleting a namespace, or an object with finalizers or a grace period, can take a long
  * time. */
 struct mp find_last_deletion(struct mp changes);
+
+/* Returns a gap that hides the state of a resource at this time, or MP_END. `recording` is the response to
+ * GET /logship/recording. */
+struct mp find_gap_at(struct mp recording, const char *resource, int64_t time_ms);
+/* Returns the last gap of the resource that began before this time, or MP_END. */
+struct mp find_gap_before(struct mp recording, const char *resource, int64_t time_ms);

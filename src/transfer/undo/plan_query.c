@@ -1,6 +1,7 @@
 #include "transfer/undo/plan_query.h"
 
 #include "base/mem.h"
+#include "client/polling.h"
 #include "terminal/who.h"
 
 #include <inttypes.h>
@@ -50,6 +51,45 @@ int undo_query_again(struct past_cli *p, const struct undo_query *q, const struc
 {
     mem_auto char *since = undo_revision_text(s, "since"), *until = undo_revision_text(s, "until");
     return ask_plan(p, q, since, until, out, err);
+}
+
+/* Each write required the recorded version, so it is the object's first change since then that is not of the status. A
+ * replacement ends with the creation of the object. */
+static bool put_recorded_write(struct past_cli *p, const struct undo_step *step, uint64_t before,
+                               struct buf *revisions)
+{
+    session_answer_auto struct session_answer answer = {0};
+    buf_auto struct buf path = BUF_INIT, found = BUF_INIT;
+    bool creates = step->action == UNDO_CREATE || step->action == UNDO_REPLACE;
+    buf_printf(&path, "/logship/past/changes?order=oldest&since=%" PRIu64, before + 1);
+    session_put_param(&path, "resource", step->type->key);
+    session_put_param(&path, "name", step->name);
+    session_put_param(&path, "namespace", *step->ns ? step->ns : NULL);
+    if (past_cli_ask(p, path.data, &answer, NULL)) return false;
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "items"));
+         mp_iter_next(&it);) {
+        struct mp type = mp_get(it.value, "change");
+        bool is_deletion = mp_is(type, "DeletionRequested") || mp_is(type, "Deleted");
+        bool is_last = step->action == UNDO_DELETE ? is_deletion
+                                                   : mp_is(type, creates ? "Created" : "Updated");
+        if (is_last || (is_deletion && step->action == UNDO_REPLACE))
+            buf_printf(&found, ",%" PRId64, mp_i64(mp_get(it.value, "revision"), 0));
+        if (!is_last) continue;
+        buf_puts(revisions, found.data + !revisions->len);
+        return true;
+    }
+    return false;
+}
+
+void undo_await_recorded(struct past_cli *p, const struct undo_steps *s, uint64_t before,
+                         struct buf *revisions)
+{
+    enum { TIMEOUT_MS = 8000, PAUSE_MS = 100 };
+    const struct undo_step *next = s->items, *end = s->items + s->count;
+    for (struct polling w = polling_start(TIMEOUT_MS, PAUSE_MS); next < end && polling_next(&w);)
+        while (next < end && (!next->done || put_recorded_write(p, next, before, revisions)))
+            next++;
+    if (next < end) buf_clear(revisions);
 }
 
 static bool step_deletes_container(const struct undo_step *step)

@@ -21,6 +21,10 @@ MUST_CHECK int undo_query_plan(struct past_cli *p, struct undo_query *q, struct 
 MUST_CHECK int undo_query_again(struct past_cli *p, const struct undo_query *q,
                                 const struct undo_steps *s, struct session_answer *out,
                                 struct error *err);
+/* Waits briefly until the recording has the writes of all finished steps, and appends their revisions, separated by
+ * commas. It appends nothing if some are still missing. `before` is the last revision before the undo. */
+void undo_await_recorded(struct past_cli *p, const struct undo_steps *s, uint64_t before,
+                         struct buf *revisions);
 /* Gives a note to each deletion that a newer plan shows to be no longer safe. Contents or claims may have been added
  * since the preview, and that does not change the object itself. */
 void undo_check_deletions(struct undo_steps *s, struct mp newer);

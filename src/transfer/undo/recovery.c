@@ -91,7 +91,7 @@ int undo_recovery_find(struct undo_recovery *r, struct past_cli *p, const struct
 {
     r->memory = arena_new();
     /* The user has not asked for the Endpoints that are read, which are deprecated. */
-    p->quiet = true;
+    r->cluster->quiet = true;
     for (size_t i = 0; i < stale->count; i++) {
         const struct stale_object *o = &stale->items[i];
         struct mp workload = mp_get(o->planned, "workload");
@@ -220,11 +220,14 @@ static bool has_recovered(const struct awaited_object *awaited)
 }
 
 /* A diagnosis costs the master much more than reading an object, so it is requested only when it is needed. */
-static void poll_awaited(struct awaited_object *awaited, struct past_cli *p, bool is_last)
+static void poll_awaited(const struct undo_recovery *r, struct awaited_object *awaited,
+                         struct past_cli *p, bool is_last)
 {
     buf_clear(&awaited->problem);
-    bool works = check_state(awaited, p) && !awaited->problem.len;
-    if (is_last || !awaited->problem.len) check_symptoms(awaited, p, works);
+    bool works = check_state(awaited, r->cluster) && !awaited->problem.len;
+    if (r->is_unobserved && !works && !awaited->is_gone && !awaited->problem.len)
+        buf_puts(&awaited->problem, "it could not be checked: the recorder has not seen the undo");
+    if (!r->is_unobserved && (is_last || !awaited->problem.len)) check_symptoms(awaited, p, works);
     awaited->good_polls = awaited->problem.len ? 0 : is_last ? GOOD_POLLS : awaited->good_polls + 1;
 }
 
@@ -256,14 +259,14 @@ bool undo_recovery_await(struct undo_recovery *r, struct past_cli *p, struct sta
     bool is_last = false;
     for (struct polling w = polling_start(POLLING_FOREVER, RECOVERY_POLL_MS);
          left && !is_last && polling_next(&w);) {
-        if (w.checks > 1) replace_unready(stale, p, log);
+        if (w.checks > 1) replace_unready(stale, r->cluster, log);
         uint64_t waited_ms = polling_elapsed_ms(&w);
         bool shows_progress = waited_ms >= progress_ms;
         is_last = waited_ms >= (uint64_t)timeout_s * 1000;
         if (shows_progress) progress_ms = waited_ms + PROGRESS_MS;
         for (struct awaited_object *i = r->items; i < r->items + r->count; i++) {
             if (has_recovered(i)) continue;
-            poll_awaited(i, p, is_last);
+            poll_awaited(r, i, p, is_last);
             left -= has_recovered(i);
             if (has_recovered(i) || is_last)
                 print_outcome(i, waited_ms, log);

@@ -16,6 +16,9 @@ struct awaited_object {
 };
 
 struct undo_recovery {
+    struct past_cli *cluster; /* Where the objects are read. The caller sets it. */
+    /* The history is a recording that has not seen the undo, so its symptoms say nothing about the present. */
+    bool is_unobserved;
     struct awaited_object *items;
     size_t count, cap;
     struct arena *memory;

@@ -44,16 +44,6 @@ static int check_right(struct past_cli *p, struct undo_step *step, enum undo_act
     return rc;
 }
 
-void undo_put_user(struct past_cli *p, struct buf *out)
-{
-    session_answer_auto struct session_answer answer = {0};
-    if (post_review(p, "/apis/authentication.k8s.io/v1/selfsubjectreviews", RECORD(FIELD_NONE),
-                    &answer, NULL))
-        return;
-    struct str user = mp_str(mp_path(mp_read_buf(&answer.packed), "status.userInfo.username"));
-    if (user.n) buf_append(out, user.p, user.n);
-}
-
 uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s)
 {
     enum { TRIES = 8 };
@@ -125,6 +115,8 @@ static int change_or_delete(struct undoing *u, struct undo_step *step, struct er
         rc = restore_fetch(u->from.past, "", step->type, step->ns, step->name, &live, err);
         if (live.status == 404 || (!rc && is_leaving(&live)))
             return deletes ? 0 : error_set(err, E_CONFLICT, "it was deleted after the preview");
+        if (!rc && undo_step_is_recorded(step))
+            rc = undo_step_check_recorded(step, mp_read_buf(&live.packed), err);
         if (!rc) rc = undo_step_check(step, mp_read_buf(&live.packed), &body, err);
         if (rc) return rc;
         struct mp metadata = mp_get(mp_read_buf(&live.packed), "metadata");
@@ -141,12 +133,32 @@ static int change_or_delete(struct undoing *u, struct undo_step *step, struct er
     return u->dry_run && answer.status == 422 ? E_UNSUPPORTED : rc;
 }
 
+/* Skips the step if the recording is behind the cluster. */
+static int check_recorded(struct past_cli *p, struct undo_steps *s, struct undo_step *step,
+                          struct error *err)
+{
+    session_answer_auto struct session_answer live = {0};
+    struct error why = {0};
+    int rc = restore_fetch(p, "", step->type, step->ns, step->name, &live, err);
+    if (live.status == 403) {
+        if (step->action != UNDO_CREATE) undo_step_skip(step, "you may not get it", true);
+        return 0;
+    }
+    if (rc && live.status != 404) return rc;
+    bool is_gone = rc || is_leaving(&live);
+    if (undo_step_check_recorded(step, is_gone ? (struct mp){0} : mp_read_buf(&live.packed), &why))
+        undo_step_skip(step, arena_text(s->memory, str_of(why.text)), true);
+    return 0;
+}
+
 int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err)
 {
     struct undoing u = {.from.past = p, .run.from = &u.from, .dry_run = true};
     int rc = 0;
-    for (struct undo_step *i = s->items; !rc && i < s->items + s->count; i++) {
+    for (struct undo_step *i = s->items; p->session && !rc && i < s->items + s->count; i++) {
         if (i->action != UNDO_NONE) rc = check_right(p, i, i->action, err);
+        if (!rc && i->action != UNDO_NONE && undo_step_is_recorded(i))
+            rc = check_recorded(p, s, i, err);
         if (rc || i->action != UNDO_CHANGE || i->replacement.type == MP_END ||
             change_or_delete(&u, i, NULL) != E_UNSUPPORTED)
             continue;
@@ -155,7 +167,7 @@ int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err)
         if (!rc) rc = check_right(p, i, UNDO_DELETE, err);
     }
     undo_steps_keep_releases_whole(s);
-    return rc ? rc : undo_find_reverters(s, list_if_permitted, p, err);
+    return rc || !p->session ? rc : undo_find_reverters(s, list_if_permitted, p, err);
 }
 
 static int take_step(struct undoing *u, struct undo_steps *s, struct undo_step *step)

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/mem.h"
+#include "history/versions/undo/digests.h"
 #include "history/versions/undo/restore_plan.h"
 #include "kube/recreate/recreate.h"
 #include "proto/codec/json.h"
@@ -16,17 +17,17 @@
 #include "transfer/restore/moment.h"
 
 static const struct api_type types[] = {
-    {"deployments.apps", "apps", "apps/v1", "deployments", "Deployment", "deployment", " ", 1, 1,
+    {"deployments.apps", "apps", "apps/v1", "deployments", "Deployment", "deployment", " ", 1, 1, 1,
      1},
-    {"pods", "", "v1", "pods", "Pod", "pod", " ", 1, 1, 1},
-    {"serviceaccounts", "", "v1", "serviceaccounts", "ServiceAccount", "", " ", 1, 1, 1},
-    {"services", "", "v1", "services", "Service", "service", " ", 1, 1, 1},
-    {"endpoints", "", "v1", "endpoints", "Endpoints", "endpoints", " ", 1, 1, 1},
-    {"configmaps", "", "v1", "configmaps", "ConfigMap", "configmap", " ", 1, 1, 1},
-    {"namespaces", "", "v1", "namespaces", "Namespace", "namespace", " ", 0, 1, 1},
-    {"jobs.batch", "batch", "batch/v1", "jobs", "Job", "job", " ", 1, 1, 1},
+    {"pods", "", "v1", "pods", "Pod", "pod", " ", 1, 1, 1, 1},
+    {"serviceaccounts", "", "v1", "serviceaccounts", "ServiceAccount", "", " ", 1, 1, 1, 1},
+    {"services", "", "v1", "services", "Service", "service", " ", 1, 1, 1, 1},
+    {"endpoints", "", "v1", "endpoints", "Endpoints", "endpoints", " ", 1, 1, 1, 1},
+    {"configmaps", "", "v1", "configmaps", "ConfigMap", "configmap", " ", 1, 1, 1, 1},
+    {"namespaces", "", "v1", "namespaces", "Namespace", "namespace", " ", 0, 1, 1, 1},
+    {"jobs.batch", "batch", "batch/v1", "jobs", "Job", "job", " ", 1, 1, 1, 1},
     {"persistentvolumeclaims", "", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "", " ",
-     1, 1, 1},
+     1, 1, 1, 1},
 };
 
 static const struct api_type *type_called(const char *key)
@@ -272,6 +273,48 @@ static void manifests_are_whole_after_others(void **state)
                                    "{\"metadata\":{\"name\":\"a\"},\"data\":{\"k\":\"1\"}}]");
 }
 
+/* Tries every combination of absent, plain and digested values in an annotation, a map and a list. */
+static void no_digest_survives_and_every_loss_is_reported(void **state)
+{
+    (void)state;
+    static const char *const values[] = {
+        "", "k: plain", "k: " SECRET_DIGEST_PREFIX "0123456789abcdef0123456789abcdef",
+        "k: " SECRET_DIGEST_PREFIX "ffffffffffffffffffffffffffffffff"};
+    for (unsigned n = 0; n < 1 << 12; n++) {
+        buf_auto struct buf wanted = BUF_INIT, recorded = BUF_INIT, live = BUF_INIT, out = BUF_INIT;
+        enum digests_loss expected = DIGESTS_LOSE_NOTHING;
+        for (unsigned shift = 0; shift <= 6; shift += 6) {
+            unsigned v = n >> shift;
+            mem_auto char *text =
+                mem_printf("{metadata: {annotations: {%s}}, data: {%s}, list: [{%s}]}",
+                           values[v & 3], values[v >> 2 & 3], values[v >> 4 & 3]);
+            parse(text, shift ? &recorded : &wanted);
+        }
+        for (unsigned shift = 0; shift < 6; shift += 2)
+            if ((n >> shift & 3) >= 2 && (n >> shift & 3) != (n >> (shift + 6) & 3))
+                expected = shift ? DIGESTS_LOSE_VALUES : DIGESTS_LOSE_ANNOTATIONS;
+        assert_int_equal(digests_replace(mp_read_buf(&wanted), mp_read_buf(&recorded),
+                                         parse("{data: {k: real}}", &live), &out),
+                         expected);
+        assert_false(secret_digest_is_in(buf_str(&out)));
+        assert_int_equal(mp_is(mp_path(mp_read_buf(&out), "data.k"), "real"), (n >> 2 & 3) >= 2);
+    }
+}
+
+static void a_gap_hides_only_its_kinds_and_times(void **state)
+{
+    (void)state;
+    buf_auto struct buf packed = BUF_INIT;
+    struct mp recording =
+        parse("{gaps: [{fromMs: 10, toMs: 20}, {fromMs: 30, resources: [pods]}]}", &packed);
+    for (int64_t ms = 0; ms < 40; ms++) {
+        bool in_first = ms > 10 && ms < 20;
+        assert_int_equal(find_gap_at(recording, "secrets", ms).type != MP_END, in_first);
+        assert_int_equal(find_gap_at(recording, "pods", ms).type != MP_END, in_first || ms > 30);
+    }
+    assert_int_equal(mp_i64(mp_get(find_gap_before(recording, "secrets", 40), "fromMs"), 0), 10);
+}
+
 int main(void)
 {
     schema_init();
@@ -283,6 +326,8 @@ int main(void)
         cmocka_unit_test(changed_objects_keep_what_cannot_change),
         cmocka_unit_test(manifests_are_whole_after_others),
         cmocka_unit_test(the_last_deletion_is_found_where_it_began),
+        cmocka_unit_test(no_digest_survives_and_every_loss_is_reported),
+        cmocka_unit_test(a_gap_hides_only_its_kinds_and_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,6 +30,12 @@ void undo_add_place(const struct past_cli *p, const struct past_target *t,
         undo_add_option(words, "--as-group", a->as_groups.items[i]);
 }
 
+void undo_add_source(const struct recorded_cluster *source, struct record_list *words)
+{
+    undo_add_option(words, "--source-kubeconfig", source->kubeconfig);
+    undo_add_option(words, "--source-context", source->context);
+}
+
 /* Returns the namespace that contains every object that the undo changed. Returns NULL if they are in several
  * namespaces, or if one is cluster-scoped. */
 static const char *only_namespace(const struct undo_steps *s)
@@ -43,24 +49,31 @@ static const char *only_namespace(const struct undo_steps *s)
     return ns;
 }
 
-void undo_add_take_back(struct past_cli *p, const struct past_target *t, const struct undo_steps *s,
-                        uint64_t before, struct record_list *words)
+static void add_own_period(struct past_cli *p, const struct undo_steps *s, uint64_t before,
+                           struct record_list *words)
 {
     buf_auto struct buf user = BUF_INIT;
     uint64_t after = undo_revision_now(p, s);
     mem_auto char *since = mem_printf("%" PRIu64, before + 1),
                   *until = mem_printf("%" PRIu64, after);
-    undo_put_user(p, &user);
+    session_put_user(p->session, &user);
     undo_add_option(words, "--since", since);
     undo_add_option(words, "--until", after ? until : NULL);
     undo_add_option(words, "--user", user.data);
+}
+
+void undo_add_take_back(struct past_cli *p, const struct undo_steps *s, uint64_t before,
+                        const char *revisions, struct record_list *words)
+{
+    undo_add_option(words, "--revision", revisions);
+    if (!revisions) add_own_period(p, s, before, words);
     /* With -A, the command would be refused to a user who may read only one namespace's history. */
     struct past_cli place = *p;
     if (p->all) {
         place.ns = only_namespace(s);
         place.all = !place.ns;
     }
-    undo_add_place(&place, t, words);
+    undo_add_place(&place, &p->target, words);
 }
 
 void undo_print_command(const char *purpose, struct mp words)

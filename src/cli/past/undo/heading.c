@@ -2,6 +2,7 @@
 
 #include "base/arena.h"
 #include "base/map.h"
+#include "proto/log/recording.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/scalar/timefmt.h"
@@ -71,17 +72,18 @@ static void put_authors(struct mp plan, struct buf *out)
 {
     struct map names = {0};
     struct arena *memory = arena_new();
-    bool accounts = false;
+    bool accounts = false, is_unknown = false;
     for (struct mp_iter item = mp_items(mp_get(plan, "items")); mp_iter_next(&item);) {
         if (mp_bool(mp_get(item.value, "followed"), false)) continue;
         for (struct mp_iter it = mp_items(mp_get(item.value, "authors")); mp_iter_next(&it);) {
             buf_auto struct buf name = BUF_INIT;
             who_put(it.value, true, &name);
             map_put(&names, arena_text(memory, buf_str(&name)), name.len, memory);
+            is_unknown |= user_is_unidentified(mp_str(mp_get(it.value, "who")));
             accounts |= str_starts(mp_str(mp_get(it.value, "who")), "system:");
         }
     }
-    if (names.count)
+    if (names.count && !is_unknown)
         buf_printf(out, " by %zu %s", names.count,
                    names.count == 1 ? (accounts ? "account" : "person")
                                     : (accounts ? "accounts" : "people"));

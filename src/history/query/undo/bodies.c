@@ -47,12 +47,14 @@ static void put_merge_patch(struct mp from, struct mp to, struct buf *out)
     record_write(out, RECORD(FIELD_PAIRS(&pairs)));
 }
 
-/* The plan omits a pod's node, and a Secret's values unless they change. A PUT would remove them. */
+/* The plan omits a pod's node, and a Secret's values unless they change. A PUT would remove them, or
+ * overwrite them with the digests of a recording. */
 static bool needs_patch(const struct undo_step *step)
 {
     bool is_secret = secret_values_are_in(kind_by_key(str_of(step->type->key)), str_of(step->name));
-    return step->action == UNDO_CHANGE && (undo_step_is_of(step, "pods") ||
-                                           (is_secret && mp_get(step->now, "data").type == MP_END));
+    return step->action == UNDO_CHANGE &&
+           (undo_step_is_of(step, "pods") || undo_step_has_digests(step) ||
+            (is_secret && mp_get(step->now, "data").type == MP_END));
 }
 
 /* Updates and deletions carry the planned resourceVersion, so that they never overwrite a later change. */

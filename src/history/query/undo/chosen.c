@@ -12,6 +12,10 @@ enum { CHOSEN_MAX = 1000 };
 
 const char *undo_obstacle(const struct txn *txn, const struct event *e)
 {
+    if (e->type == EVENT_ATTRIBUTED || (e->kind && kind_is_of_recorder(e->kind)))
+        return "it is a note of the recorder, and no change in the cluster";
+    if (str_is(txn->user, RECORDER_USER))
+        return "the object already existed when it was first recorded";
     if (!event_changes_object(e->type)) return "it removed history, which cannot be brought back";
     if (e->kind == kind_event) return "Events only report what happened";
     if (e->kind == kind_lease) return "Leases are renewed by their holders";
@@ -20,6 +24,22 @@ const char *undo_obstacle(const struct txn *txn, const struct event *e)
     bool writes = e->type == EVENT_CREATED || e->type == EVENT_UPDATED ||
                   e->type == EVENT_DELETING || e->type == EVENT_REMOVED;
     return writes ? NULL : "it changed only the status";
+}
+
+bool undo_was_observed(struct caller_finder *callers, const struct txn *txn, enum observed how)
+{
+    return mp_is(mp_get(caller_find(callers, txn), "observed"), observed_name(how));
+}
+
+/* The oldest ReplicaSet or Helm record that is left need not be the first, so only the updates are real. */
+static const char *chosen_obstacle(struct past_log *log, const struct past_event *e)
+{
+    struct caller_finder callers = {.store = log->store};
+    bool is_guess = e->event.source.version && e->event.type != EVENT_UPDATED &&
+                    undo_was_observed(&callers, &e->txn, OBSERVED_RECONSTRUCTED);
+    caller_finder_clear(&callers);
+    return is_guess ? "it is from before the start of the recording"
+                    : undo_obstacle(&e->txn, &e->event);
 }
 
 /* Replaces the last event of `events`, a removal, with the request that began the deletion, if there was one. */
@@ -64,7 +84,7 @@ static int read_one(struct past_question *q, struct past_log *log, uint64_t revi
         return error_set(&q->err, E_INVALID, "the log has no change with revision %" PRIu64,
                          revision);
     const struct event *e = &out->items[had].event;
-    const char *obstacle = undo_obstacle(&out->items[had].txn, e);
+    const char *obstacle = chosen_obstacle(log, &out->items[had]);
     if (!obstacle) return e->type == EVENT_REMOVED ? find_deletion_request(log, out, &q->err) : 0;
     if (!e->kind || !q->reader->may(q->reader, PAST_RIGHT_LIST, e->kind, e->ns, e->name))
         return error_set(&q->err, E_DENIED,

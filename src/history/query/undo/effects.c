@@ -22,6 +22,7 @@ static void put_current(const struct object *o, struct buf *out)
     object_put_doc(o, NULL, &doc);
     record_write(out, FIELD_EDIT(NULL, mp_read_buf(&doc),
                                  FIELD_UINT(CREATED_REVISION, o->id->created_revision),
+                                 FIELD_UINT(WRITTEN_REVISION, o->revision),
                                  FIELD_IF(o->id->kind == kind_secret, FIELD_REMOVED("data"))));
 }
 

@@ -1,6 +1,10 @@
 /* The restore query returns the body of the request that brings one object back to its state at an earlier time. The
  * query changes nothing. The client sends the request under its own permissions. */
+#include "api/server/coverage.h"
+#include "history/query/cause.h"
 #include "history/query/manifests.h"
+#include "history/replay/replay.h"
+#include "history/versions/undo/digests.h"
 #include "kube/recreate/recreate.h"
 #include "proto/log/erasure.h"
 #include "proto/object/legacy_behavior.h"
@@ -27,9 +31,31 @@ static int check_restorable(struct past_question *q, const struct past_filter *f
     return 0;
 }
 
-static void put_restore_plan(const struct kind *kind, struct mp old, struct mp live,
-                             struct buf *json)
+/* A revision names a version that was observed, even in a gap, unless it is from before the start. */
+static int check_observed(struct past_question *q, struct past_log *log,
+                          const struct past_filter *f)
 {
+    struct past_events events = {0};
+    uint64_t revision;
+    int64_t ms = 0;
+    int rc = replay_find_moment(log->store, str_of(q->params.at).n ? q->params.at : "now",
+                                MOMENT_END, q->now_ms, &revision, &ms, &q->err);
+    if (rc) return rc;
+    if (ms && coverage_has_gap(q->coverage, f->kind, ms, ms))
+        return error_set(&q->err, E_INVALID, "the recording has a gap at that time");
+    if (!ms && f->until > log->base_revision) rc = past_event_at(log, f->until, &events, &q->err);
+    if (events.count) ms = events.items->time_ms;
+    past_events_clear(&events);
+    if (rc || !ms || ms >= coverage_start_ms(q->coverage)) return rc;
+    return error_set(
+        &q->err, E_INVALID,
+        "that is before the start of the recording, so the version is only partly known");
+}
+
+static void put_restore_plan(const struct kind *kind, struct mp old, struct mp live,
+                             struct past_question *q)
+{
+    struct buf *json = &q->json;
     const struct api_type type = {.key = kind->key, .group = kind->group};
     buf_auto struct buf body = BUF_INIT, warning = BUF_INIT;
     struct mp owner = object_controller(old);
@@ -46,6 +72,7 @@ static void put_restore_plan(const struct kind *kind, struct mp old, struct mp l
         json,
         RECORD(FIELD_TEXT("kind", "RestorePlan"),
                FIELD_TEXT("action", exists ? "change" : "create"),
+               OMIT_EMPTY(FIELD_BOOL("recorded", q->coverage != NULL)),
                FIELD_ARRAY("warnings", OMIT_EMPTY(FIELD_TEXT(NULL, &warning)),
                            FIELD_IF(!exists && manifest_has_ended(&type, old),
                                     FIELD_TEXT(NULL, "It had finished, and would run again."))),
@@ -61,6 +88,7 @@ int past_restore(struct past_question *q, struct past_log *log)
     struct past_form form = {0};
     struct past_filter f;
     int rc = past_object_filter(q, log, q->params.at, &f);
+    if (!rc && q->coverage) rc = check_observed(q, log, &f);
     /* An earlier namespace of the same name is not part of this one's history. */
     if (!rc && f.until >= log->confined_since)
         rc = object_states_at(&states, f.kind, f.ns, f.name, f.until, &old, &q->err);
@@ -72,8 +100,10 @@ int past_restore(struct past_question *q, struct past_log *log)
     if (!rc && !form.version)
         rc = error_set(&q->err, E_INVALID, "its API version no longer exists");
     if (!rc) rc = past_form_put(&form, old, &then, &q->err);
+    if (!rc && q->coverage && secret_digest_is_in(buf_str(&then)))
+        rc = error_set(&q->err, E_INVALID, DIGESTS_REASON);
     if (!rc && live) rc = past_form_put(&form, live, &now, &q->err);
-    if (!rc) put_restore_plan(f.kind, mp_read_buf(&then), mp_read_buf(&now), &q->json);
+    if (!rc) put_restore_plan(f.kind, mp_read_buf(&then), mp_read_buf(&now), q);
     past_form_close(&form);
     object_unref(old);
     object_unref(live);

@@ -6,6 +6,7 @@
 #include "history/query/cause.h"
 #include "history/query/change_json.h"
 #include "history/query/manifests.h"
+#include "history/query/undo/chosen.h"
 #include "history/query/undo/selection.h"
 #include "history/versions/members.h"
 #include "history/versions/owners.h"
@@ -43,6 +44,9 @@ struct story {
     struct record_list revisions;
     int64_t first_ms;
     uint64_t undone_at; /* The revision at which an earlier undo reverted the same changes, or 0. */
+    /* A change that the period selects, but whose time and author are unknown, and the text that says so. */
+    uint64_t gap_revision;
+    struct buf gap_reason;
     struct object *state; /* The current version of the object, even if it is being deleted. */
     /* The oldest and the newest version that was not being deleted. */
     struct object *first, *last;
@@ -148,6 +152,9 @@ static int add_change(struct story *s, const struct past_event *e)
                taken);
     object_unref(before);
     if (taken && !values_same(mp_read_buf(&earlier), mp_read_buf(&s->now))) add_reverted(s, e);
+    if (taken && !selection->chosen.count &&
+        undo_was_observed(&selection->callers, &e->txn, OBSERVED_AFTER_GAP))
+        s->gap_revision = e->revision;
     if (s->revert.bytes > BYTES_MAX) s->reason = "it has too many changes: choose a later --since";
     return rc;
 }
@@ -243,6 +250,11 @@ static void guard_secret(struct story *s)
 
 static int guard_container(struct story *s)
 {
+    if (s->planning->q->coverage) {
+        s->on_purpose = true;
+        s->reason = "it may contain objects that the recording lacks: delete it yourself";
+        return 0;
+    }
     int rc = undo_holds_more(&s->planning->selection, s->object, s->state->id->created_revision,
                              &s->on_purpose);
     if (s->on_purpose)
@@ -258,6 +270,14 @@ static int decide(struct story *s)
     revert_finish(&s->revert, mp_read_buf(&s->now), &s->wanted, note_stay, s);
     if (s->erased && (s->existed || s->wanted.len)) s->reason = "its old values were erased";
     if (s->rc || s->reason || is_as_wanted(s)) return s->rc;
+    if (s->gap_revision) {
+        buf_printf(&s->gap_reason,
+                   "it changed at an unknown time in a gap of the recording: to revert that, use "
+                   "--revision %llu",
+                   (unsigned long long)s->gap_revision);
+        s->reason = s->gap_reason.data;
+        return 0;
+    }
     const struct reserved_secret *reserved = reserved_secret_of(s->state);
     if (reserved) {
         s->on_purpose = true;
@@ -329,7 +349,9 @@ static void put_item(const struct story *s)
                                        FIELD_TEXT("kind", v->kind->kind))),
                FIELD_GIVEN_TEXT("namespace", o->ns), FIELD_TEXT("name", o->name),
                FIELD_IF(*uid, FIELD_GROUP(FIELD_TEXT("uid", uid),
-                                          FIELD_DIGITS("resourceVersion", s->state->revision))),
+                                          FIELD_DIGITS("resourceVersion",
+                                                       object_resource_version(s->state)))),
+               OMIT_EMPTY(FIELD_BOOL("recorded", s->planning->q->coverage != NULL)),
                OMIT_EMPTY(FIELD_BOOL("followed", !o->direct)), FIELD_LIST("authors", &s->authors),
                FIELD_LIST("revisions", &s->revisions),
                FIELD_IF(s->changes, FIELD_TIME_MS("time", s->first_ms)),
@@ -366,6 +388,7 @@ static int plan_object(struct planning *p, const struct undo_object *o)
     buf_free(&s.now);
     buf_free(&s.wanted);
     buf_free(&s.names);
+    buf_free(&s.gap_reason);
     record_list_free(&s.authors);
     record_list_free(&s.stays);
     return rc;

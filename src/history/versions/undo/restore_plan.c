@@ -236,3 +236,38 @@ void restore_fields(const struct restore_item *item, struct mp body,
     kind_by_gvk(str_of(item->type->api_version), str_of(item->type->kind), &version);
     difference_each(version ? version->type : NULL, item->live, body, visit_field, &t);
 }
+
+static void add_unrecorded_path(void *paths, struct mp field)
+{
+    enum { BYTES_MAX = 200 };
+    struct buf *out = paths;
+    struct str path = mp_str(mp_get(field, "path"));
+    /* The plan of an undo omits a pod's node. */
+    if (out->len < BYTES_MAX && !str_is(path, "spec.nodeName"))
+        buf_printf(out, "%s%.*s", out->len ? ", " : ": ", STR_ARGS(path));
+}
+
+int restore_check_recorded(const struct api_type *t, struct mp recorded, struct mp live,
+                           struct error *err)
+{
+    buf_auto struct buf paths = BUF_INIT;
+    struct mp then = mp_get(recorded, "metadata"), now = mp_get(live, "metadata");
+    const char *what = "changed";
+    if (recorded.type == MP_END && live.type == MP_END) return 0;
+    if (recorded.type == MP_END) {
+        what = "created";
+    } else if (live.type == MP_END) {
+        what = "deleted";
+    } else if (!mp_same(mp_get(then, "uid"), mp_get(now, "uid"))) {
+        what = "deleted and recreated";
+    } else if (mp_same(mp_get(then, "resourceVersion"), mp_get(now, "resourceVersion"))) {
+        return 0;
+    } else if (strcmp(t->key, "secrets") != 0) {
+        /* A Secret has no status, and a plan may lack its values, so there any new version is a change. */
+        restore_fields(&(struct restore_item){.type = t, .live = recorded}, live,
+                       add_unrecorded_path, &paths);
+        if (!paths.len) return 0;
+    }
+    return error_set(err, E_CONFLICT, "it was %s in the cluster after the recorded version%s", what,
+                     str_not_null(paths.data));
+}

@@ -49,6 +49,11 @@ size_t restore_rank(const struct api_type *t);
 bool restore_differs(const struct restore_item *i);
 void restore_plan_free(struct restore_plan *p);
 
+/* Returns E_CONFLICT unless an object is in the recorded cluster as it is in the recording, apart from its status.
+ * Either version is MP_END if the object does not exist there. */
+int restore_check_recorded(const struct api_type *t, struct mp recorded, struct mp live,
+                           struct error *err);
+
 /* Calls `fn` for each field that differs between the live object and `body`. Each field is a map with the keys "path",
  * "old" and "new", as in GET /logship/past/changes. */
 void restore_fields(const struct restore_item *item, struct mp body,

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "history/versions/members.h"
 #include "history/versions/revert.h"
+#include "history/versions/undo/digests.h"
 #include "history/versions/undo/restore_plan.h"
 #include "kube/manifest/noise.h"
 #include "kube/manifest/release_marks.h"
@@ -160,6 +161,27 @@ static void decide(struct undo_steps *s, struct undo_step *step)
         ask_restore(s, step);
 }
 
+/* A step that is planned from a recording may keep a secret value or remove it, but cannot bring one back. */
+static void decide_digests(struct undo_steps *s, struct undo_step *step)
+{
+    buf_auto struct buf wanted = BUF_INIT;
+    if (step->action == UNDO_NONE || !undo_step_has_digests(step)) return;
+    enum digests_loss loss = digests_replace(step->wanted, step->now, step->now, &wanted);
+    bool is_helm = undo_step_helm_release(step).n;
+    set_wanted(s, step, &wanted);
+    step->replacement = (struct mp){0};
+    if (digests_prevent_write(loss, step->now))
+        undo_step_skip(step, is_helm ? DIGESTS_HELM_REASON : DIGESTS_REASON, !is_helm);
+    else if (loss)
+        step->warning = DIGESTS_ANNOTATIONS_NOTE;
+}
+
+bool undo_step_has_digests(const struct undo_step *step)
+{
+    return undo_step_is_recorded(step) && step->wanted.type != MP_END &&
+           (secret_digest_is_in(step->wanted.raw) || secret_digest_is_in(step->now.raw));
+}
+
 bool undo_stay_is_conflict(struct mp stay)
 {
     struct str path = mp_str(mp_get(stay, "path"));
@@ -256,6 +278,7 @@ void undo_steps_make(struct undo_steps *s, struct mp plan)
     for (struct mp_iter it = mp_items(items); !it.map && mp_iter_next(&it);)
         read_step(s, it.value, &s->items[s->count++]);
     for (size_t i = 0; i < s->count; i++) decide(s, &s->items[i]);
+    for (size_t i = 0; i < s->count; i++) decide_digests(s, &s->items[i]);
     qsort(s->items, s->count, sizeof *s->items, by_place);
     for (struct undo_step *i = s->items; i < s->items + s->count; i++) {
         mem_auto char *key = step_key(str_of(i->type->key), str_of(i->ns), str_of(i->name));
@@ -311,9 +334,27 @@ static void put_changed(const struct undo_step *step, struct mp live, struct buf
     const struct kind_version *version = NULL;
     kind_by_gvk(str_of(step->type->api_version), str_of(step->type->kind), &version);
     struct revert r = {.type = version ? version->type : NULL};
-    revert_add(&r, step->wanted, step->now, 1, REVERT_TAKEN_BACK);
+    buf_auto struct buf wanted = BUF_INIT, now = BUF_INIT;
+    if (undo_step_has_digests(step)) {
+        digests_replace(step->wanted, step->now, live, &wanted);
+        digests_replace(step->now, step->now, live, &now);
+    }
+    revert_add(&r, wanted.len ? mp_read_buf(&wanted) : step->wanted,
+               now.len ? mp_read_buf(&now) : step->now, 1, REVERT_TAKEN_BACK);
     revert_finish(&r, live, body, note_path, paths);
     revert_free(&r);
+}
+
+int undo_step_check_recorded(const struct undo_step *step, struct mp live, struct error *err)
+{
+    buf_auto struct buf recorded = BUF_INIT;
+    if (step->now.type != MP_END) {
+        mp_put(&recorded, step->now);
+        manifest_set(&recorded, "metadata.uid", mp_get(step->planned, "uid"));
+        manifest_set(&recorded, "metadata.resourceVersion",
+                     mp_get(step->planned, "resourceVersion"));
+    }
+    return restore_check_recorded(step->type, mp_read_buf(&recorded), live, err);
 }
 
 int undo_step_check(const struct undo_step *step, struct mp live, struct buf *body,

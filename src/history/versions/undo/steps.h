@@ -49,6 +49,13 @@ static inline bool undo_step_deletes(const struct undo_step *step)
 {
     return step->action == UNDO_DELETE || step->action == UNDO_REPLACE;
 }
+/* Returns whether the step was planned from a recording. */
+static inline bool undo_step_is_recorded(const struct undo_step *step)
+{
+    return mp_bool(mp_get(step->planned, "recorded"), false);
+}
+/* Returns whether the step writes an object whose recorded versions have digests in place of values. */
+bool undo_step_has_digests(const struct undo_step *step);
 /* Appends the name of a deleted object. Unless the caller knows what goes with it, a general warning follows. */
 void undo_step_put_deletion(const struct undo_step *step, bool knows_dependents, struct buf *out);
 /* Turns the step into UNDO_NONE, so that its object is skipped. */
@@ -73,6 +80,8 @@ void undo_steps_keep_releases_whole(struct undo_steps *s);
 void undo_step_fields(const struct undo_step *step, void (*fn)(void *ctx, struct mp field),
                       void *ctx);
 
+/* Applies restore_check_recorded to the version from which the step was planned. */
+int undo_step_check_recorded(const struct undo_step *step, struct mp live, struct error *err);
 /* Checks that the previewed step still applies to the live object. Returns E_CONFLICT, with an error that says what
  * changed, if someone has since modified what the step affects.
  *

@@ -121,8 +121,8 @@ bool step_changes(const struct undo_step *step, const char *path)
 
 bool step_precedes_write(const struct undo_step *step, struct mp object)
 {
-    uint64_t revision = 0;
-    return str_to_u64(stale_text(object, "metadata.resourceVersion"), &revision) &&
+    uint64_t revision = (uint64_t)mp_i64(mp_get(object, WRITTEN_REVISION), 0);
+    return (revision || str_to_u64(stale_text(object, "metadata.resourceVersion"), &revision)) &&
            revision > step_first_revision(step);
 }
 

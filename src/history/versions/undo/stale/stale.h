@@ -8,6 +8,8 @@
 
 /* A master adds this member to the objects that it supplies, because a creationTimestamp has only whole seconds. */
 #define CREATED_REVISION "createdRevision"
+/* It also adds the revision of the last write, because on a recording the resourceVersion is not a revision. */
+#define WRITTEN_REVISION "writtenRevision"
 
 /* The current objects, as far as the user may read them. An empty `ns` means all namespaces, or none. */
 struct stale_source {
