@@ -6,6 +6,7 @@ const noAnswer = "No answer from the cluster. Retrying…";
 
 let server = root.href; // as others reach it
 let context = ""; // The kubeconfig context, which only `logship ui` knows.
+let source = ""; // The name of the recorded cluster, once `logship ui` has passed a request to it.
 let lagSeconds: number | undefined;
 
 export class Refusal extends Error {
@@ -80,8 +81,13 @@ async function send(path: string, q: Question): Promise<Response> {
     throw new Refusal(0, noAnswer);
   }
   const behind = response.headers.get("Logship-Server");
-  if (behind) server = `${behind}/`;
-  context = decodeName(response.headers.get("Logship-Context")) || context;
+  const named = decodeName(response.headers.get("Logship-Context"));
+  if (behind && response.headers.has("Logship-Source")) {
+    source = `${named} (${new URL(behind).host})`;
+  } else {
+    if (behind) server = `${behind}/`;
+    context = named || context;
+  }
   if (!response.ok) throw new Refusal(response.status, messageOf(await response.text(), response));
   const lag = response.headers.get("Logship-Lag-Seconds");
   lagSeconds = lag === null ? undefined : Number(lag);
@@ -124,6 +130,10 @@ export function publicAddress(): string {
 export function clusterName(): string {
   const { host } = new URL(server);
   return context ? `${context} (${host})` : host;
+}
+
+export function sourceName(): string {
+  return source;
 }
 
 export function isRefusal(error: unknown, ...statuses: number[]): boolean {

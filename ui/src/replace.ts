@@ -1,5 +1,6 @@
 // Replaces the stale objects of an undo, by the same rules as `kubectl past undo`.
-import { ask, isRefusal } from "./api.ts";
+import { isRefusal } from "./api.ts";
+import { askCluster } from "./destination.ts";
 import { apiOf } from "./model/kinds.ts";
 import { pathOf, placeOf } from "./model/selected.ts";
 import { isActive, isReady, isStillStale, type Live, type Stale, staleTitle } from "./model/stale.ts";
@@ -23,7 +24,7 @@ async function until(problem: () => Promise<string | undefined>, since = Date.no
 }
 
 async function podsOf(s: Stale, uid = s.controllerUID): Promise<Live[]> {
-  const { items } = await ask<{ items: Live[] }>(placeOf("api/v1", "pods", s.namespace, "").collection);
+  const { items } = await askCluster<{ items: Live[] }>(placeOf("api/v1", "pods", s.namespace, "").collection);
   return items.filter((pod) => isActive(pod) && pod.metadata.ownerReferences?.some((owner) => owner.uid === uid));
 }
 
@@ -36,7 +37,7 @@ async function evict(s: Stale, { metadata: { name, uid } }: Live): Promise<strin
     deleteOptions: { preconditions: { uid } },
   };
   try {
-    await ask(`${pathIn(s, "v1", "pods", name)}/eviction`, { method: "POST", body });
+    await askCluster(`${pathIn(s, "v1", "pods", name)}/eviction`, { method: "POST", body });
   } catch (error) {
     if (isRefusal(error, 429)) return messageOf(error);
     if (!isRefusal(error, 404)) throw error;
@@ -50,7 +51,7 @@ async function awaitReaction(s: Stale, undone: number): Promise<void> {
   if (!input) return s.delayed ? pause(undone + reactionMs - Date.now()) : undefined;
   const field = input.generation ? "generation" : "resourceVersion";
   await until(async () => {
-    const { metadata } = await ask<Live>(pathIn(s, input.apiVersion, input.resource, input.name));
+    const { metadata } = await askCluster<Live>(pathIn(s, input.apiVersion, input.resource, input.name));
     return metadata[field] === input[field] ? `its operator has not updated ${input.name}` : undefined;
   }, undone);
 }
@@ -59,7 +60,7 @@ async function awaitReaction(s: Stale, undone: number): Promise<void> {
 async function replace(s: Stale, peers: number | undefined, attempt = 1): Promise<boolean> {
   const isJob = s.resource === "jobs.batch";
   const path = pathIn(s, isJob ? "batch/v1" : "v1", s.resource, s.name);
-  const live = await ask<Live>(path);
+  const live = await askCluster<Live>(path);
   if (!isStillStale(s, live)) return false;
   if (isReady(live)) {
     if (peers === undefined) throw new Error("it has become ready");
@@ -74,7 +75,7 @@ async function replace(s: Stale, peers: number | undefined, attempt = 1): Promis
     if (refusal) throw new Error(refusal);
   }
   const preconditions = { uid: s.uid, resourceVersion: isJob ? undefined : live.metadata.resourceVersion };
-  return ask(path, { method: "DELETE", body: { propagationPolicy: "Background", preconditions } }).then(
+  return askCluster(path, { method: "DELETE", body: { propagationPolicy: "Background", preconditions } }).then(
     () => true,
     (error) => (attempt < tries && isRefusal(error, 409) ? replace(s, peers, attempt + 1) : Promise.reject(error)),
   );

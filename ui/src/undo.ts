@@ -1,5 +1,7 @@
 // Carries out an undo with ordinary requests, so that the user's own permissions and all admission rules apply.
 import { ask, isRefusal, type Question } from "./api.ts";
+import { askCluster, type Destination, openDestination, rebaseOnSource } from "./destination.ts";
+import { changedInSource } from "./model/document.ts";
 import { apiOf, groupOf } from "./model/kinds.ts";
 import { handBack, type Manager, writer } from "./model/managers.ts";
 import { allows } from "./model/rules.ts";
@@ -27,16 +29,20 @@ function askPlan({ revisions, namespace, reveal }: UndoRequest): Promise<Plan> {
 
 type Written = { metadata: { uid: string; resourceVersion: string; managedFields?: Manager[] } };
 
-function send({ action, place, body, patch }: Step, dryRun?: "All"): Promise<Written> {
-  if (action === "delete") return ask(pathOf(place), { method: "DELETE", body });
+async function send(step: Step, dryRun?: "All"): Promise<Written> {
+  const { action, place, patch, recorded, now } = step;
+  const planned = patch ?? step.body ?? {};
+  const body = recorded && now ? await rebaseOnSource(pathOf(place), now, planned) : planned;
+  if (action === "delete")
+    return askCluster(pathOf(place), { method: "DELETE", body: { ...body, dryRun: dryRun && [dryRun] } });
   const params = { dryRun, fieldManager: writer };
-  if (action === "create") return ask(place.collection, { method: "POST", body, params });
-  return ask(pathOf(place), { method: patch ? "PATCH" : "PUT", body: patch ?? body, params });
+  if (action === "create") return askCluster(place.collection, { method: "POST", body, params });
+  return askCluster(pathOf(place), { method: patch ? "PATCH" : "PUT", body, params });
 }
 
 /** This takes a second request, because a write that changes a field always makes the writer its owner. */
 async function returnFields(step: Step, written: Written): Promise<void> {
-  for (let n = 1, live = written; step.managedFields; n++, live = await ask<Written>(pathOf(step.place))) {
+  for (let n = 1, live = written; step.managedFields; n++, live = await askCluster<Written>(pathOf(step.place))) {
     const { metadata } = live;
     // An object without managers is not tracked, and giving it some would start the tracking.
     if (metadata.uid !== written.metadata.uid || !metadata.managedFields?.length) return;
@@ -46,7 +52,7 @@ async function returnFields(step: Step, written: Written): Promise<void> {
       ? { method: "PATCH", body: { metadata: { resourceVersion: metadata.resourceVersion, managedFields } } }
       : { method: "PUT", body: { ...live, metadata: { ...metadata, managedFields } } };
     try {
-      await ask(pathOf(step.place), { ...write, params: { fieldManager: writer } });
+      await askCluster(pathOf(step.place), { ...write, params: { fieldManager: writer } });
       return;
     } catch (error) {
       if (n === tries || !isRefusal(error, 409)) throw error;
@@ -60,22 +66,28 @@ async function check(step: Step): Promise<Step> {
   const verb = step.patch ? "patch" : verbs[step.action];
   const target = { verb, group: groupOf(apiOf(step.apiVersion ?? "")), resource: step.place.resource, name: step.name };
   const skip = (reason: string): Step => ({ ...step, action: "none", reason });
-  if (!allows(await rulesIn(step.namespace ?? ""), target)) return skip(`you may not ${verb} it`);
+  // A recording does not know what the user may do in its source, so a dry run has to tell.
+  if (!step.recorded && !allows(await rulesIn(step.namespace ?? ""), target)) return skip(`you may not ${verb} it`);
   // A new claim would get an empty volume, unless it is bound to its old one first.
   if (step.action === "create" && step.resource === "persistentvolumeclaims")
     return skip("use the command below, which also reattaches its volume");
   // Even the dry run of a patch is recorded as a read of a Secret.
-  if (step.action !== "change" || (step.patch && holdsSecrets(step))) return step;
+  const canTry = step.recorded
+    ? step.action !== "create"
+    : step.action === "change" && !(step.patch && holdsSecrets(step));
+  if (!canTry) return step;
   return send(step, "All").then(
     () => step,
-    (error) => (isRefusal(error, 400, 403, 422) ? skip(messageOf(error)) : step),
+    (error) =>
+      isRefusal(error, 400, 403, 422) || messageOf(error) === changedInSource ? skip(messageOf(error)) : step,
   );
 }
 
-export async function previewUndo(request: UndoRequest): Promise<{ plan: Plan; steps: Step[] }> {
+export async function previewUndo(request: UndoRequest): Promise<{ plan: Plan; steps: Step[]; to: Destination }> {
   const plan = await askPlan(request);
-  const steps = keepReleasesWhole(await Promise.all(stepsOf(plan).map(check)));
-  return { plan, steps };
+  const to = await openDestination(plan.items.some((item) => item.recorded));
+  const steps = to.problem ? stepsOf(plan) : keepReleasesWhole(await Promise.all(stepsOf(plan).map(check)));
+  return { plan, steps, to };
 }
 
 /** After a conflict, which a mere status update causes too, the step is planned again and taken if it is unchanged. */
@@ -83,7 +95,7 @@ async function take(confirmed: Step, request: UndoRequest, notes: string[]): Pro
   // New objects in a namespace or CRD cause no conflict, so only a new plan shows whether deleting it is still safe.
   let stale =
     confirmed.action === "delete" && /^(namespaces|customresourcedefinitions)$/.test(confirmed.place.resource);
-  for (let n = 1; ; n++, stale = true) {
+  for (let n = 1; ; n++, stale = !confirmed.recorded) {
     const step = stale ? stepsOf(await askPlan(request)).find((s) => s.key === confirmed.key) : confirmed;
     if (!step) return; // The object is already as wanted.
     if (!sameEffect(confirmed, step)) throw new Error("it was changed after the preview");

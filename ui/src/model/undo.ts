@@ -26,6 +26,7 @@ export interface PlanItem {
   name: string;
   uid?: string;
   resourceVersion?: string;
+  recorded?: boolean; // The plan is from a recording.
   authors?: Authored[];
   reason?: string; // Why the object is skipped.
   stays?: { path: string; by?: Authored }[]; // Fields that are kept, because others have changed them since.

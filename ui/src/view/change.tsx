@@ -75,13 +75,14 @@ function RevealedFields({ change }: { change: Change }) {
 }
 
 function RestoreButton({ change }: { change: Change }) {
-  const { restore, mayAsk } = useShared();
+  const { restore, mayAsk, recording } = useShared();
   const rules = useRules(change.namespace ?? "");
   const target = { group: groupOf(apiOf(change.apiVersion ?? "")), resource: change.resource.split(".")[0] ?? "" };
   const may = (verb: string, resource = target.resource): boolean =>
     allows(rules, { ...target, verb, resource, ...(verb !== "create" && { name: change.name }) });
   const reads = may("get") && (change.resource !== "secrets" || may("get", "secrets/past"));
-  if (!mayAsk("restore") || !reads || !may(/^Delet/.test(change.change) ? "create" : "update")) return null;
+  const writes = recording || may(/^Delet/.test(change.change) ? "create" : "update"); // The source decides.
+  if (!mayAsk("restore") || !reads || !writes) return null;
   return (
     <button
       type="button"

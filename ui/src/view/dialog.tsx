@@ -1,17 +1,20 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import type { Destination } from "../destination.ts";
 import { useShared } from "./context.ts";
+import { Problem } from "./problem.tsx";
 
 interface Props {
   title: string;
   namespaces: string[];
+  to?: Destination | undefined;
   close: () => void;
   children: ComponentChildren;
 }
 
 /** A dialog that changes the cluster. It always says where, and as whom. */
-export function Dialog({ title, namespaces, close, children }: Props) {
-  const { cluster, user } = useShared().identity;
+export function Dialog({ title, namespaces, to, close, children }: Props) {
+  const { cluster, user } = { ...useShared().identity, ...to };
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   const names = [...new Set(namespaces.filter(Boolean))];
@@ -34,6 +37,7 @@ export function Dialog({ title, namespaces, close, children }: Props) {
             ),
         )}
       </dl>
+      {to?.problem !== undefined && <Problem error={to.problem} what="This page cannot change the recorded cluster" />}
       {children}
     </dialog>
   );

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { ask, type Question } from "../api.ts";
 import { useLoaded } from "../data.ts";
+import { askCluster, type Destination, openDestination, rebaseOnSource } from "../destination.ts";
 import { visible } from "../model/change.ts";
 import { type Doc, objectChanges } from "../model/document.ts";
 import { flatten } from "../model/fields.ts";
@@ -28,18 +29,20 @@ interface Planned {
   action: "create" | "change";
   body: Doc;
   warnings: string[];
+  recorded?: boolean;
 }
 
 interface Plan extends Planned {
+  to: Destination;
   place: Place;
   now: Doc | undefined;
   after: Doc; // The result of a dry run.
 }
 
-function send(place: Place, body: Doc, now: Doc | undefined, q: Question = {}): Promise<Doc> {
-  return now
-    ? ask(pathOf(place), { ...q, method: "PUT", body })
-    : ask(place.collection, { ...q, method: "POST", body });
+async function send({ place, body, now, recorded }: Omit<Plan, "after">, q: Question = {}): Promise<Doc> {
+  if (!now) return askCluster(place.collection, { ...q, method: "POST", body });
+  const path = pathOf(place);
+  return askCluster(path, { ...q, method: "PUT", body: recorded ? await rebaseOnSource(path, now, body) : body });
 }
 
 async function makePlan({ resource, ns, name, revision }: Wanted, reveal: boolean, signal: AbortSignal): Promise<Plan> {
@@ -48,7 +51,8 @@ async function makePlan({ resource, ns, name, revision }: Wanted, reveal: boolea
   const planned = await ask<Planned>("logship/past/restore", { params, reveal, signal }).catch(explainOldMaster);
   const place = placeOf(apiOf(String(planned.body.apiVersion)), resource.split(".")[0] ?? "", ns, name);
   const now = planned.action === "change" ? await ask<Doc>(pathOf(place), { reveal, signal }) : undefined;
-  return { ...planned, place, now, after: await send(place, planned.body, now, { params: { dryRun: "All" }, reveal }) };
+  const plan = { ...planned, place, now, to: await openDestination(planned.recorded) };
+  return { ...plan, after: plan.to.problem ? plan.body : await send(plan, { params: { dryRun: "All" }, reveal }) };
 }
 
 function commandFor({ resource, ns, name, revision }: Wanted): string {
@@ -100,7 +104,7 @@ export function Restore({ wanted, close }: { wanted: Wanted; close: () => void }
     setState("working");
     setError(undefined);
     try {
-      await send(value.place, value.body, value.now);
+      await send(value);
       setState("done");
     } catch (problem) {
       setError(problem);
@@ -108,7 +112,12 @@ export function Restore({ wanted, close }: { wanted: Wanted; close: () => void }
     }
   };
   return (
-    <Dialog title={`Restore ${wanted.title} as it was ${wanted.when}`} namespaces={[wanted.ns]} close={close}>
+    <Dialog
+      title={`Restore ${wanted.title} as it was ${wanted.when}`}
+      namespaces={[wanted.ns]}
+      to={value?.to}
+      close={close}
+    >
       {waits && <ReadConsent titles={[wanted.title]} agree={() => setReveal(true)} />}
       {!waits && plan.loading && <p>Asking the cluster what would change…</p>}
       {plan.error !== undefined && <Problem error={plan.error} what="This cannot be restored" />}
@@ -122,7 +131,7 @@ export function Restore({ wanted, close }: { wanted: Wanted; close: () => void }
       )}
       <form method="dialog">
         <button type="submit">{state === "done" ? "Close" : "Cancel"}</button>
-        {state !== "done" && (
+        {state !== "done" && !value?.to.problem && (
           <button type="button" class="primary" disabled={!useful || state === "working"} onClick={confirm}>
             Restore
           </button>

@@ -133,6 +133,7 @@ export function Undo({ request, diagnosis, close }: Props) {
     <Dialog
       title={revisions.length > 1 ? `Undo ${revisions.length} changes` : "Undo a change"}
       namespaces={namespaces}
+      to={value?.to}
       close={close}
     >
       {!result && <DeletionWarning titles={deletes} />}
@@ -183,7 +184,7 @@ export function Undo({ request, diagnosis, close }: Props) {
       )}
       <form method="dialog">
         <button type="submit">{working ? "Close" : "Cancel"}</button>
-        {!result && (
+        {!result && !value?.to.problem && (
           <button
             type="button"
             class={deletes.length ? "primary danger" : "primary"}
