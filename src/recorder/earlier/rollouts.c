@@ -54,12 +54,22 @@ static void insert_rollout(struct evidence *e, struct str owner, const struct ro
     map_put(&e->rollouts, arena_text(e->memory, owner), owner.n, newest);
 }
 
+/* The namespace is part of the key, so that nobody can supply the history of a workload in another one. */
+static struct str owner_key(struct mp object, struct mp uid, struct buf *out)
+{
+    if (mp_str(uid).n)
+        buf_printf(out, "%.*s/%.*s", STR_ARGS(mp_str(mp_path(object, "metadata.namespace"))),
+                   STR_ARGS(uid.s));
+    return buf_str(out);
+}
+
 static void take_rollout(void *ctx, struct mp object)
 {
     struct evidence *e = ctx;
     buf_auto struct buf plain = BUF_INIT;
     struct mp owner = object_controller(object);
-    struct str uid = mp_str(mp_get(owner, "uid"));
+    buf_auto struct buf key = BUF_INIT;
+    struct str uid = owner_key(object, mp_get(owner, "uid"), &key);
     const struct kind_version *version;
     const struct kind *kind =
         kind_by_gvk(mp_str(mp_get(owner, "apiVersion")), mp_str(mp_get(owner, "kind")), &version);
@@ -104,7 +114,8 @@ bool rollout_matches(const struct rollout *r, struct mp workload)
 
 const struct rollout *rollouts_of(const struct evidence *e, struct mp workload)
 {
-    struct str uid = mp_str(mp_path(workload, "metadata.uid"));
+    buf_auto struct buf key = BUF_INIT;
+    struct str uid = owner_key(workload, mp_path(workload, "metadata.uid"), &key);
     const struct rollout *r = uid.n ? map_get(&e->rollouts, uid.p, uid.n) : NULL;
     return r && rollout_matches(r, workload) ? r : NULL;
 }

@@ -60,7 +60,7 @@ static void add_rolled_workload(struct old_cluster *c, const char *kind, const i
         if (!number) continue;
         mem_auto char *metadata =
             mem_printf("creationTimestamp: " AT_MINUTE ", managedFields: [{time: " AT_MINUTE
-                       "}], ownerReferences: "
+                       "}], namespace: ns, ownerReferences: "
                        "[{apiVersion: apps/v1, kind: %s, uid: u, controller: true}]",
                        created, number + (is_deployment && number < last), kind);
         c->objects[c->count++] =
