@@ -12,12 +12,6 @@ enum {
     INFLATED_MAX = 32 << 20,
 };
 
-struct embedded_search {
-    unsigned encodings; /* The number of encodings around the current value. */
-    size_t inflated;    /* The number of bytes that the whole search has decompressed. */
-};
-
-static bool search_value(struct embedded_search *s, struct mp value);
 static bool search_text(struct embedded_search *s, struct str text);
 
 const char *embedded_secret_member(struct mp map)
@@ -62,7 +56,9 @@ static bool names_secret_kind(struct str rest)
 static bool has_member(struct str text, const char *name)
 {
     for (struct str rest = text; skip_past(&rest, name);) {
-        if (str_ends((struct str){text.p, text.n - rest.n}, "metadata")) continue;
+        struct str before = {text.p, text.n - rest.n - strlen(name)};
+        if (before.n && isalpha((unsigned char)before.p[before.n - 1]) && !str_ends(before, "\\n"))
+            continue;
         skip_any(&rest, "\\\"' \t");
         if (str_starts(rest, ":") || str_starts(rest, "=")) return true;
     }
@@ -85,10 +81,26 @@ static bool decode_base64(struct str text, struct buf *out)
     return base64_decode_lenient(buf_str(&padded), out);
 }
 
+/* Searches the long words of a text, as in `echo ... | base64 -d`. Shorter ones are mostly hashes. */
+static bool search_encoded_words(struct embedded_search *s, struct str text)
+{
+    enum { SHORTEST_WORD = 72 };
+    for (size_t i = 0, start = 0; text.n > SHORTEST_WORD && i <= text.n; i++) {
+        if (i < text.n &&
+            (isalnum((unsigned char)text.p[i]) || text.p[i] == '+' || text.p[i] == '/'))
+            continue;
+        struct str word = {text.p + start, i - start};
+        if (word.n >= SHORTEST_WORD && word.n < text.n && search_text(s, word)) return true;
+        start = i + 1;
+    }
+    return false;
+}
+
 static bool search_decoded(struct embedded_search *s, struct str text)
 {
     buf_auto struct buf inner = BUF_INIT;
     if (str_starts(text, "\x1f\x8b")) {
+        if (s->inflated >= INFLATED_MAX) return true;
         /* The readable start of a damaged stream is searched too. */
         helm_record_gunzip(text, INFLATED_MAX - s->inflated, &inner);
         s->inflated += inner.len;
@@ -96,7 +108,8 @@ static bool search_decoded(struct embedded_search *s, struct str text)
     }
     if (decode_base64(text, &inner)) return search_text(s, buf_str(&inner));
     if ((text.p[0] == '{' || text.p[0] == '[') && json_parse(text.p, text.n, &inner, NULL) == 0)
-        return search_value(s, mp_read_buf(&inner));
+        return embedded_secret_is_in(s, mp_read_buf(&inner));
+    if (search_encoded_words(s, text)) return true;
     /* A parser of YAML would miss the manifests in templates, scripts and comments. */
     return names_secret_kind(text) && (has_member(text, "data") || has_member(text, "stringData") ||
                                        has_member(text, "patch"));
@@ -119,7 +132,7 @@ static bool search_maps(struct mp value)
 }
 
 /* This runs for every recorded version, so the usual object takes a single pass. */
-static bool search_value(struct embedded_search *s, struct mp value)
+bool embedded_secret_is_in(struct embedded_search *s, struct mp value)
 {
     bool names_kind = false;
     if (!value.raw.n) return false;
@@ -130,9 +143,4 @@ static bool search_value(struct embedded_search *s, struct mp value)
         if (search_text(s, v.s)) return true;
     }
     return names_kind && search_maps(value);
-}
-
-bool embedded_secret_is_in(struct mp value)
-{
-    return search_value(&(struct embedded_search){0}, value);
 }

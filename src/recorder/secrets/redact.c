@@ -26,6 +26,7 @@ struct redactor {
     const struct kind *kind;
     struct str ns, name;
     size_t compared;
+    struct embedded_search search;
 };
 
 /* The digest covers the object's identity. Otherwise, anyone who may create a Secret could test guesses of the values
@@ -119,7 +120,7 @@ static bool may_keep_mark(struct redactor *r, const struct mp_iter *mark, bool i
     /* An unknown annotation may hold an earlier value, or use any encoding. */
     if (is_annotation && !secret_values_is_harmless_annotation(mark->key)) return false;
     return mark->value.type == MP_STR && !has_checksum(text) &&
-           !repeats_value(r, text, spellings) && !embedded_secret_is_in(mark->value);
+           !repeats_value(r, text, spellings) && !embedded_secret_is_in(&r->search, mark->value);
 }
 
 static void put_marks(struct redactor *r, struct mp marks, bool are_annotations,
@@ -209,7 +210,7 @@ static void put_redacted(struct redactor *r, struct str key, struct mp value, bo
             else
                 put_redacted(r, it.map ? it.key : key, it.value, str_is(key, "binaryData"), out);
         }
-    } else if (embedded_secret_is_in(value)) {
+    } else if (embedded_secret_is_in(&r->search, value)) {
         put_digest(r, key, value, as_base64, out);
     } else {
         mp_put(out, value);
@@ -230,7 +231,7 @@ struct doc *redact_object(const struct redaction *options, const struct kind *ki
         if (options->seal_keys && kind == kind_secret)
             kept = seal_encrypt_repeatably(options->seal_keys, kept);
         put_secret(&r, doc_root(kept), root, kind == kind_secret, &out);
-    } else if (embedded_secret_is_in(root)) {
+    } else if (embedded_secret_is_in(&(struct embedded_search){0}, root)) {
         put_redacted(&r, STR(""), root, false, &out);
     } else {
         return object;

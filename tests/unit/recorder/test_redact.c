@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "kube/manifest/secret_digest.h"
 #include "recorder/secrets/digest_key.h"
+#include "recorder/secrets/embedded.h"
 #include "transfer/import/helm_record.h"
 
 #include <unistd.h>
@@ -92,11 +93,29 @@ static void copies_of_values_are_hidden(void **state)
     }
 }
 
+static void encoded_words_are_searched_within_one_budget(void **state)
+{
+    (void)state;
+    buf_auto struct buf text = BUF_INIT, harmless = BUF_INIT;
+    buf_puts(&text, "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\n" CANARY_DATA);
+    buf_puts(&harmless, "a text without any manifest");
+    encode_text(&text, "b");
+    encode_text(&harmless, "zb");
+    doc_auto struct doc *object =
+        doc_of_yaml("{a: 'echo %s | base64 -d', b: '%s'}", text.data, harmless.data);
+    struct embedded_search search = {0};
+    assert_true(embedded_secret_is_in(&search, doc_path(object, "a")));
+    assert_false(embedded_secret_is_in(&search, doc_path(object, "b")));
+    search.inflated = 1 << 30;
+    assert_true(embedded_secret_is_in(&search, doc_path(object, "b")));
+}
+
 static void references_and_ordinary_labels_stay(void **state)
 {
     (void)state;
     doc_auto struct doc *object = doc_of_yaml(
         "{refs: [{kind: Secret, name: a}], yaml: \"metadata: {}\\nref:\\n  kind: Secret\","
+        " script: 'kind: Secret, dispatch: now',"
         " store: \"kind: SecretStore\\ndata: {a: b}\", json: "
         "'{\"data\":1,\"ref\":{\"kind\":\"Secret\"}}'}");
     doc_auto struct doc *same = redact_object(&by_digest, kind_configmap, doc_ref(object));
@@ -161,6 +180,7 @@ int main(void)
         cmocka_unit_test(a_digest_changes_with_its_value_its_place_and_the_key),
         cmocka_unit_test(kept_values_are_encrypted_repeatably),
         cmocka_unit_test(copies_of_values_are_hidden),
+        cmocka_unit_test(encoded_words_are_searched_within_one_budget),
         cmocka_unit_test(references_and_ordinary_labels_stay),
         cmocka_unit_test(a_helm_record_keeps_only_a_summary),
         cmocka_unit_test(the_digest_key_lasts_and_its_loss_is_reported),
