@@ -48,6 +48,9 @@ struct mp field_manager_of_change(const struct doc *before, const struct doc *af
     enum evidence best = EVIDENCE_NONE;
     for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);) {
         if (mp_is(mp_get(it.value, "subresource"), "status") != of_status) continue;
+        /* The API server makes up these managers for fields whose writers it does not know. */
+        struct mp name = mp_get(it.value, "manager");
+        if (mp_is(name, "before-first-apply") || mp_is(name, "ancient-changes")) continue;
         enum evidence e = manager_evidence(manager_find(old, it.value), it.value, is_scaled,
                                            is_traceless, time_ms / 1000);
         if (e > best) {

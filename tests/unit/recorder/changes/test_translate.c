@@ -160,7 +160,8 @@ static void the_removal_of_a_field_names_no_program(void **state)
     observe(r, kind_configmap, "c", UID(1) MANAGED(ENTRY("helm", "49", "'a':{},'b':{}")),
             "'data':{'a':'1','b':'1'}");
     observe(r, kind_configmap, "c",
-            UID(1) MANAGED(ENTRY("helm", "49", "'a':{}") "," ENTRY("kubectl-edit", "50", "'b':{}")),
+            UID(1) MANAGED(ENTRY("helm", "49", "'a':{}") "," ENTRY(
+                "kubectl-edit", "50", "'b':{}") "," ENTRY("before-first-apply", "50", "")),
             "'data':{'a':'1','b':'2'}");
     observe(r, kind_configmap, "c", UID(1), NULL);
     assert_string_equal(commit(r), "1 Created program:helm 0;2 Updated unknown 0;3 Updated "
