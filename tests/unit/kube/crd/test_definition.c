@@ -5,6 +5,7 @@
 #include "kube/crd/served.h"
 #include "kube/table/table.h"
 #include "proto/document_helper.h"
+#include "proto/log/recording.h"
 
 /* The CRD crontabs.stable.example.com with these versions. */
 static struct object *crd_of(const char *versions, const char *scope, bool established)
@@ -45,6 +46,43 @@ static struct definition *definition_of_versions(const char *versions)
     "'additionalProperties':{'type':'string'}},'p':{'x-kubernetes-int-or-string':true},'o':{"      \
     "'type':'object','x-kubernetes-preserve-unknown-fields':true,'x-kubernetes-map-type':"         \
     "'atomic'}}},'status':{'type':'object','x-kubernetes-preserve-unknown-fields':true}}}}}"
+
+static void a_recorded_crd_needs_no_usable_schema(void **state)
+{
+    (void)state;
+    struct definition *d;
+    struct object *crd =
+        crd_of("{'name':'v1','served':true,'schema':{'openAPIV3Schema':{'type':'string'}}}",
+               "Cluster", true);
+    assert_int_equal(definition_compile(crd, &d, NULL), E_INVALID);
+    crd->source_version = 1;
+    assert_int_equal(definition_compile(crd, &d, NULL), 0);
+    definition_unref(d);
+    object_unref(crd);
+}
+
+static void a_discovered_kind_serves_recorded_objects_unchanged(void **state)
+{
+    (void)state;
+    struct definition *d;
+    struct object *crd = crd_of(VERSION("v1", ""), "Cluster", false);
+    struct object *discovered =
+        object_new(ident_new(kind_by_key(STR(RECORDING_DEFINITIONS)), NULL, object_name(crd)),
+                   doc_ref(crd->body), NULL);
+    assert_int_equal(definition_compile(discovered, &d, NULL), 0);
+    assert_true(d->established);
+    buf_auto struct buf body = doc_of("{'metadata':{},'spec':{'unknown':1}}"), shown = BUF_INIT;
+    struct object *o =
+        object_new(ident_new(d->identity, NULL, STR("one")), doc_new(body.data, body.len), NULL);
+    o->source_version = 1;
+    served_put_doc(o, &d->versions[0].served, &shown);
+    assert_int_equal(mp_i64(mp_path(mp_read_buf(&shown), "spec.unknown"), 0), 1);
+    assert_int_equal(mp_path(mp_read_buf(&shown), "spec.n").type, MP_END);
+    definition_unref(d);
+    object_unref(o);
+    object_unref(discovered);
+    object_unref(crd);
+}
 
 static void a_crd_kind_has_one_identity(void **state)
 {
@@ -373,6 +411,8 @@ int main(void)
         cmocka_unit_test(the_type_tree_has_shapes_and_list_types),
         cmocka_unit_test(list_keys_with_defaults_identify_items),
         cmocka_unit_test(invalid_versions_do_not_compile),
+        cmocka_unit_test(a_recorded_crd_needs_no_usable_schema),
+        cmocka_unit_test(a_discovered_kind_serves_recorded_objects_unchanged),
         cmocka_unit_test(a_stored_object_is_served_by_the_present_schema),
         cmocka_unit_test(an_old_separate_status_is_not_served),
         cmocka_unit_test(a_status_is_separate_only_with_the_subresource),
