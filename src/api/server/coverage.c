@@ -83,8 +83,7 @@ int64_t coverage_start_ms(const struct coverage *c)
     return c ? mp_i64(doc_path(c->source, "startedMs"), 0) : 0;
 }
 
-/* Returns the time at which the first lists were complete, or 0 if they are not. */
-static int64_t coverage_listed_ms(const struct coverage *c)
+int64_t coverage_listed_ms(const struct coverage *c)
 {
     return mp_i64(doc_path(c->source, "listedMs"), 0);
 }

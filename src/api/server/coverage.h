@@ -26,6 +26,8 @@ bool coverage_has_gap(const struct coverage *c, const struct kind *kind, int64_t
                       int64_t to_ms);
 /* Returns the time at which the recorder began to list the objects, or 0 for an ordinary cluster. */
 int64_t coverage_start_ms(const struct coverage *c);
+/* Returns the time at which the first lists of a recording were complete, or 0 if they are not. */
+int64_t coverage_listed_ms(const struct coverage *c);
 
 /* The part of history on which a response depends. */
 struct coverage_scope {

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "bench/arrivals/arrival_objects.h"
+#include "history/query/stored_coverage.h"
 #include "history/replay/kept_past.h"
 #include "history/replay/replay.h"
 #include "proto/object/condition.h"
@@ -204,6 +205,30 @@ static int log_find_start(struct store *s, const char *since, uint64_t *revision
     return 0;
 }
 
+/* The pods in a recorder's first lists did not arrive then, so the period starts after those lists. */
+static int log_fit_to_recording(struct store *s, struct log_follower *f, uint64_t *start,
+                                int64_t end_ms, struct error *err)
+{
+    buf_auto struct buf lines = BUF_INIT;
+    struct coverage *c;
+    uint64_t listed = 0;
+    int rc = stored_coverage_read(s, &c, err);
+    if (rc || !c) return rc;
+    int64_t listed_ms = coverage_listed_ms(c);
+    if (!replay_revision_at(s, listed_ms, &listed, NULL) && listed > *start) {
+        *start = listed;
+        f->start_ms = listed_ms;
+    }
+    const struct coverage_scope scope = {.from_ms = f->start_ms ? f->start_ms : listed_ms,
+                                         .to_ms = end_ms ? end_ms : INT64_MAX,
+                                         .kind = kind_pod};
+    coverage_put_lines(c, &scope, &lines);
+    coverage_free(c);
+    for (struct str rest = buf_str(&lines), line; rest.n && str_split(&rest, '\n', &line);)
+        arrivals_note(f->arrivals, "%.*s", STR_ARGS(line));
+    return 0;
+}
+
 static int log_read_period(struct log_follower *f, struct replay *r, uint64_t start,
                            struct error *err)
 {
@@ -236,6 +261,8 @@ int log_arrivals_read(struct store *s, const char *since, const char *until, str
     if (rc == E_NOTFOUND)
         return error_set(err, rc, "--until %s is before the start of the log", until);
     if (rc) return error_wrap(err, rc, "--until");
+    rc = log_fit_to_recording(s, &f, &start, end_ms, err);
+    if (rc) return rc;
     if (f.until < start)
         return error_set(err, E_INVALID, "--until %s is before the start of the period", until);
     rc = replay_open(&r, s, start, err);

@@ -3,9 +3,11 @@
 
 #include "base/digest.h"
 #include "base/str.h"
+#include "history/query/stored_coverage.h"
 #include "history/replay/log_source.h"
 #include "history/replay/replay.h"
 #include "history/replay/replay_server.h"
+#include "proto/log/recording.h"
 #include "proto/record/record.h"
 #include "terminal/local_time.h"
 
@@ -45,7 +47,7 @@ static int replay_show(struct replay *r, struct store *s, const struct replay_ar
     printf("revision %" PRIu64 ", entry %" PRIu64 ", digest %s\n", world->revision, world->index,
            hex);
     for (unsigned i = 0; i < kind_count(); i++)
-        if (world_count(world, kind_at(i)))
+        if (world_count(world, kind_at(i)) && !kind_is_of_recorder(kind_at(i)))
             printf("  %-28s %zu\n", kind_at(i)->key, world_count(world, kind_at(i)));
     return 0;
 }
@@ -58,6 +60,8 @@ static int replay_run(const struct replay_args *w, struct error *err)
     int rc = log_source_open_replay(w->dir, w->master, w->at, &s, err);
     if (rc) return rc;
     rc = log_source_replay(&r, s, w->at, err);
+    if (!rc && !w->digest)
+        stored_coverage_warn(s, w->at ? w->at : "now", w->at, (struct coverage_scope){0});
     if (!rc) rc = replay_show(r, s, w, err);
     store_close(s);
     return rc;

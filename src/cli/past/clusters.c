@@ -120,7 +120,12 @@ static void print_merged(struct past_cli *p, void *ctx, const struct site_list *
     struct merged_list merged = {0};
     sites_merge(l, o, &merged);
     for (const struct site *s = l->items; s < l->items + l->count; s++) {
-        site_add_record(l, s, (struct mp){0}, &clusters);
+        buf_auto struct buf missing = BUF_INIT;
+        struct mp list =
+            s->report.state == SITE_ANSWERED ? mp_read_buf(&s->output) : (struct mp){0};
+        if (mp_get(list, "notRecorded").type == MP_MAP)
+            record_write(&missing, RECORD(FIELD_COPY("notRecorded", list)));
+        site_add_record(l, s, mp_read_buf(&missing), &clusters);
         /* The table needs a column for the namespace if the contexts have different ones. */
         p->all |= strcmp(s->ns, l->items->ns) != 0;
     }

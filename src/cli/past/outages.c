@@ -118,7 +118,7 @@ static void put_all_outages(struct mp root, struct buf *out)
         record_list_add(&items, FIELD_VALUE(NULL, lists[i].value));
         more[i] = mp_iter_next(&lists[i]);
     }
-    record_write(out, RECORD(FIELD_LIST("items", &items)));
+    record_write(out, RECORD(FIELD_COPY("notRecorded", root), FIELD_LIST("items", &items)));
 }
 
 static void outages_show(void *ctx, struct mp list)
@@ -192,6 +192,7 @@ static int outages_work(void *ctx, struct error *err)
                   : "The Service never had endpoints: it has no selector, or is of the type "
                     "ExternalName.\n",
               stderr);
+    if (!rc && !any && p->site && session_lacks_history(p->session)) site_reply(&all);
     mention_older(mp_str(mp_get(root, "continue")));
     mention_limits(p->zone, root, "outages");
     return rc;

@@ -110,19 +110,20 @@ struct mp listed_unless_cut_off(struct mp answer, int64_t now_ms, struct buf *sc
     if (gap.type != MP_MAP) return answer;
     record_write(
         scratch,
-        RECORD(FIELD_BOOL("incomplete", true),
-               FIELD_ARRAY(
-                   "items",
-                   RECORD(FIELD_TEXT("resource", RECORDING_SOURCES),
-                          FIELD_TEXT("name", RECORDING_SOURCE_NAME),
-                          FIELD_TEXT("reason", "not-recorded"),
-                          FIELD_TEXT("text", "The cluster is not being recorded"),
-                          FIELD_TEXT("message", mp_get(gap, "reason")),
-                          FIELD_TEXT("summary", "Incidents cannot be detected until the recorder "
-                                                "reaches the cluster again"),
-                          FIELD_TEXT("severity", "degraded"), FIELD_TEXT("pattern", "new"),
-                          FIELD_MAP("from", FIELD_TEXT("time", mp_get(gap, "from"))),
-                          FIELD_DOUBLE("seconds",
-                                       (double)(now_ms - listed_time_ms(gap, "from")) / 1000)))));
+        RECORD(
+            FIELD_BOOL("incomplete", true),
+            FIELD_ARRAY(
+                "items",
+                RECORD(FIELD_TEXT("resource", RECORDING_SOURCES),
+                       FIELD_TEXT("name", RECORDING_SOURCE_NAME),
+                       FIELD_TEXT("reason", "not-recorded"), FIELD_TEXT("incident", "not-recorded"),
+                       FIELD_TEXT("text", "The cluster is not being recorded"),
+                       FIELD_TEXT("message", mp_get(gap, "reason")),
+                       FIELD_TEXT("summary", "Incidents cannot be detected until the recorder "
+                                             "reaches the cluster again"),
+                       FIELD_TEXT("severity", "degraded"), FIELD_TEXT("pattern", "new"),
+                       FIELD_MAP("from", FIELD_TEXT("time", mp_get(gap, "from"))),
+                       FIELD_DOUBLE("seconds",
+                                    (double)(now_ms - listed_time_ms(gap, "from")) / 1000)))));
     return mp_read_buf(scratch);
 }

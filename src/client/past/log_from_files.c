@@ -2,6 +2,7 @@
 #include "client/past/log_print.h"
 
 #include "client/polling.h"
+#include "history/query/stored_coverage.h"
 #include "history/replay/attributions.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
@@ -173,6 +174,9 @@ int log_from_files(const struct log_args *w, struct error *err)
     uint64_t index;
     r.callers.store = s;
     rc = log_start(s, w, &r, &index, err);
+    const struct coverage_scope scope = {.kind = w->kind ? kind_find_by_name(w->kind, NULL) : NULL,
+                                         .ns = str_of(w->ns)};
+    bool is_partial = !rc && stored_coverage_warn(s, w->since, w->until, scope);
     if (!rc && w->last) {
         r.counts = true;
         rc = log_pass(s, index, &r, err);
@@ -186,8 +190,10 @@ int log_from_files(const struct log_args *w, struct error *err)
     else if (!rc)
         rc = log_pass(s, index, &r, err);
     if (!rc && !r.shown)
-        fputs(r.not_kept ? "No events found in the retained history.\n" : "No events found.\n",
-              stderr);
+        fprintf(stderr, "No events found%s.\n",
+                is_partial   ? " in what was recorded"
+                : r.not_kept ? " in the retained history"
+                             : "");
     buf_free(&r.line);
     caller_finder_clear(&r.callers);
     attributions_clear(&r.attributions);

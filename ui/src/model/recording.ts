@@ -32,6 +32,10 @@ export function gapsAt(recording: Recording | undefined, time = Infinity): Gap[]
   return gapsBetween(recording, time, time);
 }
 
+export function isCutOff(recording: Recording | undefined): boolean {
+  return Boolean(recording?.gaps.some((gap) => !gap.toMs && !gap.resources));
+}
+
 export function showGap({ fromMs, toMs, resources, reason }: Gap, showTime: (ms: number) => string): string {
   const from = fromMs ? ` ${toMs ? "from" : "since"} ${showTime(fromMs)}` : "";
   const to = toMs ? ` until ${showTime(toMs)}` : "";

@@ -27,9 +27,9 @@ const logAgainMs = 30_000;
 
 /** The browser reads the log itself, so that the user's own permissions apply. */
 function LastLines({ ns, pod, lines }: { ns: string; pod: FailingPod; lines: number }) {
-  const { now, go, recording } = useShared();
+  const { now, go } = useShared();
   const { name, container, previous = false } = pod;
-  const may = allows(useRules(ns), { verb: "get", group: "", resource: "pods/log", name }) && !recording;
+  const may = allows(useRules(ns), { verb: "get", group: "", resource: "pods/log", name });
   const path = `${pathOf(placeOf("api/v1", "pods", ns, name))}/log`;
   const params = { container, previous: String(previous), tailLines: lines, limitBytes: 65_536 };
   const load = (signal: AbortSignal) => askText(path, { params, accept: "*/*", signal }).catch(() => "");

@@ -4,6 +4,7 @@ import { at } from "../api.ts";
 import type { Panel } from "../model/address.ts";
 import { groupOf } from "../model/kinds.ts";
 import type { Overview } from "../model/overview.ts";
+import { isCutOff } from "../model/recording.ts";
 import { allows } from "../model/rules.ts";
 import { pathOf, placeOf, placeOfSelected, runsSomething, type Selected, typeOf } from "../model/selected.ts";
 import { useRules } from "../permissions.ts";
@@ -31,14 +32,14 @@ export function usePanels(s: Selected): Panel[] {
   const may = (verb: string, sub = ""): boolean =>
     type !== undefined &&
     allows(rules, { verb, group: groupOf(type.api), resource: type.resource + sub, name: s.name });
-  const running = s.kind === "Pod" && !address.moment && !recording;
+  const running = s.kind === "Pod" && !address.moment;
   const offered: Record<Panel, boolean> = {
     broke: mayAsk("what-broke") && may("list"),
     tree: s.ns !== "" && (runsSomething(s) || /^(Ingress|HTTPRoute|ConfigMap|Secret)$/.test(s.kind)),
     manifest: may("get") || (mayAsk("blame") && may("list")),
     events: allows(rules, { verb: "list", group: "", resource: "events" }),
-    logs: running && may("get", "/log"),
-    shell: running && may("get", "/exec") && may("create", "/exec"),
+    logs: running && !isCutOff(recording) && may("get", "/log"),
+    shell: running && !recording && may("get", "/exec") && may("create", "/exec"),
   };
   return (Object.keys(offered) as Panel[]).filter((panel) => offered[panel]);
 }

@@ -23,7 +23,7 @@ export function RecordingBar() {
   const { recording, now, address } = useShared();
   if (!recording) return null;
   const { server, context, listedMs, namespaces, unrecorded = [], audit, gaps } = recording;
-  const facts = [
+  const parts = [
     context && server,
     listedMs && `since ${showTime(listedMs, now)}`,
     namespaces?.length && `only ${plural(namespaces.length, "namespace")}`,
@@ -44,7 +44,7 @@ export function RecordingBar() {
       <details class="limits recording">
         <summary>
           Recording of <b>{visible(context || server || "a cluster")}</b>
-          {facts.filter(Boolean).map((fact) => visible(` · ${fact}`))}
+          {parts.filter(Boolean).map((part) => visible(` · ${part}`))}
         </summary>
         {notes.map((note) => (
           <p key={note}>{visible(note)}</p>

@@ -8,7 +8,7 @@ import { type View, views, writeAddress } from "../model/address.ts";
 import { visible } from "../model/change.ts";
 import { type Incident, severityOf } from "../model/incidents.ts";
 import type { Overview } from "../model/overview.ts";
-import { gapsAt } from "../model/recording.ts";
+import { gapsAt, isCutOff } from "../model/recording.ts";
 import { highLagSeconds } from "../model/sites.ts";
 import { showAgo, showTime } from "../model/time.ts";
 import { type Checks, verdictOf } from "../model/verdict.ts";
@@ -109,7 +109,7 @@ export function MomentBar({ pulse, busy }: { pulse: Pulse | undefined; busy: boo
   const { now, address, go, recording } = useShared();
   const { moment } = address;
   const heard = pulse && <time>{showTime(pulse.heard, now)}</time>;
-  if (!moment && gapsAt(recording).some((gap) => gap.fromMs && !gap.resources))
+  if (!moment && isCutOff(recording))
     return (
       <p class="moment lost" role="status">
         Not recording

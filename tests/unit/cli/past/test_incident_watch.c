@@ -280,6 +280,34 @@ static void an_incomplete_response_ends_nothing(void **state)
     incident_state_free(&s);
 }
 
+static void a_recording_reports_a_late_user_and_a_gap_once(void **state)
+{
+    (void)state;
+    struct incident_state s = {0};
+    buf_auto struct buf notices = BUF_INIT;
+    for (int now_s = 20; now_s < 200; now_s += 5) {
+        buf_auto struct buf answer = BUF_INIT;
+        const struct record_field cause = RECORD(
+            FIELD_INT("revision", 7), FIELD_TEXT("who", now_s < 40 ? "program:helm" : "carol"));
+        const struct record_field gap = RECORD(FIELD_TIME("from", START_S + 60));
+        const struct record_field symptom = RECORD(
+            FIELD_TEXT("incident", "a"), FIELD_INT("seconds", now_s), FIELD_ARRAY("likely", cause));
+        record_write(&answer, RECORD(FIELD_ARRAY("items", FIELD_IF(now_s < 60, symptom)),
+                                     FIELD_IF(now_s >= 60 && now_s < 120,
+                                              FIELD_MAP("notRecorded", FIELD_ARRAY("gaps", gap)))));
+        size_t before = notices.len;
+        s.tracker.settle_ms = SETTLE_S * 1000LL;
+        tracker_update(&s.tracker, mp_read_buf(&answer), (START_S + now_s) * 1000LL, note_notice,
+                       &notices);
+        if (notices.len > before) buf_printf(&notices, "at %d, ", now_s);
+        restart(&s);
+    }
+    assert_string_equal(
+        notices.data,
+        "+a at 20, +a at 40, +not-recorded Degraded at 75, -a -not-recorded at 135, ");
+    incident_state_free(&s);
+}
+
 static void a_quiet_cluster_is_rarely_diagnosed(void **state)
 {
     (void)state;
@@ -424,6 +452,7 @@ int main(void)
         cmocka_unit_test(an_episode_that_grew_into_an_outage_during_a_gap_is_reported),
         cmocka_unit_test(incidents_that_merge_announce_their_outage_once),
         cmocka_unit_test(an_incomplete_response_ends_nothing),
+        cmocka_unit_test(a_recording_reports_a_late_user_and_a_gap_once),
         cmocka_unit_test(a_quiet_cluster_is_rarely_diagnosed),
         cmocka_unit_test(a_url_is_split_and_never_quoted),
         cmocka_unit_test(text_from_the_cluster_cannot_mention_a_chat_channel),
