@@ -1,5 +1,7 @@
 // What /logship/recording says about the recorded cluster, and about the history that is missing.
 
+import { visible } from "./change.ts";
+
 export interface Gap {
   fromMs: number;
   toMs?: number; // It is absent while the gap is open.
@@ -34,6 +36,10 @@ export function gapsAt(recording: Recording | undefined, time = Infinity): Gap[]
 
 export function isCutOff(recording: Recording | undefined): boolean {
   return Boolean(recording?.gaps.some((gap) => !gap.toMs && !gap.resources));
+}
+
+export function showSource({ context, server }: Recording): string {
+  return visible(context || server || "a cluster");
 }
 
 export function showGap({ fromMs, toMs, resources, reason }: Gap, showTime: (ms: number) => string): string {

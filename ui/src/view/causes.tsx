@@ -106,13 +106,16 @@ export function Causes({ of, brief, intended, undoable, undo }: Props) {
     ["Other possible causes", of.possible?.filter((s) => !leading.includes(s)), known ? undefined : undo],
     ["Unrelated changes at the same time", of.sameTime, undefined],
   ] as const;
+  const { recording } = useShared();
   return (
     <div class="causes">
       <div class={`verdict ${intended ? "none" : confidenceOf(of)}`}>
         <h4>{intended ? "Possibly intended" : visible(headingOf(of))}</h4>
         {known ? <Suspects list={of.likely} /> : <Suspects list={leading} undo={undo} />}
         {!known && Boolean(of.checked?.length) && (
-          <p class="quiet">No change found in: {visible(of.checked?.join("; ") ?? "")}</p>
+          <p class="quiet">
+            No {recording && "recorded "}change found in: {visible(of.checked?.join("; ") ?? "")}
+          </p>
         )}
         {undo && <DeletionWarning titles={undoable?.deletes} />}
         {undo && undoable && (

@@ -36,6 +36,8 @@ function Lines({ run: { change, text, newest }, of }: { run: Run; of: Blame["obj
       <p>
         {change.unknown ? (
           <span class="quiet">unknown, by</span>
+        ) : change.caller?.observed === "existing" ? (
+          <span class="quiet">existed at</span>
         ) : (
           <button
             type="button"

@@ -4,7 +4,7 @@ import { useLoaded } from "../data.ts";
 import type { Stretch } from "../history.ts";
 import { visible } from "../model/change.ts";
 import type { Overview } from "../model/overview.ts";
-import { type Gap, gapsAt, gapsBetween, type Recording, showGap } from "../model/recording.ts";
+import { type Gap, gapsAt, gapsBetween, type Recording, showGap, showSource } from "../model/recording.ts";
 import { showTime } from "../model/time.ts";
 import { plural } from "../model/words.ts";
 import { useShared } from "./context.ts";
@@ -43,7 +43,7 @@ export function RecordingBar() {
     <>
       <details class="limits recording">
         <summary>
-          Recording of <b>{visible(context || server || "a cluster")}</b>
+          Recording of <b>{showSource(recording)}</b>
           {parts.filter(Boolean).map((part) => visible(` · ${part}`))}
         </summary>
         {notes.map((note) => (

@@ -8,7 +8,7 @@ import { type View, views, writeAddress } from "../model/address.ts";
 import { visible } from "../model/change.ts";
 import { type Incident, severityOf } from "../model/incidents.ts";
 import type { Overview } from "../model/overview.ts";
-import { gapsAt, isCutOff } from "../model/recording.ts";
+import { gapsAt, isCutOff, showSource } from "../model/recording.ts";
 import { highLagSeconds } from "../model/sites.ts";
 import { showAgo, showTime } from "../model/time.ts";
 import { type Checks, verdictOf } from "../model/verdict.ts";
@@ -51,7 +51,8 @@ interface HeadlineProps {
 
 export function Headline({ overview, diagnosis, namespace, health, pulse, busy }: HeadlineProps) {
   const { identity, address, now, mutes, recording } = useShared();
-  const { cluster, user } = identity;
+  const { user } = identity;
+  const cluster = recording ? showSource(recording) : identity.cluster;
   const isLive = pulse && now <= pulse.due && (standbyLag() ?? 0) < highLagSeconds;
   const [look, text] = verdictOf({
     incidents: checkedIncidents(diagnosis, mutes, address.moment ? 0 : now - diagnosisValidMs),
@@ -97,10 +98,13 @@ export function ClusterProblems({ health }: { health: Checks["health"] }) {
 }
 
 export function Whereabouts() {
-  const { cluster, user } = useShared().identity;
+  const {
+    identity: { cluster, user },
+    recording,
+  } = useShared();
   return (
     <p class="whereabouts">
-      <b title="Cluster">{cluster}</b> {user && <span title="User">as {user}</span>}
+      <b title="Cluster">{recording ? showSource(recording) : cluster}</b> {user && <span title="User">as {user}</span>}
     </p>
   );
 }
