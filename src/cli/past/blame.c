@@ -5,6 +5,7 @@
 #include "cli/past/past.h"
 #include "cli/past/text/releases_text.h"
 #include "client/past/past_list.h"
+#include "proto/log/recording.h"
 #include "terminal/grid.h"
 #include "terminal/local_time.h"
 #include "terminal/pager.h"
@@ -30,13 +31,14 @@ static void put_request(struct mp change, bool wide, struct buf *out)
     struct mp caller = mp_get(change, "caller");
     struct str id = mp_str(mp_get(change, "auditID")), agent = mp_str(mp_get(caller, "agent")),
                program = {0};
-    int64_t cause = mp_i64(mp_get(change, "cause"), 0);
+    int64_t cause =
+        mp_is(mp_get(change, "who"), RECORDER_USER) ? 0 : mp_i64(mp_get(change, "cause"), 0);
     if (!wide && id.n >= NUMBER_AT + NUMBER_DIGITS)
         id = (struct str){id.p + NUMBER_AT, NUMBER_DIGITS};
     if (wide) str_split(&agent, ' ', &program);
     const struct str words[] = {mp_str(mp_get(caller, "verb")),
                                 mp_str(mp_get(caller, "subresource")), id, program};
-    for (size_t i = 0; i < COUNT_OF(words); i++)
+    for (size_t i = 0; id.n && i < COUNT_OF(words); i++)
         if (words[i].n) buf_printf(out, "%s%.*s", out->len ? " " : "", STR_ARGS(words[i]));
     if (!out->len && cause) buf_printf(out, "after %" PRId64, cause);
     if (!out->len) buf_putc(out, '-');

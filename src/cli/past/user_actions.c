@@ -91,7 +91,8 @@ static int access_work(void *ctx, struct error *err)
     if (!printed && any && !w->past.site) access_show(w, answer);
     if ((!printed || w->past.csv) && !any)
         fprintf(stderr, "No access is recorded%s%s%s.\n", ns ? " in the namespace " : "",
-                ns ? ns : "", past_cli_qualifier(&w->past, answer));
+                ns ? ns : "",
+                mp_get(answer, "notKept").type == MP_STR ? " in the retained history" : "");
     bool secrets = key && strcmp(key, "secrets") == 0;
     if ((w->past.since || w->past.until) && !any && (secrets || !key))
         fputs("A caller's repeated reads of a Secret are recorded up to 5 minutes later: widen the "

@@ -4,9 +4,11 @@
  * faster than any replay of the cluster, and finds every turn, meaning every change in the result. For any other test
  * the client does the bisection, and this query supplies the middle revision, because a restored cluster skips billions
  * of revisions. */
+#include "api/server/coverage.h"
 #include "history/query/cause.h"
 #include "history/query/manifests.h"
 #include "history/replay/moment_fields.h"
+#include "history/replay/replay.h"
 #include "history/versions/predicate.h"
 #include "proto/log/erasure.h"
 
@@ -147,6 +149,23 @@ static int check_secret(struct bisection *b)
 
 /* ---- the response */
 
+/* Before a recorder's first lists, a missing object is only unknown, so the search starts after them. */
+static int skip_unrecorded(struct bisection *b, struct past_log *log, bool of_object)
+{
+    const struct past_filter *f = &b->filter;
+    struct object *known = NULL;
+    uint64_t listed = 0;
+    if (replay_revision_at(log->store, coverage_listed_ms(b->q->coverage), &listed, NULL) ||
+        listed <= b->good.revision || listed > b->bad.revision)
+        return 0;
+    int rc = of_object && b->good.revision ? object_states_at(&b->states, f->kind, f->ns, f->name,
+                                                              b->good.revision, &known, &b->q->err)
+                                           : 0;
+    if (!known) b->good.revision = listed;
+    object_unref(known);
+    return rc;
+}
+
 static int read_range(struct bisection *b, struct past_log *log, bool of_object)
 {
     struct past_question *q = b->q;
@@ -162,6 +181,7 @@ static int read_range(struct bisection *b, struct past_log *log, bool of_object)
     if (!rc && b->good.revision > b->bad.revision)
         return error_set(&q->err, E_INVALID,
                          "the last known good time must be before the known bad time");
+    if (!rc && b->q->coverage) rc = skip_unrecorded(b, log, of_object);
     if (!rc) rc = find_time(b, &b->good);
     return rc ? rc : find_time(b, &b->bad);
 }

@@ -159,11 +159,19 @@ static const char *change_name(enum event_type type)
     return type == EVENT_REMOVED ? "Deleted" : event_type_name(type);
 }
 
+/* In a recording, changes that no request made have a caller too. */
+static bool has_request(const char *audit_id, struct mp caller)
+{
+    return audit_id[strspn(audit_id, "0-")] || mp_get(caller, "attribution").type == MP_END;
+}
+
 #define AUTHOR_FIELDS(txn, caller, audit_id)                                                       \
-    FIELD_GROUP(FIELD_GIVEN_TEXT("who", (txn).user),                                               \
-                FIELD_IF((caller).type == MP_MAP, FIELD_GROUP(FIELD_TEXT("auditID", audit_id),     \
-                                                              FIELD_VALUE("caller", caller))),     \
-                OMIT_EMPTY(FIELD_UINT("cause", (txn).cause)))
+    FIELD_GROUP(                                                                                   \
+        FIELD_GIVEN_TEXT("who", (txn).user),                                                       \
+        FIELD_IF((caller).type == MP_MAP, FIELD_GROUP(FIELD_IF(has_request(audit_id, caller),      \
+                                                               FIELD_TEXT("auditID", audit_id)),   \
+                                                      FIELD_VALUE("caller", caller))),             \
+        OMIT_EMPTY(FIELD_UINT("cause", (txn).cause)))
 
 void change_put_origin_json(const struct past_change *c, struct buf *json)
 {

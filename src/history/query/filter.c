@@ -197,6 +197,13 @@ static bool has_words(struct event_search *finding, const struct txn *txn, const
     return true;
 }
 
+/* A recorder's master keeps its settings in a Secret, which the recorded cluster does not have. */
+static bool is_by_recorder(const struct txn *txn, const struct event *e)
+{
+    return str_is(txn->user, RECORDER_USER) || (e->kind == kind_secret && !txn->caller.revision &&
+                                                str_is(txn->user, "system:apiserver"));
+}
+
 static bool finding_wants(void *ctx, const struct txn *txn, uint64_t revision,
                           const struct event *e)
 {
@@ -206,7 +213,7 @@ static bool finding_wants(void *ctx, const struct txn *txn, uint64_t revision,
         return false;
     if (f->hides_bookkeeping && ip_address_is_bookkeeping(e->kind, txn->user)) return false;
     if (!f->kind && kind_is_of_recorder(e->kind)) return false;
-    if (f->hides_existing && !f->user.n && str_is(txn->user, RECORDER_USER)) return false;
+    if (f->hides_existing && !f->user.n && is_by_recorder(txn, e)) return false;
     if (is_excepted(ctx, txn, e) || !has_words(ctx, txn, e)) return false;
     return (!f->origins || past_is_origin(txn, e)) && (!f->kind || e->kind == f->kind) &&
            (!f->ns.n || str_eq(e->ns, f->ns)) && (!f->name.n || str_eq(e->name, f->name)) &&

@@ -11,6 +11,7 @@
 #include "history/replay/event_line.h"
 #include "history/replay/moment_fields.h"
 #include "history/replay/replay.h"
+#include "proto/log/recording.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -257,6 +258,7 @@ static int note_missing_namespace(struct who_can *w)
 static const char *action_of(struct grant_edge edge, bool starts)
 {
     const struct grant_change *c = edge.origin;
+    if (str_is(c->user, RECORDER_USER)) return "already in";
     if (c->type == EVENT_CREATED) return "created";
     if (c->type == EVENT_REMOVED) return "deleted";
     if (c != edge.effect) return "changed";

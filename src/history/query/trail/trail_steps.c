@@ -5,6 +5,7 @@
 #include "history/replay/event_line.h"
 #include "net/tls/tls.h"
 #include "proto/codec/base64.h"
+#include "proto/log/recording.h"
 
 #define ACCOUNT_PREFIX "system:serviceaccount:"
 
@@ -117,11 +118,14 @@ static void step_add(struct trail_steps *t, struct trail_step step, const struct
 
 void trail_steps_init(struct trail_steps *t, struct str user)
 {
-    const struct trail_step own = {.type = STEP_OWN_NAME,
-                                   .certain = true,
-                                   .credential = mem_strdup(""),
-                                   .user = mem_strndup(user.p, user.n),
-                                   .evidence = mem_printf("authenticated as %.*s", STR_ARGS(user))};
+    const struct trail_step own = {
+        .type = STEP_OWN_NAME,
+        .certain = true,
+        .credential = mem_strdup(""),
+        .user = mem_strndup(user.p, user.n),
+        .evidence =
+            mem_printf("%s as %.*s", user_is_unidentified(user) ? "recorded" : "authenticated",
+                       STR_ARGS(user))};
     step_add(t, own, &(struct user_action){0}, (struct str){0}, (struct str){0});
 }
 
