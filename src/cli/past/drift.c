@@ -17,6 +17,7 @@ static const char about[] =
 
 struct drift_args {
     struct past_cli past;
+    struct recorded_cluster source;
     struct option_list files;
     bool recursive;
 };
@@ -60,7 +61,8 @@ static int drift_work(void *ctx, struct error *err)
 {
     struct drift_args *w = ctx;
     buf_auto struct buf all = BUF_INIT;
-    int rc = drift_find(&w->past, &w->files, w->recursive, &all, err);
+    int rc = drift_find(&w->past, &w->source, &w->files, w->recursive, &all, err);
+    recorded_cluster_close(&w->source);
     /* A missing file or namespace is a failure here, and not an object that this cluster lacks. */
     if (rc) return rc == E_NOTFOUND ? E_INVALID : rc;
     struct mp items = mp_get(mp_read_buf(&all), "items");
@@ -81,6 +83,7 @@ int cmd_past_drift(struct invocation *c, struct error *err)
          .letter = 'R',
          OPTION_IN(w.recursive),
          .help = "read the directories in --filename recursively"},
+        RECORDED_CLUSTER_OPTIONS(w.source),
     };
     int rc = PAST_PARSE(c, &w.past, about, rows, NULL);
     if (!rc) rc = clusters_print_sections(&w.past, drift_work, &w, err);

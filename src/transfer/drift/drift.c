@@ -12,6 +12,8 @@
 
 struct drift_search {
     struct past_cli *past;
+    /* A recording cannot do a dry run, so the objects come from its source, and only their history from itself. */
+    struct session *recorded;
     struct catalog types;
     struct record_list items; /* The objects that differ from their manifests. */
     unsigned seen;            /* The number of objects read from the files so far. */
@@ -29,7 +31,7 @@ static int ask_applied(struct drift_search *w, const char *path, struct mp objec
                                       .content_type = "application/apply-patch+yaml",
                                       .body = buf_str(&json),
                                       .is_idempotent = true};
-    return session_fetch(w->past->session, &call, out, err);
+    return session_fetch(w->recorded ? w->recorded : w->past->session, &call, out, err);
 }
 
 static int ask_changes(struct drift_search *w, const struct api_type *t, const char *ns,
@@ -58,11 +60,16 @@ static void put_missing(struct drift_search *w, const struct api_type *t, const 
 {
     buf_auto struct buf fields = BUF_INIT;
     struct mp last = mp_at(changes, 0);
+    if (w->recorded && !mp_is(mp_get(last, "change"), "Deleted")) last = (struct mp){0};
     struct record_field deletion =
         RECORD(FIELD_TEXT("path", ""), FIELD_COPY("who", last), FIELD_COPY("caller", last),
                FIELD_COPY("time", last), FIELD_COPY("revision", last));
     record_write(&fields, FIELD_ARRAY(NULL, FIELD_IF(last.type == MP_MAP, deletion)));
-    put_item(w, t, ns, name, last.type == MP_MAP ? "deleted" : "never created", buf_str(&fields));
+    put_item(w, t, ns, name,
+             last.type == MP_MAP ? "deleted"
+             : w->recorded       ? "missing"
+                                 : "never created",
+             buf_str(&fields));
 }
 
 static int compare_live(struct drift_search *w, const struct api_type *t, const char *path,
@@ -103,7 +110,8 @@ static int take_object(void *ctx, const char *file, struct mp object, struct err
                          STR_ARGS(kind.s), STR_ARGS(version.s));
     if (!*name) return error_set(err, E_INVALID, "%s: a %s has no name", file, t->kind);
     type_path(t, ns, name, &path);
-    int rc = past_cli_ask(w->past, path.data, &live, err);
+    int rc = w->recorded ? session_fetch(w->recorded, SESSION_CALL(.path = path.data), &live, err)
+                         : past_cli_ask(w->past, path.data, &live, err);
     if (rc == E_NOTFOUND) {
         rc = ask_changes(w, t, ns, name, &changes, err);
         if (!rc) put_missing(w, t, ns, name, mp_get(mp_read_buf(&changes.packed), "items"));
@@ -120,12 +128,17 @@ static bool is_stream(const char *path)
            (stat(path, &file) == 0 && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode));
 }
 
-int drift_find(struct past_cli *p, const struct option_list *files, bool recursive, struct buf *out,
-               struct error *err)
+int drift_find(struct past_cli *p, struct recorded_cluster *source, const struct option_list *files,
+               bool recursive, struct buf *out, struct error *err)
 {
     struct drift_search w = {.past = p};
     int rc = past_cli_open(p, err);
-    if (!rc) rc = catalog_load(&w.types, p->session, "", err);
+    if (!rc) rc = recorded_cluster_describe(source, p->session, err);
+    const struct recorded_cluster_search search = {
+        .recording = p->session, .access = &p->access, .agent = PAST_AGENT, .ns = p->ns};
+    if (!rc && recorded_cluster_exists(source)) rc = recorded_cluster_connect(source, search, err);
+    w.recorded = source->session;
+    if (!rc) rc = catalog_load(&w.types, w.recorded ? w.recorded : p->session, "", err);
     for (size_t i = 0; !rc && i < files->count; i++) {
         unsigned before = w.seen;
         if (p->site && is_stream(files->items[i]))
