@@ -1,5 +1,8 @@
 """`logship record` follows a cluster, resumes after a crash, and says what it may have missed."""
+import http.server
+import json
 import re
+import threading
 import time
 from typing import Any
 
@@ -7,6 +10,39 @@ from cluster import Cluster, config_map, eventually
 from recorder import Recorder, RecordingTest, definition
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
+
+
+class Front(http.server.ThreadingHTTPServer):
+    """Serves a cluster over plain HTTP with silent watches. It hides some API groups, and has one that is down. It also
+    fails from the first list of ConfigMaps until the recorder reconnects."""
+    request_queue_size = 128
+
+    def __init__(self, source: Cluster) -> None:
+        super().__init__(("127.0.0.1", 0), FrontHandler)
+        self.source, self.groups, self.outage = source, ["down.example.com/v1"], "ahead"
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def handle_error(self, request: Any, client_address: Any) -> None:
+        """The recorder may go away at any time."""
+
+
+class FrontHandler(http.server.BaseHTTPRequestHandler):
+    server: Front
+
+    def do_GET(self) -> None:
+        front, is_watch = self.server, "watch=true" in self.path
+        if front.outage == "ahead" and self.path.startswith("/api/v1/configmaps?") and "Exact" in self.path:
+            front.outage = "now"
+        if front.outage == "now" and self.path == "/readyz":
+            front.outage = "over"
+        if front.outage == "now":
+            return
+        known = {"/apis": (200, {"groups": [{"versions": [{"groupVersion": group}]} for group in front.groups]}),
+                 "/apis/down.example.com/v1": (503, {})}
+        status, body = (200, None) if is_watch else known.get(self.path) or front.source.call("GET", self.path)
+        self.send_response_only(status)
+        self.end_headers()
+        self.wfile.write(self.rfile.read() if is_watch else json.dumps(body).encode())
 
 
 class Record(RecordingTest):
@@ -92,6 +128,23 @@ class Record(RecordingTest):
         recorder.source_kubeconfig, recorder.options = other.kubeconfig, []
         self.assertEqual(recorder.launch().wait(60), 1)
         self.assertIn("is another cluster", recorder.output())
+
+    def test_first_lists_that_come_late_leave_gaps(self) -> None:
+        def gap_start(resource: str) -> Any:
+            return eventually(lambda: max(gap["fromMs"] for gap in recorder.gaps()
+                                          if "toMs" in gap and resource in gap["resources"]))
+
+        front = Front(self.source)
+        self.addCleanup(front.server_close)
+        self.addCleanup(front.shutdown)
+        recorder = Recorder(self.source.kubeconfig, "--server", f"http://127.0.0.1:{front.server_port}")
+        self.addCleanup(recorder.close)
+        started_ms = recorder.get("/logship/recording")["startedMs"]
+        self.assertEqual(gap_start("configmaps"), started_ms)
+        recorder.stop()
+        front.groups.append("batch/v1")
+        recorder.start()
+        self.assertGreater(gap_start("jobs.batch"), started_ms)
 
     def test_mistakes_are_refused(self) -> None:
         new = self.recorder.home / "new"

@@ -146,12 +146,21 @@ static bool kinds_is_excluded(const struct recorder *r, const struct kind *kind)
     return false;
 }
 
-static bool kinds_group_has_failed(const struct recorder *r, const char *group)
+/* Returns the time since which the discovery of this group has failed, or 0. */
+static int64_t kinds_failed_ms(const struct recorder *r, const char *group)
 {
     mem_auto char *prefix = mem_printf("%s/", group);
     for (struct mp_iter it = mp_items(mp_read_buf(&r->failed_groups)); mp_iter_next(&it);)
-        if (str_starts(mp_str(it.value), prefix)) return true;
-    return false;
+        if (str_starts(it.key, prefix)) return mp_i64(it.value, 0);
+    return 0;
+}
+
+/* Returns the time since which the group may have had kinds that the recorder does not know. */
+static int64_t kinds_unknown_ms(const struct recorder *r, const char *group)
+{
+    int64_t failed_ms = kinds_failed_ms(r, group),
+            ms = failed_ms && failed_ms < r->unknown_ms ? failed_ms : r->unknown_ms;
+    return ms > r->started_ms ? ms : r->started_ms;
 }
 
 int kinds_choose(struct recorder *r, struct collection *c, struct error *err)
@@ -163,8 +172,7 @@ int kinds_choose(struct recorder *r, struct collection *c, struct error *err)
     object_unref(crd);
     if (!t && !collection_is_failing(c)) kinds_refresh_soon(r);
     if (!t)
-        return error_set(err,
-                         has_crd || kinds_group_has_failed(r, c->kind->group) ? E_IO : E_NOTFOUND,
+        return error_set(err, has_crd || kinds_failed_ms(r, c->kind->group) ? E_IO : E_NOTFOUND,
                          "its API is unavailable");
     if (kinds_is_excluded(r, c->kind))
         return error_set(err, E_UNSUPPORTED, "excluded with --exclude");
@@ -195,7 +203,7 @@ static void kinds_add_collection(struct recorder *r, const struct kind *kind, is
     c->has_ended = false;
     r->must_save = true;
     if (c->loss) return;
-    c->complete_ms = r->unknown_ms > r->started_ms ? r->unknown_ms : r->started_ms;
+    c->complete_ms = kinds_unknown_ms(r, kind->group);
     if (fresh && fresh->version) {
         c->complete_ms = fresh->created_ms;
         buf_put_uint(&c->received, fresh->version);
@@ -244,13 +252,13 @@ static void kinds_finish(struct recorder *r, struct discovery *d)
     catalog_free(&r->catalog);
     r->catalog = d->catalog;
     d->catalog = (struct catalog){0};
-    buf_clear(&r->failed_groups);
-    record_write(&r->failed_groups, FIELD_LIST(NULL, &d->failed));
     record_list_free(&r->unsupported);
     r->unsupported = (struct record_list){0};
     for (size_t i = 0; i < r->catalog.count; i++) kinds_add(r, &r->catalog.types[i]);
+    buf_clear(&r->failed_groups);
+    record_write(&r->failed_groups, RECORD(FIELD_PAIRS(&d->failed)));
     for (struct mp_iter it = mp_items(mp_read_buf(&r->failed_groups)); mp_iter_next(&it);)
-        record_list_add(&r->unsupported, RECORD(FIELD_TEXT("resource", it.value),
+        record_list_add(&r->unsupported, RECORD(FIELD_TEXT("resource", it.key),
                                                 FIELD_TEXT("reason", "its API is unavailable")));
     for (size_t i = 0; i < r->options.excluded.count; i++) {
         mem_auto char *text = mem_printf("--exclude %s matches no resource of the cluster",
@@ -258,7 +266,7 @@ static void kinds_finish(struct recorder *r, struct discovery *d)
         if (!catalog_find_by_name(&r->catalog, r->options.excluded.items[i])) output_warn(r, text);
     }
     r->discovered_ms = d->started_ms;
-    if (!d->failed.count) r->unknown_ms = d->started_ms;
+    r->unknown_ms = d->started_ms;
     r->is_first_start = false;
     /* Discovery lags behind a change of a CRD, so it is repeated at growing intervals. */
     int64_t pause_ms = 2 * llabs(r->now_ms - r->kinds_changed_ms) + DISCOVERY_SOON_MS;
@@ -270,8 +278,8 @@ static void kinds_finish(struct recorder *r, struct discovery *d)
     kinds_stop(r);
 }
 
-static int kinds_take(struct discovery *d, const struct transport_call *call, const char *version,
-                      struct error *err)
+static int kinds_take(const struct recorder *r, struct discovery *d,
+                      const struct transport_call *call, const char *version, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
     int rc = transport_result(call, &packed, err);
@@ -280,7 +288,11 @@ static int kinds_take(struct discovery *d, const struct transport_call *call, co
         rc = error_set(err, E_INVALID, "the response is not a discovery document");
     if (rc && !strchr(version, '/'))
         return error_wrap(err, rc, "cannot discover the cluster's resources");
-    if (rc && rc != E_NOTFOUND) record_list_add(&d->failed, FIELD_TEXT(NULL, version));
+    if (rc && rc != E_NOTFOUND) {
+        mem_auto char *group = mem_strndup(version, strcspn(version, "/"));
+        record_list_add_pair(&d->failed, str_of(version),
+                             FIELD_INT(NULL, kinds_unknown_ms(r, group)));
+    }
     if (!rc && *version) catalog_add(&d->catalog, answer);
     for (struct mp_iter group = mp_items(mp_get(answer, "groups"));
          !*version && mp_iter_next(&group);)
@@ -305,7 +317,7 @@ int kinds_step(struct recorder *r, struct error *err)
     /* The responses are taken in order, because the first of several kinds with one name wins. */
     for (; d->finished < d->requested && d->calls[d->finished % DISCOVERY_AT_ONCE].is_done;
          d->finished++) {
-        int rc = kinds_take(d, &d->calls[d->finished % DISCOVERY_AT_ONCE],
+        int rc = kinds_take(r, d, &d->calls[d->finished % DISCOVERY_AT_ONCE],
                             d->versions.items[d->finished], err);
         if (rc) return rc;
     }

@@ -1,4 +1,4 @@
-/* Keeps the versions at which the watches resume. They move even while nothing changes, so they are in a file instead of
+/* Keeps the versions at which watches resume. They move even while nothing changes, so they are in a file instead of
  * the log. The file names an entry, and the entries after that one tell how far the recorder got before it stopped. */
 #include "recorder/source/source_internal.h"
 
@@ -28,6 +28,7 @@ int positions_save(struct recorder *r, struct error *err)
     record_write_json(&text, RECORD(FIELD_INT("startedMs", r->started_ms),
                                     FIELD_UINT("index", recorded_bounds(r).index),
                                     FIELD_INT("discoveredMs", r->unknown_ms),
+                                    OMIT_EMPTY(FIELD_VALUE("undiscovered", &r->failed_groups)),
                                     FIELD_LIST("collections", &list)));
     r->save_due_ms = clock_now_ms() + POSITIONS_EVERY_MS;
     int rc = files_replace(r->options.positions_file, text.data, text.len, 0600, true, err);
@@ -115,6 +116,7 @@ void positions_load(struct recorder *r)
         for (struct mp_iter it = mp_items(mp_get(file, "collections")); mp_iter_next(&it);)
             positions_add(r, it.value);
         r->unknown_ms = mp_i64(mp_get(file, "discoveredMs"), 0);
+        record_write(&r->failed_groups, FIELD_VALUE(NULL, mp_get(file, "undiscovered")));
         is_usable = !positions_read_log(r, index, log.index);
     } else {
         positions_assume(r, log.last_ms);

@@ -9,7 +9,7 @@
 #define LOSS_UNREACHABLE "the cluster could not be reached"
 
 enum {
-    SOURCE_UPKEEP_MS = 1000,
+    SOURCE_HOUSEKEEPING_MS = 1000,
     SOURCE_FLUSH_MS = 250, /* Each flush waits for the disk. */
     SOURCE_PROGRESS_MS = 5000,
     SOURCE_CATCH_UP_MS = 60 * 1000,
@@ -86,7 +86,7 @@ static void source_announce(struct recorder *r)
     r->is_ready = true;
 }
 
-static void source_upkeep(struct recorder *r)
+static void source_housekeeping(struct recorder *r)
 {
     struct buf heartbeats = BUF_INIT;
     struct error err;
@@ -124,7 +124,7 @@ static void source_catch_up(struct recorder *r, uint64_t *progress_due_ms)
     r->outage = NULL;
     r->save_due_ms = 0;
     if (!r->listed_ms) r->listed_ms = r->now_ms;
-    source_upkeep(r);
+    source_housekeeping(r);
     if (!r->is_ready)
         source_announce(r);
     else if (r->has_reported_outage)
@@ -135,7 +135,7 @@ static void source_catch_up(struct recorder *r, uint64_t *progress_due_ms)
 /* Returns the reason for the outage that ends the connection. */
 static const char *source_follow(struct recorder *r, struct error *err)
 {
-    uint64_t upkeep_due_ms = 0, flush_due_ms = 0,
+    uint64_t housekeeping_due_ms = 0, flush_due_ms = 0,
              progress_due_ms = clock_now_ms() + SOURCE_PROGRESS_MS;
     for (;;) {
         if (kinds_step(r, err)) return LOSS_UNREACHABLE;
@@ -145,9 +145,9 @@ static const char *source_follow(struct recorder *r, struct error *err)
             output_flush(r, r->now_ms - SOURCE_HOLD_MS);
             flush_due_ms = clock_now_ms() + SOURCE_FLUSH_MS;
         }
-        if (clock_now_ms() >= upkeep_due_ms) {
-            source_upkeep(r);
-            upkeep_due_ms = clock_now_ms() + SOURCE_UPKEEP_MS;
+        if (clock_now_ms() >= housekeeping_due_ms) {
+            source_housekeeping(r);
+            housekeeping_due_ms = clock_now_ms() + SOURCE_HOUSEKEEPING_MS;
         }
         if (r->is_blocked) return LOSS_DISK;
         int64_t before_ms = r->now_ms, waiting_ms = clock_wall_ms();
@@ -204,13 +204,15 @@ static int source_connect(struct recorder *r, struct error *err)
 
 static void source_disconnect(struct recorder *r, const char *reason)
 {
-    if (!r->outage) {
+    if (!r->outage || !r->listed_ms) {
         r->outage = reason;
         r->outage_ms = r->now_ms;
     }
     each_collection(c, r) {
         collection_stop(c);
         c->has_ended = false;
+        /* A first list after the outage no longer shows the state at the start. */
+        if (!c->listed_ms && !c->loss && c->state != COLLECTION_GONE) collection_lose(r, c, reason);
         if (!c->listed_ms) continue;
         c->due_ms = 0;
         if (!collection_is_failing(c)) c->failures = 0;
@@ -218,6 +220,7 @@ static void source_disconnect(struct recorder *r, const char *reason)
     kinds_stop(r);
     transport_close(r->transport);
     r->transport = NULL;
+    r->is_first_start = false;
     r->discovered_ms = 0;
     r->discovery_due_ms = 0;
     source_metrics.connected = 0;

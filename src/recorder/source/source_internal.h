@@ -93,8 +93,8 @@ struct recorder {
     struct catalog catalog;
     struct discovery *discovery; /* The discovery that is running, or NULL. */
     uint64_t discovery_due_ms;
-    int64_t discovered_ms;    /* This is 0 until discovery has ended on this connection. */
-    struct buf failed_groups; /* A msgpack array of the API versions whose discovery has failed. */
+    int64_t discovered_ms;          /* This is 0 until discovery has ended on this connection. */
+    struct buf failed_groups;       /* A map of API versions to when their discovery last worked. */
     struct record_list unsupported; /* The kinds without a collection, as items of `unrecorded`. */
     struct map new_crds;
     int64_t kinds_changed_ms;

@@ -1,4 +1,4 @@
-/* Runs `logship record`: a master that holds a recording, and the threads that feed it. The directory is that of a local
+/* Runs `logship record`: a master that holds a recording, and threads that feed it. The directory is that of a local
  * cluster with one master (setup/local/cluster_dir.h), so that the commands that read one also read a recording. */
 #pragma once
 
