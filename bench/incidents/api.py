@@ -52,7 +52,7 @@ KINDS = {
 def split(ref: str) -> tuple[str, str, str]:
     """Splits a reference, which is TYPE/NAME or NAMESPACE/TYPE/NAME. An empty name stands for the collection."""
     namespace, kind, name = [NAMESPACE, *ref.split("/")][-3:]
-    return tenant.namespace(namespace), kind, tenant.namespace(name) if kind == "ns" and name else name
+    return tenant.namespace(namespace), kind, tenant.object_name(kind, name)
 
 
 def path_of(ref: str) -> str:

@@ -23,6 +23,13 @@ def namespace(name: str) -> str:
     return name + SUFFIX
 
 
+def object_name(kind: str, name: str) -> str:
+    """The nodes of `logship up` begin with n1 or sim-0, and those of the test bed with h1."""
+    if NUMBER and kind == "node" and (parts := re.fullmatch(r"(n|sim-)(\d+)", name)):
+        return f"h{int(parts[2]) + (parts[1] == 'sim-')}"
+    return namespace(name) if kind == "ns" and name else name
+
+
 def uses(name: str) -> bool:
     return name in SHARED or name.endswith(SUFFIX)
 

@@ -31,7 +31,9 @@ ARRIVAL_SECONDS = 4  # Tenants start at least this far apart.
 OBSTACLES = {"netpol/": "nothing enforces NetworkPolicies",
              "mutatingadmissionpolicy/": "MutatingAdmissionPolicy v1 needs Kubernetes 1.36",
              "ingress/|gateway/|httproute/": "there is no ingress or gateway controller",
-             r"hpa/|autoscaler\(": "there is no metrics server", r"sim\.logship": "it needs simulated containers"}
+             r"hpa/|autoscaler\(": "there is no metrics server", r"sim\.logship": "it needs simulated containers",
+             's.dir / "n1"': "it edits the files of a Logship node"}
+CLUSTER_WIDE = re.compile("taints|unschedulable|is-default-class|coredns|validatingadmissionpolicy/")
 
 
 def obstacle(incident: Incident) -> str:
@@ -42,6 +44,10 @@ def obstacle(incident: Incident) -> str:
 
 def node_count(incident: Incident) -> int:
     return sum(map(int, re.findall(r"--(?:sim-)?nodes (\d+)", " ".join(incident.options))))
+
+
+def can_share(incident: Incident) -> bool:
+    return node_count(incident) == 1 and not CLUSTER_WIDE.search(inspect.getsource(incident.script))
 
 
 def last_words(work: pathlib.Path, incident: Incident) -> str:
@@ -69,7 +75,7 @@ def service(command: list[str], log: pathlib.Path, ready: str) -> Iterator[None]
 
 
 def stage_all(binaries: pathlib.Path, work: pathlib.Path, incidents: list[Incident], task: Json) -> None:
-    """The incidents with one node share a cluster. The others change their nodes, so each gets its own."""
+    """Stages the incidents that can share a cluster, and then each other one in a cluster of its own."""
     def run_cluster(name: str, members: list[Incident]) -> None:
         home = work / "clusters" / name
         (home / "writes").mkdir(parents=True)
@@ -81,7 +87,7 @@ def stage_all(binaries: pathlib.Path, work: pathlib.Path, incidents: list[Incide
         for name in "etcd", "images":
             shutil.rmtree(home / "kubernetes" / name, ignore_errors=True)
 
-    if together := [incident for incident in incidents if node_count(incident) == 1]:
+    if together := [incident for incident in incidents if can_share(incident)]:
         run_cluster(SHARED, together)
     with concurrent.futures.ThreadPoolExecutor((task["jobs"] + 1) // 2) as pool:
         list(pool.map(lambda each: run_cluster(each.name, [each]), [i for i in incidents if i not in together]))
