@@ -1,6 +1,6 @@
 /* Shows the changes of a recording with the users that audit records named later.
  *
- * The log is a hash chain, so a change is never rewritten. Instead, an Attributed event follows it, at any distance. The
+ * The log is a hash chain, so a change is never rewritten. Instead, an Attributed event follows, at any distance. The
  * transaction of that event has the real user, caller and request ID, and its cause is the revision of the change. Its
  * body is {cause}, which is the cause that the change keeps, if any. The newest attribution of a change wins.
  *

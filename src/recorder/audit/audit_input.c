@@ -184,11 +184,11 @@ static bool read_pipe_piece(struct audit_input *in, char *piece)
     if (in->fd < 0 || poll(&(struct pollfd){.fd = in->fd, .events = POLLIN}, 1, 20) <= 0)
         return false;
     ssize_t n = read(in->fd, piece, INPUT_PIECE);
-    if (n > 0)
-        audit_stream_feed(&in->stream, (struct str){piece, (size_t)n});
-    else if (!n || (errno != EAGAIN && errno != EINTR))
-        finish_file(in);
-    return n > 0;
+    if (n > 0) audit_stream_feed(&in->stream, (struct str){piece, (size_t)n});
+    if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR))) return n > 0;
+    trace_warn("audit", "%s has ended after %" PRIu64 " records", in->path, in->stream.records);
+    finish_file(in);
+    return false;
 }
 
 bool audit_input_read(struct audit_input *in)
@@ -225,6 +225,7 @@ static int probe_format(int fd, const char *path, struct error *err)
     mem_auto char *bytes = mem_alloc(PROBE_BYTES);
     ssize_t n = pread(fd, bytes, PROBE_BYTES, 0);
     if (n < 0) return files_errno(err, "read the audit log", path);
+    if (!n) trace_warn("audit", "%s is empty so far", path);
     audit_stream_feed(&s, (struct str){bytes, (size_t)n});
     bool is_wrong = !s.records && (s.has_other_text || s.damaged) && !s.depth && n < PROBE_BYTES;
     audit_stream_end(&s);

@@ -11,7 +11,7 @@ MUST_CHECK int audit_input_open(struct audit_input **out, const char *path, cons
                                 audit_record_fn *found, void *ctx, struct error *err);
 void audit_input_close(struct audit_input *in);
 /* Reads a part of what is available, without blocking. Returns false if there was nothing. */
-bool audit_input_read(struct audit_input *in);
+MUST_CHECK bool audit_input_read(struct audit_input *in);
 /* Returns whether the input is a pipe whose writer is still running. */
 bool audit_input_is_open_pipe(const struct audit_input *in);
 /* Declares that whatever had been read at the previous call need not be read again after a restart. */

@@ -21,6 +21,13 @@ static uint64_t version_at(struct mp v, const char *path)
     return str_to_u64(text_at(v, path), &version) ? version : 0;
 }
 
+/* Some log pipelines turn numbers into strings. */
+static int64_t code_at(struct mp v, const char *path)
+{
+    int64_t code;
+    return str_to_i64(text_at(v, path), &code) ? code : mp_i64(mp_path(v, path), 0);
+}
+
 static int64_t time_at(struct mp v, const char *path)
 {
     int64_t us;
@@ -84,7 +91,7 @@ static void read_kubernetes(struct mp v, struct audit_record *r)
     struct mp object = mp_get(v, "objectRef"), user = mp_get(v, "user"),
               acting = mp_get(v, "impersonatedUser");
     struct mp ids = mp_get(mp_get(user, "extra"), "authentication.kubernetes.io/credential-id");
-    int64_t code = mp_i64(mp_path(v, "responseStatus.code"), 0);
+    int64_t code = code_at(v, "responseStatus.code");
     *r = (struct audit_record){.verb = text_at(v, "verb"),
                                .group = text_at(object, "apiGroup"),
                                .resource = text_at(object, "resource"),
@@ -153,8 +160,7 @@ static void read_gke(struct mp v, struct mp payload, struct audit_record *r)
                                .address = text_at(payload, "requestMetadata.callerIp"),
                                .agent = text_at(payload, "requestMetadata.callerSuppliedUserAgent"),
                                .cluster = text_at(v, "resource.labels.cluster_name"),
-                               .outcome =
-                                   gke_outcome(mp_i64(mp_path(payload, "status.code"), 0), labels),
+                               .outcome = gke_outcome(code_at(payload, "status.code"), labels),
                                .start_ms = time_ms - GKE_DURATION_MS,
                                .end_ms = time_ms + GKE_DURATION_MS};
     if (!r->own_user.n) r->own_user = text_at(payload, "authenticationInfo.principalSubject");

@@ -14,7 +14,10 @@ enum { RECORD_BYTES_MAX = 16 << 20, INFLATED_PIECE = 16384 };
 static bool deliver_record(struct audit_stream *s, struct mp value)
 {
     struct audit_record r;
-    if (!audit_record_read(value, &r)) return false;
+    if (!audit_record_read(value, &r)) {
+        s->damaged += mp_get(value, "auditID").type != MP_END;
+        return false;
+    }
     s->records++;
     s->found(s->ctx, &r);
     return true;

@@ -132,6 +132,8 @@ static int window_add_event(void *ctx, const struct entry_head *head, const stru
                                                     mp_is(mp_get(caller, "subresource"), "status"),
                               .had_finalizers = e->type == EVENT_REMOVED && o->has_finalizers,
                               .had_no_finalizers = e->type == EVENT_REMOVED && o->has_no_finalizers,
+                              .is_forced =
+                                  e->type == EVENT_DELETING && e->kind == kind_pod && !e->grace_s,
                               .events = 1,
                               .revision = revision,
                               .cause = txn->cause,

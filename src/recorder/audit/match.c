@@ -75,6 +75,8 @@ static bool versions_fit(const struct seen_change *c, const struct audited_write
     if (c->type == EVENT_REMOVED)
         return w->precondition <= c->version &&
                (!w->result || (w->result >= c->previous && w->result <= c->version));
+    /* The same request goes on to remove the pod, and returns the version of that. */
+    if (c->is_forced && w->result > c->version) return true;
     return w->precondition < c->version && (!w->result || w->result == c->version);
 }
 

@@ -1,7 +1,7 @@
 /* Decides which audited request made each change of one object. This code does no I/O.
  *
  * A successful request need not have changed anything, and a change need not have an audit record. So a user is named
- * only if no other user's request can explain the change, and if there are enough requests for the changes around it. */
+ * only if no other user's request can explain the change, and if there are enough requests for nearby changes. */
 #pragma once
 
 #include "proto/log/event.h"
@@ -50,6 +50,7 @@ struct seen_change {
     bool bumps_generation;
     bool needs_status_write; /* Only the status subresource can make this change. */
     bool has_generated_name;
+    bool is_forced; /* It deletes a pod without a grace period. */
     /* What is known about the version before a removal. */
     bool had_finalizers, had_no_finalizers;
     /* The matcher does not read the remaining members. */
