@@ -7,7 +7,6 @@
 #include "proto/scalar/time_zone.h"
 #include "proto/scalar/timefmt.h"
 #include "terminal/local_time.h"
-#include "terminal/who.h"
 
 #include <inttypes.h>
 
@@ -77,7 +76,10 @@ static void put_authors(struct mp plan, struct buf *out)
         if (mp_bool(mp_get(item.value, "followed"), false)) continue;
         for (struct mp_iter it = mp_items(mp_get(item.value, "authors")); mp_iter_next(&it);) {
             buf_auto struct buf name = BUF_INIT;
-            who_put(it.value, true, &name);
+            /* In a recording, one person's changes can differ in their certainty. */
+            struct str user = mp_str(mp_get(it.value, "who")),
+                       own = mp_str(mp_path(it.value, "caller.user"));
+            buf_printf(&name, "%.*s as %.*s", STR_ARGS(own.n ? own : user), STR_ARGS(user));
             map_put(&names, arena_text(memory, buf_str(&name)), name.len, memory);
             is_unknown |= user_is_unidentified(mp_str(mp_get(it.value, "who")));
             accounts |= str_starts(mp_str(mp_get(it.value, "who")), "system:");
