@@ -66,7 +66,8 @@ class Audit(RecordingTest):
         self.recorder.stop()
         self.recorder.start("--offline")
         assert self.recorder.process and self.recorder.process.stdin
-        self.recorder.process.stdin.write(gzip.compress(json.dumps({"events": [{"message": json.dumps(eve)}]}).encode()))
+        export = json.dumps({"events": [{"message": json.dumps(eve)}]})
+        self.recorder.process.stdin.write(gzip.compress(export.encode()))
         self.recorder.process.stdin.flush()
         eventually(lambda: self.users("eve") == ["eve"])
         from_files = self.recorder.logship("log", "--dir", self.recorder.dir).stdout

@@ -113,13 +113,13 @@ static bool note_span(void *ctx, const struct txn *txn, uint64_t revision, const
     struct page_spans *p = map_get(&t->pages, &number, sizeof number);
     if (!p) {
         p = mem_new(struct page_spans);
-        p->number = number;
+        *p = (struct page_spans){.number = number, .spans = mem_new(struct entry_span), .cap = 1};
         map_put(&t->pages, &p->number, sizeof p->number, p);
     }
     t->loaded[number % LOADED_PAGES].is_valid = false;
-    struct entry_span *last = p->count ? &p->spans[p->count - 1] : NULL;
-    if (last && t->index >= last->last && t->index <= last->last + SPAN_GAP) {
-        last->last = t->index;
+    uint64_t last = p->count ? p->spans[p->count - 1].last : 0;
+    if (last && t->index >= last && t->index <= last + SPAN_GAP) {
+        p->spans[p->count - 1].last = t->index;
         return false;
     }
     mem_grow(p->spans, p->count, p->cap, 1);

@@ -52,8 +52,7 @@ static void every_form_has_the_same_records(void **state)
         "#\r#\r",
         "[\n  #,\n  #\n]",
         "{'kind':'EventList','metadata':{},'items':[#,#]}",
-        "2026-01-01T00:00:00Z kube-apiserver-audit-1 #\ntime='x' level=info\n2026-01-01T00:00:00Z "
-        "#",
+        "2026-01-01T00:00:00Z kube-apiserver-audit-1 #\ntime='x' level=info\n00:00:00 #",
         "{\n 'events': [\n  {\n 'message': $},\n {'message': $}\n ],\n 'nextToken': '{'\n}",
         "{'subscriptionFilters':['a'],'logEvents':[{'message':$}]}{'logEvents':[{'message':$}]}",
         "{'results':[[{'field':'@message','value':$}],[{'field':'@message','value':$}]]}",
