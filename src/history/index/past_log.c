@@ -8,7 +8,7 @@
 
 #include <raft.h>
 
-enum { LEFT_OUT_BYTES = 1000 };
+enum { LEFT_OUT_BYTES = 1000, SEARCH_ENTRIES = 4096 };
 
 static void tell_left_out(void *ctx, const struct error *why)
 {
@@ -107,6 +107,17 @@ static int range_event(void *ctx, const struct entry_head *head, const struct tx
     return r->fn(r->ctx, head, txn, revision, e);
 }
 
+static int check_still_wanted(const struct past_log *log, struct error *err)
+{
+    if (log->left && atomic_load(log->left))
+        return error_set(err, E_CLOSED, "the client has disconnected");
+    if (log->end_ms && clock_now_ms() > log->end_ms)
+        return error_set(err, E_TOOBIG,
+                         "the query takes too long: ask for a single object, for a shorter period "
+                         "with since and until, or for fewer changes with limit");
+    return 0;
+}
+
 static int range_read(struct past_log *log, struct range range, struct error *err)
 {
     struct store_cursor *cursor;
@@ -114,20 +125,17 @@ static int range_read(struct past_log *log, struct range range, struct error *er
     if (range.to > log->last_revision) range.to = log->last_revision;
     if (range.from <= log->base_revision) range.from = log->base_revision + 1;
     if (range.from > range.to) return 0;
-    if (log->left && atomic_load(log->left))
-        return error_set(err, E_CLOSED, "the client has disconnected");
-    if (log->end_ms && clock_now_ms() > log->end_ms)
-        return error_set(err, E_TOOBIG,
-                         "the query takes too long: ask for a single object, for a shorter period "
-                         "with since and until, or for fewer changes with limit");
-    int rc = store_find_revision(log->store, range.from, &index, err);
+    int rc = check_still_wanted(log, err);
+    if (!rc) rc = store_find_revision(log->store, range.from, &index, err);
     if (!rc) rc = store_cursor_open(log->store, index, &cursor, err);
     if (rc) return rc;
     while (!rc) {
         struct record record;
         rc = undamaged_next(cursor, &record, tell_left_out, log, err);
         if (rc || record.first_revision > range.to || record.index > log->last_index) break;
-        if (record.type == RAFT_COMMAND)
+        while (!rc && attributions_prepare(&log->attributions, log->store, &record, SEARCH_ENTRIES))
+            rc = check_still_wanted(log, err);
+        if (!rc && record.type == RAFT_COMMAND)
             rc = attributions_read_entry(&log->attributions, log->store, &record, range_wants,
                                          range_event, &range, err);
     }

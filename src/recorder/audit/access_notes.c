@@ -17,9 +17,14 @@ struct access_tally {
     uint64_t count;
 };
 
+bool audit_user_is_client(struct str user)
+{
+    return past_is_person(user) && !str_starts(user, "eks:");
+}
+
 bool audit_user_is_human(struct str user)
 {
-    return past_is_person(user) && !str_starts(user, "system:serviceaccount:");
+    return audit_user_is_client(user) && !str_starts(user, "system:serviceaccount:");
 }
 
 /* Counts the key, and returns its previous count. */

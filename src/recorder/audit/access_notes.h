@@ -24,6 +24,8 @@ struct access_notes { /* A zeroed struct is ready for use. */
     uint64_t lost; /* The number of Events that the rate limits have dropped. */
 };
 
+/* Works like past_is_person, but also knows the components of EKS. */
+bool audit_user_is_client(struct str user);
 /* Returns whether the user is a human, rather than a component or a service account. */
 bool audit_user_is_human(struct str user);
 

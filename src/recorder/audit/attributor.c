@@ -1,7 +1,6 @@
 #include "recorder/audit/attributor.h"
 
 #include "base/mem.h"
-#include "history/index/past_index.h"
 #include "proto/log/access_record.h"
 #include "proto/object/object_fields.h"
 #include "recorder/audit/access_notes.h"
@@ -178,7 +177,7 @@ static bool write_is_by(const struct audited_write *w, bool (*is)(struct str use
 static bool write_is_by_component(const struct audited_write *w)
 {
     struct str agent = mp_str(doc_path(w->caller, "agent"));
-    return !write_is_by(w, past_is_person) &&
+    return !write_is_by(w, audit_user_is_client) &&
            (!str_starts(istr_str(w->user), "system:serviceaccount:") ||
             str_starts(agent, "kube-controller-manager/") || str_starts(agent, "k3s/") ||
             str_starts(agent, "kubelite/"));
@@ -189,10 +188,14 @@ static bool is_worth_writing(const struct seen_change *c, const struct audited_w
                              enum grade grade)
 {
     static const char all_controllers[] = "system:kube-controller-manager";
-    if (c->grade || !c->is_inferred) return true;
-    if (grade == GRADE_SEVERAL || (w->user == c->user && !write_is_by(w, past_is_person)))
+    if (c->grade) return true;
+    /* An operator's status updates are as routine, and its field manager already names it. */
+    if (!c->is_inferred) return !c->needs_status_write || write_is_by(w, audit_user_is_human);
+    if (grade == GRADE_SEVERAL || (w->user == c->user && !write_is_by(w, audit_user_is_client)))
         return false;
     if (!write_is_by_component(w)) return true;
+    /* Readers would take a component of EKS for a person. */
+    if (!str_starts(istr_str(w->user), "system:")) return false;
     return strcmp(w->user, all_controllers) != 0 && strcmp(c->user, all_controllers) != 0 &&
            (c->type == EVENT_DELETING || c->bumps_generation);
 }

@@ -36,7 +36,7 @@ static struct audit_feed {
     struct attributor *attributor;
     struct attributor_clock clock;
     uint64_t checkpoint_ms, records, lost_events, caught_up_ms;
-    char *cluster; /* The cluster that GKE's records name. */
+    struct doc *cluster; /* The cluster that GKE's records name. */
     bool mixes_clusters, is_failing, has_summary;
 } the_feed;
 
@@ -58,13 +58,16 @@ static void feed_work(struct audit_feed *f)
 }
 
 /* A Google Cloud project has one log for all its clusters, whose objects often have the same names. */
-static bool is_of_one_cluster(struct audit_feed *f, struct str cluster)
+static bool is_of_one_cluster(struct audit_feed *f, struct mp cluster)
 {
-    if (cluster.n && !f->cluster) f->cluster = mem_strndup(cluster.p, cluster.n);
-    if (cluster.n && !f->mixes_clusters && !str_is(cluster, f->cluster)) {
+    if (cluster.type != MP_MAP) return !f->mixes_clusters;
+    if (!f->cluster) f->cluster = doc_new(cluster.raw.p, cluster.raw.n);
+    if (!f->mixes_clusters && !mp_same(cluster, doc_root(f->cluster))) {
         f->mixes_clusters = true;
-        trace_error("audit", "the audit log is of several clusters, so it is not used: filter it "
-                             "by resource.labels.cluster_name, and restart the recorder");
+        trace_error(
+            "audit",
+            "the audit log is of several clusters, so it is not used: filter it "
+            "by the cluster_name and location in resource.labels, and restart the recorder");
     }
     return !f->mixes_clusters;
 }

@@ -103,6 +103,7 @@ static void read_kubernetes(struct mp v, struct audit_record *r)
                                .groups = mp_get(user, "groups"),
                                .acting_groups = mp_get(acting, "groups"),
                                .credential = mp_str(mp_at(ids, 0)),
+                               .session = mp_str(mp_at(mp_path(user, "extra.sessionName"), 0)),
                                .agent = text_at(v, "userAgent"),
                                .uri = text_at(v, "requestURI"),
                                .code = code > 0 && code < 600 ? (int)code : 0,
@@ -159,7 +160,7 @@ static void read_gke(struct mp v, struct mp payload, struct audit_record *r)
     *r = (struct audit_record){.own_user = text_at(payload, "authenticationInfo.principalEmail"),
                                .address = text_at(payload, "requestMetadata.callerIp"),
                                .agent = text_at(payload, "requestMetadata.callerSuppliedUserAgent"),
-                               .cluster = text_at(v, "resource.labels.cluster_name"),
+                               .cluster = mp_path(v, "resource.labels"),
                                .outcome = gke_outcome(code_at(payload, "status.code"), labels),
                                .start_ms = time_ms - GKE_DURATION_MS,
                                .end_ms = time_ms + GKE_DURATION_MS};
@@ -208,10 +209,10 @@ static struct record_field caller_groups(const char *name, struct mp groups,
 void audit_record_put_caller(const struct audit_record *r, struct buf *out)
 {
     record_list_auto struct record_list own = {0}, acting = {0};
-    record_write(out,
-                 RECORD(caller_text("verb", r->verb), caller_text("subresource", r->subresource),
-                        FIELD_TEXT("user", r->own_user), caller_groups("groups", r->groups, &own),
-                        caller_groups("actingGroups", r->acting_groups, &acting),
-                        caller_text("credential", r->credential),
-                        caller_text("address", r->address), caller_text("agent", r->agent)));
+    record_write(
+        out, RECORD(caller_text("verb", r->verb), caller_text("subresource", r->subresource),
+                    FIELD_TEXT("user", r->own_user), caller_groups("groups", r->groups, &own),
+                    caller_groups("actingGroups", r->acting_groups, &acting),
+                    caller_text("credential", r->credential), caller_text("session", r->session),
+                    caller_text("address", r->address), caller_text("agent", r->agent)));
 }

@@ -20,7 +20,8 @@ struct audit_record {
     struct mp groups, acting_groups;
     struct str credential, address, agent;
     struct str uri;     /* GKE omits it. */
-    struct str cluster; /* Only GKE names the cluster. */
+    struct str session; /* On EKS, it tells apart the people who share a role and its user name. */
+    struct mp cluster;  /* On GKE, the labels with the project, the location and the name. */
     enum audit_outcome outcome;
     int code;                 /* The HTTP status, or 0 if it is unknown. */
     int64_t start_ms, end_ms; /* By the clock of the API server. */

@@ -142,6 +142,8 @@ static int window_add_event(void *ctx, const struct entry_head *head, const stru
                               .user = istr_get(txn->user),
                               .request = txn->request};
     c->needs_status_write |= e->type == EVENT_STATUS && c->is_inferred && !c->manager;
+    /* The removal of a terminating object always has an inferred user. */
+    c->had_no_finalizers |= !c->is_inferred && !c->had_finalizers;
     if (e->body) read_body(o, c, e, caller);
     set_offset(w, c);
     w->count++;
@@ -174,7 +176,7 @@ static bool window_note_grade(void *ctx, const struct txn *txn, uint64_t revisio
     for (uint32_t i = o->count; i-- > 0 && o->changes[i].revision >= revision;) {
         if (o->changes[i].revision != revision) continue;
         o->changes[i].grade = grade;
-        o->changes[i].identity = audit_identity(txn->user, mp_str(mp_get(caller, "user")));
+        o->changes[i].identity = audit_identity(txn->user, caller);
     }
     return false;
 }

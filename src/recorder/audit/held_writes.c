@@ -23,9 +23,10 @@ uint64_t audit_manager(struct str name)
     return name.n ? hash_bytes(name.p, name.n) : 0;
 }
 
-uint64_t audit_identity(struct str user, struct str own_user)
+uint64_t audit_identity(struct str user, struct mp caller)
 {
-    return hash_after(audit_manager(user), own_user);
+    return hash_after(hash_after(audit_manager(user), mp_str(mp_get(caller, "user"))),
+                      mp_str(mp_get(caller, "session")));
 }
 
 uint64_t audit_object_key(struct str kind_key, struct str ns, struct str name)
@@ -108,11 +109,12 @@ void held_writes_add(struct held_writes *h, const struct audit_record *r, uint64
     if ((r->outcome != OUTCOME_SUCCEEDED && r->outcome != OUTCOME_UNCERTAIN) || !r->resource.n ||
         !read_write_verb(r, &verb) || is_bookkeeping(r))
         return;
+    struct doc *caller = shared_caller(h, r);
     struct audited_write w = {.start_ms = r->start_ms,
                               .end_ms = r->end_ms,
                               .precondition = r->precondition,
                               .result = r->result,
-                              .identity = audit_identity(r->user, r->own_user),
+                              .identity = audit_identity(r->user, doc_root(caller)),
                               .manager = manager_of_record(r),
                               .verb = verb,
                               .of_status = str_is(r->subresource, "status"),
@@ -120,7 +122,7 @@ void held_writes_add(struct held_writes *h, const struct audit_record *r, uint64
                               .is_terminating = r->is_terminating,
                               .only_competes = r->outcome == OUTCOME_UNCERTAIN,
                               .user = istr_get(r->user),
-                              .caller = shared_caller(h, r),
+                              .caller = caller,
                               .id = r->id,
                               .arrived_ms = now_ms};
     buf_auto struct buf kind = BUF_INIT, selector = BUF_INIT;

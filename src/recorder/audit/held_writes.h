@@ -9,7 +9,7 @@
 #define ALL_NAMES       STR("/all")
 
 uint64_t audit_object_key(struct str kind_key, struct str ns, struct str name);
-uint64_t audit_identity(struct str user, struct str own_user);
+uint64_t audit_identity(struct str user, struct mp caller);
 uint64_t audit_manager(struct str name);
 
 struct held_writes { /* Set `added` and `ctx`, and zero the rest. */

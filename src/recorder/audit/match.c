@@ -208,7 +208,7 @@ static void assign_by_proof(struct matcher *m)
         const struct seen_change *c = map_get(&by_version, &w->result, sizeof w->result);
         if (w->end_ms - w->start_ms > m->longest_ms) m->longest_ms = w->end_ms - w->start_ms;
         if (!c || !write_proves(c, w)) continue;
-        m->out[c - m->changes] = (struct match){GRADE_EXACT, w, true};
+        m->out[c - m->changes] = (struct match){GRADE_EXACT, w, .is_proven = true};
         *claim_of(m, c, w) = c;
     }
     map_free(&by_version);
@@ -276,7 +276,10 @@ static enum grade grade_assignment(struct matcher *m, const struct seen_change *
     for (const struct audited_write *w = NULL; (w = next_candidate(m, c, w));) {
         if (w->identity == best->identity || !can_take_over(m, c, w)) continue;
         if (is_likely(c, w) && !w->only_competes && !best->only_competes) return GRADE_SEVERAL;
-        is_doubtful |= is_likely(c, w) || !w->is_nameless;
+        if (!is_likely(c, w) && w->is_nameless) continue;
+        is_doubtful = true;
+        const struct audited_write **rival = &m->out[c - m->changes].rival;
+        if (!*rival || w->arrived_ms > (*rival)->arrived_ms) *rival = w;
     }
     return is_doubtful ? GRADE_NONE : best->result == c->version ? GRADE_EXACT : GRADE_ONLY;
 }
@@ -325,15 +328,25 @@ void match_changes(const struct seen_change *changes, size_t change_count,
         if (out[i].write && !out[i].is_proven)
             out[i].grade = grade_assignment(&m, &changes[i], out[i].write);
     withdraw_after_shortages(&m);
-    for (size_t i = 0; i < change_count; i++)
-        if (!out[i].grade) out[i].write = NULL;
     mem_free(m.states);
     mem_free(m.claims);
     mem_free(m.queue);
 }
 
+/* Returns whether a delayed record would have prevented the name that the change already has. */
+static bool is_challenged(const struct seen_change *c, const struct match *m)
+{
+    if (!c->grade || !m->rival) return false;
+    bool was_likely = m->write->identity == c->identity;
+    const struct audited_write *named = was_likely ? m->write : m->rival,
+                               *other = was_likely ? m->rival : m->write;
+    return other->arrived_ms >= named->arrived_ms + SECOND_MS &&
+           other->start_ms <= likely_time(c).to_ms;
+}
+
 enum grade match_next_grade(const struct seen_change *c, const struct match *m)
 {
+    if (is_challenged(c, m)) return GRADE_SEVERAL;
     if (!m->grade || m->grade < c->grade) return c->grade;
     if (m->grade == c->grade && m->write->identity != c->identity) return GRADE_SEVERAL;
     return m->grade;

@@ -14,6 +14,7 @@ enum write_verb { WRITE_CREATE, WRITE_CHANGE, WRITE_BIND, WRITE_DELETE, WRITE_EV
 
 struct audited_write {
     int64_t start_ms, end_ms;
+    uint64_t arrived_ms;
     uint64_t precondition, result; /* The versions of struct audit_record. */
     uint64_t identity;             /* A hash of the user and the impersonator. */
     uint64_t manager;              /* A hash of the field manager, or 0 if it is unknown. */
@@ -27,7 +28,7 @@ struct audited_write {
     istr user;
     struct doc *caller;
     struct request_id id;
-    uint64_t arrived_ms, number;
+    uint64_t number;
 };
 
 /* A later verdict can only raise the grade of a change, so that reading a log again adds nothing. */
@@ -64,8 +65,10 @@ struct seen_change {
 
 struct match {
     enum grade grade;
-    const struct audited_write *write; /* This is NULL for GRADE_NONE. */
-    bool is_proven;                    /* No further record can change the result. */
+    const struct audited_write *write; /* The most likely write, or NULL. */
+    /* A write of another user that is less likely but cannot be excluded, or NULL. */
+    const struct audited_write *rival;
+    bool is_proven; /* No further record can change the result. */
 };
 
 /* Fills in one match for each change. The changes must be in the order of the log, and the writes sorted by end_ms. */

@@ -126,6 +126,22 @@ static void the_changes_of_an_omitted_user_go_to_nobody(void **state)
     assert_in_range(NAMED(4000, 9000, 50, .without_effect = 30, .omits_a_user = true), 30, 67);
 }
 
+static void a_delayed_timeout_withdraws_a_name(void **state)
+{
+    const struct seen_change c = {EVENT_UPDATED, .version = 5, .time_ms = 9000, .grade = GRADE_ONLY,
+                                  .identity = 1};
+    const struct audited_write writes[] = {
+        {8900, 8950, .identity = 1, .verb = WRITE_CHANGE, .user = "ann"},
+        {8900, 40000, .arrived_ms = 31000, .identity = 2, .verb = WRITE_CHANGE,
+         .only_competes = true, .user = "bob"}};
+    struct match m;
+    (void)state;
+    for (size_t count = 1; count <= 2; count++) {
+        match_changes(&c, 1, writes, count, &m);
+        assert_int_equal(match_next_grade(&c, &m), count == 1 ? GRADE_ONLY : GRADE_SEVERAL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +149,7 @@ int main(void)
         cmocka_unit_test(versions_tell_busy_writers_apart),
         cmocka_unit_test(a_complete_log_never_names_a_wrong_user),
         cmocka_unit_test(the_changes_of_an_omitted_user_go_to_nobody),
+        cmocka_unit_test(a_delayed_timeout_withdraws_a_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
