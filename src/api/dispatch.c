@@ -357,6 +357,7 @@ static void dispatch_as_user(struct request *r)
 {
     r->step = dispatch_as_user;
     if (!r->impersonates && !impersonate(r)) return;
+    if (r->plain && !r->masters && !request_has_coverage(r, dispatch_as_user)) return;
     if (r->plain && r->plain->by_master)
         dispatch_to_master(r);
     else if (!r->plain || r->plain->serve != past_enter)

@@ -131,6 +131,9 @@ class Shared(RecordingTest):
         self.assertIn("system:serviceaccounts:default", str(self.recorder.kubectl(
             "auth", "whoami", "--kubeconfig=/dev/null", f"--server=https://127.0.0.1:{self.recorder.port}",
             f"--certificate-authority={self.recorder.dir}/pki/ca.crt", f"--token={token}").stdout))
+        old = f"{CORE}/shop/configmaps?resourceVersion=01&resourceVersionMatch=Exact"
+        self.recorder.get(old)
+        self.assertEqual(self.read(token, old)[0], 410)
         self.assertEqual(self.read("wrong", "/apis")[0], 401)
 
     def test_answers_have_only_what_the_user_may_list(self) -> None:
@@ -161,6 +164,7 @@ class Shared(RecordingTest):
         self.wait_for(binding)
         self.source.stop_processes()
         self.assertEqual(self.read("unknown", "/apis")[0], 503)
+        self.assertNotIn("127.0.0.1", self.read("unknown", "/apis")[1])
         status, body = self.recorder.call("GET", f"{CORE}/shop/configmaps", headers={"Impersonate-User": "late"})
         self.assertEqual(status, 503)
         self.assertIn("cannot ask the recorded cluster", body["message"])

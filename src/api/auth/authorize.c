@@ -203,10 +203,16 @@ static bool decide_route(struct request *r, uint32_t verb,
     return result;
 }
 
+bool authorize_guards_past(const struct request *r)
+{
+    return r->route.kind == kind_secret || (!r->masters && delegation_is_enabled(r->api));
+}
+
 bool authorize_past_quietly(struct request *r)
 {
     struct rbac_access a = access_to_old_secrets(r->route.ns, r->route.name);
-    return r->route.kind != kind_secret || authorize_decide(r, &a, NULL) == ACCESS_ALLOWED;
+    if (r->route.kind != kind_secret) return !authorize_guards_past(r);
+    return authorize_decide(r, &a, NULL) == ACCESS_ALLOWED;
 }
 
 bool authorize_prepare_past(struct request *r)

@@ -25,8 +25,12 @@ static void delegation_resume(void *request)
 /* The response has no Retry-After header, so that kubectl shows the reason at once. */
 void delegation_wait(struct request *r)
 {
-    if (!review_wait_for(r->review_wait, delegation_resume, r))
-        reply_status(r, &(struct status){.code = 503, .message = r->review_wait->failure});
+    if (review_wait_for(r->review_wait, delegation_resume, r)) return;
+    /* The reason may name addresses or quote a credential plugin, which is not for strangers. */
+    const char *why = r->user ? r->review_wait->failure
+                              : "cannot ask the recorded cluster about your token: it must be "
+                                "reachable, and allow the recorder to create TokenReviews";
+    reply_status(r, &(struct status){.code = 503, .message = why});
 }
 
 /* A review without audiences accepts only the tokens that are meant for the source's API server. */
@@ -40,16 +44,22 @@ void delegation_identify(struct request *r, struct str token, account_then_fn *t
     record_write_json(&json, RECORD(FIELD_TEXT("apiVersion", "authentication.k8s.io/v1"),
                                     FIELD_TEXT("kind", "TokenReview"),
                                     FIELD_MAP("spec", FIELD_TEXT("token", token))));
-    struct mp status =
-        source_reviews_ask(r->api->recording->token_reviews, buf_str(&json), delegation_wait_of(r));
+    struct api_recording *c = r->api->recording;
+    const struct digest digest = digest_of(token.p, token.n);
+    struct digest *valid = &c->valid_tokens[digest.lane[0] % COUNT_OF(c->valid_tokens)];
+    bool was_valid = digest_equal(valid, &digest);
+    struct mp status = source_reviews_ask(was_valid ? c->token_reviews : c->new_token_reviews,
+                                          buf_str(&json), delegation_wait_of(r));
     struct mp user = mp_get(status, "user");
     struct str name = mp_str(mp_get(user, "username"));
     if (status.type == MP_END) {
         delegation_wait(r);
     } else if (!mp_bool(mp_get(status, "authenticated"), false) || !name.n ||
                str_is(name, "system:anonymous")) {
+        if (was_valid) *valid = (struct digest){0};
         then(r, NULL);
     } else {
+        *valid = digest;
         doc_auto struct doc *info =
             RECORD_DOC(FIELD_TEXT("username", name), FIELD_COPY("uid", user),
                        FIELD_ARRAY("groups", FIELD_ITEMS_OF(mp_get(user, "groups"))),

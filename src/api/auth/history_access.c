@@ -1,16 +1,16 @@
 #include "api/auth/history_access.h"
 
 #include "api/auth/authorize.h"
+#include "api/auth/delegation.h"
 #include "api/server/core_access.h"
+#include "api/server/coverage.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "base/printable.h"
-#include "proto/log/recording.h"
 #include "proto/scalar/names.h"
 
 struct waiting_reader {
     request_handler *then;
-    int64_t created_s; /* The creation time of the namespace. */
 };
 
 struct str history_query_namespace(struct request *r)
@@ -20,28 +20,19 @@ struct str history_query_namespace(struct request *r)
     return itself ? http_param(r->x, "name") : ns;
 }
 
-static void resume_reader(struct request *r)
-{
-    request_handler *then = ((struct waiting_reader *)r->state)->then;
-    request_clear_state(r);
-    then(r);
-}
-
-/* If the namespace is older than a recording, its objects and their reconstructed history may precede it in the log,
- * and no namesake can. */
-static void confine_in_recording(struct request *r, struct fetch *f)
-{
-    const struct waiting_reader *waiting = r->state;
-    if (f->count &&
-        waiting->created_s < mp_i64(doc_path(f->objects[0]->body, "startedMs"), 0) / 1000)
-        r->confined.since = 1;
-    resume_reader(r);
-}
-
 /* An earlier namespace of the same name may have belonged to another team, so access starts when this one was
  * created. */
 static void confine(struct request *r, struct fetch *f)
 {
+    request_handler *then = ((struct waiting_reader *)r->state)->then;
+    request_clear_state(r);
+    if (delegation_is_enabled(r->api) &&
+        coverage_has_gap(r->coverage, kind_namespace, INT64_MAX, INT64_MAX)) {
+        reply_error(r, 503, NULL,
+                    "the recording has an open gap, in which the namespace may have been replaced; "
+                    "try again when the recorder has caught up");
+        return;
+    }
     if (!f->count) {
         reply_error(r, 403, NULL,
                     "forbidden: the namespace \"%s\" does not exist, and namespaces/past does not "
@@ -51,12 +42,9 @@ static void confine(struct request *r, struct fetch *f)
     }
     r->confined.ns = istr_get(object_name(f->objects[0]));
     r->confined.since = f->objects[0]->id->created_revision;
-    ((struct waiting_reader *)r->state)->created_s = f->objects[0]->id->created_s;
-    if (r->api->recording)
-        fetch_start(r, kind_by_key(STR(RECORDING_SOURCES)), (struct str){0},
-                    STR(RECORDING_SOURCE_NAME), FRESH_ANY, confine_in_recording);
-    else
-        resume_reader(r);
+    /* If the namespace is older than a recording, its objects may precede it in the log, and no namesake can. */
+    if (f->objects[0]->id->created_s < coverage_start_ms(r->coverage) / 1000) r->confined.since = 1;
+    then(r);
 }
 
 void history_authorize(struct request *r, struct str ns, request_handler *then)

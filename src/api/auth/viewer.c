@@ -55,6 +55,13 @@ const char *viewer_failure(const struct viewer *v)
     return v && v->wait ? v->wait->failure : NULL;
 }
 
+void viewer_give_up(const struct viewer *v)
+{
+    if (v && v->wait && !v->wait->failure)
+        v->wait->failure = mem_strdup("the recorded cluster takes too long to review your "
+                                      "permissions; try again, or ask about one namespace");
+}
+
 static bool viewer_has_role(const struct viewer *v, const struct rbac_access *a)
 {
     return authorizer_decide(v->authorizer, &v->user.user, a, NULL) == ACCESS_ALLOWED;

@@ -20,6 +20,7 @@ bool viewer_is_ready(const struct viewer *v);
  * viewer_failure returns why the source cannot decide, or NULL. After a failure, the response would be incomplete. */
 bool viewer_waits(const struct viewer *v, void (*then)(void *arg), void *arg);
 const char *viewer_failure(const struct viewer *v);
+void viewer_give_up(const struct viewer *v); /* Causes a failure instead of further waits. */
 /* Returns false if the request is confined to one namespace (history_access.h) and the object is outside it. Such an
  * object should not even be counted as hidden. */
 bool viewer_covers(const struct viewer *v, const struct kind *kind, struct str ns, struct str name);

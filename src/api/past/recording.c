@@ -26,6 +26,7 @@ static void coverage_arrived(struct gate_query *query, int status)
     mem_auto struct coverage_query *q = container_of(query, struct coverage_query, query);
     struct request *r = q->request;
     r->coverage = q->coverage;
+    if (r->coverage) r->coverage->hides_namespaces = !r->masters;
     if (r->x && status)
         reply_error(r, 503, NULL, "cannot read the gaps of the recording: %s",
                     error_string(status));

@@ -398,13 +398,15 @@ static void list_if_unchanged(struct request *r, struct fetch *f)
         list_answer(
             r, snapshot_new(kind_identity(r->route.kind), r->route.ns, f->known, objects, f->count),
             f->known);
-    } else if (r->route.kind != kind_secret) {
+    } else if (!authorize_guards_past(r)) {
         list_from_past(r, f->known);
     } else if (authorize_past_quietly(r)) {
         l->listed = f->known;
         access_note_old_route(r, "revision", f->known, list_old_secrets);
     } else if (l->token.revision) {
         list_expired(r, l);
+    } else if (r->route.kind != kind_secret) {
+        reply_error(r, 410, NULL, "The resourceVersion for the provided list is too old.");
     } else {
         authorize(r, &old_secrets);
     }
@@ -417,7 +419,7 @@ static void list_exact(struct request *r, uint64_t revision)
 {
     const struct listing *l = r->state;
     struct snapshot *s = list_kept(r, revision);
-    if (s && (r->route.kind != kind_secret || (l->token.revision && !s->from_log)))
+    if (s && (!authorize_guards_past(r) || (l->token.revision && !s->from_log)))
         list_answer(r, snapshot_ref(s), revision);
     else
         fetch_unchanged(r, r->route.kind, r->route.ns, revision, list_if_unchanged);

@@ -177,9 +177,11 @@ void coverage_put_lines(const struct coverage *c, const struct coverage_scope *s
                           out);
     }
     if (coverage_lacks_namespaces(c, s)) {
-        buf_puts(out, s->ns.n ? COVERAGE_WARNING "does not include this namespace"
-                              : COVERAGE_WARNING "includes only these namespaces: ");
-        if (!s->ns.n) coverage_put_names(doc_path(c->source, "namespaces"), out);
+        buf_puts(out, s->ns.n               ? COVERAGE_WARNING "does not include this namespace"
+                      : c->hides_namespaces ? COVERAGE_WARNING "includes only some namespaces"
+                                            : COVERAGE_WARNING "includes only these namespaces: ");
+        if (!s->ns.n && !c->hides_namespaces)
+            coverage_put_names(doc_path(c->source, "namespaces"), out);
         buf_putc(out, '\n');
     }
     if (s->needs_reads)

@@ -15,6 +15,7 @@ struct coverage {
     struct doc *source;        /* It is NULL until the recorder has reached its source. */
     struct coverage_gap *gaps; /* They are ordered by their end. */
     size_t count;
+    bool hides_namespaces; /* The sentences do not name the recorded namespaces. */
 };
 
 /* Takes a snapshot of the recorder's objects, which any thread may then read. */

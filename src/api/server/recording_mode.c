@@ -3,6 +3,8 @@
 #include "api/server/reply.h"
 #include "api/source/source_reviews.h"
 
+enum { NEW_TOKENS_MAX = 64, REVIEWS_MAX = 2000 };
+
 struct api_recording *api_recording_new(struct api_options *o)
 {
     if (!o->gate->is_recording) return NULL;
@@ -12,10 +14,11 @@ struct api_recording *api_recording_new(struct api_options *o)
     o->front_proxy = NULL;
     if (o->source) c->source = source_client_new(o->source, o->loop);
     if (!o->source || !o->source->is_shared) return c;
-    c->token_reviews =
-        source_reviews_new(c->source, o->loop, "/apis/authentication.k8s.io/v1/tokenreviews");
-    c->access_reviews = source_reviews_new(c->source, o->loop,
-                                           "/apis/authorization.k8s.io/v1/subjectaccessreviews");
+    const char *tokens = "/apis/authentication.k8s.io/v1/tokenreviews";
+    c->new_token_reviews = source_reviews_new(c->source, o->loop, tokens, NEW_TOKENS_MAX);
+    c->token_reviews = source_reviews_new(c->source, o->loop, tokens, REVIEWS_MAX);
+    c->access_reviews = source_reviews_new(
+        c->source, o->loop, "/apis/authorization.k8s.io/v1/subjectaccessreviews", REVIEWS_MAX);
     return c;
 }
 
@@ -23,6 +26,7 @@ void api_recording_tick(struct api *a)
 {
     if (!a->recording) return;
     source_client_tick(a->recording->source);
+    source_reviews_tick(a->recording->new_token_reviews);
     source_reviews_tick(a->recording->token_reviews);
     source_reviews_tick(a->recording->access_reviews);
 }

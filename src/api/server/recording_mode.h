@@ -5,8 +5,10 @@
 
 struct api_recording {
     struct source_client *source; /* This is NULL if the recorder is offline. */
-    /* These are NULL unless the recording is shared. Anybody can cause token reviews, so they have their own queue. */
-    struct source_reviews *token_reviews, *access_reviews;
+    /* These are NULL unless the recording is shared. Anybody can send new tokens, so those have their own queue. */
+    struct source_reviews *new_token_reviews, *token_reviews, *access_reviews;
+    /* The digests of tokens that were valid at their last review. Each has one possible slot. */
+    struct digest valid_tokens[4096];
 };
 
 /* Returns NULL unless the instance serves a recording. Otherwise it also removes the options through which recorded

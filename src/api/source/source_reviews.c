@@ -15,7 +15,6 @@ enum {
     REVIEW_MS = 10 * 1000,
     REVIEW_ATTEMPTS = 3,
     REVIEW_CONNECTIONS = 4,
-    RUNNING_MAX = 2000,
     CACHED_MAX = 20 * 1000,
     RESPONSE_MAX = 1024 * 1024,
 };
@@ -28,7 +27,7 @@ struct source_reviews {
         struct http_client *http;
         unsigned logins; /* The login whose certificate the connection uses. */
     } connections[REVIEW_CONNECTIONS];
-    unsigned sent, running_count;
+    unsigned sent, running_count, running_max;
     struct map by_key;
     struct list running, finished; /* Both have the oldest review first. */
 };
@@ -49,10 +48,11 @@ struct source_review {
 };
 
 struct source_reviews *source_reviews_new(struct source_client *client, uv_loop_t *loop,
-                                          const char *path)
+                                          const char *path, unsigned running_max)
 {
     struct source_reviews *s = mem_new(struct source_reviews);
-    *s = (struct source_reviews){.client = client, .loop = loop, .path = path};
+    *s = (struct source_reviews){
+        .client = client, .loop = loop, .path = path, .running_max = running_max};
     list_init(&s->running);
     list_init(&s->finished);
     return s;
@@ -208,7 +208,7 @@ struct mp source_reviews_ask(struct source_reviews *s, struct str json, struct r
         review_forget(v);
         v = NULL;
     }
-    if (!v && s->running_count < RUNNING_MAX) v = review_begin(s, &key, json);
+    if (!v && s->running_count < s->running_max) v = review_begin(s, &key, json);
     if (v && v->status) return doc_root(v->status);
     list_remove(&w->link);
     if (v && !v->failure)

@@ -6,9 +6,9 @@
 #include "proto/codec/mp.h"
 
 struct source_reviews;
-/* `path` is the collection to which the reviews are posted. */
+/* `path` is the collection to which the reviews are posted. Reviews beyond `running_max` fail. */
 struct source_reviews *source_reviews_new(struct source_client *client, struct uv_loop_s *loop,
-                                          const char *path);
+                                          const char *path, unsigned running_max);
 void source_reviews_tick(struct source_reviews *s); /* `s` may be NULL. */
 
 /* The state of a request that needs reviews. */

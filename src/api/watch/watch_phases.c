@@ -119,18 +119,19 @@ static bool pump_history(struct watch *w)
     return false;
 }
 
-/* Returns whether the batch has unsent changes to Secrets that are older than five minutes. Reading those needs a
- * separate permission and is recorded. Without the permission, a client can go back only as far as in Kubernetes, which
- * compacts changes after five minutes. */
-static bool has_old_secrets(const struct watch *w, const struct feed_batch *b)
+/* Returns whether the batch has unsent changes that are older than five minutes and need a separate permission
+ * (authorize_guards_past). Without it, a client can go back only as far as in Kubernetes, which compacts changes after
+ * five minutes. */
+static bool has_guarded_past(const struct watch *w, const struct feed_batch *b)
 {
     enum { RECENT_MS = 5 * 60 * 1000 };
-    if (w->encoder.version->kind != kind_secret ||
+    if (!authorize_guards_past(w->request) ||
         b->time_ms > gate_wall_ms(w->request->api->options.gate) - RECENT_MS)
         return false;
     for (size_t i = 0; i < b->count; i++) {
         const struct feed_change *c = &b->changes[i];
-        if (c->revision > w->at && (c->after ? c->after : c->before)->id->kind == kind_secret)
+        if (c->revision > w->at &&
+            (c->after ? c->after : c->before)->id->kind->index == w->encoder.version->kind->index)
             return true;
     }
     return false;
@@ -143,7 +144,7 @@ bool watch_needs_old_secrets(const struct watch *w)
     if (w->encoder.version->kind != kind_secret || w->phase != WATCH_RING) return false;
     if (!h->started || w->at < h->first_after) return true;
     for (size_t i = watch_hub_find(h, w->at); (b = watch_hub_batch(h, i)); i++)
-        if (has_old_secrets(w, b)) return true;
+        if (has_guarded_past(w, b)) return true;
     return false;
 }
 
@@ -161,7 +162,7 @@ static bool pump_ring(struct watch *w)
     const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
     const struct feed_batch *b;
     for (size_t i = watch_hub_find(h, w->at); (b = watch_hub_batch(h, i)); i++) {
-        if (has_old_secrets(w, b) && !authorize_past_quietly(w->request)) {
+        if (has_guarded_past(w, b) && !authorize_past_quietly(w->request)) {
             watch_too_old(w);
             return false;
         }

@@ -67,7 +67,8 @@ struct history_request {
     struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
     atomic_bool gone;        /* Tells the history thread that the client has disconnected. */
     struct viewer *viewer;
-    istr confined_ns; /* These are copied from the request for the history thread. */
+    uint64_t reviews_ms; /* How long the query has waited for a recording's source. */
+    istr confined_ns;    /* These are copied from the request for the history thread. */
     uint64_t confined_since;
     answer_fn *answer;
     struct past_reader reader;
@@ -89,7 +90,8 @@ struct history_request {
  * safely block on it, because the edge never waits for the history thread. */
 struct right_query {
     struct inbox_task task;
-    const struct history_request *history_request;
+    struct history_request *history_request;
+    uint64_t waits_since_ms; /* When the check last asked, or 0. */
     enum past_right right;
     const struct kind *kind;
     struct str ns, name;
@@ -100,7 +102,12 @@ struct right_query {
 static void right_ask(void *query)
 {
     struct right_query *r = query;
-    const struct viewer *v = r->history_request->viewer;
+    struct history_request *a = r->history_request;
+    const struct viewer *v = a->viewer;
+    /* All queries share the history thread, so one must not keep it waiting. */
+    if (r->waits_since_ms) a->reviews_ms += uv_now(a->edge->loop) - r->waits_since_ms;
+    if (!a->x || a->reviews_ms > QUESTION_MS) viewer_give_up(v);
+    r->waits_since_ms = uv_now(a->edge->loop);
     r->may = r->right == PAST_RIGHT_LIST     ? viewer_may_read(v, r->kind, r->ns, r->name)
              : r->right == PAST_RIGHT_REVIEW ? viewer_may_review(v, r->ns)
                                              : viewer_may_read_old_secret(v, r->ns, r->name);
@@ -120,7 +127,12 @@ static bool history_request_may(struct past_reader *reader, enum past_right righ
     if (old_secrets && a->question.hides_secrets) return false;
     a->may_have_shown |= old_secrets && !a->viewer;
     if (!a->viewer) return true;
-    struct right_query r = {{.run = right_decide}, a, right, kind, ns, name, .may = false};
+    struct right_query r = {.task.run = right_decide,
+                            .history_request = a,
+                            .right = right,
+                            .kind = kind,
+                            .ns = ns,
+                            .name = name};
     sem_init(&r.known, 0, 0);
     inbox_post(a->edge->home, &r.task);
     while (sem_wait(&r.known)) continue;
