@@ -55,6 +55,7 @@ class Chart(unittest.TestCase):
         try:
             self.admin("helm upgrade --install --wait --timeout 2m -n logship recorder",
                        TOP / "packaging/helm/logship-recorder",
+                       '--set-json=access.subjects=[{"kind": "User", "name": "alice"}]',
                        *(f"--set={value}" for value in (f"image.repository={IMAGE}", "image.tag=1", *values)))
             self.admin("kubectl -n logship rollout status statefulset/recorder --timeout 2m")
             eventually(lambda: "\nRecording" in "\n" + self.admin("kubectl -n logship logs recorder-0"))
@@ -94,11 +95,12 @@ class Chart(unittest.TestCase):
         self.run_as(alice, "kubectl -n shop label configmap prices sale=yes")
         changes = f"{LOGSHIP} past changes cm/prices -n shop {recording}"
         eventually(lambda: "sale" in self.run_as(alice, changes))
+        revision = max(item["revision"] for item in json.loads(self.run_as(alice, changes, "-o", "json"))["items"])
         token = self.admin("kubectl -n shop create token default").strip()
         self.assertIn("sale", self.run_as(alice, changes, "--token", token))
         self.assertEqual(self.run_as(alice, f"kubectl {recording} -n shop logs web"), "hello\n")
         self.assertIn("forbidden", self.run_as(alice, f"{LOGSHIP} past changes -n logship {recording}", fails=True))
-        self.run_as(alice, f"{LOGSHIP} past undo cm/prices -n shop --yes {recording}")
+        self.run_as(alice, f"{LOGSHIP} past undo cm/prices -n shop --revision {revision} --yes {recording}")
         self.assertNotIn("sale", self.admin("kubectl -n shop get configmap prices --show-labels"))
 
         keys = "kubectl -n logship get secret recorder-tls recorder-digest-key -o jsonpath={..data}"

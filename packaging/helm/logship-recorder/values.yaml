@@ -29,9 +29,9 @@ containerLogs: true
 access:
   # The URL at which users reach the Service. By default, they use `kubectl port-forward`.
   url: ""
-  # Who may run `logship connect` and that port-forward. This grants access to no object and no history.
-  subjects:
-    - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated"}
+  # Who may run `logship connect` and that port-forward. It reaches every port of the pod, also a sidecar's.
+  # For example: [{kind: Group, name: developers}]
+  subjects: []
   # Who may read the history of all namespaces, for the kinds that they may list.
   historyReaders: []
 
