@@ -100,7 +100,7 @@ class Chart(unittest.TestCase):
         self.assertIn("sale", self.run_as(alice, changes, "--token", token))
         self.assertEqual(self.run_as(alice, f"kubectl {recording} -n shop logs web"), "hello\n")
         self.assertIn("forbidden", self.run_as(alice, f"{LOGSHIP} past changes -n logship {recording}", fails=True))
-        self.run_as(alice, f"{LOGSHIP} past undo cm/prices -n shop --revision {revision} --yes {recording}")
+        self.run_as(alice, f"{LOGSHIP} past undo -n shop --revision {revision} --yes {recording}")
         self.assertNotIn("sale", self.admin("kubectl -n shop get configmap prices --show-labels"))
 
         keys = "kubectl -n logship get secret recorder-tls recorder-digest-key -o jsonpath={..data}"
