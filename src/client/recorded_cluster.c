@@ -16,6 +16,7 @@ struct source_search {
     /* The user's kubeconfigs: the one with the recording, $KUBECONFIG, and ~/.kube/config. */
     struct access_options places[OWN_KUBECONFIGS];
     struct kubeconfig *files[OWN_KUBECONFIGS];
+    bool guesses; /* Nothing ties the context that is tried to the recording. */
 };
 
 void session_put_user(struct session *s, struct buf *out)
@@ -80,6 +81,12 @@ static int source_verify(const struct source_search *s, struct session *other, s
                          "cannot verify that %s is the recorded cluster: that needs permission to "
                          "get the namespace kube-system, or the ServiceAccount %s/default",
                          session_server(other), ns);
+    /* A fork has the UIDs of the recorded cluster, but the version of Logship. */
+    if (s->guesses && (rc = source_probe(other, "/version", &theirs, err))) return rc;
+    if (s->guesses && !mp_same(mp_get(mp_read_buf(&theirs.packed), "gitVersion"),
+                               mp_get(mp_read_buf(&s->cluster->described.packed), "version")))
+        return error_set(err, E_INVALID, "%s has another version, so it may be a copy",
+                         session_server(other));
     rc = source_probe(other, "/logship/recording", &theirs, err);
     if (rc || theirs.status != 200) return rc;
     return error_set(err, E_INVALID, "%s is itself a recording", session_server(other));
@@ -199,6 +206,7 @@ static int source_by_uid(struct source_search *s, struct error *err)
 {
     const struct kube_access *own = session_access(s->given.recording);
     const char *tried = "";
+    s->guesses = true;
     int rc = 0;
     for (size_t i = 0; !own->source_kubeconfig && !s->cluster->session && i < OWN_KUBECONFIGS;
          i++) {

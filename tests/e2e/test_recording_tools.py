@@ -30,6 +30,7 @@ class RecordingTools(RecordingTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
+        cls.source.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "new"}, "data": {"k": "MQ=="}})
         cls.patch(f"{MAPS}/undone", data={"a": "second"})
         cls.source.call("DELETE", f"{MAPS}/restored")
         cls.patch(f"{SECRETS}/db", data={"k": "Mg=="})
@@ -90,6 +91,15 @@ class RecordingTools(RecordingTest):
                                                     "default", "--kubeconfig", self.source.kubeconfig, "--dry-run"))
         self.run_tool("past", "undo", "--revision", added, "--yes")
         self.assertEqual(self.source.get(f"{SECRETS}/db")["data"], {"k": "Mg=="})
+
+    def test_nothing_is_lost_for_good_or_taken_from_a_spared_user(self) -> None:
+        created = self.last_revision(f"{SECRETS}/new")
+        self.assertIn("would be lost", self.run_tool("past", "undo", "--revision", created, "--yes", code=1))
+        self.assertIn("would be lost", self.run_tool("past", "restore", "ns/default", "--at", created - 1,
+                                                     "--remove-added", "--dry-run"))
+        self.wait_for(f"{MAPS}/offline")
+        self.assertIn("does not know who",
+                      self.run_tool("past", "undo", "cm/offline", "--since", 1, "--not-user", "ann", "--yes", code=1))
 
     def test_the_local_web_server_passes_writes_to_the_source(self) -> None:
         root, token = re.findall(r"(http://[^/]+).*token=(\w+)", self.recorder.serve_page(self))[0]

@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 #include "history/versions/undo/digests.h"
-#include "kube/manifest/release_marks.h"
 #include "proto/scalar/timefmt.h"
 
 /* Reads the object from the cluster into *live. Returns E_CONFLICT if it is not the recorded version. */
@@ -22,11 +21,9 @@ static const char *review_digests(struct restore_plan *plan, struct restore_item
 {
     buf_auto struct buf past = BUF_INIT;
     if (!secret_digest_is_in(i->past.raw)) return NULL;
+    if (digests_are_of_helm(i->past)) return DIGESTS_HELM_REASON;
     enum digests_loss loss = digests_replace(i->past, i->live, i->live, &past);
-    if (digests_prevent_write(loss, i->live))
-        return release_of_helm_record(mp_str(mp_path(i->past, "metadata.name"))).n
-                   ? DIGESTS_HELM_REASON
-                   : DIGESTS_REASON;
+    if (digests_prevent_write(loss, i->live)) return DIGESTS_REASON;
     i->past = mp_read(arena_text(plan->memory, buf_str(&past)), past.len);
     if (loss) i->reason = DIGESTS_ANNOTATIONS_NOTE;
     return NULL;
@@ -43,6 +40,8 @@ int restore_review_recorded(const struct restore_from *f, struct past_cli *clust
             i->action = RESTORE_SKIP;
             i->reason = "it existed at that time, but had not been recorded yet";
         }
+        if (i->action == RESTORE_ADDED && !i->reason)
+            i->reason = digests_deletion_obstacle(i->live);
         if (i->action > RESTORE_SAME) continue;
         const char *reason = i->action == RESTORE_SAME ? NULL : review_digests(plan, i);
         int rc =

@@ -11,6 +11,7 @@
 #include "history/versions/members.h"
 #include "history/versions/owners.h"
 #include "history/versions/revert.h"
+#include "history/versions/undo/digests.h"
 #include "kube/recreate/recreate.h"
 #include "proto/object/legacy_behavior.h"
 
@@ -126,6 +127,15 @@ static void note_earlier_undo(struct story *s, const struct past_event *e, struc
         s->undone_at = e->revision;
 }
 
+/* A change by an unidentified user could be by any person whose changes are to stay. */
+static bool may_be_spared(const struct undo_selection *s, const struct txn *txn)
+{
+    if (!s->q->coverage || !user_is_unidentified(txn->user)) return false;
+    for (struct str rest = s->spared, one; rest.n && str_split(&rest, ',', &one);)
+        if (!user_is_unidentified(one)) return true;
+    return false;
+}
+
 static int add_change(struct story *s, const struct past_event *e)
 {
     struct undo_selection *selection = &s->planning->selection;
@@ -155,6 +165,9 @@ static int add_change(struct story *s, const struct past_event *e)
     if (taken && !selection->chosen.count &&
         undo_was_observed(&selection->callers, &e->txn, OBSERVED_AFTER_GAP))
         s->gap_revision = e->revision;
+    if (taken && may_be_spared(selection, &e->txn))
+        s->reason = "the recording does not know who changed it, so --not-user cannot be honored: "
+                    "use --revision";
     if (s->revert.bytes > BYTES_MAX) s->reason = "it has too many changes: choose a later --since";
     return rc;
 }
@@ -284,6 +297,10 @@ static int decide(struct story *s)
         s->reason = reserved->undo_hint;
         return 0;
     }
+    if (!s->wanted.len && s->planning->q->coverage)
+        s->reason = digests_deletion_obstacle(mp_read_buf(&s->now));
+    s->on_purpose = s->reason != NULL;
+    if (s->reason) return 0;
     if (s->wanted.len)
         owners_put_former(&s->owners, s->revert.type, owned_version_of(s->state, &s->now),
                           mp_read_buf(&s->wanted), !is_same_object(s), &s->managed_fields);

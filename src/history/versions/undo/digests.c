@@ -1,5 +1,6 @@
 #include "history/versions/undo/digests.h"
 
+#include "kube/manifest/release_marks.h"
 #include "proto/record/record.h"
 
 struct digest_walk {
@@ -37,4 +38,20 @@ enum digests_loss digests_replace(struct mp wanted, struct mp recorded, struct m
     struct digest_walk w = {.annotations = mp_path(wanted, "metadata.annotations")};
     digests_put_map(&w, wanted, recorded, live, out);
     return w.loss;
+}
+
+bool digests_are_of_helm(struct mp recorded)
+{
+    return release_of_helm_record(mp_str(mp_path(recorded, "metadata.name"))).n &&
+           secret_digest_is_in(mp_get(recorded, "data").raw);
+}
+
+const char *digests_deletion_obstacle(struct mp recorded)
+{
+    buf_auto struct buf unused = BUF_INIT;
+    const struct mp none = {0};
+    if (digests_are_of_helm(recorded)) return DIGESTS_HELM_REASON;
+    if (digests_replace(recorded, none, none, &unused) != DIGESTS_LOSE_VALUES) return NULL;
+    return "the recording has only digests of its secret values, so they would be lost: delete it "
+           "yourself";
 }

@@ -17,6 +17,10 @@ enum digests_loss { DIGESTS_LOSE_NOTHING, DIGESTS_LOSE_ANNOTATIONS, DIGESTS_LOSE
  * what is lost otherwise. `recorded` and `live` are MP_END for an object that does not exist. */
 enum digests_loss digests_replace(struct mp wanted, struct mp recorded, struct mp live,
                                   struct buf *out);
+/* Returns why a recorded object must not be deleted, or NULL if the recording could bring it back. */
+const char *digests_deletion_obstacle(struct mp recorded);
+/* Returns whether the object is a record of Helm that was summarized. The summary must never be written. */
+bool digests_are_of_helm(struct mp recorded);
 /* Returns whether the loss rules out the write. A deleted object is worth having even without some annotations. */
 static inline bool digests_prevent_write(enum digests_loss loss, struct mp recorded)
 {

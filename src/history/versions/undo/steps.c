@@ -174,6 +174,8 @@ static void decide_digests(struct undo_steps *s, struct undo_step *step)
         undo_step_skip(step, is_helm ? DIGESTS_HELM_REASON : DIGESTS_REASON, !is_helm);
     else if (loss)
         step->warning = DIGESTS_ANNOTATIONS_NOTE;
+    else if (mp_get(step->wanted, "data").count < mp_get(step->now, "data").count)
+        step->warning = "the recording cannot bring back the values of the keys that this removes";
 }
 
 bool undo_step_has_digests(const struct undo_step *step)
