@@ -72,7 +72,7 @@ static int find_deletion(const struct restore_from *f, const struct past_target 
 }
 
 static int find_time_of_revision(struct restore_from *f, const struct past_target *t,
-                                 const char *revision, struct error *err)
+                                 const char *revision, int64_t *ms, struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf path = BUF_INIT;
@@ -85,8 +85,25 @@ static int find_time_of_revision(struct restore_from *f, const struct past_targe
     if (rc) return rc;
     if (!time_parse(mp_str(mp_get(mp_read_buf(&answer.packed), "until")), &time_us))
         return error_set(err, E_INVALID, "the time of revision %s is unknown", revision);
-    f->time_ms = time_us / 1000;
+    *ms = time_us / 1000;
     return 0;
+}
+
+/* The state at a revision lasts until the next one. If the first lists or a gap ended in between, it is complete. */
+static int place_revision(struct restore_from *f, const struct past_target *t, uint64_t revision,
+                          struct error *err)
+{
+    mem_auto char *own = mem_printf("%" PRIu64, revision),
+                  *next = mem_printf("%" PRIu64, revision + 1);
+    int64_t next_ms = 0;
+    int rc = find_time_of_revision(f, t, own, &f->time_ms, err);
+    if (!rc) rc = find_time_of_revision(f, t, next, &next_ms, err);
+    int64_t end_ms = mp_i64(mp_get(f->recording, "listedMs"), 0);
+    for (struct mp_iter it = mp_items(mp_get(f->recording, "gaps"));;
+         end_ms = mp_i64(mp_get(it.value, "toMs"), 0)) {
+        if (end_ms > f->time_ms && end_ms < next_ms) f->time_ms = end_ms;
+        if (!mp_iter_next(&it)) return rc;
+    }
 }
 
 /* A revision names a version that was observed. A time, or a whole namespace, also needs a complete state. */
@@ -97,7 +114,7 @@ static int check_recorded_moment(struct restore_from *f, const struct past_targe
     struct moment m = {0};
     int rc = moment_parse(str_of(text), NULL, f->past->now_ms, &m, err);
     f->time_ms = m.last_ms;
-    if (!rc && m.is_revision) rc = find_time_of_revision(f, t, text, err);
+    if (!rc && m.is_revision) rc = place_revision(f, t, m.revision, err);
     if (rc) return rc;
     bool needs_all = !m.is_revision || strcmp(t->key, "namespaces") == 0;
     int64_t start_ms = mp_i64(mp_get(f->recording, needs_all ? "listedMs" : "startedMs"), 0);
