@@ -19,41 +19,41 @@ struct named_component {
 
 /* The field managers of Kubernetes' components. k3s and MicroK8s run all of them in one program. */
 static const struct named_component by_manager[] = {
-    {"kube-controller-manager", CONTROLLER_MANAGER},
-    {"k3s", CONTROLLER_MANAGER},
-    {"kubelite", CONTROLLER_MANAGER},
-    {"clusterrole-aggregation-controller", CONTROLLER_MANAGER},
-    {"kube-apiserver", API_SERVER},
-    {"api-priority-and-fairness-config-producer-v1", API_SERVER},
-    {"api-priority-and-fairness-config-consumer-v1", API_SERVER},
-    {"kube-scheduler", SCHEDULER},
-    {"kubelet", KUBELET},
+    {.key = "kube-controller-manager", .component = CONTROLLER_MANAGER},
+    {.key = "k3s", .component = CONTROLLER_MANAGER},
+    {.key = "kubelite", .component = CONTROLLER_MANAGER},
+    {.key = "clusterrole-aggregation-controller", .component = CONTROLLER_MANAGER},
+    {.key = "kube-apiserver", .component = API_SERVER},
+    {.key = "api-priority-and-fairness-config-producer-v1", .component = API_SERVER},
+    {.key = "api-priority-and-fairness-config-consumer-v1", .component = API_SERVER},
+    {.key = "kube-scheduler", .component = SCHEDULER},
+    {.key = "kubelet", .component = KUBELET},
     {0},
 };
 
 /* The controller that writes the objects of a kind and their dependents. */
 static const struct named_component by_kind[] = {
-    {"Deployment", CONTROLLER("deployment-controller")},
-    {"ReplicaSet", CONTROLLER("replicaset-controller")},
-    {"ReplicationController", CONTROLLER("replication-controller")},
-    {"StatefulSet", CONTROLLER("statefulset-controller")},
-    {"DaemonSet", CONTROLLER("daemon-set-controller")},
-    {"Job", CONTROLLER("job-controller")},
-    {"CronJob", CONTROLLER("cronjob-controller")},
-    {"Node", CONTROLLER("node-controller")},
-    {"Namespace", CONTROLLER("namespace-controller")},
-    {"ResourceQuota", CONTROLLER("resourcequota-controller")},
-    {"PodDisruptionBudget", CONTROLLER("disruption-controller")},
-    {"HorizontalPodAutoscaler", CONTROLLER("horizontal-pod-autoscaler")},
-    {"ClusterRole", CONTROLLER("clusterrole-aggregation-controller")},
+    {.key = "Deployment", .component = CONTROLLER("deployment-controller")},
+    {.key = "ReplicaSet", .component = CONTROLLER("replicaset-controller")},
+    {.key = "ReplicationController", .component = CONTROLLER("replication-controller")},
+    {.key = "StatefulSet", .component = CONTROLLER("statefulset-controller")},
+    {.key = "DaemonSet", .component = CONTROLLER("daemon-set-controller")},
+    {.key = "Job", .component = CONTROLLER("job-controller")},
+    {.key = "CronJob", .component = CONTROLLER("cronjob-controller")},
+    {.key = "Node", .component = CONTROLLER("node-controller")},
+    {.key = "Namespace", .component = CONTROLLER("namespace-controller")},
+    {.key = "ResourceQuota", .component = CONTROLLER("resourcequota-controller")},
+    {.key = "PodDisruptionBudget", .component = CONTROLLER("disruption-controller")},
+    {.key = "HorizontalPodAutoscaler", .component = CONTROLLER("horizontal-pod-autoscaler")},
+    {.key = "ClusterRole", .component = CONTROLLER("clusterrole-aggregation-controller")},
     {0},
 };
 
 /* The reasons of a pod's DisruptionTarget condition that name the component that deletes it. */
 static const struct named_component by_disruption[] = {
-    {"PreemptionByScheduler", SCHEDULER},
-    {"DeletionByTaintManager", CONTROLLER("node-controller")},
-    {"DeletionByPodGC", CONTROLLER("pod-garbage-collector")},
+    {.key = "PreemptionByScheduler", .component = SCHEDULER},
+    {.key = "DeletionByTaintManager", .component = CONTROLLER("node-controller")},
+    {.key = "DeletionByPodGC", .component = CONTROLLER("pod-garbage-collector")},
     {0},
 };
 
