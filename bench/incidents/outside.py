@@ -65,7 +65,7 @@ def webhook(directory: pathlib.Path, host: str) -> tuple[Server, str]:
         review["response"] = {"uid": review.pop("request")["uid"], "allowed": True}
         return 200, json.dumps(review).encode()
 
-    crt, key = certificate(directory, host, "-addext", f"subjectAltName=DNS:{host},IP:{ADDRESS}")
+    crt, key = certificate(directory, host, "-addext", f"subjectAltName=DNS:{tenant.localize(host)},IP:{ADDRESS}")
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(crt, key)
     return Server(8443, allow, tls), base64.b64encode(crt.read_bytes()).decode()
