@@ -125,7 +125,7 @@ static void put_no_legacy_behavior(struct entry_writer *entry, struct world *w,
                                     FIELD_TEXT(LEGACY_BEHAVIOR_LABEL, LEGACY_BEHAVIOR_DISABLED))));
 }
 
-/* A fork is no recording, or an undo in it would be sent to the recorded cluster. Its custom kinds need CRDs. */
+/* A fork is no recording, or an undo in it would be sent to the recorded cluster. Its custom resources need CRDs. */
 static void put_no_recorder(struct entry_writer *entry, struct world *w)
 {
     for (unsigned k = kind_builtin_count(); k < w->kind_count; k++) {
