@@ -127,7 +127,7 @@ class User:
             raise ApiError(response.status, f"{method} {path}: {text}")
         if method != "GET":
             self.writes += 1
-            tenant.note_request(self.name, method, path, text)
+            tenant.note_request(self.headers.get("Impersonate-User", self.name), method, path, text)
         return text
 
     def get(self, ref: str) -> Json:
