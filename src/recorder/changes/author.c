@@ -336,6 +336,19 @@ static uint64_t write_cause(struct tracked_objects *t, const struct observed_cha
     return work_for(t, c->before);
 }
 
+/* The steps of a rollout follow from the new template, even if somebody has scaled the Deployment meanwhile. Only a
+ * step that carries out a scaling changes this annotation. */
+static uint64_t dependent_cause(struct tracked_objects *t, const struct observed_change *c,
+                                const struct object *owner)
+{
+    static const char key[] = "deployment.kubernetes.io/desired-replicas";
+    struct mp desired = mp_get(doc_path(c->after->body, "metadata.annotations"), key);
+    bool rolls = c->before && desired.type == MP_STR &&
+                 mp_same(desired, mp_get(doc_path(c->before->body, "metadata.annotations"), key));
+    const struct tracked *r = tracked_of(t, owner);
+    return rolls && r->templated ? r->templated : work_for(t, owner);
+}
+
 static struct author controller_manager_author(struct tracked_objects *t,
                                                const struct observed_change *c)
 {
@@ -354,7 +367,7 @@ static struct author controller_manager_author(struct tracked_objects *t,
         !str_is(c->manager, "kube-controller-manager"))
         return o->node ? kubelet_of(o, write_cause(t, c)) : reacting(SCHEDULER, write_cause(t, c));
     if (c->type != EVENT_STATUS && controller_of(owner))
-        return reacting(controller_of(owner), work_for(t, owner));
+        return reacting(controller_of(owner), dependent_cause(t, c, owner));
     return reacting(controller_of(o) ? controller_of(o) : CONTROLLER_MANAGER, write_cause(t, c));
 }
 

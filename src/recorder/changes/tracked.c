@@ -162,6 +162,7 @@ static void note_intent(struct tracked_objects *t, struct tracked *r, const stru
         r->surplus += (int32_t)mp_i64(doc_path(before->body, "spec.replicas"), 0);
         r->surplus -= (int32_t)mp_i64(doc_path(after->body, "spec.replicas"), 0);
         if (r->surplus < 0) r->surplus = 0;
+        if (!doc_same_at(before->body, after->body, "spec.template")) r->templated = r->changed;
         if (evicting_taints(after) > evicting_taints(before)) r->evicting = r->changed;
     }
     struct mp target = doc_path(after->body, "spec.scaleTargetRef");

@@ -17,6 +17,7 @@ struct tracked {
     /* The last change of the spec or the start of the deletion, and its time. */
     uint64_t changed;
     int64_t changed_ms;
+    uint64_t templated;      /* The last change of its pod template, or 0 if that is not known. */
     uint64_t lost_dependent; /* The last revision at which one of its dependents ended. */
     uint64_t serving; /* The last revision at which a pod may have joined or left a Service. */
     /* The last change of its HorizontalPodAutoscaler's spec, and its time. */

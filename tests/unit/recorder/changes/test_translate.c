@@ -215,10 +215,29 @@ static void a_bystander_is_not_the_cause_of_a_deletion(void **state)
     assert_string_equal(commit(r), "7 Removed node-controller 2;8 Removed unknown 0;");
 }
 
+#define DESIRED(n)                                                                                 \
+    UID(2) OWNER(1) ",'annotations':{'deployment.kubernetes.io/desired-replicas':'" #n "'}"
+
+static void a_scaling_does_not_take_over_a_rollout(void **state)
+{
+    struct recording *r = *state;
+    observe(r, kind_deployment, "d", UID(1), "'spec':{'replicas':2,'template':'a'}");
+    observe(r, kind_replicaset, "r", DESIRED(2), "'spec':{'replicas':2}");
+    observe(r, kind_deployment, "d", UID(1), "'spec':{'replicas':2,'template':'b'}");
+    observe(r, kind_deployment, "d", UID(1), "'spec':{'replicas':3,'template':'b'}");
+    commit(r);
+    observe(r, kind_replicaset, "r", DESIRED(3), "'spec':{'replicas':3}");
+    observe(r, kind_replicaset, "r", DESIRED(3), "'spec':{'replicas':0}");
+    assert_string_equal(commit(r),
+                        "5 Updated deployment-controller 4;6 Updated deployment-controller 3;");
+}
+
 int main(void)
 {
     schema_init();
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_scaling_does_not_take_over_a_rollout, recording_open,
+                                        recording_close),
         cmocka_unit_test_setup_teardown(a_bystander_is_not_the_cause_of_a_deletion, recording_open,
                                         recording_close),
         cmocka_unit_test_setup_teardown(any_sequence_of_versions_folds_to_the_last, recording_open,
