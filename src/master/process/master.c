@@ -36,6 +36,8 @@
 
 enum {
     SCRUB_BYTES_S = 8 << 20,
+    /* A whole segment is resident while it is compressed, and a recorder must fit into a small pod. */
+    RECORDING_SEGMENT_BYTES = 32 << 20,
     /* How long a stopping master waits for running requests, which may spend 30 s in a webhook. The systemd unit and
      * service_stop wait longer than this. */
     STOP_PATIENCE_MS = 35 * 1000,
@@ -186,6 +188,7 @@ static int loop_open_store(struct master *m, struct error *err)
 {
     struct store_options options = {
         .dir = m->options.dir, .create = true, .no_sync = m->options.no_sync};
+    if (m->options.core.is_recording) options.segment_bytes = RECORDING_SEGMENT_BYTES;
     int rc = store_open(&m->store, &options, err);
     if (!rc) rc = site_role_open(m, err);
     if (rc) return rc;
