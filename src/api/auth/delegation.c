@@ -2,7 +2,7 @@
 
 #include "api/auth/user_info.h"
 #include "api/server/reply.h"
-#include "proto/record/record.h"
+#include "proto/object/object_fields.h"
 
 static struct review_wait *delegation_wait_of(struct request *r)
 {
