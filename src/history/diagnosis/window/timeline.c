@@ -21,6 +21,8 @@ bool event_is_by_program(const struct past_event *e)
 /* Programs count even if they run in kube-system, as many deployment tools do. */
 bool event_is_by_user(struct window *w, const struct past_event *e)
 {
+    /* The controllers of Amazon EKS have names without the prefix "system:". */
+    if (e->event.source.version && str_starts(e->txn.user, "eks:")) return false;
     return past_is_origin(&e->txn, &e->event) && !event_is_status(&e->event) &&
            (past_is_person(e->txn.user) || event_is_by_program(e) ||
             past_is_person(past_impersonator(&w->describer->callers, &e->txn)));

@@ -163,16 +163,23 @@ static bool reading_wants(void *ctx, const struct txn *txn, uint64_t revision,
     return reading_covers(r, e->ns);
 }
 
+/* A recorder's first lists would use up the budgets. A pod that was ready is traced on demand, like any old pod. */
+static bool is_unremarkable(const struct event *e)
+{
+    if (e->kind == kind_pod)
+        return e->type == EVENT_CREATED && doc_condition_is_true(e->status, "Ready");
+    struct mp labels = doc_path(e->body, "metadata.labels");
+    return e->kind == kind_endpointslice &&
+           str_ends(mp_str(mp_get(labels, "endpointslice.kubernetes.io/managed-by")), ".k8s.io");
+}
+
 static int reading_take(void *ctx, const struct entry_head *head, const struct txn *txn,
                         uint64_t revision, const struct event *e)
 {
     struct reading *r = ctx;
     struct source *source = &r->sources[e->kind->index];
     if (e->kind == kind_event && !mp_is(doc_path(e->body, "type"), "Warning")) return 0;
-    struct mp manager =
-        mp_get(doc_path(e->kind == kind_endpointslice ? e->body : NULL, "metadata.labels"),
-               "endpointslice.kubernetes.io/managed-by");
-    if (str_is(txn->user, RECORDER_USER) && str_ends(mp_str(manager), ".k8s.io")) return 0;
+    if (str_is(txn->user, RECORDER_USER) && is_unremarkable(e)) return 0;
     source->events++;
     source->bytes += (e->body ? e->body->len : 0) + (e->status ? e->status->len : 0);
     past_events_add(&r->stretch, head, txn, revision, e);
