@@ -26,6 +26,7 @@ static int what_broke_recorded(struct past_question *q, struct past_log *log)
 static void expect_text(struct fixture *s, const char *text)
 {
     mem_auto char *json = ask(s, what_broke_recorded, (struct past_params){.ns = "shop"});
+    attributions_clear(&s->log.attributions);
     if (!strstr(json, text)) fail_msg("no %s in %s", text, json);
 }
 
