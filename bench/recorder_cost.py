@@ -14,7 +14,6 @@ import re
 import secrets
 import sys
 import time
-import zlib
 from typing import Any
 
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / "tests" / name) for name in ("differential", "e2e")]
@@ -133,16 +132,17 @@ def memory(pid: int) -> str:
                      {"RssAnon": "without mapped files", "VmRSS": "resident", "VmHWM": "at the peak"}.items())
 
 
-def disk_bytes(folder: pathlib.Path) -> int:
-    return sum(file.stat().st_blocks * 512 for file in folder.rglob("*"))
+def uncompressed_bytes(recorder: Recorder) -> float:
+    return float(re.findall(r"(?m)^logship_history_uncompressed_bytes (\S+)", recorder.get("/metrics"))[0])
 
 
-def log_bytes(recorder: Recorder) -> tuple[int, int]:
-    """The size of the log without and with compression. The recorder compresses in steps, so a backup is measured."""
-    backup = recorder.home / secrets.token_hex(4)
-    recorder.logship("backup", "--dir", recorder.dir, "--to", backup)
-    content = b"".join(file.read_bytes() for file in backup.rglob("log/*.mdb"))
-    return len(content), len(zlib.compress(content))
+def compressed_rate(data: pathlib.Path, since: float) -> float:
+    """The bytes per second of the segments that were filled and compressed after that time."""
+    files = [file.stat() for file in sorted(data.glob("log/*.mdb"))[:-1] if not file.with_suffix(".mdb-lock").exists()]
+    files = [file for file in files if file.st_mtime > since]
+    if len(files) < 2:
+        sys.exit("too few segments were compressed to measure the disk use; raise --seconds")
+    return sum(file.st_size for file in files[1:]) / (files[-1].st_mtime - files[0].st_mtime)
 
 
 def measure(workload: Workload, recorder: Recorder, server: int, args: argparse.Namespace) -> None:
@@ -154,19 +154,18 @@ def measure(workload: Workload, recorder: Recorder, server: int, args: argparse.
     workload.churn(args.warm_up, args.rate)
 
     def sample() -> list[float]:
-        return [cpu_seconds(pid), cpu_seconds(server), workload.writes]
+        return [cpu_seconds(pid), cpu_seconds(server), workload.writes, uncompressed_bytes(recorder)]
 
-    raw_before, packed_before = log_bytes(recorder)
+    since = time.time()
     before = sample()
     workload.churn(args.seconds, args.rate)
-    own, servers, writes = (after - start for start, after in zip(before, sample()))
+    own, servers, writes, raw = (after - start for start, after in zip(before, sample()))
     print(f"Churn: {writes:.0f} writes in {args.seconds} s, {len(recorder.gaps())} gaps; {memory(pid)}")
     print(f"CPU time: {own:.2f} s, which is {own / servers:.1%} of the API server's {servers:.1f} s")
-    raw, packed = log_bytes(recorder)
-    scale = DAY_SECONDS / args.seconds / 1e6
-    print(f"A day with {args.rate * DAY_SECONDS} replaced pods: {(raw - raw_before) * scale:.0f} MB of log "
-          f"(about {(packed - packed_before) * scale:.0f} MB compressed, estimated with zlib). "
-          f"The directory now has {disk_bytes(data) / 1e6:.0f} MB.")
+    keyframe = max((file.stat().st_size for file in data.glob("keyframes/*.mdb")), default=0)
+    print(f"A day with {args.rate * DAY_SECONDS} replaced pods: {raw * DAY_SECONDS / args.seconds / 1e6:.0f} MB, "
+          f"compressed to {compressed_rate(data, since) * DAY_SECONDS / 1e6:.0f} MB. "
+          f"Each keyframe adds {keyframe / 1e6:.1f} MB.")
 
 
 def main() -> None:
