@@ -30,17 +30,22 @@ static void expect_text(struct fixture *s, const char *text)
     if (!strstr(json, text)) fail_msg("no %s in %s", text, json);
 }
 
+static void list_pod(struct fixture *s, const char *name, const char *pod, const char *status)
+{
+    mem_auto char *body = mem_strdup(pod), *own = mem_strdup(status);
+    for (char *c; (c = strchr(body, '\'')) || (c = strchr(own, '\''));) *c = '"';
+    add(s, &(struct step){LATELY, RECORDER_USER, .type = EVENT_CREATED, .kind = kind_pod,
+                          .name = name, .body = body, .status = own});
+}
+
 /* The ConfigMap is listed after the pod that reads it. */
 static struct fixture first_lists(void **state, const char *status)
 {
     struct fixture s = fixture_new(*state);
-    mem_auto char *body = mem_strdup(POD(READS_MODE)), *own = mem_strdup(status);
-    for (char *c; (c = strchr(body, '\'')) || (c = strchr(own, '\''));) *c = '"';
     s.is_recording = true;
     gap = (struct coverage_gap){0};
     write_at(&s, LATELY, RECORDER_USER, EVENT_CREATED, kind_statefulset, "web", SET(READS_MODE));
-    add(&s, &(struct step){LATELY, RECORDER_USER, .type = EVENT_CREATED, .kind = kind_pod,
-                           .name = "web-0", .body = body, .status = own});
+    list_pod(&s, "web-0", POD(READS_MODE), status);
     write_at(&s, LATELY, RECORDER_USER, EVENT_CREATED, kind_configmap, "cfg",
              "{'data':{'mode':'a'}}");
     return s;
@@ -64,6 +69,20 @@ static void an_old_failure_is_chronic_and_nobody_caused_it(void **state)
     write_at(&s, LATELY + SECOND, NODE, EVENT_STATUS, kind_pod, "web-0", NO_IMAGE);
     expect_text(&s, "\"pattern\":\"chronic\"");
     expect_text(&s, "Cause unknown: it began before the recording did");
+}
+
+static void a_reconstructed_rollout_explains_an_old_failure(void **state)
+{
+    struct fixture s = fixture_new(*state);
+    s.is_recording = true;
+    gap = (struct coverage_gap){0};
+    write_at(&s, 0, RECORDER_USER, EVENT_CREATED, kind_statefulset, "web", SET("'image':'a'"));
+    write_at(&s, LATELY - MINUTE, "program:helm", EVENT_UPDATED, kind_statefulset, "web",
+             SET("'image':'b'"));
+    list_pod(&s, "web-1", POD("'image':'b'"), NO_IMAGE);
+    list_pod(&s, "web-0", POD("'image':'a'"), SINCE_LONG("True", "'ready':true"));
+    write_at(&s, LATELY + SECOND, NODE, EVENT_STATUS, kind_pod, "web-1", NO_IMAGE);
+    expect_text(&s, "Likely cause: StatefulSet web was changed by someone using helm");
 }
 
 static void nothing_is_cleared_across_a_gap(void **state)
@@ -92,6 +111,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         on_log(a_pod_from_before_the_recording_has_worked),
         on_log(an_old_failure_is_chronic_and_nobody_caused_it),
+        on_log(a_reconstructed_rollout_explains_an_old_failure),
         on_log(nothing_is_cleared_across_a_gap),
         on_log(a_preemption_is_read_from_the_status),
     };
