@@ -33,6 +33,7 @@ struct reader {
     /* The kind of the previous event, which the next event usually shares. */
     const struct kind *kind;
     struct str kind_key;
+    bool has_source; /* The version of the current event is one that ends with its source. */
     bool uncounted; /* Skips counting the events and reading the callers (outline.h). */
     bool erased;
     struct mp_iter versions; /* The remaining object versions that an erasure has stored. */
@@ -201,7 +202,7 @@ static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
     case PAYLOAD_PLACED_BY:
         return mp_take_str(&r->at, &e->placed_by);
     case PAYLOAD_SOURCE:
-        return reader_source(r, e);
+        return r->has_source ? reader_source(r, e) : reader_skip(r, 1);
     case PAYLOAD_CREATED_S:
         return mp_take_int(&r->at, &e->created_s);
     case PAYLOAD_DELETED_S:
@@ -249,6 +250,7 @@ static int reader_event_head(struct reader *r, uint32_t *count, const struct eve
                          (unsigned long long)r->revision, (unsigned long long)type,
                          (unsigned long long)version);
     e->type = (enum event_type)type;
+    r->has_source = version == (*form)->version;
     *count -= EVENT_FIELDS;
     return reader_kind(r, key);
 }

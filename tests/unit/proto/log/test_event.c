@@ -262,7 +262,7 @@ static void errors_tell_newer_entries_from_damaged_ones(void **state)
     } cases[] = {
         {"[99,5,1,[],[]]", E_UNSUPPORTED, "newer version"},
         {"[1,5,1,[],[[\"w\",null,0,[[99,1,\"pods\",\"d\",\"p\"]]]]]", E_UNSUPPORTED, "event 99"},
-        {"[1,5,1,[],[[\"w\",null,0,[[6,2,\"pods\",\"d\",\"p\"]]]]]", E_UNSUPPORTED, "version 2"},
+        {"[1,5,1,[],[[\"w\",null,0,[[6,3,\"pods\",\"d\",\"p\"]]]]]", E_UNSUPPORTED, "version 3"},
         {"[1,5,1,[],[[\"w\",null,0,[[6,1,\"nope\",\"d\",\"p\"]]]]]", E_CORRUPT, "kind 'nope'"},
         {"[1,5,1,[],[[\"w\",null,0,[[1,1,\"pods\",\"d\",\"p\",0]]]]]", E_CORRUPT, "revision 1"},
         {"[1,5,1,[],[[\"w\",null,0,[[4,1,\"pods\",\"d\",\"p\"]]]]]", E_CORRUPT, "damaged"},
