@@ -34,7 +34,7 @@ struct reader {
     const struct kind *kind;
     struct str kind_key;
     bool has_source; /* The version of the current event is one that ends with its source. */
-    bool uncounted; /* Skips counting the events and reading the callers (outline.h). */
+    bool uncounted;  /* Skips counting the events and reading the callers (outline.h). */
     bool erased;
     struct mp_iter versions; /* The remaining object versions that an erasure has stored. */
     struct erased_version version;
