@@ -85,6 +85,7 @@ static char *describe(struct stage *s, uint64_t revision)
     object_unref(after);
     past_events_clear(&at);
     describer_free(&t);
+    attributions_clear(&s->f.log.attributions);
     return buf_detach(&out);
 }
 
