@@ -245,9 +245,7 @@ uint64_t sites_due_ms(const struct sites *s)
 uint64_t sites_limit_level(const struct sites *s, uint64_t supported)
 {
     bool are_used = s && s->stored;
-    return are_used || !level_has_feature(supported, FEATURE_SITES)
-               ? supported
-               : feature_level(FEATURE_SITES) - 1;
+    return supported == feature_level(FEATURE_SITES) && !are_used ? supported - 1 : supported;
 }
 
 static bool has_stopped_writing(const struct sites *s)

@@ -7,7 +7,7 @@
  * Everything is encoded as msgpack arrays. Readers skip unknown trailing elements, so that fields can be added.
  *
  *   entry = [format, time_ms, first_revision, [doc ...], [txn ...], callers, [number ...]]
- *   doc   = bin, with each document stored once; pod statuses may be split (split_status.h)
+ *   doc   = bin, with each document stored once, or a shorter form of it (listed_doc.h)
  *   txn   = [user, request, cause, [event ...]]                  request is bin(16) or nil
  *   event = [type, version, kind key, namespace or nil, name, payload ...]
  *
@@ -160,6 +160,8 @@ struct entry_writer {
     struct buf caller_numbers; /* The encoded caller index, or nil, of each transaction. */
     /* The callers that earlier entries already hold. Set it before entry_finish, or leave it NULL. */
     struct callers_known *known;
+    /* Chooses the documents that are stored as deltas (delta_writer.h). If it is NULL, the entry has none. */
+    struct delta_writer *deltas;
 };
 void entry_begin(struct entry_writer *w);
 /* Starts a transaction. The events that are added next belong to it. */
@@ -186,7 +188,9 @@ typedef int entry_event_fn(void *ctx, const struct entry_head *head, const struc
 /* Calls `fn` for each event of the entry, with its revision. Slices point into `bytes`, and documents are borrowed for
  * the duration of the call. If `fn` returns nonzero, reading stops with that result. Returns E_UNSUPPORTED if a newer
  * version wrote the entry or one of its events. Returns E_CORRUPT if the bytes are not a valid entry; the events before
- * the damage have then been delivered already, so a fold that fails must not continue. */
+ * the damage have then been delivered already, so a fold that fails must not continue.
+ *
+ * The functions below fail at an event whose document is a delta from an earlier entry. entry_bases.h reads those. */
 MUST_CHECK int entry_read(struct str bytes, entry_event_fn *fn, void *ctx, struct error *err);
 /* An entry that is read in two steps, with the same result as entry_read. entry_open validates the entry and its
  * documents, and may run on a different thread than the other calls. `bytes` must stay valid until entry_close. */

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 7 };
+enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 8 };
 
 enum feature {
     FEATURE_NOMINATION,
@@ -32,6 +32,8 @@ enum feature {
     FEATURE_DROPS,
     FEATURE_SHARED_ERASURES,
     FEATURE_SITES,
+    FEATURE_DELTAS,
+    FEATURE_COMPRESSED_TRANSFER,
     FEATURE_COUNT
 };
 
@@ -70,14 +72,19 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     [FEATURE_ENFORCEMENT] = {.level = 5, .announced = ANNOUNCED_BY_CONNECTED_MASTERS},
     /* Log entries may list the masters, so that masters can be added and removed (raft/wire/member_list.h). */
     [FEATURE_MEMBER_LISTS] = {.level = 5, .announced = ANNOUNCED_BY_ALL_MASTERS},
-    /* Old history can be dropped. A cluster moves to this level only if it runs with --keep-past, so that other
-     * clusters can still be rolled back to an older version. */
+    /* Old history can be dropped. While some master lacks level 8, a cluster moves to this level only if it runs with
+     * --keep-past, so that other clusters can still be rolled back to an older version. */
     [FEATURE_DROPS] = {.level = 6},
     /* An erasure may cover a document that several objects share (erasure.h). Only some versions of level 6 have it. */
     [FEATURE_SHARED_ERASURES] = {.level = 7, .announced = ANNOUNCED_BY_ALL_MASTERS},
     /* An entry may hand the cluster over to another site, after which the old masters must write nothing more
-     * (history/site_view/site_view.h). A cluster moves to this level only when it gets its first standby site. */
+     * (history/site_view/site_view.h). While some master lacks level 8, a cluster moves to this level only when it gets
+     * its first standby site. */
     [FEATURE_SITES] = {.level = 7},
+    /* An entry may store a document as its difference from an earlier one (listed_doc.h). */
+    [FEATURE_DELTAS] = {.level = 8},
+    /* Masters accept history and keyframes in compressed form. */
+    [FEATURE_COMPRESSED_TRANSFER] = {.level = 8},
 };
 
 static inline uint64_t feature_level(enum feature f)
