@@ -1,13 +1,13 @@
 #include "base/blake2b_rounds.h"
 
+#include "base/blake2b_lanes.h"
 #include "base/work.h"
 
 #include <endian.h>
 #include <stdbool.h>
 #include <string.h>
 
-/* Hashes one block into the state. `count` is the length of the message up to the end of this block. */
-static void compress(uint64_t *state, const unsigned char *block, uint64_t count, bool last)
+void blake2b_words_hash(uint64_t state[8], const unsigned char *block, uint64_t count, bool last)
 {
     uint64_t m[16], v[16];
     memcpy(m, block, sizeof m);
@@ -18,6 +18,12 @@ static void compress(uint64_t *state, const unsigned char *block, uint64_t count
     if (last) v[14] = ~v[14];
     BLAKE2B_ROUNDS(BLAKE2B_TURN);
     for (int i = 0; i < 8; i++) state[i] ^= v[i] ^ v[i + 8];
+}
+
+static void compress(uint64_t *state, const unsigned char *block, uint64_t count, bool last)
+{
+    if (!blake2b_columns_hash(state, block, count, last))
+        blake2b_words_hash(state, block, count, last);
 }
 
 void blake2b_init(struct blake2b *b)

@@ -111,7 +111,69 @@ const struct blake2b_vectors *blake2b_vectors_find(unsigned lanes)
     return lanes >= avx2.lanes && __builtin_cpu_supports("avx2") ? &avx2 : NULL;
 }
 
+/* --- A single message --- */
+
+#define COLUMN_WORD(i) ((four){0} + m[i])
+#define COLUMN_WORDS(i, j, k, l)                                                                   \
+    __builtin_shufflevector(__builtin_shufflevector(COLUMN_WORD(i), COLUMN_WORD(j), 0, 5, 2, 7),   \
+                            __builtin_shufflevector(COLUMN_WORD(k), COLUMN_WORD(l), 0, 5, 2, 7),   \
+                            0, 1, 6, 7)
+
+/* Each step waits for `b`. The empty statement keeps the compiler from adding `b` before the message. */
+#define COLUMNS_STEP(turn, words, d_bits, b_bits)                                                  \
+    do {                                                                                           \
+        a += (words);                                                                              \
+        __asm__("" : "+v"(a));                                                                     \
+        a += b;                                                                                    \
+        d = turn(d ^ a, d_bits);                                                                   \
+        c += d;                                                                                    \
+        b = turn(b ^ c, b_bits);                                                                   \
+    } while (0)
+
+#define COLUMNS_SHIFT(x, n)                                                                        \
+    x = __builtin_shufflevector(x, x, n, (n + 1) % 4, (n + 2) % 4, (n + 3) % 4)
+
+/* Three rows are shifted so that the diagonals become columns. Row `b` stays, because it is ready last. */
+#define COLUMNS_ROUND(turn, s0, s1, s2, s3, s4, s5, s6, s7, s8, s9, s10, s11, s12, s13, s14, s15)  \
+    do {                                                                                           \
+        COLUMNS_STEP(turn, COLUMN_WORDS(s0, s2, s4, s6), 32, 24);                                  \
+        COLUMNS_STEP(turn, COLUMN_WORDS(s1, s3, s5, s7), 16, 63);                                  \
+        COLUMNS_SHIFT(a, 3), COLUMNS_SHIFT(d, 2), COLUMNS_SHIFT(c, 1);                             \
+        COLUMNS_STEP(turn, COLUMN_WORDS(s14, s8, s10, s12), 32, 24);                               \
+        COLUMNS_STEP(turn, COLUMN_WORDS(s15, s9, s11, s13), 16, 63);                               \
+        COLUMNS_SHIFT(a, 1), COLUMNS_SHIFT(d, 2), COLUMNS_SHIFT(c, 3);                             \
+    } while (0)
+
+typedef uint64_t unaligned_word __attribute__((aligned(1), may_alias));
+typedef four unaligned_four __attribute__((aligned(1), may_alias));
+
+static TARGET("avx512vl") void hash_columns(uint64_t *state, const unsigned char *block,
+                                            uint64_t count, bool last)
+{
+    const unaligned_word *m = (const unaligned_word *)block;
+    const unaligned_four *initial = (const unaligned_four *)blake2b_initial;
+    unaligned_four *hash = (unaligned_four *)state;
+    four a = hash[0], b = hash[1], c = initial[0];
+    four d = initial[1] ^ (four) { count, 0, last ? UINT64_MAX : 0, 0 };
+    BLAKE2B_SCHEDULE(COLUMNS_ROUND, BLAKE2B_TURN);
+    hash[0] ^= a ^ c;
+    hash[1] ^= b ^ d;
+}
+
+bool blake2b_columns_hash(uint64_t state[8], const unsigned char *block, uint64_t count, bool last)
+{
+    if (!__builtin_cpu_supports("avx512vl")) return false;
+    hash_columns(state, block, count, last);
+    return true;
+}
+
 #else
+
+bool blake2b_columns_hash(uint64_t state[8], const unsigned char *block, uint64_t count, bool last)
+{
+    (void)state, (void)block, (void)count, (void)last;
+    return false;
+}
 
 const struct blake2b_vectors *blake2b_vectors_find(unsigned lanes)
 {

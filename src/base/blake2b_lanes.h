@@ -1,6 +1,7 @@
 /* Computes BLAKE2b of several messages in parallel. Each lane of the CPU's SIMD vectors hashes a different message. */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -26,3 +27,8 @@ struct blake2b_vectors {
 /* Returns the widest implementation that this CPU supports and that has at most `lanes` lanes, or NULL if there is
  * none. */
 const struct blake2b_vectors *blake2b_vectors_find(unsigned lanes);
+
+/* Hashes one block of a single message into `state`. `count` is the length of the message up to the block's end. */
+void blake2b_words_hash(uint64_t state[8], const unsigned char *block, uint64_t count, bool last);
+/* Does the same faster, with a column of the working state in each lane. Returns false if the CPU lacks AVX-512. */
+bool blake2b_columns_hash(uint64_t state[8], const unsigned char *block, uint64_t count, bool last);

@@ -39,18 +39,21 @@ enum { BLAKE2B_PARAMETERS = 0x01010000 | BLAKE2B_BYTES };
     } while (0)
 
 /* Mixes the message block m[16] into the working state v[16]. `turn` must rotate to the right, as BLAKE2B_TURN does. */
-#define BLAKE2B_ROUNDS(turn)                                                                       \
+#define BLAKE2B_ROUNDS(turn) BLAKE2B_SCHEDULE(BLAKE2B_ROUND, turn)
+
+/* Expands `round` for each round, with the order in which it takes the words of the message block. */
+#define BLAKE2B_SCHEDULE(round, turn)                                                              \
     do {                                                                                           \
-        BLAKE2B_ROUND(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                 \
-        BLAKE2B_ROUND(turn, 14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                 \
-        BLAKE2B_ROUND(turn, 11, 8, 12, 0, 5, 2, 15, 13, 10, 14, 3, 6, 7, 1, 9, 4);                 \
-        BLAKE2B_ROUND(turn, 7, 9, 3, 1, 13, 12, 11, 14, 2, 6, 5, 10, 4, 0, 15, 8);                 \
-        BLAKE2B_ROUND(turn, 9, 0, 5, 7, 2, 4, 10, 15, 14, 1, 11, 12, 6, 8, 3, 13);                 \
-        BLAKE2B_ROUND(turn, 2, 12, 6, 10, 0, 11, 8, 3, 4, 13, 7, 5, 15, 14, 1, 9);                 \
-        BLAKE2B_ROUND(turn, 12, 5, 1, 15, 14, 13, 4, 10, 0, 7, 6, 3, 9, 2, 8, 11);                 \
-        BLAKE2B_ROUND(turn, 13, 11, 7, 14, 12, 1, 3, 9, 5, 0, 15, 4, 8, 6, 2, 10);                 \
-        BLAKE2B_ROUND(turn, 6, 15, 14, 9, 11, 3, 0, 8, 12, 2, 13, 7, 1, 4, 10, 5);                 \
-        BLAKE2B_ROUND(turn, 10, 2, 8, 4, 7, 6, 1, 5, 15, 11, 9, 14, 3, 12, 13, 0);                 \
-        BLAKE2B_ROUND(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                 \
-        BLAKE2B_ROUND(turn, 14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                 \
+        round(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                         \
+        round(turn, 14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                         \
+        round(turn, 11, 8, 12, 0, 5, 2, 15, 13, 10, 14, 3, 6, 7, 1, 9, 4);                         \
+        round(turn, 7, 9, 3, 1, 13, 12, 11, 14, 2, 6, 5, 10, 4, 0, 15, 8);                         \
+        round(turn, 9, 0, 5, 7, 2, 4, 10, 15, 14, 1, 11, 12, 6, 8, 3, 13);                         \
+        round(turn, 2, 12, 6, 10, 0, 11, 8, 3, 4, 13, 7, 5, 15, 14, 1, 9);                         \
+        round(turn, 12, 5, 1, 15, 14, 13, 4, 10, 0, 7, 6, 3, 9, 2, 8, 11);                         \
+        round(turn, 13, 11, 7, 14, 12, 1, 3, 9, 5, 0, 15, 4, 8, 6, 2, 10);                         \
+        round(turn, 6, 15, 14, 9, 11, 3, 0, 8, 12, 2, 13, 7, 1, 4, 10, 5);                         \
+        round(turn, 10, 2, 8, 4, 7, 6, 1, 5, 15, 11, 9, 14, 3, 12, 13, 0);                         \
+        round(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                         \
+        round(turn, 14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                         \
     } while (0)

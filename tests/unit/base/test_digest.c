@@ -1,4 +1,5 @@
 /* Digests are those of libsodium's BLAKE2b, however the bytes are divided into parts. */
+#include "base/blake2b_lanes.h"
 #include "base/digest.h"
 
 #include <setjmp.h>
@@ -89,12 +90,29 @@ static void checksums_are_crc32c_at_any_length_and_address(void **state)
     }
 }
 
+static void columns_and_words_are_the_same(void **state)
+{
+    (void)state;
+    unsigned seed = 29;
+    print_message("seed %u\n", seed);
+    uint64_t words[8] = {0}, columns[8] = {0};
+    unsigned char bytes[128 + 8];
+    for (int round = 0; round < 500; round++) {
+        for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (unsigned char)rand_r(&seed);
+        uint64_t count = words[3];
+        if (!blake2b_columns_hash(columns, bytes + round % 8, count, round % 3 == 0)) return;
+        blake2b_words_hash(words, bytes + round % 8, count, round % 3 == 0);
+        assert_memory_equal(words, columns, sizeof words);
+    }
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_length_in_any_parts),
         cmocka_unit_test(checksums_are_crc32c_at_any_length_and_address),
+        cmocka_unit_test(columns_and_words_are_the_same),
         cmocka_unit_test(many_at_once_are_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
