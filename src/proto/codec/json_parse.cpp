@@ -17,7 +17,7 @@ using namespace simdjson;
  * count. */
 static constexpr size_t JSON_TEXT_MAX = 32 * 1024 * 1024, JSON_RESPONSE_MAX = 1024 * 1024 * 1024;
 /* Up to this number of keys, comparing every pair of keys is cheaper than hashing them. */
-static constexpr size_t JSON_FEW_KEYS = 12;
+static constexpr size_t JSON_FEW_KEYS = 24;
 
 static thread_local dom::parser json_parser;
 /* Whether the most recently converted text had duplicate keys. */
@@ -30,21 +30,24 @@ static struct str json_str(std::string_view s)
     return {s.data(), s.size()};
 }
 
+/* Each key sets a bit that depends on its length and its first byte, which is the terminator if it is empty. Only a key
+ * whose bit is already set is compared with the earlier ones. */
 static bool json_few_keys_repeat(dom::object object)
 {
-    std::string_view seen[JSON_FEW_KEYS];
-    size_t count = 0;
-    for (dom::key_value_pair pair : object) {
-        for (size_t i = 0; i < count; i++)
-            if (seen[i] == pair.key) return true;
-        seen[count++] = pair.key;
+    uint64_t seen = 0;
+    for (auto it = object.begin(), end = object.end(); it != end; ++it) {
+        uint64_t bit = uint64_t{1} << (it.key_length() * 11 + (unsigned char)*it.key_c_str()) % 64;
+        if (seen & bit)
+            for (auto earlier = object.begin(); earlier != it; ++earlier)
+                if (earlier.key() == it.key()) return true;
+        seen |= bit;
     }
     return false;
 }
 
 static bool json_keys_repeat(dom::object object, size_t count)
 {
-    if (count <= JSON_FEW_KEYS) return json_few_keys_repeat(object);
+    if (count <= JSON_FEW_KEYS) return count > 1 && json_few_keys_repeat(object);
     struct map seen = {};
     bool repeat = false;
     for (dom::key_value_pair pair : object) {
@@ -95,7 +98,11 @@ static bool json_put_object(dom::object object, int depth, struct buf *out)
     mp_put_map(out, (uint32_t)count);
     for (dom::key_value_pair pair : object) {
         mp_put_str(out, json_str(pair.key));
-        if (!json_put_value(pair.value, depth, out)) return false;
+        if (pair.value.is_string() &&
+            depth <= MP_DEPTH_MAX) /* The most common value needs no recursion. */
+            mp_put_str(out, json_str(pair.value.get_string().value_unsafe()));
+        else if (!json_put_value(pair.value, depth, out))
+            return false;
     }
     return true;
 }

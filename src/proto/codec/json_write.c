@@ -1,6 +1,8 @@
 /* Writes msgpack documents as compact JSON that matches the output of Go's encoder byte for byte. */
+#include "base/buf_inline.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
+#include "proto/codec/text_chunk.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -44,32 +46,57 @@ static size_t json_put_escape(const unsigned char *p, size_t left, struct buf *o
     return 1;
 }
 
-static void json_write_escaped(const unsigned char *p, size_t n, struct buf *out)
+/* Returns 0xff for each byte that has an entry in json_escape. '"' and '&' differ in one bit, as do '<' and '>'. */
+static inline text_chunk json_escapes_in(text_chunk c)
 {
-    size_t start = 0, i = 0;
-    while (i < n) {
-        if (!json_escape[p[i]]) {
-            i++;
-            continue;
-        }
-        buf_append(out, p + start, i - start);
-        i += json_put_escape(p + i, n - i, out);
-        start = i;
-    }
-    buf_append(out, p + start, n - start);
+    return (text_chunk)((c < ' ') | ((c | 4) == '&') | ((c | 2) == '>') | (c == '\\') |
+                        (c == 0xe2));
+}
+
+/* Copies the bytes up to the first one that has an entry in json_escape, and returns their number. */
+static size_t json_copy_plain(const unsigned char *p, size_t n, char *to)
+{
+    size_t i = 0;
+    for (; n - i >= CHUNK_BYTES && !chunk_has_high_bit(json_escapes_in(chunk_at(p + i)));
+         i += CHUNK_BYTES)
+        memcpy(to + i, p + i, CHUNK_BYTES);
+    for (; i < n && !json_escape[p[i]]; i++) to[i] = (char)p[i];
+    return i;
 }
 
 void json_write_str(struct str s, struct buf *out)
 {
     const unsigned char *p = (const unsigned char *)s.p;
-    char *to = buf_reserve(out, s.n + 2);
-    size_t i = 0;
+    buf_putc_inline(out, '"');
+    for (size_t i = 0; i < s.n;) {
+        size_t plain = json_copy_plain(p + i, s.n - i, buf_reserve_inline(out, s.n - i + 1));
+        out->len += plain;
+        i += plain;
+        if (i < s.n) i += json_put_escape(p + i, s.n - i, out);
+    }
+    buf_putc_inline(out, '"');
+}
+
+/* Writes the next value if it is a short string without escapes, as most are. Only zeros are written past the end of
+ * the output, because buf_wipe would miss anything else. */
+__attribute__((always_inline)) static inline bool json_write_short(struct mp_cursor *c,
+                                                                   struct buf *out)
+{
+    if (c->end - c->p <= SHORT_BYTES || out->cap - out->len < SHORT_BYTES + 2) return false;
+    const struct str s = {c->p + 1, (unsigned char)*c->p ^ 0xa0U};
+    if (s.n >= SHORT_BYTES) return false;
+    const text_chunk first = chunk_of_short(s, 0), second = chunk_of_short(s, 1);
+    if (chunk_has_high_bit((json_escapes_in(first) & chunk_mask(s.n, 0)) |
+                           (json_escapes_in(second) & chunk_mask(s.n, 1))))
+        return false;
+    char *to = out->data + out->len;
+    out->len += s.n + 2;
+    c->p = s.p + s.n;
     *to++ = '"';
-    /* Most strings need no escapes, so the bytes are copied while they are being checked. */
-    for (; i < s.n && !json_escape[p[i]]; i++) to[i] = s.p[i];
-    out->len += 1 + i;
-    if (i < s.n) json_write_escaped(p + i, s.n - i, out);
-    buf_putc(out, '"');
+    memcpy(to, &first, CHUNK_BYTES);
+    memcpy(to + CHUNK_BYTES, &second, CHUNK_BYTES);
+    memcpy(to + s.n, "\"", 2);
+    return true;
 }
 
 static void json_write_bin(struct str s, struct buf *out)
@@ -116,27 +143,44 @@ static void json_write_double(double d, struct buf *out)
 
 static void json_write_next(struct mp_cursor *c, int depth, struct buf *out);
 
+__attribute__((always_inline)) static inline void json_write_item(struct mp_cursor *c, int depth,
+                                                                  struct buf *out)
+{
+    if (depth > JSON_WRITE_DEPTH_MAX || !json_write_short(c, out)) json_write_next(c, depth, out);
+}
+
 static void json_write_array(struct mp_cursor *c, uint32_t count, int depth, struct buf *out)
 {
-    buf_putc(out, '[');
+    buf_putc_inline(out, '[');
     for (uint32_t i = 0; i < count && c->p < c->end; i++) {
-        if (i) buf_putc(out, ',');
-        json_write_next(c, depth + 1, out);
+        if (i) buf_putc_inline(out, ',');
+        json_write_item(c, depth + 1, out);
     }
-    buf_putc(out, ']');
+    buf_putc_inline(out, ']');
+}
+
+static bool json_write_key(struct mp_cursor *c, struct buf *out)
+{
+    if (json_write_short(c, out)) return true;
+    struct mp key;
+    if (!mp_next(c, &key)) return false;
+    json_write_str(key.s, out);
+    return true;
 }
 
 static void json_write_map(struct mp_cursor *c, uint32_t count, int depth, struct buf *out)
 {
-    struct mp key;
-    buf_putc(out, '{');
-    for (uint32_t i = 0; i < count && mp_next(c, &key); i++) {
-        if (i) buf_putc(out, ',');
-        json_write_str(key.s, out);
-        buf_putc(out, ':');
-        json_write_next(c, depth + 1, out);
+    buf_putc_inline(out, '{');
+    for (uint32_t i = 0; i < count; i++) {
+        if (i) buf_putc_inline(out, ',');
+        if (!json_write_key(c, out)) {
+            if (i) out->len--; /* The map is damaged, so nothing follows the comma. */
+            break;
+        }
+        buf_putc_inline(out, ':');
+        json_write_item(c, depth + 1, out);
     }
-    buf_putc(out, '}');
+    buf_putc_inline(out, '}');
 }
 
 /* Writes the next value in a single pass over the bytes. It steps into containers without first searching for their

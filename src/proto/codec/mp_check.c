@@ -1,5 +1,6 @@
 /* Validates and compares whole msgpack values. */
 #include "proto/codec/lookup.h"
+#include "proto/codec/text_chunk.h"
 
 /* A container that is being validated, with the number of values that it must still contain. */
 struct open_values {
@@ -8,58 +9,56 @@ struct open_values {
     bool map;
 };
 
-enum { SHORT_BYTES = 32 };
-
-/* Returns whether a string of less than SHORT_BYTES is ASCII. It reads SHORT_BYTES regardless of the length, because a
- * loop over the length would be mispredicted for nearly every string. */
 static inline bool short_is_ascii(struct str s)
 {
-    static const unsigned char masks[2 * SHORT_BYTES] = {[0 ... SHORT_BYTES - 1] = 0x80};
-    uint64_t words[SHORT_BYTES / 8], mask[SHORT_BYTES / 8];
-    memcpy(words, s.p, sizeof words);
-    memcpy(mask, masks + SHORT_BYTES - s.n, sizeof mask);
-    return !((words[0] & mask[0]) | (words[1] & mask[1]) | (words[2] & mask[2]) |
-             (words[3] & mask[3]));
+    return !chunk_has_high_bit(chunk_of_short(s, 0) | chunk_of_short(s, 1));
 }
 
 /* Checks the next value, which must be a string if `key` is set. For a container, it reads only the header and stores
- * the number of nested values in *below. */
-static inline bool mp_check_value(struct mp_cursor *c, bool key, struct open_values *below)
+ * the number of nested values in *below. Returns the position after what it has read, or NULL. */
+static const char *mp_check_value(struct mp_cursor c, bool key, struct open_values *below)
 {
     struct mp v;
-    /* No msgpack value starts with 0xc1. */
-    unsigned char tag = c->p < c->end ? (unsigned char)*c->p : 0xc1;
-    below->left = 0;
-    if ((tag & 0xe0) == 0xa0) { /* Most values are short strings, so they have a fast path. */
-        size_t n = tag & 0x1f;
-        struct str s = {c->p + 1, n};
-        size_t left = (size_t)(c->end - s.p);
-        if (left < n || !((left >= SHORT_BYTES && short_is_ascii(s)) || str_is_utf8(s)))
-            return false;
-        c->p += 1 + n;
-        return true;
-    }
-    if (!mp_step(c, &v) || v.type == MP_HOLE) return false;
-    if (v.type == MP_STR) return str_is_utf8(v.s);
+    if (!mp_step(&c, &v) || v.type == MP_HOLE) return NULL;
+    if (v.type == MP_STR) return str_is_utf8(v.s) ? c.p : NULL;
     if (v.type == MP_ARRAY) *below = (struct open_values){v.count, false};
     if (v.type == MP_MAP) *below = (struct open_values){2 * (uint64_t)v.count, true};
-    return !key;
+    return key ? NULL : c.p;
 }
 
-/* Checks every value once, without recursion. `open` is the stack of the containers that enclose the current value. */
+/* Checks every value once, without recursion. `at` is the innermost container, and `outer` has those around it. Short
+ * strings and values with a one-byte header, which are nearly all, need no call. */
 bool mp_valid(const void *bytes, size_t n)
 {
-    struct open_values open[MP_DEPTH_MAX + 2], *at = open;
-    struct mp_cursor c = {bytes, n ? (const char *)bytes + n : bytes};
-    for (*at = (struct open_values){1, false};;) {
-        while (!at->left) {
-            if (at == open) return c.p == c.end;
-            at--;
+    struct open_values outer[MP_DEPTH_MAX], at = {1, false};
+    const char *p = bytes, *end = n ? p + n : p;
+    for (size_t depth = 0;;) {
+        while (!at.left) {
+            if (!depth) return p == end;
+            at = outer[--depth];
         }
-        bool key = at->map && at->left % 2 == 0;
-        at->left--;
-        if (!mp_check_value(&c, key, at + 1)) return false;
-        if (at[1].left && ++at == open + MP_DEPTH_MAX + 1) return false;
+        if (p == end) return false;
+        at.left--;
+        size_t tag = (unsigned char)*p;
+        if (tag - 0xa0 < SHORT_BYTES && end - p > SHORT_BYTES &&
+            short_is_ascii((struct str){p + 1, tag - 0xa0})) {
+            p += tag - 0x9f;
+            continue;
+        }
+        bool key = at.map & at.left;
+        struct open_values below = {0, false};
+        if (tag < 0xa0 && !key) {
+            below.map = tag < 0x90;
+            below.left = tag < 0x80 ? 0 : (tag & 15) << below.map;
+            p++;
+        } else {
+            p = mp_check_value((struct mp_cursor){p, end}, key, &below);
+            if (!p) return false;
+        }
+        if (!below.left) continue;
+        if (depth == MP_DEPTH_MAX) return false;
+        outer[depth++] = at;
+        at = below;
     }
 }
 

@@ -103,10 +103,14 @@ void mp_put_hole(struct buf *b, uint8_t number)
 
 bool mp_has_hole(const void *bytes, size_t n)
 {
-    return memmem(bytes, n, &hole_mark, sizeof hole_mark) != NULL;
+    /* Few documents contain the tag's byte at all, and memchr is many times faster than memmem. */
+    const char *tag = n ? memchr(bytes, HOLE_TAG, n) : NULL;
+    return tag &&
+           memmem(tag, n - (size_t)(tag - (const char *)bytes), &hole_mark, sizeof hole_mark);
 }
 
-static bool mp_extended(struct mp_cursor *c, unsigned char tag, struct mp *out)
+__attribute__((noinline)) static bool mp_extended(struct mp_cursor *c, unsigned char tag,
+                                                  struct mp *out)
 {
     switch (tag) {
     case 0xc0:
@@ -152,7 +156,8 @@ static bool mp_extended(struct mp_cursor *c, unsigned char tag, struct mp *out)
     }
 }
 
-bool mp_step(struct mp_cursor *c, struct mp *out)
+__attribute__((always_inline)) static inline bool mp_step_inline(struct mp_cursor *c,
+                                                                 struct mp *out)
 {
     if (c->p >= c->end) return false;
     unsigned char tag = (unsigned char)*c->p++;
@@ -171,15 +176,18 @@ bool mp_step(struct mp_cursor *c, struct mp *out)
     return mp_extended(c, tag, out);
 }
 
+bool mp_step(struct mp_cursor *c, struct mp *out)
+{
+    return mp_step_inline(c, out);
+}
+
 /* Describes what the first byte of a value reveals about its extent. `size` is the number of bytes up to the next
  * value, or 0 if the first byte does not determine it. `below` is the number of following values that are this value's
- * direct children. */
+ * direct children. Short strings need no entry. */
 struct mp_extent {
     unsigned char size, below;
 };
 
-#define MP_TEXT(n)   [0xa0 + (n)] = {1 + (n), 0}
-#define MP_TEXTS(n)  MP_TEXT(n), MP_TEXT((n) + 1), MP_TEXT((n) + 2), MP_TEXT((n) + 3)
 #define MP_BELOW(n)  [0x80 + (n)] = {1, 2 * (n)}, [0x90 + (n)] = {1, n}
 #define MP_BELOWS(n) MP_BELOW(n), MP_BELOW((n) + 1), MP_BELOW((n) + 2), MP_BELOW((n) + 3)
 
@@ -194,14 +202,6 @@ static const struct mp_extent mp_extents[256] = {
     MP_BELOWS(4),
     MP_BELOWS(8),
     MP_BELOWS(12),
-    MP_TEXTS(0),
-    MP_TEXTS(4),
-    MP_TEXTS(8),
-    MP_TEXTS(12),
-    MP_TEXTS(16),
-    MP_TEXTS(20),
-    MP_TEXTS(24),
-    MP_TEXTS(28),
     [0xc0] = {.size = 1, .below = 0},
     [0xc2 ... 0xc3] = {.size = 1, .below = 0},
     MP_NUMBER(0xca, 4),
@@ -217,15 +217,26 @@ bool mp_skip(struct mp_cursor *c, uint64_t left)
     uint64_t values = 0;
     for (; left; left--, values++) {
         if (p >= end) return false;
-        struct mp_extent e = mp_extents[(unsigned char)*p];
-        if (e.size) {
-            if ((size_t)(end - p) < e.size) return false;
-            p += e.size;
+        /* Most values are short strings. Computing their size takes half as long as waiting for the table. */
+        size_t tag = (unsigned char)*p;
+        if (__builtin_expect(tag - 0xa0 < 32, 1)) {
+            if ((size_t)(end - p) < tag - 0x9f) return false;
+            p += tag - 0x9f;
+            continue;
+        }
+        struct mp_extent e = mp_extents[tag];
+        if (tag < 0xa0) {
+            p++;
             left += e.below;
             continue;
         }
+        if (e.size) {
+            if ((size_t)(end - p) < e.size) return false;
+            p += e.size;
+            continue;
+        }
         /* Strings of 32 to 255 bytes, such as images and descriptions, are the most frequent of the other values. */
-        if ((unsigned char)*p == 0xd9 && end - p >= 2 && end - p - 2 >= (unsigned char)p[1]) {
+        if (tag == 0xd9 && end - p >= 2 && end - p - 2 >= (unsigned char)p[1]) {
             p += 2 + (unsigned char)p[1];
             continue;
         }
@@ -245,12 +256,12 @@ bool mp_skip(struct mp_cursor *c, uint64_t left)
 
 bool mp_next(struct mp_cursor *c, struct mp *out)
 {
-    struct mp_cursor at = *c;
-    if (!mp_step(&at, out)) goto damaged;
+    struct mp_cursor at = {c->p, c->end};
+    if (!mp_step_inline(&at, out)) goto damaged;
     if (out->type == MP_ARRAY && !mp_skip(&at, out->count)) goto damaged;
     if (out->type == MP_MAP && !mp_skip(&at, 2 * (uint64_t)out->count)) goto damaged;
     out->raw = (struct str){c->p, (size_t)(at.p - c->p)};
-    *c = at;
+    c->p = at.p;
     return true;
 damaged:
     *out = (struct mp){0};
@@ -282,8 +293,8 @@ struct mp_iter mp_items(struct mp v)
 
 static bool mp_iter_key(struct mp_iter *it)
 {
-    struct mp key;
     if (mp_take_short_str(&it->c, &it->key)) return true;
+    struct mp key;
     bool good = mp_next(&it->c, &key);
     if (good) it->key = key.s;
     return good;

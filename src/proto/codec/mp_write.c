@@ -1,10 +1,19 @@
 #include "proto/codec/mp.h"
 
+#include "base/buf_inline.h"
+#include "base/work.h"
+
 #include <msgpack.h>
 
-static int mp_sink(void *data, const char *bytes, size_t n)
+static inline int mp_sink(void *data, const char *bytes, size_t n)
 {
-    buf_append(data, bytes, n);
+    /* n is a constant wherever this is inlined, so the copy needs no call. */
+    struct buf *b = data;
+    char *to = buf_reserve_inline(b, n);
+    work_add(WORK_STEP);
+    b->len += n;
+    memcpy(to, bytes, n);
+    to[n] = '\0';
     return 0;
 }
 
@@ -58,11 +67,11 @@ void mp_put_str(struct buf *b, struct str s)
         return;
     }
     /* Nearly all strings are short enough for a single byte to hold their type and length. */
-    char *to = buf_reserve(b, s.n + 1);
+    char *to = buf_reserve_inline(b, s.n + 1);
     *to = (char)(0xa0 | s.n);
-    if (s.n) memcpy(to + 1, s.p, s.n);
+    to[s.n + 1] = '\0';
     b->len += s.n + 1;
-    b->data[b->len] = '\0';
+    if (s.n) memcpy(to + 1, s.p, s.n);
 }
 
 void mp_put_z(struct buf *b, const char *z)

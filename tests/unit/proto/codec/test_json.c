@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -258,6 +259,55 @@ static void many_repeated_keys_are_noted_up_to_a_limit(void **state)
     assert_int_equal(count, JSON_REPEATED_MAX);
 }
 
+/* A single character is too short for the vector code, so it shows what the table says. */
+static void strings_are_escaped_like_their_characters(void **state)
+{
+    (void)state;
+    unsigned seed = 29;
+    print_message("seed %u\n", seed);
+    for (int round = 0; round < 20000; round++) {
+        char text[80], expected[256], space[1024] = {0};
+        char byte = (char)round;
+        struct str odd = round % 7 ? (struct str){&byte, 1} : STR("\xe2\x80\xa8");
+        int before = rand_r(&seed) % 36, after = rand_r(&seed) % 20;
+        buf_auto struct buf alone = BUF_INIT, packed = BUF_INIT;
+        json_write_str(odd, &alone);
+        memset(text, 'x', sizeof text);
+        snprintf(expected, sizeof expected, "[\"%.*s%.*s%.*s\",1,1,1,1]", before, text,
+                 (int)alone.len - 2, alone.data + 1, after, text);
+        memcpy(text + before, odd.p, odd.n);
+        mp_put_array(&packed, 5);
+        mp_put_str(&packed, (struct str){text, (size_t)(before + after) + odd.n});
+        for (int i = 0; i < 4; i++) mp_put_double(&packed, 1);
+        struct buf out = {.data = space, .cap = sizeof space};
+        json_write(mp_read_buf(&packed), &out);
+        assert_string_equal(space, expected);
+        /* buf_wipe overwrites only the contents, so nothing may be left after them. */
+        assert_memory_equal(space + out.len, (char[64]){0}, 64);
+    }
+}
+
+static void any_repeated_key_is_found(void **state)
+{
+    (void)state;
+    unsigned seed = 29;
+    print_message("seed %u\n", seed);
+    for (int round = 0; round < 2000; round++) {
+        buf_auto struct buf text = BUF_INIT, packed = BUF_INIT;
+        bool seen[300] = {0};
+        unsigned distinct = 0;
+        for (int i = 0; i <= round % 30; i++) {
+            int key = rand_r(&seed) % 300;
+            distinct += !seen[key];
+            seen[key] = true;
+            buf_printf(&text, "%c\"%.0d\":\"v\"", i ? ',' : '{', key);
+        }
+        buf_putc(&text, '}');
+        assert_int_equal(json_parse(text.data, text.len, &packed, NULL), 0);
+        assert_int_equal(mp_read_buf(&packed).count, distinct);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +322,8 @@ int main(void)
         cmocka_unit_test(nesting_is_bounded),
         cmocka_unit_test(a_failure_leaves_the_buffer_unchanged),
         cmocka_unit_test(bytes_behind_the_end_are_not_read),
+        cmocka_unit_test(strings_are_escaped_like_their_characters),
+        cmocka_unit_test(any_repeated_key_is_found),
         cmocka_unit_test(damaged_msgpack_is_written_safely),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -295,6 +295,43 @@ static void an_invalid_byte_is_found_at_every_position_of_a_short_string(void **
     }
 }
 
+static bool valid_by_steps(struct mp_cursor *c, bool key)
+{
+    struct mp v;
+    if (!mp_step(c, &v)) return false;
+    if (v.type == MP_STR) return str_is_utf8(v.s);
+    for (uint32_t i = 0; (v.type == MP_MAP || v.type == MP_ARRAY) && i < v.count; i++)
+        if ((v.type == MP_MAP && !valid_by_steps(c, true)) || !valid_by_steps(c, false))
+            return false;
+    return !key;
+}
+
+static void damaged_documents_are_judged_as_by_single_steps(void **state)
+{
+    (void)state;
+    unsigned seed = 29;
+    print_message("seed %u\n", seed);
+    buf_auto struct buf whole = BUF_INIT;
+    mp_of("{\"a\":[1,-1,300,{},[],[[null]],1.5],\"\":{\"caf\xc3\xa9\":true,\"x\":\"\"},"
+          "\"a key of more than thirty-one bytes\":[\"a string of exactly 31 "
+          "bytes...\",{\"k\":\"v\"}]}",
+          &whole);
+    for (int round = 0; round < 50000; round++) {
+        size_t n = round % 8 ? whole.len : 1 + (size_t)rand_r(&seed) % whole.len;
+        mem_auto char *bytes = mem_copy(whole.data, n);
+        for (int i = 0; i < round % 3; i++) {
+            size_t at = (size_t)rand_r(&seed) % n;
+            bytes[at] = (char)(rand_r(&seed) >> 7);
+        }
+        struct mp_cursor checked = {bytes, bytes + n}, stepped = checked, skipped = checked;
+        assert_int_equal(mp_valid(bytes, n),
+                         valid_by_steps(&checked, false) && checked.p == checked.end);
+        bool is_whole = stepped_over(&stepped);
+        assert_int_equal(mp_skip(&skipped, 1), is_whole);
+        if (is_whole) assert_ptr_equal(skipped.p, stepped.p);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -310,6 +347,7 @@ int main(void)
         cmocka_unit_test(depth_is_bounded),
         cmocka_unit_test(random_bytes_never_move_a_cursor_past_its_end),
         cmocka_unit_test(every_first_byte_is_skipped_as_it_is_read),
+        cmocka_unit_test(damaged_documents_are_judged_as_by_single_steps),
         cmocka_unit_test(containers_get_the_shortest_header),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
