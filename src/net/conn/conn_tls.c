@@ -138,6 +138,7 @@ static void conn_tls_clear_errors(void)
     if (ERR_peek_error()) ERR_clear_error();
 }
 
+/* Delivers the next record, and returns whether another may follow. */
 static bool conn_tls_decrypt(struct conn *c)
 {
     size_t n = 0;
@@ -147,7 +148,8 @@ static bool conn_tls_decrypt(struct conn *c)
         c->events->data(c, c->loop->plain, n);
         /* The shared buffer must not retain plaintext (see base/wipe.h). */
         explicit_bzero(c->loop->plain, n);
-        return true;
+        /* A read without input would allocate a buffer of 16 KB, only to wipe and free it. */
+        return c->in_n || (c->ssl && SSL_has_pending(c->ssl));
     }
     int problem = SSL_get_error(c->ssl, result);
     if (problem == SSL_ERROR_ZERO_RETURN)
