@@ -4,8 +4,9 @@
 #include <assert.h>
 
 enum {
-    /* The maximum size of one write. Large output is split up so that its progress can be observed. */
-    CONN_PIECE = 256 * 1024,
+    /* The maximum size of one write. Large output is split up so that its progress can be observed. With the
+     * headers of its TLS records, a piece still fits in a buffer that the loop keeps as a spare. */
+    CONN_PIECE = 15 * CONN_LOOP_PLAIN,
     /* The maximum number of writes in one flush, so that other connections get their turn. */
     CONN_PIECES = 4,
 };
