@@ -48,6 +48,8 @@ static struct doc *document_left(const struct keyframe_change *c, const struct o
     for (size_t i = 0; d && i < c->count; i++) {
         const struct recorded_erasure *r = &c->erasures[i];
         if (!is_target(c, r, o) || !names_document(&r->erasure, doc_digest(d))) continue;
+        /* Fields are erased only from bodies, even if a status has the same bytes. */
+        if (is_status && r->erasure.fields.type == MP_ARRAY) continue;
         struct doc *next =
             is_status ? erasure_keep_status(left) : erasure_keep_body(&r->erasure, left);
         doc_unref(left);
