@@ -1,13 +1,20 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
 #include "actors/admission/quotas/quota.h"
+#include "actors/objects/world/world_bases.h"
 #include "actors/system/reserved_secrets.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "proto/log/delta_writer.h"
 #include "proto/node/join_token.h"
 
 #include <stdio.h>
+
+static struct doc *current_document(void *world, const struct delta_base *base)
+{
+    return world_base_document(world, base);
+}
 
 struct system *system_new(const struct system_options *options)
 {
@@ -44,6 +51,7 @@ struct system *system_new(const struct system_options *options)
     list_init(&s->reviewed);
     list_init(&s->refused);
     entry_begin(&s->open);
+    s->open.deltas = s->deltas = delta_writer_new(current_document, s->world);
     s->supported_level = LEVEL_NEWEST;
     return s;
 }
@@ -57,6 +65,7 @@ void system_free(struct system *s)
     map_free(&s->review_by_number);
     map_free(&s->review_lanes);
     entry_free(&s->open);
+    delta_writer_free(s->deltas);
     buf_free(&s->entry);
     callers_forget(&s->callers);
     claim_users_free(s->claim_users);
@@ -362,6 +371,7 @@ void system_lead(struct system *s, bool leads)
     s->leads = leads;
     usage_table_clear(&s->usage);
     callers_forget(&s->callers);
+    delta_writer_forget(s->deltas);
     if (!leads) {
         batch_abandon(s);
         command_refuse_all(&s->backlog, 503, "ServiceUnavailable", "the leader changed, try again");
@@ -380,6 +390,11 @@ void system_committed(struct system *s, uint64_t index, struct str entry)
     uint64_t before = s->world->revision;
     if (world_fold(s->world, index, entry, &err))
         trace_fatal("system", "cannot apply a committed log entry: %s", err.text);
+    /* After a drop, chains start anew, so that few reads need the base keyframe. */
+    if (s->in_flight && s->world->drop.revision <= before)
+        delta_writer_committed(s->deltas, index);
+    else
+        delta_writer_forget(s->deltas);
     s->entries++;
     s->events += s->world->revision - before;
 }

@@ -3,6 +3,7 @@
 #include "actors/system/system_internal.h"
 
 #include "base/wipe.h"
+#include "proto/log/delta_writer.h"
 
 /* If the clock steps back by at most this much, the log's timestamps are kept monotonic. A larger step means that the
  * clock was wrong before, so the log continues with the corrected time. */
@@ -52,6 +53,7 @@ static void batch_reset(struct system *s)
 {
     entry_free(&s->open);
     entry_begin(&s->open);
+    s->open.deltas = s->deltas;
     s->open_time_ms = 0;
     s->open_txn = (struct txn){0};
     s->open_clients = 0;
@@ -146,8 +148,9 @@ void system_proposed(struct system *s, int status)
     if (!s->in_flight) return;
     s->in_flight = false;
     s->in_flight_events = 0;
-    /* The entry may have been lost, along with the caller records that it introduced. */
+    /* The entry may have been lost, along with the callers and documents that later entries would refer to. */
     if (status) callers_forget(&s->callers);
+    if (status) delta_writer_forget(s->deltas);
     struct system_import *imported = s->imported;
     s->imported = NULL;
     if (imported) imported->done(imported, status);

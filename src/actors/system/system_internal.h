@@ -30,6 +30,7 @@ struct system {
     struct entry_writer open; /* The next entry, which is still being filled. */
     /* The callers that have been recorded in the log since this master became the leader. */
     struct callers_known callers;
+    struct delta_writer *deltas;
     struct list open_commands; /* The commands whose events are in the next entry. */
     /* The timestamp of the next entry, or 0 if batch_time has not set it yet. It is fixed once the entry has an
      * event. */

@@ -18,6 +18,7 @@ struct log_reader {
     struct event_filter filter;
     struct caller_finder callers;
     struct attributions attributions;
+    struct log_documents documents;
     bool json;
     struct buf line;
     /* The number of events shown so far, and the number still to be skipped for --last. */
@@ -43,11 +44,18 @@ static bool log_admit(struct log_reader *r)
     return !r->counts;
 }
 
+/* Events that are only counted are not decoded. */
+static bool log_wants(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct log_reader *r = ctx;
+    return event_filter_wants(&r->filter, revision, txn, e) && log_admit(r);
+}
+
 static int log_print(void *ctx, const struct entry_head *head, const struct txn *txn,
                      uint64_t revision, const struct event *e)
 {
     struct log_reader *r = ctx;
-    if (!event_filter_wants(&r->filter, revision, txn, e) || !log_admit(r)) return 0;
+
     struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&r->callers, txn)};
     buf_clear(&r->line);
     if (r->json)
@@ -87,7 +95,8 @@ static int log_read(struct store *s, struct store_cursor *cursor, struct log_rea
         bool command = record.type == RAFT_COMMAND;
         if (command && r->filter.until && record.first_revision > r->filter.until) return 0;
         if (command)
-            rc = attributions_read_entry(&r->attributions, s, &record, NULL, log_print, r, err);
+            rc = attributions_read_entry(&r->attributions, &r->documents, s, &record, log_wants,
+                                         log_print, r, err);
         if (rc) return error_wrap(err, rc, "entry %llu", (unsigned long long)record.index);
     }
     return rc == E_NOTFOUND ? 0 : rc;
@@ -122,7 +131,7 @@ static int log_kept(struct store *s, uint64_t *index, struct log_reader *r, stru
     event_line_not_kept(&kept, r->json, &r->line);
     if (!r->counts && !r->skip) puts(r->line.data);
     while (!rc && !(rc = kept_past_next(&kept, &c, err)))
-        rc = kept_change_find(&c, NULL, log_print, r, err);
+        rc = kept_change_find(&c, log_wants, log_print, r, err);
     kept_past_close(&kept);
     return rc == E_NOTFOUND ? 0 : rc;
 }
@@ -151,7 +160,8 @@ static int log_follow(struct store *s, uint64_t index, struct log_reader *r, str
                (rc = store_cursor_next(cursor, &record, err)) == 0) {
             log_masters(r, &record);
             if (record.type == RAFT_COMMAND)
-                rc = attributions_read_entry(&r->attributions, s, &record, NULL, log_print, r, err);
+                rc = attributions_read_entry(&r->attributions, &r->documents, s, &record, log_wants,
+                                             log_print, r, err);
             index = record.index + 1;
         }
         store_cursor_close(cursor);
@@ -173,6 +183,7 @@ int log_from_files(const struct log_args *w, struct error *err)
     if (rc) return rc;
     uint64_t index;
     r.callers.store = s;
+    r.documents = (struct log_documents){.left_out = log_left_out, .ctx = &r};
     rc = log_start(s, w, &r, &index, err);
     const struct coverage_scope scope = {.kind = w->kind ? kind_find_by_name(w->kind, NULL) : NULL,
                                          .ns = str_of(w->ns)};
@@ -197,6 +208,7 @@ int log_from_files(const struct log_args *w, struct error *err)
     buf_free(&r.line);
     caller_finder_clear(&r.callers);
     attributions_clear(&r.attributions);
+    log_documents_clear(&r.documents);
     store_close(s);
     return rc;
 }

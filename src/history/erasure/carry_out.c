@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
+#include "history/erasure/dependents.h"
 #include "history/erasure/erasure_internal.h"
 
 #include <inttypes.h>
@@ -18,7 +19,9 @@ struct erased_changes {
     size_t count, cap;
     /* While a segment is being rewritten, this is the first change that has not been passed yet. */
     size_t next;
-    uint64_t last_seen; /* The index of the last entry in the segment that was rewritten. */
+    uint64_t first_seen; /* The index of the first entry in the segments that were rewritten. */
+    struct store *store;
+    struct log_documents documents;
 };
 
 static int change_order(const void *a, const void *b)
@@ -63,11 +66,23 @@ static size_t changes_had(const struct erased_changes *all, size_t from, size_t 
     return 0;
 }
 
+static int change_apply(struct erased_changes *all, const struct erased_change *c, struct str entry,
+                        const struct digest *chain, struct buf *out, struct error *err)
+{
+    const struct erasure *e = &c->by->erasure;
+    if (e->expired) return erasure_apply(e, c->entry.versions, entry, chain, out, err);
+    const struct erased_object object = {c->by->kind, str_of(c->by->ns), str_of(c->by->name)};
+    const struct record r = {.index = c->entry.index, .payload = entry};
+    buf_auto struct buf expanded = BUF_INIT;
+    int rc = dependents_expand(&all->documents, all->store, &r, &object, &expanded, err);
+    return rc ? rc : erasure_apply(e, c->entry.versions, buf_str(&expanded), chain, out, err);
+}
+
 static int rewrite_entry(void *ctx, const struct record *r, const struct digest *chain,
                          struct buf *out, struct error *err)
 {
     struct erased_changes *all = ctx;
-    all->last_seen = r->index;
+    if (r->index < all->first_seen) all->first_seen = r->index;
     while (all->next < all->count && all->items[all->next].entry.index < r->index) all->next++;
     if (all->next == all->count || all->items[all->next].entry.index != r->index) return 0;
     size_t end = changes_end(all, all->next);
@@ -75,7 +90,7 @@ static int rewrite_entry(void *ctx, const struct record *r, const struct digest 
         const struct erased_change *c = &all->items[i];
         buf_auto struct buf next = BUF_INIT;
         struct str now = out->len ? buf_str(out) : r->payload;
-        int rc = erasure_apply(&c->by->erasure, c->entry.versions, now, chain, &next, err);
+        int rc = change_apply(all, c, now, chain, &next, err);
         if (rc) return error_wrap(err, rc, "entry %" PRIu64, r->index);
         struct digest got = digest_of(next.data, next.len);
         if (!digest_equal(&got, &c->entry.digest))
@@ -104,19 +119,19 @@ static int entry_is_done(struct store *s, const struct erased_changes *all, size
     return rc;
 }
 
+/* The newest segment is rewritten first, so that every delta has its base at all times, also after a crash and for
+ * whoever copies the log meanwhile. */
 static int erase_in_log(struct store *s, struct erased_changes *all, struct error *err)
 {
     uint64_t first = store_bounds(s).first_index;
     int rc = 0;
-    for (size_t i = 0; !rc && i < all->count;) {
+    for (size_t i = all->count; !rc && i-- > 0 && all->items[i].entry.index >= first;) {
         uint64_t index = all->items[i].entry.index;
-        bool done = index < first; /* This log starts after the entry. */
+        while (i && all->items[i - 1].entry.index == index) i--;
+        bool done = index >= all->first_seen;
         if (!done) rc = entry_is_done(s, all, i, &done, err);
-        if (!rc && done) i = changes_end(all, i);
-        if (rc || done) continue;
-        all->next = i;
-        rc = store_rewrite(s, index, rewrite_entry, all, err);
-        while (!rc && i < all->count && all->items[i].entry.index <= all->last_seen) i++;
+        all->next = 0;
+        if (!rc && !done) rc = store_rewrite(s, index, rewrite_entry, all, err);
     }
     return rc;
 }
@@ -137,7 +152,7 @@ static int carry_out(struct store *s, const uint64_t *revisions, size_t count, b
                      struct error *err)
 {
     struct recorded_erasure *erasures = mem_zalloc((count + 1) * sizeof *erasures);
-    struct erased_changes all = {0};
+    struct erased_changes all = {.store = s, .first_seen = UINT64_MAX};
     size_t known = 0;
     int rc = 0;
     for (size_t i = 0; !rc && i < count; i++) {
@@ -155,6 +170,7 @@ static int carry_out(struct store *s, const uint64_t *revisions, size_t count, b
     for (size_t i = 0; i < known; i++) recorded_free(&erasures[i]);
     mem_free(erasures);
     mem_free(all.items);
+    log_documents_clear(&all.documents);
     return rc;
 }
 

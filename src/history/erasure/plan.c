@@ -3,10 +3,12 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/erasure/old_documents.h"
+#include "history/erasure/plan_entries.h"
 #include "history/erasure/present.h"
 #include "history/query/states/object_states.h"
 #include "history/replay/kept_past.h"
 #include "history/replay/replay.h"
+#include "proto/log/listed_doc.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 #include "store/keyframe/keyframe.h"
@@ -28,19 +30,13 @@ struct erasure_walk {
     struct object *first;
     struct object *now, *then;
     struct old_documents old;
-    /* The encoded `versions` of the erasure, with one element for each event that changes. */
-    struct buf versions;
-    struct buf marks; /* An array of struct mark. */
+    struct plan_entries entries;
     /* The encoded digests of erased documents that exist only in keyframes. */
     struct buf others;
     uint32_t other_count;
     struct doc_index named; /* The documents that are already listed in `others`. */
     int64_t kept_ms;        /* The time of the kept change that is being visited. */
     bool existed;
-};
-struct mark {
-    uint64_t revision;
-    size_t begin; /* The offset in erasure_walk.versions. */
 };
 
 /* --- finding the old documents --- */
@@ -91,7 +87,7 @@ static int note_event(struct erasure_walk *w, const struct past_event *e, struct
 
 /* --- the effect on each event --- */
 
-/* Returns the document that the version will have after the erasure, and appends its element to w->versions. `folded`
+/* Returns the document that the version will have after the erasure, and appends its element to the list. `folded`
  * is the result of folding the event on top of the erased history; this function releases that reference. It clears
  * *fits if a document that must be kept would differ from `folded`. */
 static struct doc *plan_document(struct erasure_walk *w, const struct event *e, struct doc *now,
@@ -105,44 +101,65 @@ static struct doc *plan_document(struct erasure_walk *w, const struct event *e, 
     doc_unref(folded);
     *fits &= old || same;
     if (old && (given || !same)) {
-        mp_put_bin(&w->versions, doc_digest(now), sizeof(struct digest));
+        mp_put_bin(&w->entries.versions, doc_digest(now), sizeof(struct digest));
         w->plan->documents++;
     } else {
-        mp_put_nil(&w->versions);
+        mp_put_nil(&w->entries.versions);
     }
     return then;
+}
+
+/* Returns whether the erasure takes away a document that a delta may refer to. */
+static bool loses_base(const struct doc *now, const struct doc *then)
+{
+    return now && then && !now->stored && then->stored;
+}
+
+/* Searches for the pods whose bodies were stored as deltas from the one that this pod was created with. */
+static int search_siblings(struct erasure_walk *w, struct error *err)
+{
+    if (w->plan->kind != kind_pod || !w->now || !loses_base(w->now->body, w->then->body)) return 0;
+    uint64_t created = w->now->id->created_revision;
+    return plan_entries_search(&w->entries, created, created + DELTA_SIBLING_DISTANCE, err);
 }
 
 static int plan_event(struct erasure_walk *w, const struct past_event *e, struct error *err)
 {
     struct object *now = past_fold(w->now, w->log->cluster, e),
                   *then = past_fold(w->then, w->log->cluster, e);
-    const struct mark mark = {e->revision, w->versions.len};
+    size_t start = w->entries.versions.len;
     uint64_t documents = w->plan->documents;
     bool fits = true;
     if (now && now != w->now) {
-        mp_put_array(&w->versions, 3);
-        mp_put_uint(&w->versions, e->revision);
+        mp_put_array(&w->entries.versions, 3);
+        mp_put_uint(&w->entries.versions, e->revision);
         then->body = plan_document(w, &e->event, now->body, then->body, PART_BODY, &fits);
         then->status.form = plan_document(w, &e->event, status_doc(now->status),
                                           status_doc(then->status), PART_STATUS, &fits);
     }
     if (documents < w->plan->documents) {
         const struct plan_version v = {e->revision, e->time_ms};
-        buf_append(&w->marks, &mark, sizeof mark);
+
         buf_append(&w->plan->versions, &v, sizeof v);
     } else {
-        w->versions.len = mark.begin;
+        w->entries.versions.len = start;
     }
+    /* An entry that loses a version is rewritten anyway. */
+    bool may_depend = documents == w->plan->documents && w->now &&
+                      ((e->event.body && loses_base(w->now->body, w->then->body)) ||
+                       (e->event.status && loses_base(w->now->status.form, w->then->status.form)));
+    int rc = may_depend ? plan_entries_search(&w->entries, e->revision, e->revision, err) : 0;
     object_unref(w->now);
     object_unref(w->then);
     w->now = now;
     w->then = then;
+    if (!rc && e->event.type == EVENT_CREATED) rc = search_siblings(w, err);
+    if (rc) return rc;
     if (!fits)
         return error_set(err, E_UNSUPPORTED,
                          "revision %" PRIu64 " depends on the previous version of the object",
                          e->revision);
-    if (w->versions.len <= BODY_MAX) return 0;
+    if (w->entries.versions.len <= BODY_MAX) return 0;
     return error_set(err, E_TOOBIG,
                      "it has more old values than can be erased at once: begin with the oldest, "
                      "with --until");
@@ -255,87 +272,15 @@ static int plan_events(struct erasure_walk *w, struct error *err)
     if (w->first)
         w->then = object_new(ident_ref(w->first->id), plan_first(w, w->first->body, PART_BODY),
                              plan_first(w, status_doc(w->first->status), PART_STATUS));
-    return each_event(w, plan_event, err);
-}
-
-/* --- the log entries --- */
-
-/* Appends the entry as it will be after the erasure, and sets the erasure's `shared` flag if that result depends on
- * it. */
-static int apply_to_entry(struct erasure_walk *w, struct mp versions, struct str entry,
-                          const struct digest *chain, struct buf *out, struct error *err)
-{
-    struct erasure with = w->erasure, without = w->erasure;
-    struct digest was;
-    buf_auto struct buf kept = BUF_INIT;
-    with.shared = true;
-    without.shared = false;
-    int rc = erasure_apply(&with, versions, entry, chain, out, err);
-    if (rc || !erased_entry_chain(entry, &was)) return rc;
-    rc = erasure_apply(&without, versions, entry, chain, &kept, err);
-    if (rc || str_eq(buf_str(&kept), buf_str(out))) return rc;
-    w->erasure.shared = true;
-    if (!*w->plan->keeps_shared) return 0;
-    return error_set(
-        err, E_CONFLICT,
-        "it shares stored content with objects that were erased before, and %s would keep that "
-        "content, because it runs an older version or is unreachable. Upgrade or start it first",
-        w->plan->keeps_shared);
-}
-
-/* Appends the erasure's element for the log entry that contains mark *next, and advances *next past all marks in that
- * entry. */
-static int plan_entry(struct erasure_walk *w, size_t *next, struct buf *out, struct error *err)
-{
-    const struct mark *marks = (const struct mark *)w->marks.data;
-    size_t count = w->marks.len / sizeof *marks, first = *next;
-    struct store *s = w->log->store;
-    struct store_cursor *c;
-    struct record r;
-    struct entry_head head;
-    struct digest chain;
-    uint64_t index;
-    int rc = store_find_revision(s, marks[first].revision, &index, err);
-    if (!rc) rc = store_cursor_open(s, index, &c, err);
-    if (rc) return rc;
-    rc = store_cursor_next(c, &r, err);
-    if (!rc) rc = store_chain_at(s, index, &chain, err);
-    if (!rc) rc = entry_peek(r.payload, &head, err);
-    uint64_t end = rc ? 0 : head.first_revision + head.event_count;
-    while (*next < count && marks[*next].revision < end) ++*next;
-    buf_auto struct buf versions = BUF_INIT, payload = BUF_INIT;
-    mp_put_array(&versions, (uint32_t)(*next - first));
-    if (*next > first)
-        buf_append(&versions, w->versions.data + marks[first].begin,
-                   (*next < count ? marks[*next].begin : w->versions.len) - marks[first].begin);
-    else if (!rc)
-        rc = error_set(err, E_CORRUPT, "the log lacks revision %" PRIu64, marks[first].revision);
-    if (!rc) rc = apply_to_entry(w, mp_read_buf(&versions), r.payload, &chain, &payload, err);
-    store_cursor_close(c);
-    if (rc) return rc;
-    struct digest digest = digest_of(payload.data, payload.len);
-    mp_put_array(out, 3);
-    mp_put_uint(out, index);
-    mp_put_bin(out, &digest, sizeof digest);
-    buf_append(out, versions.data, versions.len);
-    return 0;
-}
-
-static int plan_entries(struct erasure_walk *w, struct buf *out, struct error *err)
-{
-    size_t mark = mp_begin(out), count = w->marks.len / sizeof(struct mark);
-    uint32_t entries = 0;
-    int rc = 0;
-    for (size_t next = 0; !rc && next < count; entries++) rc = plan_entry(w, &next, out, err);
-    mp_end_array(out, mark, entries);
-    return rc;
+    rc = search_siblings(w, err);
+    return rc ? rc : each_event(w, plan_event, err);
 }
 
 static int plan_body(struct erasure_walk *w, struct error *err)
 {
     const struct erasure *e = &w->erasure;
     buf_auto struct buf others = BUF_INIT, entries = BUF_INIT;
-    int rc = plan_entries(w, &entries, err);
+    int rc = plan_entries_write(&w->entries, &entries, err);
     if (rc) return rc;
     mp_put_array(&others, w->other_count);
     buf_append(&others, w->others.data, w->others.len);
@@ -408,6 +353,10 @@ static int plan_run(struct erasure_walk *w, struct error *err)
     w->erasure.head = w->log->last_revision;
     if (!rc) rc = plan_until(w, err);
     if (!rc) rc = plan_events(w, err);
+    /* A skipped version could be a delta from an erased one, and no master could fold it afterwards. */
+    if (!rc && w->log->left_out.len)
+        rc = error_set(err, E_CORRUPT, "this master's log is damaged: %.*s; use another master",
+                       (int)strcspn(w->log->left_out.data, "\n"), w->log->left_out.data);
     if (!rc && !p->documents) rc = plan_nothing(w, err);
     if (!rc) rc = present_check(w->present, p->seal_key, err);
     return rc ? rc : plan_body(w, err);
@@ -421,16 +370,20 @@ static int plan_attempt(struct erasure_plan *p, struct past_log *log)
         .plan = p,
         .log = log,
         .erasure = {.by = p->by, .time = str_of(time), .after = p->after, .fields = p->fields}};
+    w.entries = (struct plan_entries){.log = log,
+                                      .erasure = &w.erasure,
+                                      .object = {p->kind, p->ns, p->name},
+                                      .keeps_shared = p->keeps_shared};
     p->documents = 0;
     buf_clear(&p->versions);
+    buf_clear(&log->left_out);
     int rc = plan_run(&w, &p->err);
     object_unref(w.present);
     object_unref(w.first);
     object_unref(w.now);
     object_unref(w.then);
     old_documents_free(&w.old);
-    buf_free(&w.versions);
-    buf_free(&w.marks);
+    plan_entries_free(&w.entries);
     buf_free(&w.others);
     doc_index_free(&w.named);
     return rc;

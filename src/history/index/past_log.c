@@ -129,6 +129,8 @@ static int range_read(struct past_log *log, struct range range, struct error *er
     if (!rc) rc = store_find_revision(log->store, range.from, &index, err);
     if (!rc) rc = store_cursor_open(log->store, index, &cursor, err);
     if (rc) return rc;
+    log->documents.left_out = tell_left_out;
+    log->documents.ctx = log;
     while (!rc) {
         struct record record;
         rc = undamaged_next(cursor, &record, tell_left_out, log, err);
@@ -136,8 +138,8 @@ static int range_read(struct past_log *log, struct range range, struct error *er
         while (!rc && attributions_prepare(&log->attributions, log->store, &record, SEARCH_ENTRIES))
             rc = check_still_wanted(log, err);
         if (!rc && record.type == RAFT_COMMAND)
-            rc = attributions_read_entry(&log->attributions, log->store, &record, range_wants,
-                                         range_event, &range, err);
+            rc = attributions_read_entry(&log->attributions, &log->documents, log->store, &record,
+                                         range_wants, range_event, &range, err);
     }
     store_cursor_close(cursor);
     if (store_bounds(log->store).first_index > log->first_index)

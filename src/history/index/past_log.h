@@ -45,6 +45,7 @@ struct past_log {
     istr confined_ns;
     uint64_t confined_since;
     struct attributions attributions; /* The owner of a recording's past_log must clear it. */
+    struct log_documents documents;   /* The owner clears it after each query. */
 };
 
 /* Updates `log` with the current start and end of the log. */

@@ -49,6 +49,7 @@ static void *thread_main(void *arg)
     for (;;) {
         struct past_task *t = take(p, wait_ms);
         if (t) t->run(t, &p->log);
+        log_documents_clear(&p->log.documents);
         wipe_stack();
         if (t && !more) continue;
         more = !past_log_refresh(&p->log, NULL) && past_index_work(p->log.index, &p->log);

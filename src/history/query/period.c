@@ -152,6 +152,7 @@ int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *f
                       (int)strcspn(log.left_out.data, "\n"), log.left_out.data);
     caller_finder_clear(&r.callers);
     attributions_clear(&log.attributions);
+    log_documents_clear(&log.documents);
     buf_free(&log.left_out);
     return rc;
 }

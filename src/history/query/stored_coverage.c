@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "history/query/period.h"
 #include "history/replay/replay.h"
+#include "proto/log/entry_bases.h"
 #include "proto/log/recording.h"
 
 #include <raft.h>
@@ -34,7 +35,7 @@ static bool log_sample_is_of_recording(struct store *s)
     while (!sample.is_recording && sample.events < SAMPLE_EVENTS &&
            !store_cursor_next(cursor, &record, NULL))
         if (record.type == RAFT_COMMAND &&
-            entry_read(record.payload, log_sample_add, &sample, NULL))
+            entry_find_with(record.payload, &deltas_as_empty, NULL, log_sample_add, &sample, NULL))
             break;
     store_cursor_close(cursor);
     return sample.is_recording;

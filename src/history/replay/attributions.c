@@ -98,7 +98,7 @@ static int span_read(struct attribution_table *t, struct entry_span span, entry_
         t->index = r.index;
         if (!rc && r.type == RAFT_COMMAND)
             rc = fn ? entry_find(r.payload, wants, fn, ctx, err)
-                    : entry_pick(r.payload, wants, NULL, ctx, &head, err);
+                    : entry_pick(r.payload, NULL, wants, NULL, ctx, &head, err);
         if (rc == E_CORRUPT) rc = 0;
     }
     store_cursor_close(cursor);
@@ -183,7 +183,7 @@ static struct attribution_table *attribution_table_of(struct attributions *a, st
                                                       const struct record *r)
 {
     if (!a->table && !a->is_ordinary && r && r->type == RAFT_COMMAND)
-        entry_find(r->payload, is_unclassified, classify_log, a, NULL);
+        entry_find_with(r->payload, &deltas_as_empty, is_unclassified, classify_log, a, NULL);
     if (a->table) a->table->store = s;
     return a->table;
 }
@@ -273,14 +273,15 @@ static int overlay_event(void *ctx, const struct entry_head *head, const struct 
     return o->fn(o->ctx, head, &o->txn, revision, e);
 }
 
-int attributions_read_entry(struct attributions *a, struct store *s, const struct record *r,
-                            entry_wants_fn *wants, entry_event_fn *fn, void *ctx, struct error *err)
+int attributions_read_entry(struct attributions *a, struct log_documents *documents,
+                            struct store *s, const struct record *r, entry_wants_fn *wants,
+                            entry_event_fn *fn, void *ctx, struct error *err)
 {
     struct attribution_table *t = attribution_table_of(a, s, r);
-    if (!t) return entry_find(r->payload, wants, fn, ctx, err);
+    if (!t) return log_documents_read(documents, s, r, wants, fn, ctx, err);
     struct overlay o = {.table = t, .wants = wants, .fn = fn, .ctx = ctx, .err = err};
     int rc = table_search(t, r->index, UINT64_MAX, err);
-    if (!rc) rc = entry_find(r->payload, overlay_wants, overlay_event, &o, err);
+    if (!rc) rc = log_documents_read(documents, s, r, overlay_wants, overlay_event, &o, err);
     buf_free(&o.user);
     return rc ? rc : o.rc;
 }

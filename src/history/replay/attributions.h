@@ -8,6 +8,7 @@
  * the log from the oldest requested change to the end. Only one thread may use a struct attributions. */
 #pragma once
 
+#include "history/replay/log_documents.h"
 #include "proto/log/event.h"
 #include "store/store.h"
 
@@ -17,11 +18,12 @@ struct attributions {                /* A zeroed struct is ready for use. */
 };
 void attributions_clear(struct attributions *a);
 
-/* Works like entry_find for a command entry of the store, but replaces the transactions of attributed changes. The
+/* Works like log_documents_read, but replaces the transactions of attributed changes. The
  * callbacks may call it again. Attributed events are delivered too, with their own transactions. */
-MUST_CHECK int attributions_read_entry(struct attributions *a, struct store *s,
-                                       const struct record *r, entry_wants_fn *wants,
-                                       entry_event_fn *fn, void *ctx, struct error *err);
+MUST_CHECK int attributions_read_entry(struct attributions *a, struct log_documents *documents,
+                                       struct store *s, const struct record *r,
+                                       entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
+                                       struct error *err);
 /* Does a part of the search that reading this entry needs, for a thread that must not block for long. It reads at most
  * `entries` older entries, and returns whether work is left. `r` may be NULL for the oldest entry. */
 bool attributions_prepare(struct attributions *a, struct store *s, const struct record *r,

@@ -82,7 +82,9 @@ static int read_again(struct replay *r, struct fast_replay *s, struct error *err
     void *entry;
     uint64_t index;
     int rc;
-    while (!(rc = read_ahead_next(ahead, &index, &entry, err))) fast_replay_fold(s, entry);
+    while (!(rc = read_ahead_next(ahead, &index, &entry, err)) &&
+           !(rc = fast_replay_fold(s, entry, err)))
+        continue;
     read_ahead_stop(ahead);
     store_cursor_close(again.cursor);
     return rc == E_NOTFOUND ? 0 : rc;

@@ -64,8 +64,11 @@ int drop_apply(struct store *s, const struct past_drop *drop, const uint64_t *er
     }
     rc = find_first_kept(s, drop->revision, &first, err);
     if (!rc) rc = make_base(s, drop, first - 1, err);
-    /* The erasures are applied to the new base, because this master may not have applied them all yet, or they were
-     * planned on a master that had already dropped these entries. */
+    /* The erasures are applied to the new base, because their records may be dropped now, or they were planned on a
+     * master that had already dropped these entries. Those that are still to be carried out must wait, because deltas
+     * in the log need the base until then. */
+    uint64_t erased = store_erased_get(s);
+    while (count && erasures[count - 1] > erased && erasures[count - 1] > drop->revision) count--;
     if (!rc) rc = erasures_carry_out_in_keyframes(s, erasures, count, err);
     if (!rc) rc = keyframe_drop_before(s, drop->revision, err);
     if (!rc) rc = store_drop_before(s, first, err);

@@ -211,7 +211,8 @@ int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record
     }
     buf_clear(&k->entries);
     k->time_ms = r->time_ms;
-    int rc = attributions_read_entry(&k->attributions, k->store, r, is_kept, add_event, k, k->err);
+    int rc = attributions_read_entry(&k->attributions, &k->documents, k->store, r, is_kept,
+                                     add_event, k, k->err);
     k->next = (struct mp_cursor){0};
     if (k->entries.len)
         k->next = (struct mp_cursor){k->entries.data, k->entries.data + k->entries.len};
@@ -224,6 +225,7 @@ void kept_writer_free(struct kept_writer *k)
 {
     caller_finder_clear(&k->callers);
     attributions_clear(&k->attributions);
+    log_documents_clear(&k->documents);
     buf_free(&k->record);
     buf_free(&k->entries);
     buf_free(&k->sizes);

@@ -24,6 +24,7 @@ struct kept_writer {
     const struct kind *kinds[KEPT_RULES_MAX];
     struct caller_finder callers;
     struct attributions attributions;
+    struct log_documents documents;
     struct buf record;
     /* The remaining fields are used while an entry is being folded. */
     struct subscriber subscriber;

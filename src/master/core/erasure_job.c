@@ -179,14 +179,15 @@ static void erasure_begin(struct erasure_job *job)
 }
 
 /* An erasure waits for a keyframe that is being written, because the keyframe may contain the values to erase. It also
- * waits for the local log, because the leader can fold an entry before that entry is on its own disk. */
+ * waits for the local log, because the leader can fold an entry before that entry is on its own disk. Finally, it
+ * waits for a drop, because its planner may not have seen the dropped entries, whose deltas still need their bases. */
 void erasure_job_tick(struct erasure_job *job)
 {
     struct core *core = job->core;
     sweep_memory(job);
     if (core->rewrites_files || core->stopping || core->keyframe_running) return;
     if (world_last_erasure(core->world) <= core->members.own.erased) return;
-    if (core_now_ms(core) < job->due_ms) return;
+    if (core_now_ms(core) < job->due_ms || retention_job_is_behind(core->retention)) return;
     if (store_bounds(core->store).last_index < core->world->index) return;
     erasure_begin(job);
 }

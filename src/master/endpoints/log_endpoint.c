@@ -20,6 +20,9 @@
 enum {
     LOG_AHEAD_BYTES = 256 * 1024,
     LOG_FOLLOW_MS = 100,
+    LOG_CACHE_MS =
+        10 * 1000, /* Cached documents are dropped this often, because they may have been erased. */
+
     LOG_ENTRIES_A_TURN = 64,
     LOG_SEARCH_ENTRIES = 1024
 };
@@ -38,6 +41,12 @@ struct log_reading {
     struct viewer *viewer;
     struct caller_finder callers;
     struct attributions attributions;
+    struct log_documents documents;
+    /* Fills the cache of `documents` for the entry at `index`, on another thread. Nothing else runs meanwhile. */
+    uv_work_t preload;
+    bool is_preloading;
+    uint64_t preloaded_index;
+    uint64_t cached_until_ms;
     /* The changes that --keep-past has preserved from before the start of the log. It is open while they are being
      * sent, which happens before the log itself is sent. */
     struct kept_past kept;
@@ -53,7 +62,7 @@ static int reading_event(void *ctx, const struct entry_head *head, const struct 
                          uint64_t revision, const struct event *e)
 {
     struct log_reading *r = ctx;
-    if (!event_filter_wants(&r->filter, revision, txn, e)) return 0;
+
     if (!viewer_may_read(r->viewer, e->kind, e->ns, e->name)) return 0;
     struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&r->callers, txn)};
     if (r->json)
@@ -105,6 +114,29 @@ static int reading_fill_kept(struct log_reading *r)
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
+static void reading_free(uv_handle_t *timer);
+
+/* Resolving a delta can take hundreds of lookups, or the whole base keyframe. So the entry is read on another thread if
+ * a wanted event needs a base that is not cached. Errors are left to the read that follows. */
+static void preload_work(uv_work_t *work)
+{
+    struct log_reading *r = container_of(work, struct log_reading, preload);
+    log_documents_preload(&r->documents, r->store, r->index);
+}
+
+static void preload_done(uv_work_t *work, int status)
+{
+    struct log_reading *r = container_of(work, struct log_reading, preload);
+    (void)status;
+    r->is_preloading = false;
+    r->preloaded_index = r->index;
+
+    if (r->x)
+        reading_pump(r);
+    else
+        uv_close((uv_handle_t *)&r->timer, reading_free);
+}
+
 /* Appends the events of a limited number of committed entries to r->lines. Returns E_NOTFOUND if there are currently no
  * more entries. */
 static int reading_fill(struct log_reading *r)
@@ -125,12 +157,18 @@ static int reading_fill(struct log_reading *r)
         if (rc) break;
         r->index = record.index;
         if (attributions_prepare(&r->attributions, r->store, &record, LOG_SEARCH_ENTRIES)) break;
+        r->documents.must_not_wait = r->preloaded_index != record.index;
         size_t start = r->lines.len;
         if (!r->viewer && event_line_masters(&r->filter, &record, r->json, &r->lines))
             buf_putc(&r->lines, '\n');
         if (record.type == RAFT_COMMAND)
-            rc = attributions_read_entry(&r->attributions, r->store, &record, NULL, reading_event,
-                                         r, &err);
+            rc = attributions_read_entry(&r->attributions, &r->documents, r->store, &record,
+                                         reading_wants, reading_event, r, &err);
+        r->is_preloading = rc == E_BUSY && r->documents.must_not_wait;
+        if (r->is_preloading) {
+            r->lines.len = start;
+            break;
+        }
         rc = reading_confirm(r, start, rc);
         r->index = record.index + !r->repeats;
     }
@@ -153,6 +191,11 @@ static void reading_drained(struct http_exchange *x)
 static void reading_pump(struct log_reading *r)
 {
     int rc = 0;
+    if (r->is_preloading) return;
+    if (uv_now(r->edge->loop) >= r->cached_until_ms && r->preloaded_index != r->index) {
+        log_documents_clear(&r->documents);
+        r->cached_until_ms = uv_now(r->edge->loop) + LOG_CACHE_MS;
+    }
     r->turn_end_ns = uv_hrtime() + LOG_TURN_NS;
     uv_timer_stop(&r->timer);
     while (r->x && !rc && http_stream_queued(r->x) < LOG_AHEAD_BYTES) {
@@ -164,7 +207,8 @@ static void reading_pump(struct log_reading *r)
         if (r->lines.len) http_stream_write(r->x, r->lines.data, r->lines.len);
         buf_clear(&r->lines);
     }
-    if (!r->x || !rc || (rc == E_UNKNOWN && r->repeats)) return;
+    if (r->is_preloading) uv_queue_work(r->edge->loop, &r->preload, preload_work, preload_done);
+    if (!r->x || !rc || r->is_preloading || (rc == E_UNKNOWN && r->repeats)) return;
     r->filter.shows_attributions = true;
     if (rc == E_NOTFOUND && r->follow)
         uv_timer_start(&r->timer, reading_timer, LOG_FOLLOW_MS, 0);
@@ -186,6 +230,7 @@ static void reading_free(uv_handle_t *timer)
     kept_past_close(&r->kept);
     caller_finder_clear(&r->callers);
     attributions_clear(&r->attributions);
+    log_documents_clear(&r->documents);
     buf_free(&r->lines);
     viewer_free(r->viewer);
     mem_free(r);
@@ -197,7 +242,7 @@ static void reading_gone(struct http_exchange *x, void *data)
     (void)x;
     r->x = NULL;
     uv_timer_stop(&r->timer);
-    uv_close((uv_handle_t *)&r->timer, reading_free);
+    if (!r->is_preloading) uv_close((uv_handle_t *)&r->timer, reading_free);
 }
 
 static int param_moment(struct log_reading *r, const char *name, enum moment_side moment,
@@ -261,6 +306,7 @@ void log_endpoint_stream(const struct endpoints *edge, struct http_exchange *x,
     r->edge = edge;
     r->x = x;
     r->viewer = viewer;
+    r->documents = (struct log_documents){.left_out = reading_left_out, .ctx = r};
     r->callers.store = r->store = lost ? lost->store : edge->store;
     r->first_revision = lost ? lost->after_revision + 1 : 0;
     r->filter.kind = params_text(x, "kind");

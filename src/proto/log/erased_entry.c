@@ -1,6 +1,7 @@
 #include "proto/log/erased_entry.h"
 
 #include "base/mem.h"
+#include "proto/log/entry_bases.h"
 #include "proto/log/event_internal.h"
 #include "proto/log/split_status.h"
 
@@ -61,6 +62,20 @@ struct doc *erased_version_doc(struct mp v)
 
 /* --- writing --- */
 
+void erased_entry_splice(struct str bytes, struct str part, struct str with, struct buf *out)
+{
+    struct erased_entry erased;
+    const char *from = bytes.p, *rest = part.p + part.n;
+    if (erased_entry_open(bytes, &erased)) {
+        buf_append(out, bytes.p, sizeof beginning + sizeof(struct digest));
+        mp_put_bin_head(out, erased.entry.n - part.n + with.n);
+        from = erased.entry.p;
+    }
+    buf_append(out, from, (size_t)(part.p - from));
+    buf_append(out, with.p, with.n);
+    buf_append(out, rest, (size_t)(bytes.p + bytes.n - rest));
+}
+
 struct rewriting {
     struct doc_index needed; /* The documents that the fold still uses. */
     const struct erased_version *versions;
@@ -104,7 +119,8 @@ static void choose_doc(struct rewriting *w, struct rewritten_doc *all, struct re
 {
     buf_auto struct buf joined = BUF_INIT;
     bool split = d->listed.type == LISTED_SPLIT;
-    if (d->listed.type == LISTED_FORM) return;
+    d->stays |= d->listed.type == LISTED_DELTA;
+    if (d->listed.type == LISTED_FORM || d->listed.type == LISTED_DELTA) return;
     if (split)
         split_status_join(all[d->listed.form].listed.bytes, d->listed.bytes, SIZE_MAX, &joined);
     struct str whole = split ? buf_str(&joined) : d->listed.bytes;
@@ -200,7 +216,8 @@ static int rewrite(struct rewriting w, struct str bytes, const struct digest *ch
     buf_auto struct buf inner = BUF_INIT;
     bool again = erased_entry_open(bytes, &before);
     struct str entry = again ? before.entry : bytes;
-    int rc = entry_read(w.shared ? bytes : entry, note_needed, &w, err);
+    int rc =
+        entry_find_with(w.shared ? bytes : entry, &deltas_as_empty, NULL, note_needed, &w, err);
     if (!rc && !put_entry(&w, entry, &inner)) rc = error_set(err, E_CORRUPT, "not an entry");
     doc_index_free(&w.needed);
     if (rc) return rc;

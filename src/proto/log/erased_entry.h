@@ -3,7 +3,8 @@
  *   [format, chain, entry, versions, head]
  *   versions = [[revision, body or nil, status or nil] ...]
  *
- * `entry` is the original entry, with {} in place of the documents that no event needs anymore.
+ * `entry` is the original entry, with {} in place of the documents that no event needs anymore. Deltas that involve
+ * an erased object are replaced with whole documents first (history/erasure/dependents.h), and all others stay.
  *
  * `versions` holds the object versions that can no longer be computed by folding, because they come from an erased
  * document or are derived from one. An event whose revision is listed there produces the listed version. The documents
@@ -43,6 +44,10 @@ struct erased_entry {
 };
 /* Splits an erased entry into its parts. Returns false if the bytes are not an erased entry or are damaged. */
 bool erased_entry_open(struct str bytes, struct erased_entry *out);
+
+/* Appends an entry in its present encoding, with other bytes in place of `part`, which is a slice of the original entry
+ * within `bytes`. */
+void erased_entry_splice(struct str bytes, struct str part, struct str with, struct buf *out);
 
 /* The body and status that the event at `revision` gives its object, where an erasure prevents folding them. A NULL
  * document is still computed by the fold. */

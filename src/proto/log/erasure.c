@@ -192,9 +192,8 @@ static int apply_version(void *ctx, const struct entry_head *head, const struct 
                          uint64_t revision, const struct event *e)
 {
     struct applying *a = ctx;
-    (void)head, (void)txn;
+    (void)head, (void)txn, (void)revision;
     struct erased_version *v = &a->out[a->count];
-    if (revision != v->revision) return 0;
     struct mp named = a->versions.value;
     v->body =
         a->erasure->expired && e->body
@@ -207,13 +206,21 @@ static int apply_version(void *ctx, const struct entry_head *head, const struct 
     return 0;
 }
 
+static bool is_next_version(void *ctx, const struct txn *txn, uint64_t revision,
+                            const struct event *e)
+{
+    const struct applying *a = ctx;
+    (void)txn, (void)e;
+    return revision == a->out[a->count].revision;
+}
+
 int erasure_apply(const struct erasure *e, struct mp versions, struct str entry,
                   const struct digest *chain, struct buf *out, struct error *err)
 {
     struct applying a = {.erasure = e, .versions = mp_items(versions)};
     a.out = mem_zalloc(((size_t)versions.count + 1) * sizeof *a.out);
     a.out[0].revision = next_revision(&a);
-    int rc = entry_read(entry, apply_version, &a, err);
+    int rc = entry_find(entry, is_next_version, apply_version, &a, err);
     if (!rc && a.count != versions.count)
         rc = error_set(err, E_CORRUPT, "the entry lacks a version that was to be erased");
     if (!rc)

@@ -7,7 +7,7 @@
  * The erasure lists each log entry that it rewrites, with the digest of the entry's new bytes. Because the log's hash
  * chain covers the erasure, it also authenticates the rewritten entries. `body` and `status` are each the digest of an
  * erased document, or nil. `others` lists the digests of erased documents that exist only in keyframes, because the log
- * starts after they were written.
+ * starts after they were written. An entry without versions only has a delta from an erased document.
  *
  * An erased body keeps only its apiVersion and kind, and gets an annotation that says who erased it. If `fields` is
  * given, the body keeps everything except those fields. A digest can prove what a document contained, but does not
@@ -54,7 +54,7 @@ struct doc *erasure_keep_status(const struct doc *status);
 bool erased_wholly(const struct doc *d);
 
 /* Appends the log entry, rewritten without the documents that `versions` names. `chain` is the value of the log's hash
- * chain after the entry. */
+ * chain after the entry. Those documents must not be deltas. */
 int erasure_apply(const struct erasure *e, struct mp versions, struct str entry,
                   const struct digest *chain, struct buf *out, struct error *err);
 

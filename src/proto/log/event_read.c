@@ -2,28 +2,20 @@
 #include "base/mem.h"
 #include "base/str_inline.h"
 #include "proto/codec/mp_take.h"
+#include "proto/log/entry_docs.h"
 #include "proto/log/erased_entry.h"
 #include "proto/log/event_internal.h"
 #include "proto/log/outline.h"
-#include "proto/log/split_status.h"
 
 #include <assert.h>
-
-/* One document of the entry. The struct doc is created only when an event needs it, on the thread that folds, because
- * computing its digest takes as long as all the validation together. */
-struct reader_doc {
-    struct listed_doc listed;
-    struct doc *made;
-};
 
 struct reader {
     struct mp_cursor at;
     struct entry_head head;
     uint32_t extra; /* The number of trailing elements after the entry's required fields. */
-    struct reader_doc *docs;
-    uint32_t doc_count, txn_count;
-    struct buf joined;     /* The most recently joined split status. */
-    size_t joined_bytes;   /* The total size of all statuses joined so far. */
+    struct entry_docs docs;
+    int doc_status; /* Why a document of the current event is unavailable, as entry_docs_get returned it. */
+    uint32_t txn_count;
     struct doc *stand_in;  /* If not NULL, this replaces every document (outline.h). */
     entry_wants_fn *wants; /* The event filter, or NULL to read every event. */
     void *ctx;
@@ -115,58 +107,15 @@ static int reader_count(struct reader *r, bool callers)
     return 0;
 }
 
-static bool is_document(struct str bytes)
-{
-    return mp_valid(bytes.p, bytes.n) && mp_whole(bytes.p, bytes.n).type == MP_MAP;
-}
-
-/* A split status can be validated only as a whole, so its document is joined and created immediately. */
-static bool reader_join(struct reader *r, struct reader_doc *d)
-{
-    uint32_t form = d->listed.form;
-    buf_clear(&r->joined);
-    if (form >= r->doc_count || r->docs[form].listed.type != LISTED_FORM ||
-        !split_status_join(r->docs[form].listed.bytes, d->listed.bytes,
-                           SPLIT_STATUS_BYTES_MAX - r->joined_bytes, &r->joined) ||
-        !is_document(buf_str(&r->joined)))
-        return false;
-    r->joined_bytes += r->joined.len;
-    d->made = doc_new(r->joined.data, r->joined.len);
-    return true;
-}
-
-static bool reader_check_doc(struct reader *r, struct reader_doc *d)
-{
-    if (d->listed.type == LISTED_SPLIT) return reader_join(r, d);
-    return d->listed.type == LISTED_FORM || is_document(d->listed.bytes);
-}
-
-static int reader_docs(struct reader *r)
-{
-    struct mp all;
-    if (!mp_take_header(&r->at, MP_ARRAY, &all) || all.count > (size_t)(r->at.end - r->at.p))
-        return reader_damaged(r, "entry");
-    r->docs = mem_alloc(((size_t)all.count + 1) * sizeof *r->docs);
-    for (; r->doc_count < all.count; r->doc_count++) {
-        struct reader_doc *d = &r->docs[r->doc_count];
-        d->made = NULL;
-        if (!listed_doc_read(&r->at, &d->listed)) return reader_damaged(r, "a document");
-    }
-    for (uint32_t i = 0; !r->wants && !r->stand_in && i < r->doc_count; i++)
-        if (!reader_check_doc(r, &r->docs[i])) return reader_damaged(r, "a document");
-    return 0;
-}
-
 static inline bool reader_doc(struct reader *r, struct doc **out)
 {
     int64_t number;
-    if (!mp_take_int(&r->at, &number) || number < 0 || number >= r->doc_count) return false;
-    struct reader_doc *d = &r->docs[number];
-    if (d->listed.type == LISTED_FORM) return false;
-    if ((*out = r->stand_in)) return true;
-    if (!d->made && r->wants && !reader_check_doc(r, d)) return false;
-    if (!d->made) d->made = doc_new(d->listed.bytes.p, d->listed.bytes.n);
-    *out = d->made;
+    if (!mp_take_int(&r->at, &number) || number < 0 || number >= r->docs.count ||
+        r->docs.items[number].listed.type == LISTED_FORM)
+        return false;
+    *out = r->stand_in ? r->stand_in : r->docs.items[number].made;
+    if (!*out && !r->doc_status)
+        r->doc_status = entry_docs_get(&r->docs, (uint32_t)number, out, r->err);
     return true;
 }
 
@@ -297,6 +246,9 @@ static int reader_event(struct reader *r, const struct txn *txn, struct event *e
         if (left == 0 || !reader_payload(r, form->items[i], e)) return reader_damaged(r, "event");
         left--;
     }
+    if (r->doc_status < 0) return r->doc_status;
+    *wanted = r->doc_status != DELTA_LEFT_OUT;
+    r->doc_status = 0;
     if (!reader_made(r, e)) return reader_damaged(r, "an erased document");
     return reader_skip(r, left) ? 0 : reader_damaged(r, "event");
 }
@@ -365,7 +317,8 @@ static int reader_open(struct reader *r, struct str bytes)
     enum { GUESS_MAX = 4096 };
     struct mp txns;
     int rc = reader_head(r, bytes);
-    if (!rc) rc = reader_docs(r);
+    if (!rc) rc = entry_docs_read(&r->docs, &r->at, &r->head, r->err);
+    if (!rc && !r->wants && !r->stand_in) rc = entry_docs_validate(&r->docs, r->err);
     if (!rc && !r->uncounted) rc = reader_count(r, r->extra >= CALLER_FIELDS);
     if (rc) return rc;
     if (!mp_take_header(&r->at, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
@@ -389,20 +342,24 @@ static void reader_close(struct reader *r)
     struct doc **made = (struct doc **)r->made.data;
     for (size_t i = 0; i < r->made.len / sizeof(struct doc *); i++) doc_unref(made[i]);
     buf_free(&r->made);
-    buf_free(&r->joined);
-    for (uint32_t i = 0; i < r->doc_count; i++) doc_unref(r->docs[i].made);
-    mem_free(r->docs);
+    entry_docs_free(&r->docs);
     caller_table_free(&r->callers);
+}
+
+int entry_find_with(struct str bytes, struct delta_resolver *resolver, entry_wants_fn *wants,
+                    entry_event_fn *fn, void *ctx, struct error *err)
+{
+    struct reader r = {.err = err, .wants = wants, .ctx = ctx, .docs.resolver = resolver};
+    int rc = reader_open(&r, bytes);
+    if (!rc) rc = reader_events(&r, fn, ctx);
+    reader_close(&r);
+    return rc;
 }
 
 int entry_find(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
                struct error *err)
 {
-    struct reader r = {.err = err, .wants = wants, .ctx = ctx};
-    int rc = reader_open(&r, bytes);
-    if (!rc) rc = reader_events(&r, fn, ctx);
-    reader_close(&r);
-    return rc;
+    return entry_find_with(bytes, NULL, wants, fn, ctx, err);
 }
 
 int entry_read(struct str bytes, entry_event_fn *fn, void *ctx, struct error *err)
@@ -425,6 +382,19 @@ int entry_open(struct opened_entry **out, struct str bytes, struct error *err)
 const struct entry_head *entry_head(const struct opened_entry *e)
 {
     return &e->reader.head;
+}
+
+int entry_resolve(struct opened_entry *e, struct delta_resolver *resolver, struct error *err)
+{
+    struct entry_docs *docs = &e->reader.docs;
+    struct doc *made;
+    int rc = 0;
+    docs->resolver = resolver;
+    for (uint32_t i = 0; !rc && i < docs->count; i++)
+        if (listed_doc_has_earlier_base(&docs->items[i].listed))
+            rc = entry_docs_get(docs, i, &made, err);
+    docs->resolver = NULL;
+    return rc;
 }
 
 int entry_events(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct error *err)
@@ -454,10 +424,11 @@ int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry
     return rc;
 }
 
-int entry_pick(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
-               struct entry_head *out, struct error *err)
+int entry_pick(struct str bytes, struct delta_resolver *resolver, entry_wants_fn *wants,
+               entry_event_fn *fn, void *ctx, struct entry_head *out, struct error *err)
 {
-    return read_uncounted(&(struct reader){.err = err, .ctx = ctx, .wants = wants}, bytes, fn, out);
+    struct reader r = {.err = err, .ctx = ctx, .wants = wants, .docs.resolver = resolver};
+    return read_uncounted(&r, bytes, fn, out);
 }
 
 void entry_close(struct opened_entry *e)

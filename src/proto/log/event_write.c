@@ -1,6 +1,7 @@
 /* Encodes log entries. Events are encoded as soon as they are added. Their documents come first in the entry, so they
  * are collected and written when the entry is finished. */
 #include "base/mem.h"
+#include "proto/log/delta_writer.h"
 #include "proto/log/event_internal.h"
 #include "proto/log/split_status.h"
 #include "proto/object/doc_split.h"
@@ -22,6 +23,7 @@ static void entry_reset(struct entry_writer *w)
     buf_clear(&w->events);
     buf_clear(&w->caller_numbers);
     caller_list_clear(&w->callers);
+    if (w->deltas) delta_writer_reset(w->deltas);
     w->doc_count = w->txn_count = w->event_count = 0;
     w->doc_bytes = w->txn_mark = w->txn_events = 0;
 }
@@ -84,19 +86,24 @@ static uint32_t entry_doc_number(struct entry_writer *w, struct doc *d)
     return w->doc_count - 1;
 }
 
-static void entry_put_doc(struct entry_writer *w, struct doc *d, bool optional)
+static void entry_put_doc(struct entry_writer *w, const struct event *e, bool is_status,
+                          bool optional)
 {
+    struct doc *d = is_status ? e->status : e->body;
     assert(d || optional);
-    if (d)
-        mp_put_uint(&w->events, entry_doc_number(w, d));
-    else
+    if (!d) {
         mp_put_nil(&w->events);
+        return;
+    }
+    uint32_t number = entry_doc_number(w, d);
+    mp_put_uint(&w->events, number);
+    if (w->deltas) delta_writer_use(w->deltas, e, is_status, number);
 }
 
 static void entry_put_status(struct entry_writer *w, const struct event *e, bool optional)
 {
     uint32_t next = w->doc_count;
-    entry_put_doc(w, e->status, optional);
+    entry_put_doc(w, e, true, optional);
     if (w->doc_count > next && e->type == EVENT_STATUS && e->kind == kind_pod)
         buf_append(&w->statuses, &next, sizeof next);
 }
@@ -124,7 +131,7 @@ static void entry_put_payload(struct entry_writer *w, const struct event *e, uin
     unsigned what = item & ~PAYLOAD_OPTIONAL;
     switch (what) {
     case PAYLOAD_BODY:
-        entry_put_doc(w, e->body, optional);
+        entry_put_doc(w, e, false, optional);
         break;
     case PAYLOAD_STATUS:
         entry_put_status(w, e, optional);
@@ -191,6 +198,7 @@ void entry_event(struct entry_writer *w, const struct event *e)
     entry_put_text(w, e->ns, true);
     mp_put_str(&w->events, e->name);
     for (uint32_t i = 0; i < payload; i++) entry_put_payload(w, e, form->items[i]);
+    if (w->deltas) delta_writer_event(w->deltas, e);
     w->txn_events++;
     w->event_count++;
 }
@@ -204,14 +212,16 @@ void entry_finish(struct entry_writer *w, int64_t time_ms, uint64_t first_revisi
 {
     struct doc **docs = (struct doc **)w->docs.data;
     entry_end_txn(w);
-    buf_reserve(out, entry_size(w) + 64);
+    mem_auto struct str *deltas = mem_zalloc(((size_t)w->doc_count + 1) * sizeof *deltas);
+    const struct entry_head head = {w->format, time_ms, first_revision, w->event_count};
+    if (w->deltas) delta_writer_choose(w->deltas, w, &head, deltas);
     mp_put_array(out, ENTRY_FIELDS + (w->callers.count ? CALLER_FIELDS : 0));
     mp_put_uint(out, w->format ? w->format : LEVEL_FIRST);
     mp_put_int(out, time_ms);
     mp_put_uint(out, first_revision);
     size_t statuses =
         level_has_feature(w->format, FEATURE_SPLIT_STATUS) ? w->statuses.len / sizeof(uint32_t) : 0;
-    split_status_put_docs(docs, w->doc_count, (const uint32_t *)w->statuses.data,
+    split_status_put_docs(docs, deltas, w->doc_count, (const uint32_t *)w->statuses.data,
                           (uint32_t)statuses, out);
     mp_put_array(out, w->txn_count);
     buf_append(out, w->events.data, w->events.len);

@@ -2,11 +2,11 @@
  * `fn` receives, event_count is only an estimate for sizing arrays; the count in *out is exact. */
 #pragma once
 
-#include "proto/log/event.h"
+#include "proto/log/entry_bases.h"
 
 /* Reads the events like entry_read, but validates no documents. An empty document replaces every body and status. */
 int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry_head *out,
                    struct error *err);
-/* Reads only the events that `wants` accepts, like entry_find. */
-int entry_pick(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
-               struct entry_head *out, struct error *err);
+/* Reads only the events that `wants` accepts, like entry_find_with. `resolver` may be NULL. */
+int entry_pick(struct str bytes, struct delta_resolver *resolver, entry_wants_fn *wants,
+               entry_event_fn *fn, void *ctx, struct entry_head *out, struct error *err);

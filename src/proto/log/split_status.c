@@ -66,14 +66,18 @@ static uint32_t list_forms(struct splitting *s, uint32_t docs)
     return count;
 }
 
-void split_status_put_docs(struct doc *const *docs, uint32_t count, const uint32_t *statuses,
-                           uint32_t status_count, struct buf *out)
+void split_status_put_docs(struct doc *const *docs, const struct str *deltas, uint32_t count,
+                           const uint32_t *statuses, uint32_t status_count, struct buf *out)
 {
     struct splitting s = {.parts = mem_zalloc(((size_t)count + 1) * sizeof *s.parts)};
     if (status_count > 1) split_all(&s, docs, statuses, status_count);
     mp_put_array(out, list_forms(&s, count));
     for (uint32_t i = 0; i < count; i++) {
         const struct parts *p = &s.parts[i];
+        if (deltas[i].n) {
+            buf_append(out, deltas[i].p, deltas[i].n);
+            continue;
+        }
         if (!p->form || !p->form->number) {
             doc_put_bin(docs[i], out);
             continue;
@@ -89,26 +93,6 @@ void split_status_put_docs(struct doc *const *docs, uint32_t count, const uint32
     buf_free(&s.own);
     buf_free(&s.listed);
     mem_free(s.parts);
-}
-
-bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out)
-{
-    struct mp v;
-    *out = (struct listed_doc){.type = LISTED_WHOLE};
-    if (!mp_step(c, &v)) return false;
-    if (v.type == MP_ARRAY) {
-        if (v.count != 1 && v.count != 2) return false;
-        out->type = v.count == 1 ? LISTED_FORM : LISTED_SPLIT;
-        if (!mp_step(c, &v)) return false;
-    }
-    if (out->type == LISTED_SPLIT) {
-        if (v.type != MP_INT || v.i < 0 || v.i > UINT32_MAX) return false;
-        out->form = (uint32_t)v.i;
-        if (!mp_step(c, &v)) return false;
-    }
-    if (v.type != MP_BIN) return false;
-    out->bytes = v.s;
-    return true;
 }
 
 bool split_status_join(struct str form, struct str own, size_t most, struct buf *out)

@@ -17,18 +17,10 @@
 enum { SPLIT_STATUS_BYTES_MAX = 16 << 20 };
 
 /* Appends an entry's list of documents. `statuses` holds the indexes of the documents that may be split, in ascending
- * order. */
-void split_status_put_docs(struct doc *const *docs, uint32_t count, const uint32_t *statuses,
-                           uint32_t status_count, struct buf *out);
+ * order. A document whose element of `deltas` is not empty is written as that element. */
+void split_status_put_docs(struct doc *const *docs, const struct str *deltas, uint32_t count,
+                           const uint32_t *statuses, uint32_t status_count, struct buf *out);
 
-/* One element of an entry's list of documents. */
-struct listed_doc {
-    enum { LISTED_WHOLE, LISTED_SPLIT, LISTED_FORM } type;
-    uint32_t form; /* For a split status, the index of its form in the list. */
-    /* The whole document, the pod's own values, or the form, depending on `type`. */
-    struct str bytes;
-};
-MUST_CHECK bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out);
 /* Joins a form and a pod's own values, and appends the resulting status. Any input is accepted, so the result is not
  * necessarily a valid document. Returns false if the parts do not match, or if `out` would grow beyond `most` bytes. */
 bool split_status_join(struct str form, struct str own, size_t most, struct buf *out);

@@ -3,12 +3,13 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "proto/codec/mp_pairs.h"
+#include "proto/object/doc_allocate.h"
 #include "proto/object/doc_split.h"
 
 #include <assert.h>
 #include <sched.h>
 
-static struct doc *doc_allocate(size_t n)
+struct doc *doc_allocate(size_t n)
 {
     assert(n <= UINT32_MAX);
     struct doc *d = mem_alloc(sizeof *d + n);

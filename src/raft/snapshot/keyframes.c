@@ -1,5 +1,6 @@
 #include "raft/snapshot/keyframes.h"
 
+#include "proto/log/listed_doc.h"
 #include "raft/members/membership.h"
 #include "raft/members/roster.h"
 #include "raft/state/calls.h"
@@ -67,7 +68,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
         roster_applied(q, index);
     else
         q->options.fsm.apply(q->options.fsm.ctx, index, libraft_term(q->raft, index), payload);
-    q->since_bytes += buf->len;
+    q->since_bytes += ENTRY_HEADER + entry_expanded_size(payload);
     q->bytes_since_release += buf->len;
     keyframes_set_threshold(q);
     *result = NULL;

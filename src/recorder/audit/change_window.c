@@ -200,15 +200,17 @@ int change_window_read(struct change_window *w, int64_t from_ms, int64_t to_ms, 
     if (w->next_index > last) return 0;
     rc = store_cursor_open(s, w->next_index, &cursor, err);
     if (rc) return rc == E_NOTFOUND ? 0 : rc;
+    w->documents.left_out = window_skips_damage;
     while (!rc && !(rc = undamaged_next(cursor, &record, window_skips_damage, NULL, err)) &&
            record.index <= last && record.time_ms <= to_ms) {
         struct window_reading r = {w, record.time_ms, now_ms};
         w->next_index = record.index + 1;
         if (record.type != RAFT_COMMAND) continue;
-        rc = entry_find(record.payload, window_wants_event, window_add_event, &r, err);
+        rc = log_documents_read(&w->documents, s, &record, window_wants_event, window_add_event, &r,
+                                err);
         if (!rc)
-            rc = attributions_read_entry(w->attributions, s, &record, window_note_grade, NULL, w,
-                                         err);
+            rc = attributions_read_entry(w->attributions, &w->documents, s, &record,
+                                         window_note_grade, NULL, w, err);
     }
     store_cursor_close(cursor);
     return rc == E_NOTFOUND ? 0 : rc;
@@ -217,6 +219,7 @@ int change_window_read(struct change_window *w, int64_t from_ms, int64_t to_ms, 
 void change_window_trim(struct change_window *w, int64_t time_ms)
 {
     struct changed_object *o;
+    log_documents_clear(&w->documents);
     for (size_t i = 0; (o = map_next(&w->objects, &i));) {
         uint32_t old = 0;
         while (old < o->count && o->changes[old].time_ms < time_ms) old++;

@@ -28,6 +28,7 @@ struct change_window { /* Set the members up to `ctx`, and zero the rest. */
     /* If this is not NULL, it is called for each change and for each audit Event that is read. */
     void (*noticed)(void *ctx, int64_t time_ms, const struct txn *txn);
     void *ctx;
+    struct log_documents documents;
     struct map objects, pending;
     size_t count;
     uint64_t next_index;

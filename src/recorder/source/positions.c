@@ -4,6 +4,7 @@
 
 #include "base/files.h"
 #include "proto/codec/json.h"
+#include "proto/log/entry_bases.h"
 #include "store/store.h"
 
 enum { POSITIONS_EVERY_MS = 5000 };
@@ -58,7 +59,8 @@ static int positions_read_log(struct recorder *r, uint64_t after, uint64_t last)
     int rc = after < last ? store_cursor_open(r->store, after + 1, &cursor, &err) : 0;
     while (!rc && entry.index < last) {
         rc = store_cursor_next(cursor, &entry, &err);
-        if (!rc && entry.first_revision) rc = entry_read(entry.payload, positions_advance, r, &err);
+        if (!rc && entry.first_revision)
+            rc = entry_find_with(entry.payload, &deltas_as_empty, NULL, positions_advance, r, &err);
     }
     if (cursor) store_cursor_close(cursor);
     return rc;

@@ -3,6 +3,7 @@
 #include "sites/site_sim.h"
 
 #include "base/files.h"
+#include "proto/log/entry_bases.h"
 
 #include <raft.h>
 
@@ -55,7 +56,8 @@ static void backup_read(struct rewind_record *r, const char *dir)
     while (!rc && !(rc = store_cursor_next(cursor, &record, &err)) &&
            record.index <= store_committed_get(store))
         if (record.type == RAFT_COMMAND)
-            rc = entry_read(record.payload, backup_note_event, r, &err);
+            rc =
+                entry_find_with(record.payload, &deltas_as_empty, NULL, backup_note_event, r, &err);
     if (rc && rc != E_NOTFOUND)
         sim_fail(r->m->sim, "the lost changes of %s cannot be read: %s", r->m->name, err.text);
     store_cursor_close(cursor);

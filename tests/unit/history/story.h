@@ -1,6 +1,7 @@
 /* A past for trials and capsules: what the real controllers and scheduler make of a test's requests. */
 #pragma once
 
+#include "actors/objects/world/world_bases.h"
 #include "actors/scheduler_fixture.h"
 
 struct story {
@@ -129,10 +130,14 @@ static inline int story_read(void *ctx, entry_wants_fn *wants, entry_event_fn *f
     struct story_reader r = {.wants = wants, .ctx = fn_ctx};
     struct story_caller *c;
     int rc = 0;
+    struct world_bases bases = world_bases_of(world_new(s->f->world->cluster));
     for (size_t at = 0; !rc && at < s->f->log.len;) {
         r.fn = at < s->begin ? NULL : fn;
-        rc = entry_read(story_entry(s, &at), story_event, &r, err);
+        struct str entry = story_entry(s, &at);
+        rc = entry_find_with(entry, &bases.resolver, NULL, story_event, &r, err);
+        if (!rc) rc = world_fold(bases.world, bases.world->index + 1, entry, err);
     }
+    world_free(bases.world);
     for (size_t i = 0; (c = map_next(&r.callers, &i));) mem_free(c);
     map_free(&r.callers);
     return rc;

@@ -14,26 +14,33 @@ struct reading {
     uint64_t ns_hash;
 };
 
+static inline struct event_summary summary_of(struct reading *r, const struct kind *kind,
+                                              struct str ns, struct str name)
+{
+    if (!r->count || !str_eq_inline(ns, r->ns)) r->ns_hash = 3 * hash_bytes(ns.p, ns.n);
+    r->ns = ns;
+    return (struct event_summary){.kind = kind,
+                                  .ns = ns.p,
+                                  .name = name.p,
+                                  .ns_len = (uint32_t)ns.n,
+                                  .name_len = (uint32_t)name.n,
+                                  .hash = hash_bytes(name.p, name.n) + r->ns_hash};
+}
+
 static int note_event(void *ctx, const struct entry_head *head, const struct txn *txn,
                       uint64_t revision, const struct event *e)
 {
     struct reading *r = ctx;
     (void)revision;
     mem_grow(r->events, r->count, r->cap, head->event_count);
-    if (!r->count || !str_eq_inline(e->ns, r->ns)) r->ns_hash = 3 * hash_bytes(e->ns.p, e->ns.n);
-    r->ns = e->ns;
     struct fold_effect effect = fold_effect_of(e);
-    r->events[r->count++] =
-        (struct event_summary){.kind = e->kind,
-                               .ns = e->ns.p,
-                               .name = e->name.p,
-                               .ns_len = (uint32_t)e->ns.n,
-                               .name_len = (uint32_t)e->name.n,
-                               .hash = hash_bytes(e->name.p, e->name.n) + r->ns_hash,
-                               .request = txn->request,
-                               .type = (uint8_t)e->type,
-                               .changes = (uint8_t)effect.changes,
-                               .replaces = (uint8_t)effect.replaces};
+    struct event_summary *s = &r->events[r->count];
+    *s = summary_of(r, e->kind, e->ns, e->name);
+    s->request = txn->request;
+    s->type = (uint8_t)e->type;
+    s->changes = (uint8_t)effect.changes;
+    s->replaces = (uint8_t)effect.replaces;
+    r->count++;
     return 0;
 }
 
@@ -46,7 +53,13 @@ int entry_summary_read(struct entry_summary **out, struct str entry, struct erro
         mem_free(r.events);
         return rc;
     }
-    *out = mem_copy(&(struct entry_summary){head, r.events}, sizeof **out);
+    *out = mem_copy(&(struct entry_summary){.head = head, .events = r.events}, sizeof **out);
+    for (struct listed_docs it = listed_docs_of(entry); listed_docs_next(&it);) {
+        if (!listed_doc_has_earlier_base(&it.doc)) continue;
+        const struct event_summary base =
+            summary_of(&r, it.doc.base.kind, it.doc.base.ns, it.doc.base.name);
+        buf_append(&(*out)->bases, &base, sizeof base);
+    }
     return 0;
 }
 
@@ -55,6 +68,7 @@ void entry_summary_free(struct entry_summary *s)
     /* Skip wiping this memory: summaries contain no object data, and together they are as large as the log. */
     wipe_paused = true;
     mem_free(s->events);
+    buf_free(&s->bases);
     wipe_paused = false;
     mem_free(s);
 }

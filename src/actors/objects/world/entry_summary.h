@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/objects/fold/fold.h"
+#include "base/buf.h"
 
 struct event_summary {
     const struct kind *kind;
@@ -19,6 +20,8 @@ struct event_summary {
 struct entry_summary {
     struct entry_head head;
     struct event_summary *events; /* An array of head.event_count summaries. */
+    /* The objects whose documents the entry's deltas refer to, as struct event_summary with only the names set. */
+    struct buf bases;
 };
 
 /* Summarizes a log entry, whose bytes must stay valid until the result is freed. Returns the same errors as entry_read,

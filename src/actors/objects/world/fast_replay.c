@@ -1,5 +1,6 @@
 #include "actors/objects/world/fast_replay.h"
 
+#include "actors/objects/world/world_bases.h"
 #include "actors/objects/world/world_internal.h"
 #include "base/mem.h"
 #include "base/str_inline.h"
@@ -210,6 +211,17 @@ static void fetch_ahead(struct fast_replay *s, const struct event_summary *e, ui
     __builtin_prefetch(t->names + 2 * NAMES_STEP);
 }
 
+/* Marks the events that are needed to have the bases of the entry's deltas when the entry is folded. */
+static void see_bases(struct fast_replay *s, const struct entry_summary *all)
+{
+    const struct event_summary *bases = (const struct event_summary *)all->bases.data;
+    for (size_t i = 0; i < all->bases.len / sizeof *bases; i++) {
+        struct trail *t =
+            hash_set_find(trails_of(s, bases[i].kind), bases[i].hash, trail_has_key, &bases[i]);
+        for (; t && t->count; t->folded = true) fast_replay_need(s, t->open[--t->count]);
+    }
+}
+
 static void see_events(struct fast_replay *s, const struct entry_summary *all)
 {
     for (uint32_t i = 0; i < all->head.event_count; i++) {
@@ -244,6 +256,7 @@ int fast_replay_scan(struct fast_replay *s, uint64_t index, struct entry_summary
     const struct entry_head head = entry->head;
     s->index = index;
     int rc = entry_check_place(&head, index, s->revision, err);
+    if (!rc) see_bases(s, entry);
     if (!rc) see_events(s, entry);
     entry_summary_free(entry);
     if (rc) return rc;
@@ -293,13 +306,23 @@ static bool is_needed(const void *ctx, uint64_t revision)
 int fast_replay_select(const struct fast_replay *s, struct selected_events **out, struct str entry,
                        struct error *err)
 {
-    return selected_events_read(out, entry, is_needed, s, err);
+    return selected_events_read(out, entry, NULL, is_needed, s, err);
 }
 
-void fast_replay_fold(struct fast_replay *s, struct selected_events *entry)
+int fast_replay_fold(struct fast_replay *s, struct selected_events *entry, struct error *err)
 {
+    struct str postponed = entry->postponed;
+    if (postponed.p) {
+        struct world_bases bases = world_bases_of(s->world);
+        selected_events_free(entry);
+        int rc = selected_events_read(&entry, postponed, &bases.resolver, is_needed, s, err);
+        if (rc)
+            return error_wrap(err, rc, "an entry after revision %llu",
+                              (unsigned long long)s->world->revision);
+    }
     world_fold_selected_events(s->world, entry);
     selected_events_free(entry);
+    return 0;
 }
 
 void fast_replay_end(struct fast_replay *s)

@@ -6,6 +6,8 @@
  * Only the documents of folded events are validated, and caller records are not validated at all. Checksums and the
  * hash chain protect the rest.
  *
+ * A version on which a delta is based is never skipped.
+ *
  * It needs about 200 bytes of memory for each existing object, plus one bit for each event and each entry. */
 #pragma once
 
@@ -32,5 +34,6 @@ uint64_t fast_replay_next_needed(const struct fast_replay *s, uint64_t index);
 int fast_replay_select(const struct fast_replay *s, struct selected_events **out, struct str entry,
                        struct error *err);
 /* Folds one result of fast_replay_select and frees it. The results must be passed in log order. */
-void fast_replay_fold(struct fast_replay *s, struct selected_events *entry);
+MUST_CHECK int fast_replay_fold(struct fast_replay *s, struct selected_events *entry,
+                                struct error *err);
 void fast_replay_end(struct fast_replay *s); /* Completes the world and frees the replay. */

@@ -30,11 +30,25 @@ static int pick_event(void *ctx, const struct entry_head *head, const struct txn
     return 0;
 }
 
-int selected_events_read(struct selected_events **out, struct str entry, event_filter_fn *chosen,
-                         const void *ctx, struct error *err)
+static int postpone(struct delta_resolver *self, uint32_t number, const struct listed_doc *delta,
+                    struct doc **out, struct error *err)
+{
+    (void)self, (void)number, (void)delta, (void)out, (void)err;
+    return E_BUSY;
+}
+
+int selected_events_read(struct selected_events **out, struct str entry,
+                         struct delta_resolver *resolver, event_filter_fn *chosen, const void *ctx,
+                         struct error *err)
 {
     struct picking p = {mem_new(struct selected_events), chosen, ctx};
-    int rc = entry_pick(entry, is_chosen, pick_event, &p, &p.selected_events->head, err);
+    struct delta_resolver later = {postpone};
+    int rc = entry_pick(entry, resolver ? resolver : &later, is_chosen, pick_event, &p,
+                        &p.selected_events->head, err);
+    if (rc == E_BUSY && !resolver) {
+        p.selected_events->postponed = entry;
+        rc = 0;
+    }
     if (rc)
         selected_events_free(p.selected_events);
     else

@@ -1,7 +1,7 @@
 /* Decodes a chosen subset of the events of one log entry, ready to be folded. Any thread can do the decoding. */
 #pragma once
 
-#include "proto/log/event.h"
+#include "proto/log/entry_bases.h"
 
 struct selected_event {
     uint64_t revision;
@@ -13,11 +13,14 @@ struct selected_events {
     struct entry_head head;
     struct selected_event *items;
     size_t count, cap;
+    /* The entry, if the items are incomplete because a chosen event needs a resolver. Its pointer is NULL otherwise. */
+    struct str postponed;
 };
 
 typedef bool event_filter_fn(const void *ctx, uint64_t revision);
 /* Decodes the events for which `chosen` returns true. The entry's bytes must stay valid until the result is freed.
- * Returns the same errors as entry_find. */
+ * `resolver` may be NULL. Returns the same errors as entry_find. */
 MUST_CHECK int selected_events_read(struct selected_events **out, struct str entry,
-                                    event_filter_fn *chosen, const void *ctx, struct error *err);
+                                    struct delta_resolver *resolver, event_filter_fn *chosen,
+                                    const void *ctx, struct error *err);
 void selected_events_free(struct selected_events *p);

@@ -1,5 +1,6 @@
 /* Folds whole log entries into a world. */
 #include "actors/objects/world/selected_events.h"
+#include "actors/objects/world/world_bases.h"
 #include "actors/objects/world/world_internal.h"
 #include "base/activity.h"
 
@@ -107,7 +108,9 @@ static int world_fold_checked(struct world *w, uint64_t index, struct opened_ent
     if (rc) return rc;
     if (head->first_revision > w->revision + 1) return world_skip(w, index, head, revision, err);
     struct fold_run run = {.w = w, .last = revision};
-    rc = entry_events(e, run_add, &run, err);
+    struct world_bases bases = world_bases_of(w);
+    rc = entry_resolve(e, &bases.resolver, err);
+    if (!rc) rc = entry_events(e, run_add, &run, err);
     run_fold(&run, head);
     if (rc < 0) return error_wrap(err, rc, "entry %llu", (unsigned long long)index);
     world_entry_done(w, index, head);

@@ -11,6 +11,7 @@
 #include "base/printable.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
+#include "history/replay/log_documents.h"
 #include "history/replay/moment_fields.h"
 #include "history/replay/replay.h"
 #include "history/verify/data/verify.h"
@@ -27,6 +28,7 @@ struct export
     /* The first and last revision to export. An `until` of 0 means no limit. */
     uint64_t since, until;
     struct caller_finder callers;
+    struct log_documents documents;
     uint64_t count;
     struct digest chain;
     struct buf info, content, line;
@@ -78,7 +80,8 @@ static int export_entries(struct export *x, struct store *s, uint64_t end, struc
     if (x->since) (void)store_find_revision(s, x->since, &first, NULL);
     int rc = store_cursor_open(s, first, &cursor, err);
     while (!rc && first <= end && !(rc = store_cursor_next(cursor, &record, err))) {
-        if (record.type == RAFT_COMMAND) rc = entry_read(record.payload, export_event, x, err);
+        if (record.type == RAFT_COMMAND)
+            rc = log_documents_read(&x->documents, s, &record, NULL, export_event, x, err);
         if (rc == E_IO) error_set(err, rc, "cannot write the export of the event log");
         first = record.index + 1;
     }
@@ -111,6 +114,7 @@ int verify_export(struct store *s, const char *since, const char *until,
     if (!rc) rc = export_check_begin(s, &x, err);
     if (!rc) rc = export_entries(&x, s, head->entry, err);
     caller_finder_clear(&x.callers);
+    log_documents_clear(&x.documents);
     buf_free(&x.info);
     buf_free(&x.content);
     buf_free(&x.line);

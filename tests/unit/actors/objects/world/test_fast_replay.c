@@ -130,7 +130,7 @@ static int fold_needed(struct world *w, const struct random_log *l, unsigned fro
     fast_replay_plan(s);
     for (uint64_t i = index_of(from); !rc && (i = fast_replay_next_needed(s, i)); i++, ++*folded) {
         if (!(rc = fast_replay_select(s, &e, buf_str(&l->entries[i / 2]), &err)))
-            fast_replay_fold(s, e);
+            assert_int_equal(fast_replay_fold(s, e, NULL), 0);
     }
     fast_replay_end(s);
     return rc;

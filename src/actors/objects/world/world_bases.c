@@ -1,0 +1,43 @@
+#include "actors/objects/world/world_bases.h"
+
+#include <inttypes.h>
+
+struct doc *world_base_document(struct world *w, const struct delta_base *base)
+{
+    istr ns = base->ns.p ? istr_find(base->ns) : NULL;
+    const struct object *o = ns || !base->ns.p ? world_get(w, base->kind, ns, base->name) : NULL;
+    struct doc *d = !o ? NULL : base->is_status ? status_whole(o->status) : doc_whole(o->body);
+    if (!d || !d->stored) return d;
+    doc_unref(d);
+    return NULL;
+}
+
+bool world_has_bases(struct world *w, struct str entry)
+{
+    for (struct listed_docs it = listed_docs_of(entry); listed_docs_next(&it);) {
+        if (!listed_doc_has_earlier_base(&it.doc) || it.doc.base.index > w->index) continue;
+        doc_auto struct doc *base = world_base_document(w, &it.doc.base);
+        if (!base) return false;
+    }
+    return true;
+}
+
+static int resolve_in_world(struct delta_resolver *self, uint32_t number,
+                            const struct listed_doc *delta, struct doc **out, struct error *err)
+{
+    (void)number;
+    struct world *w = container_of(self, struct world_bases, resolver)->world;
+    doc_auto struct doc *base = world_base_document(w, &delta->base);
+    *out = base ? listed_delta_apply(delta, doc_bytes(base)) : NULL;
+    if (*out) return 0;
+    return error_set(err, E_CORRUPT,
+                     "it refers to the content that entry %" PRIu64
+                     " gave to %s %.*s, but the state has %s",
+                     delta->base.index, delta->base.kind->key, STR_ARGS(delta->base.name),
+                     base ? "other content" : "none");
+}
+
+struct world_bases world_bases_of(struct world *w)
+{
+    return (struct world_bases){{resolve_in_world}, w};
+}

@@ -1,0 +1,136 @@
+#include "history/erasure/plan_entries.h"
+
+#include "proto/record/record.h"
+
+#include <inttypes.h>
+
+/* The versions from which only some fields are erased are stored whole. All of them may be in one segment. */
+enum { GROWTH_MAX = 512 << 20 };
+
+int plan_entries_search(struct plan_entries *p, uint64_t from, uint64_t to, struct error *err)
+{
+    if (from <= p->searched) from = p->searched + 1;
+    if (from < p->log->first_revision) from = p->log->first_revision;
+    if (to > p->log->last_revision) to = p->log->last_revision;
+    if (from > to) return 0;
+    p->searched = to;
+    return dependents_find(p->log->store, &p->object, from, to, &p->dependents, err);
+}
+
+/* Appends the entry as it will be after the erasure, and sets the erasure's `shared` flag if that result depends on
+ * it. */
+static int apply_to_entry(struct plan_entries *p, struct mp versions, struct str entry,
+                          const struct digest *chain, struct buf *out, struct error *err)
+{
+    struct erasure with = *p->erasure, without = *p->erasure;
+    struct digest was;
+    buf_auto struct buf kept = BUF_INIT;
+    with.shared = true;
+    without.shared = false;
+    int rc = erasure_apply(&with, versions, entry, chain, out, err);
+    if (rc || !erased_entry_chain(entry, &was)) return rc;
+    rc = erasure_apply(&without, versions, entry, chain, &kept, err);
+    if (rc || str_eq(buf_str(&kept), buf_str(out))) return rc;
+    p->erasure->shared = true;
+    if (!*p->keeps_shared) return 0;
+    return error_set(
+        err, E_CONFLICT,
+        "it shares stored content with objects that were erased before, and %s would keep that "
+        "content, because it runs an older version or is unreachable. Upgrade or start it first",
+        p->keeps_shared);
+}
+
+/* The versions and dependents that have not been assigned to an entry yet. */
+struct unassigned {
+    struct mp_cursor versions;
+    struct mp version; /* The first of the versions, or MP_END. */
+    const uint64_t *dependents;
+    size_t dependent_count;
+};
+
+static void unassigned_next_version(struct unassigned *u)
+{
+    if (!mp_next(&u->versions, &u->version)) u->version = (struct mp){0};
+}
+
+static uint64_t unassigned_version_revision(const struct unassigned *u)
+{
+    return u->version.type == MP_END ? UINT64_MAX : (uint64_t)mp_i64(mp_at(u->version, 0), 0);
+}
+
+static uint64_t unassigned_first(const struct unassigned *u)
+{
+    uint64_t revision = unassigned_version_revision(u);
+    return u->dependent_count && *u->dependents < revision ? *u->dependents : revision;
+}
+
+/* Takes everything before the revision `end`, and appends the list of those versions. */
+static void unassigned_take(struct unassigned *u, uint64_t end, struct buf *versions)
+{
+    size_t mark = mp_begin(versions);
+    uint32_t count = 0;
+    for (; unassigned_version_revision(u) < end; count++) {
+        mp_put(versions, u->version);
+        unassigned_next_version(u);
+    }
+    mp_end_array(versions, mark, count);
+    for (; u->dependent_count && *u->dependents < end; u->dependent_count--) u->dependents++;
+}
+
+static int plan_record(struct plan_entries *p, struct unassigned *u, const struct record *r,
+                       struct buf *out, struct error *err)
+{
+    buf_auto struct buf versions = BUF_INIT, expanded = BUF_INIT, payload = BUF_INIT;
+    struct entry_head head;
+    struct digest chain;
+    int rc = store_chain_at(p->log->store, r->index, &chain, err);
+    if (!rc) rc = entry_peek(r->payload, &head, err);
+    if (rc) return rc;
+    if (unassigned_first(u) >= head.first_revision + head.event_count)
+        return error_set(err, E_CORRUPT, "the log lacks revision %" PRIu64, unassigned_first(u));
+    unassigned_take(u, head.first_revision + head.event_count, &versions);
+    rc = dependents_expand(&p->log->documents, p->log->store, r, &p->object, &expanded, err);
+    if (!rc)
+        rc = apply_to_entry(p, mp_read_buf(&versions), buf_str(&expanded), &chain, &payload, err);
+    if (rc) return rc;
+    struct digest digest = digest_of(payload.data, payload.len);
+    record_write(out, FIELD_ARRAY(NULL, FIELD_UINT(NULL, r->index),
+                                  FIELD_BYTES(NULL, &digest, sizeof digest),
+                                  FIELD_VALUE(NULL, &versions)));
+    if (payload.len > r->payload.n) p->growth += payload.len - r->payload.n;
+    if (p->growth <= GROWTH_MAX) return 0;
+    return error_set(err, E_TOOBIG,
+                     "the log would grow by more than %d MiB, because what remains of each version "
+                     "is stored whole: "
+                     "erase whole versions, or begin with the oldest, with --until",
+                     GROWTH_MAX >> 20);
+}
+
+int plan_entries_write(struct plan_entries *p, struct buf *out, struct error *err)
+{
+    const char *versions = str_not_null(p->versions.data);
+    struct unassigned u = {.versions = {versions, versions + p->versions.len},
+                           .dependents = (const uint64_t *)p->dependents.data,
+                           .dependent_count = p->dependents.len / sizeof(uint64_t)};
+    size_t mark = mp_begin(out);
+    uint32_t count = 0;
+    int rc = 0;
+    for (unassigned_next_version(&u); !rc && unassigned_first(&u) != UINT64_MAX; count++) {
+        struct store_cursor *c = NULL;
+        struct record r;
+        uint64_t index;
+        rc = store_find_revision(p->log->store, unassigned_first(&u), &index, err);
+        if (!rc) rc = store_cursor_open(p->log->store, index, &c, err);
+        if (!rc) rc = store_cursor_next(c, &r, err);
+        if (!rc) rc = plan_record(p, &u, &r, out, err);
+        store_cursor_close(c);
+    }
+    mp_end_array(out, mark, count);
+    return rc;
+}
+
+void plan_entries_free(struct plan_entries *p)
+{
+    buf_free(&p->versions);
+    buf_free(&p->dependents);
+}

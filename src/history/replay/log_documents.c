@@ -1,0 +1,269 @@
+#include "history/replay/log_documents.h"
+
+#include "actors/objects/world/world_bases.h"
+#include "history/replay/replay.h"
+#include "proto/log/delta.h"
+#include "store/keyframe/keyframe.h"
+
+#include <inttypes.h>
+
+/* Whole documents and deltas have this much space each. A whole document takes one lookup to read again, so it must not
+ * displace deltas, which take many. */
+enum { CACHED_BYTES = 24 << 20 };
+
+struct document_place {
+    uint64_t index, number;
+};
+
+/* A whole document, or a delta. Once a delta has been used, its base is the whole document that starts its chain. */
+struct cached_document {
+    struct list link;
+    struct document_place place;
+    struct listed_doc listed; /* Its strings point into `bytes`. */
+    size_t size;
+    char bytes[];
+};
+
+struct document_cache {
+    struct map by_place;
+    struct cached_list {
+        struct list by_use;
+        size_t bytes;
+    } whole, deltas;
+    struct world *base_state; /* The state before the log, or NULL until it is needed. */
+};
+
+/* --- the cache --- */
+
+static struct cached_list *cache_list_of(struct document_cache *c, const struct cached_document *d)
+{
+    return d->listed.type == LISTED_DELTA ? &c->deltas : &c->whole;
+}
+
+static void cache_remove(struct document_cache *c, struct cached_document *d)
+{
+    map_del(&c->by_place, &d->place, sizeof d->place);
+    list_remove(&d->link);
+    cache_list_of(c, d)->bytes -= d->size;
+    mem_free(d);
+}
+
+static void cache_trim(struct document_cache *c, size_t bytes)
+{
+    while (c->whole.bytes > bytes)
+        cache_remove(c, container_of(list_shift(&c->whole.by_use), struct cached_document, link));
+    while (c->deltas.bytes > bytes)
+        cache_remove(c, container_of(list_shift(&c->deltas.by_use), struct cached_document, link));
+}
+
+static char *move_text(struct str *text, char *to)
+{
+    if (text->p) text->p = memcpy(to, text->p, text->n);
+    return to + text->n;
+}
+
+/* Adds a copy of the document, which replaces any other at its place. */
+static struct cached_document *cache_put(struct document_cache *c, struct document_place place,
+                                         const struct listed_doc *listed)
+{
+    struct cached_document *old = map_get(&c->by_place, &place, sizeof place);
+    size_t size = sizeof *old + listed->bytes.n + listed->base.ns.n + listed->base.name.n;
+    struct cached_document *d = mem_alloc(size);
+    *d = (struct cached_document){.place = place, .listed = *listed, .size = size};
+    char *names = move_text(&d->listed.bytes, d->bytes);
+    move_text(&d->listed.base.name, move_text(&d->listed.base.ns, names));
+    if (!d->listed.base.index) d->listed.base.index = place.index;
+    if (old) cache_remove(c, old);
+    map_put(&c->by_place, &d->place, sizeof d->place, d);
+    list_push(&cache_list_of(c, d)->by_use, &d->link);
+    cache_list_of(c, d)->bytes += size;
+    return d;
+}
+
+static struct cached_document *cache_get(struct document_cache *c, struct document_place place)
+{
+    struct cached_document *d = map_get(&c->by_place, &place, sizeof place);
+    if (!d) return NULL;
+    list_remove(&d->link);
+    list_push(&cache_list_of(c, d)->by_use, &d->link);
+    return d;
+}
+
+void log_documents_clear(struct log_documents *d)
+{
+    if (!d->cache) return;
+    cache_trim(d->cache, 0);
+    map_free(&d->cache->by_place);
+    world_free(d->cache->base_state);
+    mem_free(d->cache);
+    d->cache = NULL;
+}
+
+/* --- following a chain --- */
+
+static int wrong_base(uint64_t index, struct error *err)
+{
+    error_set(err, E_CORRUPT, "entry %" PRIu64 " lacks a document that later entries refer to",
+              index);
+    return E_CORRUPT;
+}
+
+/* The records' checksums and that of the result are verified, so the hash chain need not be computed. */
+static int load_from_log(struct document_cache *c, struct store *s, struct document_place place,
+                         struct cached_document **out, struct error *err)
+{
+    struct store_cursor *cursor;
+    struct record r = {0};
+    int rc = store_cursor_open(s, place.index, &cursor, err);
+    if (rc) return rc;
+    store_cursor_trust_chain(cursor);
+    rc = store_cursor_next(cursor, &r, err);
+    struct listed_docs it = listed_docs_of(r.payload);
+    while (it.next <= place.number && listed_docs_next(&it)) continue;
+    if (rc == E_NOTFOUND || (!rc && it.next <= place.number)) rc = wrong_base(place.index, err);
+    if (!rc) *out = cache_put(c, place, &it.doc);
+    store_cursor_close(cursor);
+    return rc;
+}
+
+static int load_base(struct document_cache *c, struct store *s, const struct delta_base *base,
+                     struct cached_document **out, struct error *err)
+{
+    const struct document_place place = {base->index, base->number};
+    if ((*out = cache_get(c, place))) return 0;
+    if (!c->base_state || place.index > c->base_state->index || !base->kind)
+        return load_from_log(c, s, place, out, err);
+    doc_auto struct doc *d = world_base_document(c->base_state, base);
+    if (!d) return wrong_base(place.index, err);
+    *out = cache_put(c, place, &(struct listed_doc){.bytes = doc_bytes(d)});
+    return 0;
+}
+
+/* Replaces *d with a delta that has the same base as `parent`. */
+static int skip_parent(struct document_cache *c, const struct cached_document *parent,
+                       struct cached_document **d, struct error *err)
+{
+    buf_auto struct buf composed = BUF_INIT;
+    struct listed_doc direct = (*d)->listed;
+    if (!delta_compose(parent->listed.bytes, direct.bytes, direct.size, &composed))
+        return wrong_base(parent->place.index, err);
+    direct.bytes = buf_str(&composed);
+    direct.base = parent->listed.base;
+    *d = cache_put(c, (*d)->place, &direct);
+    return 0;
+}
+
+static int build_document(struct document_cache *c, struct store *s, struct cached_document *wanted,
+                          struct doc **out, struct error *err)
+{
+    struct cached_document *chain[DELTA_DEPTH_MAX + 1];
+    size_t depth = 0;
+    int rc = 0;
+    for (chain[0] = wanted; chain[depth]->listed.type == LISTED_DELTA; depth++) {
+        if (depth == DELTA_DEPTH_MAX) return wrong_base(chain[depth]->place.index, err);
+        if ((rc = load_base(c, s, &chain[depth]->listed.base, &chain[depth + 1], err))) return rc;
+    }
+    for (size_t i = depth; !rc && i > 1; i--) rc = skip_parent(c, chain[i - 1], &chain[i - 2], err);
+    if (rc) return rc;
+    struct str whole = chain[depth]->listed.bytes;
+    *out = depth ? listed_delta_apply(&chain[0]->listed, whole) : doc_new(whole.p, whole.n);
+    return *out ? 0 : wrong_base(chain[depth]->place.index, err);
+}
+
+static int load_base_state(struct document_cache *c, struct store *s, struct error *err)
+{
+    struct keyframe_place base;
+    struct replay *r;
+    int rc = keyframe_find_base(s, &base, err);
+    if (rc == E_NOTFOUND)
+        return error_set(err, E_CORRUPT, "the state before the start of the log is missing");
+    if (!rc) rc = replay_open(&r, s, base.revision, err);
+    if (rc) return rc;
+    world_free(c->base_state);
+    c->base_state = replay_finish(r);
+    return 0;
+}
+
+/* Starts over from the files, because an erasure or a drop may have replaced the entries of the chain, including the
+ * one that the caller has read. `why` is the result of the first attempt. */
+static int build_again(struct document_cache *c, struct store *s, struct document_place place,
+                       int why, struct doc **out, struct error *err)
+{
+    struct cached_document *wanted = NULL;
+    cache_trim(c, 0);
+    int rc = why == E_GONE ? load_base_state(c, s, err) : 0;
+    if (!rc && c->base_state && place.index <= c->base_state->index)
+        return error_set(err, E_GONE, "the oldest history was dropped during the query; try again");
+    if (!rc) rc = load_from_log(c, s, place, &wanted, err);
+    return rc ? rc : build_document(c, s, wanted, out, err);
+}
+
+int log_documents_resolve(struct log_documents *d, struct store *s, uint64_t index, uint32_t number,
+                          const struct listed_doc *delta, struct doc **out, struct error *err)
+{
+    const struct document_place place = {index, number};
+    if (!d->cache) {
+        d->cache = mem_new(struct document_cache);
+        list_init(&d->cache->whole.by_use);
+        list_init(&d->cache->deltas.by_use);
+    }
+    struct document_cache *c = d->cache;
+    cache_trim(c, CACHED_BYTES);
+    struct cached_document *wanted = cache_get(c, place);
+    if (!wanted || wanted->listed.type != LISTED_DELTA) wanted = cache_put(c, place, delta);
+    int rc = build_document(c, s, wanted, out, err);
+    if (rc != E_GONE && rc != E_CORRUPT) return rc;
+    rc = build_again(c, s, place, rc, out, err);
+    if (rc || listed_delta_checksum(doc_bytes(*out)) == delta->checksum) return rc;
+    doc_unref(*out);
+    *out = NULL;
+    return error_set(err, E_CONFLICT, "old values were erased during the query; try again");
+}
+
+/* --- reading entries --- */
+
+struct log_resolver {
+    struct delta_resolver resolver;
+    struct log_documents *documents;
+    struct store *store;
+    uint64_t index;
+};
+
+static int resolve_in_log(struct delta_resolver *self, uint32_t number,
+                          const struct listed_doc *delta, struct doc **out, struct error *err)
+{
+    const struct log_resolver *r = container_of(self, struct log_resolver, resolver);
+    struct log_documents *d = r->documents;
+    struct error why;
+    const struct document_place base = {delta->base.index, delta->base.number};
+    if (d->must_not_wait && !(d->cache && cache_get(d->cache, base))) return E_BUSY;
+    int rc = log_documents_resolve(d, r->store, r->index, number, delta, out, &why);
+    if (!rc) return 0;
+    if (rc != E_CORRUPT || !d->left_out) return error_set(err, rc, "%s", why.text);
+    error_wrap(&why, rc, "changes that are stored as differences from a damaged entry");
+    d->left_out(d->ctx, &why);
+    return DELTA_LEFT_OUT;
+}
+
+int log_documents_read(struct log_documents *d, struct store *s, const struct record *r,
+                       entry_wants_fn *wants, entry_event_fn *fn, void *ctx, struct error *err)
+{
+    struct log_resolver resolver = {{resolve_in_log}, d, s, r->index};
+    return entry_find_with(r->payload, &resolver.resolver, wants, fn, ctx, err);
+}
+
+void log_documents_preload(struct log_documents *d, struct store *s, uint64_t index)
+{
+    struct store_cursor *cursor;
+    struct record r;
+    if (store_cursor_open(s, index, &cursor, NULL)) return;
+    struct listed_docs it = {0};
+    if (!store_cursor_next(cursor, &r, NULL)) it = listed_docs_of(r.payload);
+    for (uint32_t i = 0; listed_docs_next(&it); i++) {
+        struct doc *whole;
+        if (listed_doc_has_earlier_base(&it.doc) &&
+            !log_documents_resolve(d, s, index, i, &it.doc, &whole, NULL))
+            doc_unref(whole);
+    }
+    store_cursor_close(cursor);
+}

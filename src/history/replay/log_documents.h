@@ -1,0 +1,36 @@
+/* Resolves deltas (proto/log/listed_doc.h) for code that reads single events, by following their bases through the log.
+ *
+ * The deltas of a chain are composed and cached, so the first read of an object takes at most DELTA_DEPTH_MAX lookups,
+ * and its neighboring versions take none. A base whose entry has been dropped comes from the base keyframe.
+ *
+ * Only one thread at a time may use a struct log_documents. Its cache holds values that may be erased later, so its
+ * owner clears it after each task. */
+#pragma once
+
+#include "history/replay/undamaged.h"
+#include "proto/log/event.h"
+
+struct listed_doc;
+
+struct log_documents { /* A zeroed struct is ready for use. */
+    /* If this is set, an event whose base is damaged is reported here and skipped. Otherwise the read fails. */
+    left_out_fn *left_out;
+    void *ctx;
+    /* Makes a read fail with E_BUSY if it needs a base that is not cached. See log_documents_preload. */
+    bool must_not_wait;
+    struct document_cache *cache;
+};
+/* Frees the cache. */
+void log_documents_clear(struct log_documents *d);
+
+/* Works like entry_find for a command entry of the store. The callbacks may call it again. Returns E_CONFLICT if a
+ * wanted version was erased after the record was read, and E_GONE if it was dropped. */
+MUST_CHECK int log_documents_read(struct log_documents *d, struct store *s, const struct record *r,
+                                  entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
+                                  struct error *err);
+/* Caches the bases of all deltas of this entry, as far as they can be read. */
+void log_documents_preload(struct log_documents *d, struct store *s, uint64_t index);
+/* Stores a new reference to the result of the entry's delta with this number. The content is not validated. */
+MUST_CHECK int log_documents_resolve(struct log_documents *d, struct store *s, uint64_t index,
+                                     uint32_t number, const struct listed_doc *delta,
+                                     struct doc **out, struct error *err);
