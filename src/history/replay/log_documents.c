@@ -20,6 +20,7 @@ struct cached_document {
     struct list link;
     struct document_place place;
     struct listed_doc listed; /* Its strings point into `bytes`. */
+    bool is_valid;            /* This whole document has been validated. */
     size_t size;
     char bytes[];
 };
@@ -153,6 +154,20 @@ static int skip_parent(struct document_cache *c, const struct cached_document *p
     return 0;
 }
 
+/* Builds and validates `wanted`, which is `root` itself or a delta from it. */
+static bool build_from(struct cached_document *root, const struct cached_document *wanted,
+                       struct doc **out)
+{
+    struct str whole = root->listed.bytes, none = {0};
+    doc_auto struct doc *d =
+        wanted == root ? doc_new(whole.p, whole.n) : listed_delta_apply(&wanted->listed, whole);
+    if (d && d->len == whole.n && !root->is_valid)
+        root->is_valid = listed_doc_is_valid(whole, none);
+    if (!d || !listed_doc_is_valid(doc_bytes(d), root->is_valid ? whole : none)) return false;
+    *out = doc_ref(d);
+    return true;
+}
+
 static int build_document(struct document_cache *c, struct store *s, struct cached_document *wanted,
                           struct doc **out, struct error *err)
 {
@@ -165,9 +180,7 @@ static int build_document(struct document_cache *c, struct store *s, struct cach
     }
     for (size_t i = depth; !rc && i > 1; i--) rc = skip_parent(c, chain[i - 1], &chain[i - 2], err);
     if (rc) return rc;
-    struct str whole = chain[depth]->listed.bytes;
-    *out = depth ? listed_delta_apply(&chain[0]->listed, whole) : doc_new(whole.p, whole.n);
-    return *out ? 0 : wrong_base(chain[depth]->place.index, err);
+    return build_from(chain[depth], chain[0], out) ? 0 : wrong_base(chain[depth]->place.index, err);
 }
 
 static int load_base_state(struct document_cache *c, struct store *s, struct error *err)

@@ -30,7 +30,7 @@ MUST_CHECK int log_documents_read(struct log_documents *d, struct store *s, cons
                                   struct error *err);
 /* Caches the bases of all deltas of this entry, as far as they can be read. */
 void log_documents_preload(struct log_documents *d, struct store *s, uint64_t index);
-/* Stores a new reference to the result of the entry's delta with this number. The content is not validated. */
+/* Stores a new reference to the result of the entry's delta with this number.  */
 MUST_CHECK int log_documents_resolve(struct log_documents *d, struct store *s, uint64_t index,
                                      uint32_t number, const struct listed_doc *delta,
                                      struct doc **out, struct error *err);

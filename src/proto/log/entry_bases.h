@@ -9,7 +9,7 @@
 enum { DELTA_LEFT_OUT = 1 };
 
 struct delta_resolver {
-    /* Stores a new reference to the result of `delta`, which has this number in its entry. */
+    /* Stores a new reference to the validated result of `delta`, which has this number in its entry. */
     int (*resolve)(struct delta_resolver *self, uint32_t number, const struct listed_doc *delta,
                    struct doc **out, struct error *err);
 };

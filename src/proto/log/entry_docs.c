@@ -86,8 +86,9 @@ static int docs_validate_one(struct entry_docs *docs, uint32_t number, struct er
     struct entry_doc *d = &docs->items[number];
     int rc = d->listed.type == LISTED_WHOLE || d->made ? 0 : docs_build(docs, number, err);
     if (rc) return rc;
-    struct str bytes = d->made ? doc_bytes(d->made) : d->listed.bytes;
-    d->is_valid = mp_valid(bytes.p, bytes.n) && mp_whole(bytes.p, bytes.n).type == MP_MAP;
+    d->is_valid =
+        listed_doc_has_earlier_base(&d->listed) ||
+        listed_doc_is_valid(d->made ? doc_bytes(d->made) : d->listed.bytes, (struct str){0});
     return d->is_valid ? 0 : docs_damaged(docs, err);
 }
 

@@ -1,6 +1,7 @@
 #include "proto/log/listed_doc.h"
 
 #include "base/mem.h"
+#include "proto/codec/mp_like.h"
 #include "proto/codec/mp_take.h"
 #include "proto/log/delta.h"
 #include "proto/log/erased_entry.h"
@@ -104,6 +105,11 @@ struct doc *listed_delta_apply(const struct listed_doc *d, struct str base)
     return NULL;
 }
 
+bool listed_doc_is_valid(struct str bytes, struct str like)
+{
+    return mp_whole(bytes.p, bytes.n).type == MP_MAP && mp_valid_like(bytes, like);
+}
+
 struct listed_docs listed_docs_of(struct str entry)
 {
     struct erased_entry erased;
@@ -129,7 +135,11 @@ bool listed_docs_next(struct listed_docs *it)
 
 size_t entry_expanded_size(struct str entry)
 {
+    enum {
+        POD_DIVISOR = 4
+    }; /* Most of a pod is shared with its base, and is not parsed again (doc_split.h). */
     size_t size = entry.n;
-    for (struct listed_docs it = listed_docs_of(entry); listed_docs_next(&it);) size += it.doc.size;
+    for (struct listed_docs it = listed_docs_of(entry); listed_docs_next(&it);)
+        size += it.doc.base.kind == kind_pod ? it.doc.size / POD_DIVISOR : it.doc.size;
     return size;
 }

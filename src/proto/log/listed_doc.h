@@ -57,9 +57,12 @@ bool listed_doc_depends_on(const struct listed_doc *d, const struct kind *kind, 
 
 uint32_t listed_delta_checksum(struct str document);
 void listed_delta_put(const struct listed_doc *d, struct buf *out);
-/* Returns the result of a delta as a new document, or NULL if the base is the wrong one. The content is not validated;
- * the entry reader does that. */
+/* Returns the result of a delta as a new document, or NULL if the base is the wrong one. The caller must
+ * validate the content. */
 struct doc *listed_delta_apply(const struct listed_doc *d, struct str base);
+
+/* Returns whether the bytes are a valid document. `like` is a valid document that they may resemble, or is empty. */
+bool listed_doc_is_valid(struct str bytes, struct str like);
 
 /* Iterates over the documents of an entry, which may be an erased one, without reading its events. */
 struct listed_docs {
@@ -74,5 +77,5 @@ struct listed_docs listed_docs_of(struct str entry);
 /* Returns false at the end of the list, and at a damaged element. */
 bool listed_docs_next(struct listed_docs *it);
 
-/* Returns about the size that the entry would have without deltas, which is what the cost of folding it depends on. */
+/* Returns the size of an entry without deltas that takes about as long to fold as this one. */
 size_t entry_expanded_size(struct str entry);

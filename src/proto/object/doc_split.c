@@ -130,7 +130,22 @@ struct mp doc_split_path(const struct doc *d, const char *dotted)
 struct part_values {
     struct str items[DOC_PARTS_MAX];
     unsigned count;
+    const struct doc *like; /* A split document that probably has the same parts, or NULL. */
 };
+
+/* Works like mp_next, but does not walk a value that is the expected field set. */
+static bool next_entry_value(struct mp_cursor *c, const struct part_values *found, struct mp *out)
+{
+    const struct doc *expected = found->like && found->count + 1 < found->like->part_count
+                                     ? doc_part(found->like, found->count)
+                                     : NULL;
+    if (!expected || expected->len > (size_t)(c->end - c->p) ||
+        memcmp(c->p, expected->own, expected->len) != 0)
+        return mp_next(c, out);
+    *out = mp_whole(c->p, expected->len);
+    c->p += expected->len;
+    return true;
+}
 
 /* Reads one entry of managedFields, and notes its field set if there is still space for the spec after it. */
 static bool find_field_set(struct mp_cursor *c, struct part_values *out)
@@ -139,7 +154,7 @@ static bool find_field_set(struct mp_cursor *c, struct part_values *out)
     struct str key;
     if (!mp_take_header(c, MP_MAP, &entry)) return false;
     for (uint32_t i = 0; i < entry.count; i++) {
-        if (!mp_take_str(c, &key) || !mp_next(c, &value)) return false;
+        if (!mp_take_str(c, &key) || !next_entry_value(c, out, &value)) return false;
         if (value.type == MP_MAP && value.raw.n >= PART_BYTES_MIN && out->count < DOC_PARTS_MAX - 1)
             out->items[out->count++] = value.raw;
     }
@@ -187,7 +202,9 @@ static struct doc *split_new(struct docs *table, const struct doc *body,
     for (unsigned i = 0; i < values->count; i++) {
         struct str value = values->items[i];
         buf_append(&outline, from, (size_t)(value.p - from));
-        parts[i] = (struct split_part){docs_intern_bytes(table, value), outline.len};
+        struct doc *part =
+            values->like ? doc_ref(doc_part(values->like, i)) : docs_intern_bytes(table, value);
+        parts[i] = (struct split_part){part, outline.len};
         mp_put_hole(&outline, (uint8_t)i);
         from = value.p + value.n;
     }
@@ -203,6 +220,24 @@ static struct doc *split_new(struct docs *table, const struct doc *body,
         atomic_init(&d->has_digest, DOC_DIGEST_DONE);
     }
     return d;
+}
+
+/* The parts are valid in the sibling, at the same depth, so the body is valid if it is with empty maps in their place. */
+struct doc *doc_split_like(const struct doc *body, const struct doc *sibling)
+{
+    struct part_values values = {.like = sibling};
+    buf_auto struct buf rest = BUF_INIT;
+    const char *from = body->own;
+    if (!sibling->part_count || !find_parts(body, &values) || values.count != sibling->part_count)
+        return NULL;
+    for (unsigned i = 0; i < values.count; i++) {
+        struct str value = values.items[i];
+        if (!str_eq(value, doc_bytes(doc_part(sibling, i)))) return NULL;
+        buf_append(&rest, from, (size_t)(value.p - from));
+        mp_put_map(&rest, 0);
+        from = value.p + value.n;
+    }
+    return mp_valid(rest.data, rest.len) ? split_new(NULL, body, &values) : NULL;
 }
 
 struct doc *docs_intern_pod(struct docs *table, struct doc *body)

@@ -19,6 +19,10 @@ struct doc *docs_intern_pod(struct docs *table, struct doc *body);
  * the whole bodies are not all in memory while a keyframe is loaded. */
 struct doc *doc_index_intern_pod(struct doc_index *x, struct docs *table, struct doc *body);
 
+/* Returns a new split document with the content of `body`, if that is valid and has exactly the parts of `sibling`.
+ * Returns NULL otherwise. `body` need not have been validated, and its parts are compared instead of parsed. */
+struct doc *doc_split_like(const struct doc *body, const struct doc *sibling);
+
 /* Returns the document's outline. That is its root if it is not split. */
 struct mp doc_outline(const struct doc *d);
 /* Returns a borrowed pointer to the part for the placeholder with this number. */

@@ -1,11 +1,18 @@
 #include "actors/objects/world/world_bases.h"
 
+#include "proto/object/doc_split.h"
+
 #include <inttypes.h>
+
+static const struct object *base_object(struct world *w, const struct delta_base *base)
+{
+    istr ns = base->ns.p ? istr_find(base->ns) : NULL;
+    return ns || !base->ns.p ? world_get(w, base->kind, ns, base->name) : NULL;
+}
 
 struct doc *world_base_document(struct world *w, const struct delta_base *base)
 {
-    istr ns = base->ns.p ? istr_find(base->ns) : NULL;
-    const struct object *o = ns || !base->ns.p ? world_get(w, base->kind, ns, base->name) : NULL;
+    const struct object *o = base_object(w, base);
     struct doc *d = !o ? NULL : base->is_status ? status_whole(o->status) : doc_whole(o->body);
     if (!d || !d->stored) return d;
     doc_unref(d);
@@ -28,7 +35,12 @@ static int resolve_in_world(struct delta_resolver *self, uint32_t number,
     (void)number;
     struct world *w = container_of(self, struct world_bases, resolver)->world;
     doc_auto struct doc *base = world_base_document(w, &delta->base);
-    *out = base ? listed_delta_apply(delta, doc_bytes(base)) : NULL;
+    doc_auto struct doc *result = base ? listed_delta_apply(delta, doc_bytes(base)) : NULL;
+    *out = result && delta->base.kind == kind_pod
+               ? doc_split_like(result, base_object(w, &delta->base)->body)
+               : NULL;
+    if (result && !*out && listed_doc_is_valid(doc_bytes(result), doc_bytes(base)))
+        *out = doc_ref(result);
     if (*out) return 0;
     return error_set(err, E_CORRUPT,
                      "it refers to the content that entry %" PRIu64

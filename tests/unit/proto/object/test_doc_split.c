@@ -117,10 +117,34 @@ static void equal_bodies_and_equal_specs_exist_once(void **state)
     docs_free(&table);
 }
 
+static void a_body_is_split_like_its_sibling_only_if_the_long_way_agrees(void **state)
+{
+    (void)state;
+    struct docs table = {0};
+    uint64_t random = 1;
+    unsigned shortcuts = 0, invalid = 0;
+    for (int trial = 0; trial < 4000; trial++) {
+        uint64_t same = random;
+        doc_auto struct doc *sibling = docs_intern_pod(&table, random_body(&random));
+        doc_auto struct doc *body = random_body(trial % 4 ? &same : &random);
+        body->own[draw(&random, trial % 2 ? 60 : body->len) % body->len] = (char)draw(&random, 256);
+        doc_auto struct doc *quick = doc_split_like(body, sibling);
+        invalid += !mp_valid(body->own, body->len);
+        if (!quick) continue;
+        shortcuts++;
+        assert_true(mp_valid(body->own, body->len));
+        doc_auto struct doc *slow = docs_intern_pod(&table, doc_ref(body));
+        assert_true(str_eq(doc_identity(quick), doc_identity(slow)));
+    }
+    assert_true(shortcuts > 100 && invalid > 100);
+    docs_free(&table);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_split_body_reads_like_the_whole_one),
+        cmocka_unit_test(a_body_is_split_like_its_sibling_only_if_the_long_way_agrees),
         cmocka_unit_test(equal_bodies_and_equal_specs_exist_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
