@@ -103,6 +103,8 @@ static void task_send(struct api_task *t)
     const char *headers = strcmp(t->method, "PATCH")
                               ? "Content-Type: application/json\r\n"
                               : "Content-Type: application/merge-patch+json\r\n";
+    if (t->job->prefers_protobuf && !strcmp(t->method, "GET"))
+        headers = "Accept: application/vnd.kubernetes.protobuf, application/json\r\n";
     t->status = 0;
     buf_clear(&t->response);
     api_channel_send(

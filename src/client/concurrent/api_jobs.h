@@ -18,6 +18,7 @@ struct api_task {
     uint64_t index;
     unsigned stage;  /* The number of times that the job's `next` has been called for this task. */
     struct buf name; /* The job may keep a name here from one stage to the next. */
+    void *data;      /* The job may keep anything else here. */
     /* The latest request and its response. */
     const char *method;
     struct buf path, body, response;
@@ -39,6 +40,8 @@ struct api_job {
     double per_s;         /* The maximum rate at which tasks start, or 0 for no limit. */
     bool drops_responses; /* The bodies of successful responses are not stored. */
     bool is_multiplexed;  /* The tasks share one HTTP/2 connection. */
+    bool
+        prefers_protobuf; /* Its GET requests accept Protobuf, like those of Kubernetes' components. */
     /* The remaining fields belong to api_jobs.c. */
     struct api_client *api;
     struct list link;

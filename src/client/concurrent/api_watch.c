@@ -122,17 +122,18 @@ bool api_watch_is_open(const struct api_watch *w)
     return w->channel.status == 200;
 }
 
+void api_watch_stop(struct api_watch *w)
+{
+    w->stopped = true;
+    if (!w->channel.client) return;
+    list_remove(&w->channel.link);
+    http_client_close(w->channel.client);
+    w->channel.client = NULL;
+}
+
 void api_stop_watches(struct api_client *api)
 {
-    list_each(it, &api->watches)
-    {
-        struct api_watch *w = container_of(it, struct api_watch, link);
-        w->stopped = true;
-        if (!w->channel.client) continue;
-        list_remove(&w->channel.link);
-        http_client_close(w->channel.client);
-        w->channel.client = NULL;
-    }
+    list_each(it, &api->watches) api_watch_stop(container_of(it, struct api_watch, link));
 }
 
 void api_free_watches(struct api_client *api)

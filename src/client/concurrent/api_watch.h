@@ -23,6 +23,7 @@ struct api_watch *api_watch_start(struct api_client *api, struct api_watch_optio
                                   struct str version);
 /* Returns whether the server has accepted the watch. */
 bool api_watch_is_open(const struct api_watch *w);
-/* Ends all watches. No callback follows. */
+/* These end one watch or all of them. No callback follows. */
+void api_watch_stop(struct api_watch *w);
 void api_stop_watches(struct api_client *api);
 void api_free_watches(struct api_client *api); /* Only api_close calls this. */
