@@ -4,6 +4,9 @@
 #   integration-test   A size that only shows that the workload runs.
 #   performance        The sizes that are worth measuring. `logship bench run` selects these by default.
 #   table              The rows of `logship bench table`, in the order of this file.
+#   short              The rows of a smaller table, which Kubernetes finishes in minutes without a time limit.
+#   long               A size that takes Kubernetes about ten minutes on two CPUs.
+#   smoke              Like integration-test, for the workload that measures operations instead of pods.
 #
 # A few pods precede each measurement, so that it does not include a scheduler's start.
 
@@ -24,6 +27,9 @@
   - name: 6Nodes_20Pods
     labels: [integration-test]
     params: {nodes: 6, pods: 20}
+  - name: 500Nodes_800Pods
+    labels: [short]
+    params: {nodes: 500, pods: 800}
   - name: 1000Nodes_5000Pods
     labels: [performance, table]
     params: {nodes: 1000, pods: 5000}
@@ -56,6 +62,9 @@
   - name: 6Nodes_3Applications
     labels: [integration-test]
     params: {nodes: 6, applications: 3}
+  - name: 500Nodes_30Applications
+    labels: [short]
+    params: {nodes: 500, applications: 30}
   - name: 1000Nodes_200Applications
     labels: [performance]
     params: {nodes: 1000, applications: 200}
@@ -80,6 +89,9 @@
   - name: 6Nodes_20Pods
     labels: [integration-test]
     params: {nodes: 6, pods: 20}
+  - name: 500Nodes_600Pods
+    labels: [short]
+    params: {nodes: 500, pods: 600}
   - name: 500Nodes_2000Pods
     labels: [performance]
     params: {nodes: 500, pods: 2000}
@@ -107,6 +119,9 @@
   - name: 6Nodes_20Pods
     labels: [integration-test]
     params: {nodes: 6, pods: 20}
+  - name: 500Nodes_1500Pods
+    labels: [short]
+    params: {nodes: 500, pods: 1500}
   - name: 1000Nodes_10000Pods
     labels: [performance, table]
     params: {nodes: 1000, pods: 10000}
@@ -224,3 +239,122 @@
   - name: 500Nodes_500Pods
     labels: [performance, table]
     params: {nodes: 500, pods: 500}
+
+# The everyday life of an aged cluster, like that of bench/aged. All operations share one cluster. The fixed rates are
+# low enough for Kubernetes on two CPUs, and the two slowest run for longDuration to get more samples.
+- name: Everyday
+  workloadTemplate:
+  - opcode: createNodes
+    countParam: $nodes
+    nodeTemplatePath: templates/node.yaml
+    runPods: true
+  - opcode: createAny
+    templatePath: templates/delivery-crd.yaml
+  - opcode: createAny
+    countParam: $crds
+    parallel: true
+    templatePath: templates/aged-crd.yaml
+  - opcode: createAny
+    countParam: $applications
+    parallel: true
+    namespace: production
+    templatePath: templates/aged-config.yaml
+  - opcode: createAny
+    countParam: $applications
+    parallel: true
+    namespace: production
+    templatePath: templates/aged-application.yaml
+  - opcode: createAny
+    countParam: $leases
+    parallel: true
+    namespace: production
+    templatePath: templates/lease.yaml
+  - opcode: createAny
+    countParam: $clients
+    parallel: true
+    namespace: production
+    templatePath: templates/delivery.yaml
+  - opcode: barrier
+    stageRequirement: Serving
+  - opcode: measureOperations
+    name: status patch of 112 KB
+    operation: patch
+    namespace: production
+    templatePath: templates/delivery.yaml
+    field: status.reconciledAt
+    clientsParam: $clients
+    warmUpParam: $clients
+    countParam: $statusUpdates
+    ratePerSecond: 3
+    durationParam: $longDuration
+  - opcode: measureOperations
+    name: Lease renewal
+    operation: update
+    namespace: production
+    templatePath: templates/lease.yaml
+    field: spec.renewTime
+    clientsParam: $leases
+    warmUpParam: $leases
+    countParam: $renewals
+    ratePerSecond: 100
+    durationParam: $duration
+  - opcode: measureOperations
+    name: informer's list of pods
+    operation: list
+    namespace: production
+    templatePath: templates/chart-pod.yaml
+    clientsParam: $clients
+    warmUpParam: $clients
+    countParam: $lists
+    ratePerSecondParam: $listRate
+    durationParam: $duration
+  - opcode: measureOperations
+    name: update to all informers
+    operation: patch
+    namespace: production
+    templatePath: templates/aged-config.yaml
+    field: metadata.annotations.changedAt
+    watchersParam: $informers
+    clientsParam: $clients
+    warmUpParam: $clients
+    countParam: $watchedUpdates
+    ratePerSecond: 25
+    durationParam: $duration
+  - opcode: measureOperations
+    name: rollout of 2 pods
+    operation: rollout
+    namespace: production
+    templatePath: templates/aged-application.yaml
+    field: spec.template.metadata.annotations.restartedAt
+    clientsParam: $clients
+    warmUp: 1
+    countParam: $rollouts
+    ratePerSecond: 1
+    durationParam: $longDuration
+  - opcode: measureOperations
+    name: new pod until bound
+    operation: schedule
+    namespace: new-pods
+    templatePath: templates/chart-pod.yaml
+    field: metadata.annotations.createdAt
+    clientsParam: $clients
+    warmUp: 1
+    countParam: $newPods
+    ratePerSecond: 25
+    durationParam: $duration
+  workloads:
+  - name: 2Applications
+    labels: [smoke]
+    params: {nodes: 3, crds: 1, applications: 2, leases: 2, clients: 2, informers: 3, duration: 125ms,
+             longDuration: 0s, statusUpdates: 3, renewals: 5, lists: 3, watchedUpdates: 4, rollouts: 2, newPods: 3,
+             listRate: 25}
+  - name: 40Applications
+    labels: [table, short]
+    params: {nodes: 100, crds: 20, applications: 40, leases: 50, clients: 16, informers: 200, duration: 4s,
+             longDuration: 6s, statusUpdates: 32, renewals: 2000, lists: 200, watchedUpdates: 400, rollouts: 16,
+             newPods: 150, listRate: 25}
+  - name: 500Applications
+    labels: [long]
+    params: {nodes: 500, crds: 50, applications: 500, leases: 50, clients: 16, informers: 200, duration: 20s,
+             longDuration: 60s, statusUpdates: 500, renewals: 10000, lists: 200, watchedUpdates: 2000,
+             rollouts: 100, newPods: 1000, listRate: 5}

@@ -20,6 +20,7 @@ TEMPLATES = {
     "pod.yaml": "{apiVersion: v1, kind: Pod, metadata: {name: 'p{{.Index}}', labels: {role: {{.role}} }},"
                 " spec: {terminationGracePeriodSeconds: 0, containers: [{name: c, image: i}]}}",
     "system.yaml": "{apiVersion: v1, kind: Namespace, metadata: {name: kube-system}}",
+    "config.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: c}}",
     "wrong.yaml": "{metadata: {generateName: p-}, spec: {contaners: []}}",
     "volume.yaml": "{spec: {accessModes: [ReadOnlyMany], capacity: {storage: 1Gi}, csi: {driver: d.example}}}",
     "claim.yaml": "{spec: {accessModes: [ReadOnlyMany], resources: {requests: {storage: 1Gi}}}}",
@@ -37,6 +38,14 @@ WORKLOADS = """
   workloads: *one
 - name: Replacing
   workloadTemplate: [{opcode: updateAny, templatePath: system.yaml}, {opcode: createPods, collectMetrics: true}]
+  workloads: *one
+- name: Patching
+  workloadTemplate: [{opcode: measureOperations, operation: patch, templatePath: system.yaml, field: a}]
+  workloads: *one
+- name: Dropped
+  workloadTemplate:
+  - {opcode: createAny, namespace: dropped, templatePath: config.yaml}
+  - {opcode: measureOperations, operation: patch, namespace: dropped, templatePath: config.yaml, field: spec.at}
   workloads: *one
 - name: Steps
   featureGates: {SomeGate: true}
@@ -87,6 +96,14 @@ class BenchRun(unittest.TestCase):
                                 "Preemption": [6]})
         self.assertEqual(results["Applications"]["measurements"][0]["until"], "serving")
 
+    def test_everyday_operations(self) -> None:
+        results = self.run_workloads(0, SHIPPED, "--labels", "smoke")["Everyday"]["operations"]
+        self.assertEqual([(each["operation"], each["operations"]) for each in results],
+                         [("patch", 3), ("update", 5), ("list", 3), ("patch", 4), ("rollout", 2), ("schedule", 3)])
+        self.assertAlmostEqual(results[0]["response_bytes"], 112000, delta=1000)
+        self.assertEqual(results[1]["samples"], results[1]["rate_per_s"] // 8)
+        self.assertLessEqual(results[1]["p50_ms"], results[1]["p99_ms"])
+
     def test_a_workload_that_cannot_run_does_not_stop_the_others(self) -> None:
         with tempfile.TemporaryDirectory() as directory:
             for name, text in {**TEMPLATES, "performance-config.yaml": WORKLOADS}.items():
@@ -94,11 +111,14 @@ class BenchRun(unittest.TestCase):
             results = self.run_workloads(1, directory)
         self.assertEqual({name: result["result"] for name, result in results.items()},
                          {"Devices": "unsupported", "Misspelled": "unsupported", "Trespassing": "failed",
-                          "Replacing": "failed", "Steps": "misses threshold"}, results)
+                          "Replacing": "failed", "Patching": "failed", "Dropped": "failed",
+                          "Steps": "misses threshold"}, results)
         self.assertIn("step 1 (createResourceDriver)", results["Devices"]["error"])
         self.assertIn("contaners", results["Misspelled"]["error"])
         self.assertIn("namespace default", results["Trespassing"]["error"])
         self.assertIn("has not created /api/v1/namespaces/kube-system", results["Replacing"]["error"])
+        self.assertIn("has not created /api/v1/namespaces/kube-system", results["Patching"]["error"])
+        self.assertIn("has not stored the timestamp in spec.at", results["Dropped"]["error"])
         self.assertEqual(results["Steps"]["not_applied"], ["featureGates SomeGate=true"])
         self.assertEqual([each["pods"] for each in results["Steps"]["measurements"]], [2, 4])
 

@@ -1,6 +1,7 @@
 /* Summarizes measured durations as their median, 99th percentile and maximum. */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <uv.h>
 
@@ -9,6 +10,10 @@ struct bench_times {
 };
 /* Sorts `ms` in place and returns its summary, which is all zeros if `n` is 0. */
 struct bench_times bench_times_of(double *ms, size_t n);
+
+/* Returns whether a server has kept up with operations that were due at a fixed rate. `ms` has their latencies in that
+ * order, and is reordered. */
+bool bench_rate_is_sustained(double *ms, size_t n, double per_s);
 
 /* Sorts numbers in ascending order. */
 void bench_sort(double *values, size_t n);

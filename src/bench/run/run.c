@@ -58,6 +58,7 @@ static int run_steps(struct run *r)
         [STEP_SLEEP] = run_sleep_step,
         [STEP_START_METRICS] = run_start_measurement,
         [STEP_STOP_METRICS] = run_stop_measurement,
+        [STEP_OPERATIONS] = run_measure_operations,
     };
     const struct workload_plan *plan = &r->workload->plan;
     run_start_node_jobs(r);
@@ -105,7 +106,7 @@ void run_workload(const struct loaded_workload *w, const struct run_options *opt
     for (struct mp_iter it = mp_items(record_list_end(&warnings)); mp_iter_next(&it);)
         workload_note(&out->notes, "the server warned: %.*s", STR_ARGS(it.value.s));
     api_begin_cleanup(&r.api);
-    if (!cluster->temporary && run_cleanup(&r)) {
+    if (!cluster->temporary && !options->keeps_objects && run_cleanup(&r)) {
         workload_note(
             &out->notes,
             "the cleanup failed (%s); the remaining namespaces, nodes and other objects have "

@@ -15,6 +15,10 @@ struct run_options {
     bool
         client_kubelet; /* The client acts as the kubelet even where simulated nodes are available. */
     bool rests;         /* Memory is read after the cluster has been idle for BENCH_REST_S. */
+    bool keeps_objects; /* The objects remain in a cluster that is not temporary. */
+    /* This optional array has an element for each step. A run with a time limit stores the count at which the limit
+     * stopped the step, and a run without one stops at that count. */
+    uint64_t *reached;
     struct bench_report *report;
 };
 

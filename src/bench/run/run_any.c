@@ -1,13 +1,13 @@
 /* The steps that work on objects of any kind: createAny, updateAny and churn. Like scheduler_perf, each of them sends
- * one request at a time. */
+ * one request at a time by default. */
 #include "bench/run/run_internal.h"
 
 #include "net/http_client/http_client.h"
 
 enum { DISCOVERY_TRIES = 100 };
 
-/* Looks up the kinds of a step's templates. A CRD that the previous step has created may not be served yet. */
-static int discover_kinds(struct run *r, const struct plan_step *step)
+/* A CRD that the previous step has created may not be served yet. */
+int run_discover_kinds(struct run *r, const struct plan_step *step)
 {
     const struct step_templates *all = &r->workload->templates[step->index];
     for (size_t i = 0; i < all->count; i++)
@@ -54,8 +54,9 @@ int run_create_any(struct run *r, const struct plan_step *step)
                           .may_start = limited ? run_has_time : NULL,
                           .owner = r,
                           .subject = step,
-                          .count = step->count};
-    int rc = discover_kinds(r, step);
+                          .count = step->count,
+                          .parallel = step->is_parallel ? r->options->connections : 1};
+    int rc = run_discover_kinds(r, step);
     return rc ? rc : api_job_run(&r->api, &job);
 }
 
@@ -64,6 +65,14 @@ static bool may_replace(struct run *r, const struct buf *object, struct str name
 {
     return r->cluster->temporary || map_get(&r->created_set, path->data, path->len) ||
            (is_kind(object, "Namespace") && run_namespace(r, name));
+}
+
+void run_put_subresources(const struct plan_step *step, struct buf *path)
+{
+    for (struct mp_iter it = mp_items(step->subresources); mp_iter_next(&it);) {
+        buf_putc(path, '/');
+        http_put_escaped(it.value.s, "", path);
+    }
 }
 
 /* Replaces the object, and then its status if the template has one. */
@@ -86,10 +95,7 @@ static void update_any_next(struct api_task *t)
         run_label(&object);
     }
     if (is_kind(&object, "Node")) workload_adapt_node(&object, step, t->index, (struct str){0});
-    for (struct mp_iter it = mp_items(step->subresources); !t->stage && mp_iter_next(&it);) {
-        buf_putc(&path, '/');
-        http_put_escaped(it.value.s, "", &path);
-    }
+    if (!t->stage) run_put_subresources(step, &path);
     api_request(t, "PUT", 0, FIELD_VALUE(NULL, &object), "%s%s?fieldValidation=Strict", path.data,
                 t->stage ? "/status" : "");
 }
@@ -101,7 +107,7 @@ int run_update_any(struct run *r, const struct plan_step *step)
                           .subject = step,
                           .count = step->count,
                           .per_s = (double)step->per_s};
-    int rc = discover_kinds(r, step);
+    int rc = run_discover_kinds(r, step);
     return rc ? rc : api_job_run(&r->api, &job);
 }
 
@@ -165,7 +171,7 @@ int run_churn(struct run *r, const struct plan_step *step)
                                 .per_s = 1000 / (double)step->interval_ms},
                         .step = step,
                         .names = arena_array(r->arena, const char *, slots)};
-    int rc = discover_kinds(r, step);
+    int rc = run_discover_kinds(r, step);
     if (!rc) api_job_start(&r->api, &c->job);
     return rc;
 }

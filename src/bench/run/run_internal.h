@@ -121,11 +121,21 @@ int run_delete_pods(struct run *r, const struct plan_step *step);
 int run_barrier(struct run *r, const struct plan_step *step);
 
 /* --- run_any.c --- */
+/* Looks up the kinds of a step's templates. */
+int run_discover_kinds(struct run *r, const struct plan_step *step);
+void run_put_subresources(const struct plan_step *step, struct buf *path);
 int run_create_any(struct run *r, const struct plan_step *step);
 int run_update_any(struct run *r, const struct plan_step *step);
 int run_churn(struct run *r, const struct plan_step *step);
 
+/* --- run_operations.c --- */
+int run_measure_operations(struct run *r, const struct plan_step *step);
+
 /* --- run_measure.c --- */
+/* Opens the connections that a measurement needs, so that it does not include their TLS handshakes. */
+int run_open_connections(struct run *r, unsigned count);
+enum { RUN_IDLE_WAIT_S = 1 };
+int run_await_idle_servers(struct run *r, double limit_s);
 int run_start_measurement(struct run *r, const struct plan_step *step);
 int run_stop_measurement(struct run *r, const struct plan_step *step);
 void measurement_free(struct measurement *m);

@@ -6,16 +6,15 @@
 
 /* The servers count as idle when they use less than a fifth of a CPU during one period. */
 static const double IDLE_PERIOD_S = 0.05, IDLE_CPU_S = 0.01;
-enum { IDLE_PERIODS_MAX = 20 };
 /* The log's files grow in steps of 1 MiB, so a smaller growth says little about the cost of a pod. */
 enum { DISK_GROWTH_LEAST_MB = 3 };
 
 /* Followers, Events and controllers lag behind the bindings. Waiting for them keeps the work of the setup out of a
  * measurement, and that of the measured pods in it. */
-static int await_idle_servers(struct run *r)
+int run_await_idle_servers(struct run *r, double limit_s)
 {
     const struct control_plane *servers = &r->cluster->control_plane;
-    for (int i = 0; servers->count && i < IDLE_PERIODS_MAX; i++) {
+    for (int i = 0; servers->count && i * IDLE_PERIOD_S < limit_s; i++) {
         double before_s = control_plane_cpu_s(servers);
         if (api_pause(&r->api, IDLE_PERIOD_S) ||
             control_plane_cpu_s(servers) - before_s < IDLE_CPU_S)
@@ -29,12 +28,9 @@ static void connect_next(struct api_task *t)
     if (!t->stage) api_request(t, "GET", TOLERATE_REJECTION, FIELD_NONE, "/version");
 }
 
-/* Opens the connections that a measurement needs, so that it does not include their TLS handshakes. */
-static int open_connections(struct run *r, const struct plan_step *step)
+int run_open_connections(struct run *r, unsigned count)
 {
     enum { BACKGROUND_CONNECTIONS = 2 };
-    unsigned count = r->options->connections;
-    if (step->collects && step->count < count) count = (unsigned)step->count;
     count += BACKGROUND_CONNECTIONS;
     struct api_job job = {.next = connect_next, .count = count, .parallel = count};
     return api_job_run(&r->api, &job);
@@ -43,8 +39,10 @@ static int open_connections(struct run *r, const struct plan_step *step)
 int run_start_measurement(struct run *r, const struct plan_step *step)
 {
     struct measurement *m = &r->measurement;
-    int rc = open_connections(r, step);
-    if (!rc) rc = await_idle_servers(r);
+    unsigned connections = r->options->connections;
+    if (step->collects && step->count < connections) connections = (unsigned)step->count;
+    int rc = run_open_connections(r, connections);
+    if (!rc) rc = run_await_idle_servers(r, RUN_IDLE_WAIT_S);
     if (rc) return rc;
     for (size_t i = 0; i < r->namespaces.count; i++) {
         struct tracked_namespace *ns = r->namespaces.items[i];
@@ -99,12 +97,18 @@ bool run_has_time(struct api_job *job)
     struct run *r = job->owner;
     struct measurement *m = &r->measurement;
     double limit_s = r->options->limit_s, elapsed_s = bench_seconds_since(m->start_ns);
+    uint64_t *reached = r->options->reached ? &r->options->reached[m->step->index] : NULL;
+    if (limit_s <= 0 && reached && *reached) {
+        job->count = *reached;
+        m->shortened = true;
+    }
     if (limit_s <= 0 || !job->started ||
         throughput_has_time(m->requested, m->count, elapsed_s, limit_s))
         return true;
     if (elapsed_s >= limit_s) {
         job->count = job->started;
         m->shortened = true;
+        if (reached) *reached = job->count;
     }
     return false;
 }
@@ -180,7 +184,7 @@ int run_stop_measurement(struct run *r, const struct plan_step *step)
     x.per_s = (double)m.count / x.seconds;
     x.compared =
         percentile && x.samples.count ? throughput_summary(x.samples, percentile) : x.per_s;
-    int rc = await_idle_servers(r);
+    int rc = run_await_idle_servers(r, RUN_IDLE_WAIT_S);
     x.after = test_cluster_usage(r->cluster);
     if (!rc && r->options->rests && !(rc = api_pause(&r->api, BENCH_REST_S)))
         x.after.memory_mb = test_cluster_usage(r->cluster).memory_mb;

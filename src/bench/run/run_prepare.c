@@ -147,6 +147,7 @@ static int expand_template(struct run *r, const struct plan_step *step, struct p
 {
     bool once = go_template_is_constant(t->source->text) || step->opcode == STEP_CHURN;
     uint64_t count = once || !step->count ? 1 : step->count;
+    if (!once && step->opcode == STEP_OPERATIONS) count = step->clients;
     buf_auto struct buf objects = BUF_INIT, classes = BUF_INIT;
     t->kept = arena_array(r->arena, struct mp,
                           count < PREPARED_OBJECTS_MAX ? count : PREPARED_OBJECTS_MAX);
@@ -194,8 +195,8 @@ static int prepare_step(struct run *r, const struct plan_step *step, struct prep
     if (step->opcode == STEP_CREATE_NAMESPACES) return 0;
     /* Volumes and their pods are incomplete until they are created, and an update may be valid only as an update. Pod
      * sets share their template. */
-    bool validates = step->opcode != STEP_UPDATE_ANY && !step->claim_path &&
-                     (!step->index || step[-1].number != step->number);
+    bool validates = step->opcode != STEP_UPDATE_ANY && step->opcode != STEP_OPERATIONS &&
+                     !step->claim_path && (!step->index || step[-1].number != step->number);
     int rc = 0;
     for (size_t i = 0; !rc && i < sources->count; i++) {
         all[i].source = &sources->items[i];

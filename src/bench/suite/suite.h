@@ -14,7 +14,7 @@ struct suite_selection {
     const char *topic;
 };
 
-enum { SUITE_SIDES_MAX = 3 };
+enum { SUITE_SIDES_MAX = 3, TABLE_KUBERNETES_SIDE = 1 };
 
 struct suite_entry {
     const struct workload *workload;
@@ -36,6 +36,8 @@ struct suite {
     unsigned rounds;
     bool is_table;  /* The results form one table that compares the sides with Kubernetes. */
     bool is_strict; /* A workload does not run unless all its settings can be applied. */
+    const char
+        *save_dir; /* The directory in which a table is saved after each workload, or NULL. */
     struct run_options options;
 };
 

@@ -116,12 +116,46 @@ static void put_row(const struct suite *s, const struct suite_entry *e, const st
     buf_printf(out, "  %s\n", suite_verdict(e));
 }
 
+static bool is_of_operations(struct mp measurement)
+{
+    return mp_get(measurement, "operation").type == MP_STR;
+}
+
+/* The columns are about pods, so the results of operations get a line of their own. */
+static void put_operations(const struct mp *rounds, size_t count, struct buf *out)
+{
+    static const struct {
+        const char *field, *before, *after;
+        int decimals;
+    } parts[] = {
+        {.field = "operations", .before = ": ", .after = " operations"},
+        {.field = "operations_per_s", .before = ", ", .after = "/s", .decimals = 1},
+        {.field = "cpu_us_per_operation", .before = ", ", .after = " us of CPU time each"},
+        {.field = "rate_per_s", .before = "; at ", .after = "/s"},
+        {.field = "p50_ms", .before = ", P50 ", .after = " ms", .decimals = 1},
+        {.field = "p99_ms", .before = ", P99 ", .after = " ms", .decimals = 1},
+    };
+    buf_puts(out, "  ");
+    printable_put(mp_str(mp_get(rounds[0], "name")), out);
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        struct summary x = summary_of(rounds, count, str_of(parts[i].field));
+        if (x.known)
+            buf_printf(out, "%s%.*f%s", parts[i].before, parts[i].decimals, x.median,
+                       parts[i].after);
+    }
+    buf_putc(out, '\n');
+}
+
 static void put_comparison(const struct suite_entry *e, const struct mp *here,
                            const struct mp *there, size_t count, struct buf *out)
 {
     const struct plan_threshold *t = &e->loaded.plan.threshold;
     buf_putc(out, '\n');
     printable_put(str_of(e->workload->name), out);
+    if (count && is_of_operations(here[0])) {
+        buf_puts(out, ", ");
+        printable_put(mp_str(mp_get(here[0], "name")), out);
+    }
     if (t->value > 0) buf_printf(out, " (threshold: %g pods/s)", t->value);
     buf_printf(out, ": %s\n", suite_verdict(e));
     if (count) comparison_table(here, there, count, false, out);
@@ -134,10 +168,14 @@ void suite_put_results(const struct suite *s, const struct suite_entry *e, struc
     for (uint32_t which = 0;; which++) {
         size_t count = suite_measurements(e, 0, which, here);
         if (which && !count) break;
-        if (s->side_count == 1)
-            put_row(s, e, here, count, out);
-        else
+        if (s->side_count > 1) {
             put_comparison(e, here, there, suite_measurements(e, 1, which, there), out);
+        } else if (count && is_of_operations(here[0])) {
+            if (!which) put_row(s, e, here, 0, out);
+            put_operations(here, count, out);
+        } else {
+            put_row(s, e, here, count, out);
+        }
     }
     put_remarks(e, out);
 }
@@ -145,14 +183,14 @@ void suite_put_results(const struct suite *s, const struct suite_entry *e, struc
 static void add_entry_json(const struct suite *s, const struct suite_entry *e,
                            struct record_list *entries)
 {
-    record_list_auto struct record_list measurements = {0};
+    record_list_auto struct record_list measurements = {0}, operations = {0};
     for (size_t side = 0; side < s->side_count; side++) {
         buf_auto struct buf packed = BUF_INIT;
         unsigned round = 1;
         for (struct mp_iter r = mp_items(array_of(&e->rounds[side], &packed)); mp_iter_next(&r);
              round++)
             for (struct mp_iter m = mp_items(r.value); mp_iter_next(&m);)
-                record_list_add(&measurements,
+                record_list_add(is_of_operations(m.value) ? &operations : &measurements,
                                 RECORD(FIELD_TEXT("side", s->sides[side].title),
                                        FIELD_UINT("round", round), FIELD_ITEMS_OF(m.value)));
     }
@@ -169,7 +207,8 @@ static void add_entry_json(const struct suite *s, const struct suite_entry *e,
             OMIT_EMPTY(FIELD_TEXT("failed_side", e->failed_side)),
             FIELD_IF(plan->unapplied.count, FIELD_VALUE("not_applied", plan->unapplied)),
             OMIT_EMPTY(FIELD_LIST("notes", &e->notes)),
-            FIELD_IF(s->side_count, FIELD_LIST("measurements", &measurements))));
+            FIELD_IF(s->side_count, FIELD_LIST("measurements", &measurements)),
+            OMIT_EMPTY(FIELD_LIST("operations", &operations))));
 }
 
 void suite_put_json(const struct suite *s, const char *command, const char *description,
@@ -197,26 +236,54 @@ static void put_markdown_text(struct str text, struct buf *out)
     }
 }
 
+static void put_cell_number(double value, struct buf *out)
+{
+    if (value < 9.95)
+        buf_printf(out, "%.1f", value);
+    else
+        report_put_grouped(value, out);
+}
+
 static void put_range_cell(struct summary x, struct buf *out)
 {
     buf_puts(out, x.known ? " " : " -");
-    if (x.known) report_put_grouped(x.median, out);
+    if (x.known) put_cell_number(x.median, out);
     if (x.known && x.min < x.max) {
         buf_puts(out, " (");
-        report_put_grouped(x.min, out);
+        put_cell_number(x.min, out);
         buf_puts(out, "–");
-        report_put_grouped(x.max, out);
+        put_cell_number(x.max, out);
         buf_putc(out, ')');
     }
     buf_puts(out, " |");
 }
 
-static const struct markdown_metric {
+struct markdown_metric {
     const char *field, *title;
     bool lower_is_better;
-} markdown_metrics[] = {
-    {.field = "pods_per_s", .title = "pods/s"},
-    {.field = "cpu_us_per_pod", .title = "CPU µs/pod", .lower_is_better = true},
+};
+
+/* A table has a row for each measurement with the field `count`, which is also its last column. */
+static const struct markdown_table {
+    const char *title;
+    struct markdown_metric metrics[2], count;
+    bool shows_rate;
+} markdown_tables[] = {
+    {.title = "Workload",
+     .metrics = {{.field = "pods_per_s", .title = "pods/s"},
+                 {.field = "cpu_us_per_pod", .title = "CPU µs/pod", .lower_is_better = true}},
+     .count = {.field = "pods", .title = "Pods measured"}},
+    {.title = "Operation at full speed",
+     .metrics = {{.field = "operations_per_s", .title = "per second"},
+                 {.field = "cpu_us_per_operation",
+                  .title = "CPU µs each",
+                  .lower_is_better = true}},
+     .count = {.field = "operations", .title = "Operations measured"}},
+    {.title = "Operation at a fixed rate",
+     .metrics = {{.field = "p50_ms", .title = "median ms", .lower_is_better = true},
+                 {.field = "p99_ms", .title = "99th percentile ms", .lower_is_better = true}},
+     .count = {.field = "samples", .title = "Operations measured"},
+     .shows_rate = true},
 };
 
 static struct summary side_summary(const struct suite *s, const struct suite_entry *e, size_t side,
@@ -227,26 +294,37 @@ static struct summary side_summary(const struct suite *s, const struct suite_ent
     return count ? summary_of(rounds, count, str_of(field)) : (struct summary){0};
 }
 
-static void put_markdown_row(const struct suite *s, const struct suite_entry *e, uint32_t which,
-                             struct buf *out)
+static void put_markdown_name(const struct markdown_table *table, const struct suite_entry *e,
+                              struct mp measurement, struct buf *out)
 {
     buf_puts(out, "| ");
     put_markdown_text(str_of(e->workload->name), out);
+    if (is_of_operations(measurement)) {
+        buf_puts(out, ": ");
+        put_markdown_text(mp_str(mp_get(measurement, "name")), out);
+    }
+    if (table->shows_rate)
+        buf_printf(out, ", %lld/s", (long long)mp_i64(mp_get(measurement, "rate_per_s"), 0));
     buf_puts(out, " |");
-    for (size_t m = 0; m < COUNT_OF(markdown_metrics); m++) {
-        const struct markdown_metric *metric = &markdown_metrics[m];
+}
+
+static void put_markdown_cells(const struct suite *s, const struct markdown_table *table,
+                               const struct suite_entry *e, uint32_t which, struct buf *out)
+{
+    for (size_t m = 0; m < COUNT_OF(table->metrics); m++) {
+        const struct markdown_metric *metric = &table->metrics[m];
         struct summary x[SUITE_SIDES_MAX] = {0};
         for (size_t i = 0; i < s->side_count; i++)
             put_range_cell(x[i] = side_summary(s, e, i, which, metric->field), out);
         double a = x[metric->lower_is_better].median, b = x[!metric->lower_is_better].median;
         if (a > 0 && b > 0)
-            buf_printf(out, " %.*f× |", a / b < 10, a / b);
+            buf_printf(out, " %.*f× |", (a / b < 10) + (a / b < 1), a / b);
         else
             buf_puts(out, " - |");
     }
     for (size_t i = 0; i < s->side_count; i++) {
         buf_puts(out, i ? " / " : " ");
-        report_put_grouped(side_summary(s, e, i, which, "pods").median, out);
+        report_put_grouped(side_summary(s, e, i, which, table->count.field).median, out);
     }
     buf_puts(out, " |\n");
 }
@@ -265,25 +343,48 @@ static void put_markdown_remarks(const struct suite_entry *e, struct buf *out)
     }
 }
 
-void suite_put_markdown(const struct suite *s, const char *caption, struct buf *out)
+static void put_markdown_heading(const struct suite *s, const struct markdown_table *table,
+                                 struct buf *out)
 {
-    buf_puts(out, "| Workload |");
-    for (size_t m = 0; m < COUNT_OF(markdown_metrics); m++) {
+    buf_printf(out, "| %s |", table->title);
+    for (size_t m = 0; m < COUNT_OF(table->metrics); m++) {
         for (size_t i = 0; i < s->side_count; i++) {
             buf_putc(out, ' ');
             put_markdown_text(str_of(s->sides[i].title), out);
-            buf_printf(out, ", %s |", markdown_metrics[m].title);
+            buf_printf(out, ", %s |", table->metrics[m].title);
         }
         buf_puts(out, s->side_count > 2 ? " Ratio to Kubernetes |" : " Ratio |");
     }
-    buf_puts(out, " Pods measured |\n|---|");
-    for (size_t i = 0; i <= COUNT_OF(markdown_metrics) * (s->side_count + 1); i++)
+    buf_printf(out, " %s |\n|---|", table->count.title);
+    for (size_t i = 0; i <= COUNT_OF(table->metrics) * (s->side_count + 1); i++)
         buf_puts(out, "--:|");
     buf_putc(out, '\n');
-    for (const struct suite_entry *e = s->entries; e < s->entries + s->count; e++)
-        for (uint32_t which = 0; !which || side_summary(s, e, 0, which, "pods").known; which++)
-            put_markdown_row(s, e, which, out);
-    buf_putc(out, '\n');
+}
+
+/* A table without rows is left out. A workload without results gets an empty row in the first table. */
+static void put_markdown_table(const struct suite *s, const struct markdown_table *table,
+                               struct buf *out)
+{
+    mem_auto struct mp *rounds = mem_alloc(s->rounds * sizeof *rounds);
+    size_t rows = 0;
+    for (const struct suite_entry *e = s->entries; e < s->entries + s->count; e++) {
+        for (uint32_t which = 0;; which++) {
+            bool exists = suite_measurements(e, 0, which, rounds) ||
+                          suite_measurements(e, TABLE_KUBERNETES_SIDE, which, rounds);
+            if (!exists && (which || table != markdown_tables)) break;
+            if (exists && mp_get(rounds[0], table->count.field).type == MP_END) continue;
+            if (!rows++) put_markdown_heading(s, table, out);
+            put_markdown_name(table, e, exists ? rounds[0] : (struct mp){0}, out);
+            put_markdown_cells(s, table, e, which, out);
+        }
+    }
+    if (rows) buf_putc(out, '\n');
+}
+
+void suite_put_markdown(const struct suite *s, const char *caption, struct buf *out)
+{
+    for (size_t i = 0; i < COUNT_OF(markdown_tables); i++)
+        put_markdown_table(s, &markdown_tables[i], out);
     put_markdown_text(str_of(caption), out);
     buf_puts(out, "\n\n");
     for (size_t i = 0; i < s->count; i++) put_markdown_remarks(&s->entries[i], out);

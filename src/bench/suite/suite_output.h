@@ -13,5 +13,5 @@ void suite_put_results(const struct suite *s, const struct suite_entry *e, struc
 void suite_put_json(const struct suite *s, const char *command, const char *description,
                     struct buf *out);
 
-/* Appends a Markdown table with the median and range of each side. The second side is the baseline of the ratios. */
+/* Appends Markdown tables with the median and range of each side. The second side is the baseline of the ratios. */
 void suite_put_markdown(const struct suite *s, const char *caption, struct buf *out);

@@ -101,7 +101,7 @@ int workload_objects_expand(const struct go_template *t, const struct plan_step 
     }
     if (rc) return rc;
     if (!count) return error_set(err, E_INVALID, "the template contains no object");
-    if (count > 1 && step->opcode != STEP_CREATE_ANY)
+    if (count > 1 && step->opcode != STEP_CREATE_ANY && step->opcode != STEP_OPERATIONS)
         return error_set(err, E_INVALID,
                          "only a template of createAny may contain several objects");
     mp_put_array(out, count);

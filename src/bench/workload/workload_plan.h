@@ -16,11 +16,22 @@ enum step_opcode {
     STEP_SLEEP,
     STEP_START_METRICS,
     STEP_STOP_METRICS,
+    STEP_OPERATIONS,
     STEP_CREATE_POD_SETS, /* A plan has a createPods step for each set instead. */
 };
 
 /* The progress of a pod that a barrier waits for or a measurement counts. */
 enum pod_stage { STAGE_SCHEDULED, STAGE_ATTEMPTED, STAGE_SERVING };
+
+/* What the clients of a measureOperations step repeat. */
+enum step_operation {
+    OPERATION_UNKNOWN,
+    OPERATION_PATCH,
+    OPERATION_UPDATE,
+    OPERATION_LIST,
+    OPERATION_ROLLOUT,
+    OPERATION_SCHEDULE
+};
 
 /* One step. docs/reference/workload-files.md says which fields each opcode has. */
 struct plan_step {
@@ -33,8 +44,12 @@ struct plan_step {
     const char *name; /* The name of a measurement, or the prefix of namespaces. */
     const char *template_path, *volume_path, *claim_path;
     struct mp template_paths, template_params, namespaces, selector, subresources;
-    bool collects, skips_wait, steady, recreates, runs_pods;
+    bool collects, skips_wait, steady, recreates, runs_pods, is_parallel;
     enum pod_stage stage;
+    /* The fields of measureOperations. `samples` operations run at the rate `per_s`, and `count` at full speed. */
+    enum step_operation operation;
+    const char *operation_name, *field;
+    uint64_t clients, watchers, warm_up, samples;
     /* The node prepare strategies. A label without values gets a different value on each node. */
     const char *label_key;
     struct mp label_values, allocatable, csi_allocatable, migrated_plugins;

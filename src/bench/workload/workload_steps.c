@@ -4,6 +4,7 @@
 #include "proto/record/record.h"
 
 enum { PLAN_STEPS_MAX = 20000, CHURN_INTERVAL_MS = 500 };
+enum { STEP_CLIENTS_MAX = 1000, STEP_WATCHERS_MAX = 10000, STEP_FIELD_MAX = 200 };
 
 static const char *const opcode_names[] = {
     [STEP_CREATE_NODES] = "createNodes",
@@ -18,6 +19,12 @@ static const char *const opcode_names[] = {
     [STEP_START_METRICS] = "startCollectingMetrics",
     [STEP_STOP_METRICS] = "stopCollectingMetrics",
     [STEP_CREATE_POD_SETS] = "createPodSets",
+    [STEP_OPERATIONS] = "measureOperations",
+};
+
+static const char *const operation_names[] = {
+    [OPERATION_PATCH] = "patch",     [OPERATION_UPDATE] = "update",     [OPERATION_LIST] = "list",
+    [OPERATION_ROLLOUT] = "rollout", [OPERATION_SCHEDULE] = "schedule",
 };
 
 static const struct {
@@ -34,7 +41,9 @@ enum {
     IN_NAMESPACES = 1 << STEP_CREATE_NAMESPACES,
     IN_PODS = 1 << STEP_CREATE_PODS,
     IN_UPDATE = 1 << STEP_UPDATE_ANY,
-    IN_ANY = 1 << STEP_CREATE_ANY | IN_UPDATE,
+    IN_CREATE = 1 << STEP_CREATE_ANY,
+    IN_OPERATIONS = 1 << STEP_OPERATIONS,
+    IN_ANY = IN_CREATE | IN_UPDATE | IN_OPERATIONS,
     IN_DELETE = 1 << STEP_DELETE_PODS,
     IN_CHURN = 1 << STEP_CHURN,
     IN_BARRIER = 1 << STEP_BARRIER,
@@ -77,13 +86,13 @@ static const struct workload_field step_settings[] = {
     STEP_SETTING("signatureBatchSize", COUNT, signature_batch, IN_PODS),
     STEP_SETTING("collectMetrics", FLAG, collects, IN_PODS),
     STEP_SETTING("steadyState", FLAG, steady, IN_PODS),
-    STEP_SETTING("duration", DURATION, duration_ns, IN_PODS | IN_SLEEP),
+    STEP_SETTING("duration", DURATION, duration_ns, IN_PODS | IN_SLEEP | IN_OPERATIONS),
     STEP_SETTING("skipWaitToCompletion", FLAG, skips_wait, IN_PODS | IN_DELETE),
     STEP_SETTING("namespacePrefix", TEXT, name, IN_SETS),
     STEP_SETTING("createPodsOp", MAP, pods_step, IN_SETS),
     STEP_SETTING("templatePath", TEXT, template_path, IN_ANY),
     STEP_SETTING("updatePerSecond", COUNT, per_s, IN_UPDATE),
-    STEP_SETTING("subresources", TEXTS, subresources, IN_UPDATE),
+    STEP_SETTING("subresources", TEXTS, subresources, IN_UPDATE | IN_OPERATIONS),
     STEP_SETTING("deletePodsPerSecond", COUNT, per_s, IN_DELETE | IN_PODS),
     STEP_SETTING("labelSelector", TEXT_MAP, selector, IN_DELETE | IN_BARRIER | IN_START),
     STEP_SETTING("mode", TEXT, mode, IN_CHURN),
@@ -92,7 +101,14 @@ static const struct workload_field step_settings[] = {
     STEP_SETTING("templatePaths", TEXTS, template_paths, IN_CHURN),
     STEP_SETTING("namespaces", TEXTS, namespaces, IN_BARRIER | IN_START),
     STEP_SETTING("stageRequirement", TEXT, stage_name, IN_BARRIER),
-    STEP_SETTING("name", TEXT, name, IN_START),
+    STEP_SETTING("name", TEXT, name, IN_START | IN_OPERATIONS),
+    STEP_SETTING("parallel", FLAG, is_parallel, IN_CREATE),
+    STEP_SETTING("operation", TEXT, operation_name, IN_OPERATIONS),
+    STEP_SETTING("field", TEXT, field, IN_OPERATIONS),
+    STEP_SETTING("clients", COUNT, clients, IN_OPERATIONS),
+    STEP_SETTING("watchers", COUNT, watchers, IN_OPERATIONS),
+    STEP_SETTING("warmUp", COUNT, warm_up, IN_OPERATIONS),
+    STEP_SETTING("ratePerSecond", COUNT, per_s, IN_OPERATIONS),
     {0},
 };
 
@@ -147,6 +163,31 @@ static int resolve_template_params(struct settings_reader *r, struct plan_step *
     return 0;
 }
 
+static void derive_operations(struct plan_step *s)
+{
+    for (size_t i = OPERATION_PATCH; i < COUNT_OF(operation_names); i++)
+        if (str_is(str_of(s->operation_name), operation_names[i]))
+            s->operation = (enum step_operation)i;
+    if (!s->name) s->name = s->operation_name;
+    s->samples = (uint64_t)((double)s->duration_ns * (double)s->per_s / 1e9);
+}
+
+static const char *operations_mistake(const struct plan_step *s)
+{
+    if (!s->operation) return "operation must be patch, update, list, rollout or schedule";
+    if (!s->count) return "count must be positive";
+    if (!s->clients || s->clients > STEP_CLIENTS_MAX) return "clients must be from 1 to 1000";
+    if (s->watchers > STEP_WATCHERS_MAX) return "watchers can be at most 10000";
+    if (s->duration_ns && !s->per_s) return "a duration needs a ratePerSecond";
+    if (s->samples > WORKLOAD_COUNT_MAX) return "ratePerSecond times duration is too large";
+    if (str_of(s->field).n > STEP_FIELD_MAX) return "field can have at most 200 characters";
+    if (s->operation == OPERATION_LIST)
+        return s->field || s->watchers ? "a list has no field and no watchers" : NULL;
+    if (s->operation == OPERATION_ROLLOUT && !str_starts(str_of(s->field), "spec.template."))
+        return "a rollout needs a field in spec.template";
+    return s->field ? NULL : "it needs a field, such as metadata.annotations.changedAt";
+}
+
 /* Returns why the fields of a step contradict each other or are incomplete, or NULL if they are valid. */
 static const char *step_mistake(const struct plan_step *s)
 {
@@ -160,6 +201,7 @@ static const char *step_mistake(const struct plan_step *s)
     if (!s->volume_path != !s->claim_path)
         return "persistentVolumeTemplatePath and persistentVolumeClaimTemplatePath go together";
     if (in & IN_ANY && !s->template_path) return "it needs a templatePath";
+    if (in & IN_OPERATIONS) return operations_mistake(s);
     if (in & IN_NAMESPACES && !s->name) return "it needs a prefix";
     if (in & IN_SETS && (!s->name || s->pods_step.type != MP_MAP))
         return "it needs a namespacePrefix and a createPodsOp";
@@ -178,7 +220,7 @@ static int read_step(struct settings_reader *r, struct mp map, struct plan_step 
                      struct error *err)
 {
     s->count = 1u << s->opcode & IN_ANY ? 1 : 0;
-    s->multiplier = 1;
+    s->multiplier = s->clients = 1;
     int rc = workload_fields_read(r, step_settings, 1u << s->opcode, map, s, err);
     if (!rc) rc = read_strategy(r, s, err);
     if (!rc) rc = resolve_template_params(r, s, err);
@@ -189,6 +231,7 @@ static int read_step(struct settings_reader *r, struct mp map, struct plan_step 
     if (!s->interval_ms) s->interval_ms = CHURN_INTERVAL_MS;
     if (str_is(str_of(s->stage_name), "Attempted")) s->stage = STAGE_ATTEMPTED;
     if (str_is(str_of(s->stage_name), "Serving")) s->stage = STAGE_SERVING;
+    if (s->opcode == STEP_OPERATIONS) derive_operations(s);
     const char *mistake = step_mistake(s);
     return mistake ? error_set(err, E_INVALID, "%s", mistake) : 0;
 }
@@ -212,7 +255,8 @@ static const char *numbered_name(struct arena *arena, const char *prefix, uint64
 static int follow_measurement(struct step_list *list, const struct plan_step *s, struct error *err)
 {
     bool starts = s->opcode == STEP_START_METRICS, stops = s->opcode == STEP_STOP_METRICS;
-    if (list->measuring && (starts || s->collects))
+    bool measures = s->collects || s->opcode == STEP_OPERATIONS;
+    if (list->measuring && (starts || measures))
         return error_set(err, E_INVALID, "the previous measurement has not been stopped");
     if (stops && !list->measuring)
         return error_set(err, E_INVALID, "no startCollectingMetrics precedes it");
@@ -220,7 +264,7 @@ static int follow_measurement(struct step_list *list, const struct plan_step *s,
     if (starts || stops) list->measuring = starts;
     if (list->measuring && s->stage == STAGE_SERVING)
         list->items[list->measurement].stage = STAGE_SERVING;
-    list->measurements += stops || s->collects;
+    list->measurements += stops || measures;
     return 0;
 }
 

@@ -1,5 +1,6 @@
 /* Workload files, their templates, the objects that are made from them, and the computation of throughput. */
 #include "base/mem.h"
+#include "bench/measure/latencies.h"
 #include "bench/workload/throughput.h"
 #include "bench/workload/workload_objects.h"
 #include "proto/codec/json.h"
@@ -92,7 +93,8 @@ static const char *planned(const char *steps, const char *workload, struct workl
     return arena_text(arena, str_of(err.text));
 }
 
-#define MEASURE "{opcode: createPods, count: 1, collectMetrics: true}"
+#define MEASURE            "{opcode: createPods, count: 1, collectMetrics: true}"
+#define OPERATIONS(fields) "{opcode: measureOperations, templatePath: t, operation: " fields "}"
 
 static void plans_fill_in_parameters_and_defaults(void **state)
 {
@@ -144,10 +146,38 @@ static void wrong_steps_are_named(void **state)
         {"{opcode: startCollectingMetrics, namespaces: [a]}," MEASURE, "has not been stopped"},
         {"{opcode: startCollectingMetrics, namespaces: [a]}", "stopCollectingMetrics is missing"},
         {"{opcode: createPods, count: 1}", "measures nothing"},
+        {OPERATIONS("dance"), "operation must be"},
+        {OPERATIONS("patch"), "it needs a field"},
+        {OPERATIONS("rollout, field: spec.paused"), "a field in spec.template"},
+        {OPERATIONS("list, watchers: 2"), "no watchers"},
+        {OPERATIONS("list, clients: 0"), "clients must be"},
+        {OPERATIONS("list, count: 0"), "count must be"},
+        {OPERATIONS("list, duration: 1s"), "needs a ratePerSecond"},
+        {OPERATIONS("list, duration: 1000h, ratePerSecond: 1000"), "is too large"},
     };
     struct workload_plan p;
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         assert_contains(planned(cases[i][0], "", &p), cases[i][1]);
+}
+
+/* The model is a server that handles one operation at a time, and stalls once. */
+static void only_a_server_that_is_too_slow_falls_behind(void **state)
+{
+    (void)state;
+    enum { COUNT = 400, INTERVAL_MS = 10, STALL_MS = 300 };
+    for (unsigned seed = 0; seed < 200; seed++) {
+        unsigned random = seed;
+        bool is_fast = seed % 2;
+        int stalled = rand_r(&random) % COUNT;
+        double ms[COUNT], waiting_ms = 0;
+        for (int i = 0; i < COUNT; i++) {
+            ms[i] =
+                waiting_ms + (is_fast ? 1 : 9) + rand_r(&random) % 7 + (i == stalled) * STALL_MS;
+            waiting_ms = ms[i] > INTERVAL_MS ? ms[i] - INTERVAL_MS : 0;
+        }
+        assert_int_equal(bench_rate_is_sustained(ms, COUNT, 1e3 / INTERVAL_MS), is_fast);
+    }
+    assert_true(bench_rate_is_sustained((double[]){5}, 1, 1));
 }
 
 static void names_match_part_by_part(void **state)
@@ -248,6 +278,7 @@ int main(void)
         cmocka_unit_test(template_mistakes_are_named_with_their_line),
         cmocka_unit_test(plans_fill_in_parameters_and_defaults),
         cmocka_unit_test(wrong_steps_are_named),
+        cmocka_unit_test(only_a_server_that_is_too_slow_falls_behind),
         cmocka_unit_test(names_match_part_by_part),
         cmocka_unit_test(pods_are_decoded_leniently_and_get_a_priority_class),
         cmocka_unit_test(nodes_follow_their_strategy),

@@ -1,0 +1,204 @@
+/* The step measureOperations. Its clients repeat one operation, first at a fixed rate for the latencies, and then as
+ * fast as the cluster allows for the throughput and the CPU time. */
+#include "bench/run/operations.h"
+
+#include "bench/measure/latencies.h"
+
+#include <errno.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+enum { SECOND_NS = 1000 * 1000 * 1000 };
+/* New CRDs and controllers with long queues keep Kubernetes busy for seconds, which must not count against it. */
+enum { SETUP_WAIT_S = 10 };
+
+static uint64_t operation_due_ns(const struct operations *o, uint64_t index)
+{
+    return o->start_ns + (index + 1) * o->interval_ns;
+}
+
+static bool operation_may_start(struct api_job *job)
+{
+    struct operations *o = container_of(job, struct operations, job);
+    return !list_empty(&o->idle) && operation_due_ns(o, job->started) <= uv_hrtime();
+}
+
+/* The latency counts from the time at which the operation was due, even if no client was free then. Otherwise, a server
+ * that stalls would hold back the very requests that show the stall (coordinated omission). */
+void operation_confirm(struct operations *o, struct operation_client *c)
+{
+    if (--c->awaited) return;
+    o->progress_ns = uv_hrtime();
+    if (o->interval_ns)
+        o->latency_ms[c->index] = (double)(o->progress_ns - operation_due_ns(o, c->index)) / 1e6;
+    o->finished++;
+    map_del(&o->by_timestamp, c->timestamp.data, c->timestamp.len);
+    list_push(&o->idle, &c->link);
+}
+
+static void operation_next(struct api_task *t)
+{
+    struct operations *o = container_of(t->job, struct operations, job);
+    if (!t->stage) {
+        struct operation_client *c =
+            container_of(list_shift(&o->idle), struct operation_client, link);
+        if (o->finished == t->index) o->progress_ns = uv_hrtime();
+        c->index = t->index;
+        t->data = c;
+        operation_request(o, c, t);
+    } else if (!operation_read_response(o, t->data, t)) {
+        o->response_bytes += t->response.len;
+        operation_confirm(o, t->data);
+    }
+}
+
+static void rate_timer_expired(uv_poll_t *poll, int status, int events)
+{
+    (void)events;
+    struct operations *o = container_of(poll, struct operations, timer);
+    uint64_t expirations;
+    if (status < 0 || (read(o->timer_fd, &expirations, sizeof expirations) < 0 && errno != EAGAIN))
+        api_fail(&o->run->api, E_IO, "cannot read the timer of the fixed rate");
+}
+
+static struct timespec rate_timer_time(uint64_t ns)
+{
+    return (struct timespec){.tv_sec = (time_t)(ns / SECOND_NS), .tv_nsec = (long)(ns % SECOND_NS)};
+}
+
+/* Wakes the event loop whenever an operation is due. The loop's own timers count whole milliseconds, which is as long
+ * as a fast operation takes. */
+static int rate_timer_start(struct operations *o)
+{
+    const struct itimerspec times = {.it_value = rate_timer_time(operation_due_ns(o, 0)),
+                                     .it_interval = rate_timer_time(o->interval_ns)};
+    o->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    if (o->timer_fd >= 0 && !timerfd_settime(o->timer_fd, TFD_TIMER_ABSTIME, &times, NULL) &&
+        !uv_poll_init(&o->run->api.loop, &o->timer, o->timer_fd)) {
+        uv_poll_start(&o->timer, UV_READABLE, rate_timer_expired);
+        return 0;
+    }
+    int rc = api_fail(&o->run->api, E_IO, "cannot create a timer: %s", strerror(errno));
+    if (o->timer_fd >= 0) close(o->timer_fd);
+    return rc;
+}
+
+/* Runs `count` operations to their end. If `per_s` is 0, each starts as soon as a client is free. */
+static int run_series(struct operations *o, uint64_t count, uint64_t per_s)
+{
+    struct api_client *api = &o->run->api;
+    double stall_s = o->run->options->stall_s;
+    o->job = (struct api_job){.next = operation_next,
+                              .may_start = operation_may_start,
+                              .owner = o->run,
+                              .count = count,
+                              .parallel = (unsigned)o->step->clients,
+                              .prefers_protobuf = o->step->operation == OPERATION_LIST};
+    o->finished = o->response_bytes = 0;
+    o->interval_ns = per_s ? SECOND_NS / per_s : 0;
+    o->start_ns = uv_hrtime();
+    if (per_s && rate_timer_start(o)) return api->err.code;
+    api_job_start(api, &o->job);
+    while (o->finished < count && !api_turn(api))
+        if (o->finished < o->job.started && bench_seconds_since(o->progress_ns) > stall_s)
+            api_fail(api, E_TIMEOUT,
+                     "%llu of %llu operations have finished, with no progress for %g s (--timeout)",
+                     (unsigned long long)o->finished, (unsigned long long)count, stall_s);
+    if (api->err.code) api_stop_jobs(api);
+    list_remove(&o->job.link);
+    if (per_s) {
+        uv_close((uv_handle_t *)&o->timer, NULL);
+        close(o->timer_fd);
+    }
+    return api->err.code;
+}
+
+struct operation_results {
+    struct bench_times latency;
+    bool sustained;
+    double seconds, cpu_s, client_cpu_s;
+};
+
+static int measure_fixed_rate(struct operations *o, struct operation_results *x)
+{
+    const struct plan_step *step = o->step;
+    o->latency_ms = arena_array(o->run->arena, double, step->samples);
+    int rc = run_await_idle_servers(o->run, SETUP_WAIT_S);
+    if (!rc) rc = run_series(o, step->samples, step->per_s);
+    if (rc) return rc;
+    x->sustained = bench_rate_is_sustained(o->latency_ms, step->samples, (double)step->per_s);
+    x->latency = bench_times_of(o->latency_ms, step->samples);
+    if (!x->sustained)
+        workload_note(&o->run->result->notes,
+                      "%s fell behind the rate of %llu a second, so its latencies depend on the "
+                      "length of the run; lower ratePerSecond",
+                      step->name, (unsigned long long)step->per_s);
+    return 0;
+}
+
+static int measure_full_speed(struct operations *o, struct operation_results *x)
+{
+    const struct control_plane *servers = &o->run->cluster->control_plane;
+    int rc = run_await_idle_servers(o->run, SETUP_WAIT_S);
+    double cpu_s = control_plane_cpu_s(servers), client_cpu_s = process_cpu_s(uv_os_getpid());
+    if (!rc) rc = run_series(o, o->step->count, 0);
+    x->seconds = bench_seconds_since(o->start_ns);
+    x->client_cpu_s = process_cpu_s(uv_os_getpid()) - client_cpu_s;
+    if (!rc) rc = run_await_idle_servers(o->run, RUN_IDLE_WAIT_S);
+    x->cpu_s = control_plane_cpu_s(servers) - cpu_s;
+    return rc;
+}
+
+static void put_operation_results(const struct operations *o, const struct operation_results *x)
+{
+    const struct plan_step *step = o->step;
+    struct run *r = o->run;
+    double count = (double)step->count, per_s = round(count / x->seconds * 100) / 100;
+    double p50_ms = round(x->latency.p50_ms * 100) / 100, cpu_us = x->cpu_s * 1e6 / count;
+    double p99_ms = round(x->latency.p99_ms * 100) / 100;
+    bool local = r->cluster->control_plane.count;
+    record_list_add(
+        &r->result->measurements,
+        RECORD(FIELD_TEXT("name", step->name), FIELD_TEXT("operation", step->operation_name),
+               FIELD_UINT("operations", step->count),
+               FIELD_DOUBLE("seconds", round(x->seconds * 1e3) / 1e3),
+               FIELD_DOUBLE("operations_per_s", per_s),
+               FIELD_IF(local, FIELD_ROUNDED("cpu_us_per_operation", cpu_us)),
+               FIELD_ROUNDED("client_cpu_us_per_operation", x->client_cpu_s * 1e6 / count),
+               FIELD_ROUNDED("response_bytes", (double)o->response_bytes / count),
+               FIELD_IF(step->samples, FIELD_GROUP(FIELD_UINT("rate_per_s", step->per_s),
+                                                   FIELD_UINT("samples", step->samples),
+                                                   FIELD_BOOL("sustained", x->sustained),
+                                                   FIELD_DOUBLE("p50_ms", p50_ms),
+                                                   FIELD_DOUBLE("p99_ms", p99_ms)))));
+    if (!r->options->report) return;
+    mem_auto char *title = mem_printf("%s: %s", r->workload->plan.workload->name, step->name);
+    bench_report_add(
+        r->options->report,
+        RECORD(FIELD_TEXT("name", title), FIELD_TEXT("side", str_not_null(r->side)),
+               FIELD_MAP("figures", FIELD_UINT("Operations", step->count),
+                         FIELD_DOUBLE("Operations per second", per_s),
+                         FIELD_IF(local, FIELD_ROUNDED("CPU time per operation (us)", cpu_us)),
+                         FIELD_IF(step->samples,
+                                  FIELD_GROUP(
+                                      FIELD_UINT("Fixed rate per second", step->per_s),
+                                      FIELD_BOOL("Rate sustained", x->sustained),
+                                      FIELD_DOUBLE("Median latency (ms)", p50_ms),
+                                      FIELD_DOUBLE("99th percentile of latency (ms)", p99_ms))))));
+}
+
+int run_measure_operations(struct run *r, const struct plan_step *step)
+{
+    /* The event loop closes the timer after this step has ended, so the state lives in the run's arena. */
+    struct operations *o = arena_new_of(r->arena, struct operations);
+    struct operation_results x = {0};
+    *o = (struct operations){.run = r, .step = step};
+    int rc = operations_open(o);
+    if (!rc) rc = run_open_connections(r, (unsigned)step->clients);
+    if (!rc) rc = run_series(o, step->warm_up, 0);
+    if (!rc && step->samples) rc = measure_fixed_rate(o, &x);
+    if (!rc) rc = measure_full_speed(o, &x);
+    if (!rc) put_operation_results(o, &x);
+    operations_close(o);
+    return rc;
+}
