@@ -1,5 +1,6 @@
 #include "bench/suite/suite.h"
 
+#include "base/files.h"
 #include "base/mem.h"
 #include "bench/servers/children.h"
 #include "bench/suite/suite_output.h"
@@ -17,26 +18,43 @@ static void keep_notes(struct suite_entry *e, const char *side, struct record_li
     }
 }
 
-/* Runs one round of an entry on each side in turn, unless the entry has failed. */
+static void suite_run_side(struct suite *s, struct suite_entry *e, size_t i,
+                           const struct run_options *options, struct run_result *result)
+{
+    const char *side = s->side_count > 1 ? s->sides[i].title : NULL;
+    struct test_cluster cluster;
+    result->err.code =
+        test_cluster_open(&cluster, &s->sides[i], e->loaded.needs_controllers, &result->err);
+    if (!result->err.code) run_workload(&e->loaded, options, &cluster, side, result);
+    test_cluster_close(&cluster);
+    keep_notes(e, side, &result->notes);
+    e->err = result->err;
+    if (e->err.code) e->failed_side = side;
+}
+
+/* Runs one round of an entry on each side in turn, unless the entry has failed. In a table, Kubernetes runs first, and
+ * the other sides create as many pods as it has created within the time limit. */
 static void suite_run_round(struct suite *s, struct suite_entry *e, unsigned round)
 {
-    for (size_t i = 0; i < s->side_count && !e->err.code && !bench_interrupts; i++) {
-        const char *side = s->side_count > 1 ? s->sides[i].title : NULL;
-        struct test_cluster cluster;
-        struct run_result result = {0};
-        if (side)
+    struct run_result results[SUITE_SIDES_MAX] = {0};
+    struct run_options options = s->options;
+    mem_auto uint64_t *reached = mem_zalloc((e->loaded.plan.step_count + 1) * sizeof *reached);
+    size_t first = s->is_table ? TABLE_KUBERNETES_SIDE : 0;
+    options.reached = reached;
+    for (size_t turn = 0; turn < s->side_count && !e->err.code && !bench_interrupts; turn++) {
+        size_t i = (first + turn) % s->side_count;
+        if (s->side_count > 1)
             print_line(stderr, "round %u of %u, %s, %s", round + 1, s->rounds, e->workload->name,
-                       side);
-        result.err.code =
-            test_cluster_open(&cluster, &s->sides[i], e->loaded.needs_controllers, &result.err);
-        if (!result.err.code) run_workload(&e->loaded, &s->options, &cluster, side, &result);
-        test_cluster_close(&cluster);
-        if (result.measurements.count)
-            record_list_add(&e->rounds[i], FIELD_LIST(NULL, &result.measurements));
-        keep_notes(e, side, &result.notes);
-        e->err = result.err;
-        if (e->err.code) e->failed_side = side;
-        run_result_free(&result);
+                       s->sides[i].title);
+        suite_run_side(s, e, i, &options, &results[i]);
+        if (s->is_table) options.limit_s = 0;
+    }
+    /* The medians of a table's sides must come from the same rounds. */
+    bool is_dropped = s->is_table && round && (e->err.code || bench_interrupts);
+    for (size_t i = 0; i < s->side_count; i++) {
+        if (results[i].measurements.count && !is_dropped)
+            record_list_add(&e->rounds[i], FIELD_LIST(NULL, &results[i].measurements));
+        run_result_free(&results[i]);
     }
 }
 
@@ -116,24 +134,48 @@ static void run_each_workload(struct suite *s, bool json)
     flush_text(&text, stdout);
 }
 
+static void put_table(const struct suite *s, const struct buf *caption, bool json, struct buf *out)
+{
+    if (json)
+        suite_put_json(s, "table", caption->data, out);
+    else
+        suite_put_markdown(s, caption->data, out);
+}
+
+/* A failure does not end the run, whose results still go to stdout. */
+static void save_table(const struct suite *s, unsigned rounds, bool is_complete)
+{
+    buf_auto struct buf caption = BUF_INIT;
+    table_caption(s, rounds, &caption);
+    if (!is_complete) buf_puts(&caption, " The last round is incomplete.");
+    for (int json = 0; json < 2; json++) {
+        mem_auto char *path = mem_printf("%s/table.%s", s->save_dir, json ? "json" : "md");
+        buf_auto struct buf text = BUF_INIT;
+        struct error err = {0};
+        put_table(s, &caption, json, &text);
+        if (files_replace(path, text.data, text.len, 0644, true, &err))
+            print_line(stderr, "warning: --save: %s", err.text);
+    }
+}
+
 /* Each round covers all workloads, so that a slow period of the machine does not hit all rounds of one workload. */
 static void run_table_rounds(struct suite *s, bool json)
 {
     buf_auto struct buf text = BUF_INIT, caption = BUF_INIT;
     unsigned round = 0;
+    table_warn_of_old_etcd();
     for (; round < s->rounds && !bench_interrupts; round++) {
-        for (struct suite_entry *e = s->entries; e < s->entries + s->count; e++) {
+        for (size_t i = 0; i < s->count; i++) {
+            struct suite_entry *e = &s->entries[i];
             bool failed = e->err.code;
             suite_run_round(s, e, round);
             if (e->err.code && !failed) print_line(stderr, "  %s", e->err.text);
+            if (s->save_dir && !bench_interrupts) save_table(s, round + 1, i + 1 == s->count);
         }
     }
     table_caption(s, round, &caption);
     if (bench_interrupts) buf_puts(&caption, " The last round was interrupted.");
-    if (json)
-        suite_put_json(s, "table", caption.data, &text);
-    else
-        suite_put_markdown(s, caption.data, &text);
+    put_table(s, &caption, json, &text);
     flush_text(&text, stdout);
 }
 

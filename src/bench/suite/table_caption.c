@@ -1,7 +1,9 @@
 #include "bench/suite/table_caption.h"
 
+#include "base/mem.h"
 #include "bench/servers/children.h"
 #include "bench/servers/test_cluster.h"
+#include "terminal/print.h"
 
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -20,17 +22,38 @@ static void put_machine(struct buf *out)
     if (known) uv_free_cpu_info(cpus, count);
 }
 
+#define OLD_ETCD "is older than 3.5, which puts Kubernetes at a disadvantage"
+
+static char *etcd_version(void)
+{
+    buf_auto struct buf line = BUF_INIT;
+    child_put_version("etcd", &line);
+    const char *colon =
+        line.len ? strstr(line.data, ": ") : NULL; /* It prints "etcd Version: 3.5.21". */
+    return mem_strdup(colon ? colon + 2 : "of an unknown version");
+}
+
+static bool is_old_etcd(const char *version)
+{
+    return strverscmp(version, "3.5") < 0;
+}
+
+void table_warn_of_old_etcd(void)
+{
+    mem_auto char *version = etcd_version();
+    if (is_old_etcd(version))
+        print_line(stderr, "warning: etcd %s " OLD_ETCD "; put a newer one first on PATH", version);
+}
+
 static void put_side(const struct cluster_choice *side, struct buf *out)
 {
     if (side->source == CLUSTER_NEW_KUBERNETES) {
         buf_putc(out, ' ');
         child_put_version("kube-apiserver", out);
-        buf_auto struct buf etcd = BUF_INIT;
-        child_put_version("etcd", &etcd);
-        const char *colon =
-            etcd.len ? strchr(etcd.data, ':') : NULL; /* It prints "etcd Version: 3.5.21". */
-        buf_printf(out, " has one API server, one member of etcd%s, and no client rate limits.",
-                   colon ? colon + 1 : "");
+        mem_auto char *etcd = etcd_version();
+        buf_printf(out, " has one API server, one member of etcd %s, and no client rate limits.",
+                   etcd);
+        if (is_old_etcd(etcd)) buf_puts(out, " This etcd " OLD_ETCD ".");
         return;
     }
     buf_printf(out, " %s: ", side->title);
@@ -54,9 +77,8 @@ void table_caption(const struct suite *s, unsigned rounds, struct buf *out)
              " CPU time is the total of all server processes. "
              "In workloads that need ready pods, the client acts as the kubelet on every side.");
     if (s->options.limit_s > 0)
-        buf_printf(
-            out,
-            " A run stops creating pods after %g s and then waits for those that exist, so a "
-            "slower side may measure fewer pods.",
-            s->options.limit_s);
+        buf_printf(out,
+                   " Kubernetes gets no further pods after %g s, and Logship then runs the "
+                   "same number.",
+                   s->options.limit_s);
 }

@@ -1,4 +1,5 @@
 /* `logship bench run` and `logship bench table` run workload files in the format of Kubernetes' scheduler_perf. */
+#include "base/files.h"
 #include "bench/suite/suite.h"
 #include "cli/commands/bench_arguments.h"
 #include "cli/commands/commands.h"
@@ -14,20 +15,22 @@ static const char run_about[] =
     "The exit status is 1 if a workload fails, cannot run, or misses its threshold.";
 
 static const char table_about[] =
-    "Compare this build with Kubernetes, and print the results as a Markdown table. etcd,\n"
+    "Compare this build with Kubernetes, and print the results as Markdown tables. etcd (3.5 or "
+    "later),\n"
     "kube-apiserver, kube-scheduler and kube-controller-manager must be on PATH. Each run starts\n"
     "a new cluster on loopback addresses in a temporary directory, and the sides alternate.\n"
     "Without a FILE, run the workloads with the label 'table' that ship with Logship.\n\n"
     "  logship bench table > table.md\n"
+    "  logship bench table --labels short --time-limit 0 --save results\n"
     "  logship bench table --name ChartPods/1000Nodes_5000Pods --rounds 1 --time-limit 0";
 
 static struct suite_arguments {
     struct suite_selection selection;
     struct bench_arguments shared;
     struct option_duration timeout, heartbeat, time_limit;
-    const char *kubelet;
+    const char *kubelet, *save_dir;
     unsigned rounds, connections;
-    bool list, strict, memory;
+    bool list, strict, memory, keep;
 } suite_asked = {
     .timeout.ms = 120000, .heartbeat.ms = 20000, .rounds = UINT32_MAX, .connections = 64};
 
@@ -66,6 +69,9 @@ static const struct option_row run_rows[] = {
     {.name = "memory",
      OPTION_IN(suite_asked.memory),
      .help = "wait 10 s after each measurement before reading the servers' memory"},
+    {.name = "keep",
+     OPTION_IN(suite_asked.keep),
+     .help = "leave the workload's objects in a running cluster, instead of deleting them"},
     {.name = "strict",
      OPTION_IN(suite_asked.strict),
      .help = "do not run workloads with settings that cannot be applied, such as feature gates"},
@@ -92,8 +98,11 @@ static const struct option_row table_rows[] = {
      .help = "N  number of runs of each workload on each side (default: 5)"},
     {.name = "time-limit",
      OPTION_IN(suite_asked.time_limit),
-     .help =
-         "DURATION  stop creating measured pods after this time; 0 means no limit (default: 5s)"},
+     .help = "DURATION  measure only as many pods as Kubernetes takes in this time; 0 means no "
+             "limit (default: 5s)"},
+    {.name = "save",
+     OPTION_IN(suite_asked.save_dir),
+     .help = "DIR  write the results so far to table.md and table.json here, after each workload"},
 };
 
 static int configure_suite(struct suite *s, const struct suite_arguments *a, struct error *err)
@@ -115,6 +124,7 @@ static int configure_suite(struct suite *s, const struct suite_arguments *a, str
         .heartbeat_s = (double)a->heartbeat.ms / 1e3,
         .limit_s = s->is_table && !a->time_limit.text ? 5 : (double)a->time_limit.ms / 1e3,
         .client_kubelet = a->kubelet != NULL,
+        .keeps_objects = a->keep,
         .rests = a->memory};
     /* Simulated nodes exist only in a new Logship cluster, and all sides must do the same work. */
     for (size_t i = 0; i < s->side_count; i++)
@@ -125,6 +135,9 @@ static int configure_suite(struct suite *s, const struct suite_arguments *a, str
         {s->is_table && against && !s->sides[2].program, "--against must name a logship binary"},
         {!a->connections || a->connections > 1000, "--connections must be from 1 to 1000"},
         {!s->rounds || s->rounds > 1000, "--rounds must be from 1 to 1000"},
+        {a->keep && s->sides[0].source == CLUSTER_NEW_LOGSHIP,
+         "--keep requires --dir or --kubeconfig"},
+        {a->keep && s->rounds > 1, "--keep allows only one round"},
         {!a->timeout.ms, "--timeout must be positive"},
         {a->kubelet && strcmp(a->kubelet, "client") != 0, "--kubelet must be client"},
         {a->list && a->shared.report_path, "--list and --report cannot be used together"},
@@ -135,7 +148,7 @@ static int configure_suite(struct suite *s, const struct suite_arguments *a, str
 static int suite_command(struct invocation *c, bool table, struct error *err)
 {
     struct suite_arguments *a = &suite_asked;
-    struct suite s = {.is_table = table, .is_strict = a->strict};
+    struct suite s = {.is_table = table, .is_strict = a->strict, .save_dir = a->save_dir};
     bool controllers = false, json = c->output == OUTPUT_JSON;
     a->selection.files = (struct option_list){(const char **)c->operands, (size_t)c->operand_count};
     a->selection.default_labels = a->list                      ? ""
@@ -145,6 +158,7 @@ static int suite_command(struct invocation *c, bool table, struct error *err)
     if (!rc) rc = configure_suite(&s, a, err);
     for (size_t i = 0; i < s.count; i++) controllers |= s.entries[i].loaded.needs_controllers;
     if (!rc && table) rc = kubernetes_check_programs(controllers, err);
+    if (!rc && s.save_dir) rc = files_make_dirs(s.save_dir, err);
     if (!rc)
         rc = bench_report_open(a->shared.report_path, a->shared.command_line, &s.options.report,
                                err);
