@@ -195,6 +195,17 @@ static void remove_outdated(struct past_index *x, const struct past_log *log, st
     p->outdated_first = p->outdated_end = 0;
 }
 
+/* Adds the events of these revisions to `p`. The events of a damaged entry are unknown, so its part must match every
+ * lookup; queries would otherwise miss them without saying so. */
+static bool part_scan(struct past_log *log, struct index_part *part, uint64_t from, uint64_t to,
+                      struct postings *p)
+{
+    uint64_t left_out = log->left_out_count;
+    int rc = past_log_scan(log, from, to, postings_add_event, p, NULL);
+    part->unreadable |= log->left_out_count != left_out;
+    return rc == 0;
+}
+
 void past_index_follow(struct past_index *x, struct past_log *log)
 {
     if (!log->first_revision) return;
@@ -204,17 +215,16 @@ void past_index_follow(struct past_index *x, struct past_log *log)
     bool same = last && x->first_revision == log->first_revision;
     /* The in-memory part is complete, so its file can be written without reading the whole part again. */
     if (same && log->last_revision > part_last_revision(last->number)) {
-        last->unreadable =
-            past_log_scan(log, x->head_revision + 1, part_last_revision(last->number),
-                          postings_add_event, &x->head, NULL) != 0;
+        if (!part_scan(log, last, x->head_revision + 1, part_last_revision(last->number), &x->head))
+            last->unreadable = true;
         remove_outdated(x, log, &x->head);
         if (!last->unreadable && !last->has_file && part_is_whole(log, last->number) &&
             !x->given_up)
             write_part(x, log, last, &x->head);
     }
     if (!same || log->last_revision > part_last_revision(last->number)) list_parts(x, log);
-    if (past_log_scan(log, x->head_revision + 1, log->last_revision, postings_add_event, &x->head,
-                      NULL) == 0)
+    if (x->parts && x->count &&
+        part_scan(log, &x->parts[x->count - 1], x->head_revision + 1, log->last_revision, &x->head))
         x->head_revision = log->last_revision;
     remove_outdated(x, log, &x->head);
 }
@@ -261,9 +271,8 @@ bool past_index_work(struct past_index *x, struct past_log *log)
         struct index_part *part = &x->parts[i];
         if (part->has_file || part->unreadable || !part_is_whole(log, part->number)) continue;
         struct postings p = {.block = part->number * PART_BLOCKS, .callers.store = log->store};
-        part->unreadable =
-            past_log_scan(log, block_first(p.block), part_last_revision(part->number),
-                          postings_add_event, &p, NULL) != 0;
+        if (!part_scan(log, part, block_first(p.block), part_last_revision(part->number), &p))
+            part->unreadable = true;
         if (!part->was_outdated) remove_outdated(x, log, &p);
         if (!part->unreadable) write_part(x, log, part, &p);
         caller_finder_clear(&p.callers);
@@ -337,7 +346,8 @@ static struct block_set find_term(struct past_index *x, struct past_log *log,
     const uint64_t hashes[] = {t->hash, t->also};
     for (int i = 0; i < 2; i++) {
         if (!hashes[i]) continue;
-        if (part == &x->parts[x->count - 1] && x->head_revision == log->last_revision)
+        if (part == &x->parts[x->count - 1] && x->head_revision == log->last_revision &&
+            !part->unreadable)
             find_in_head(x, part->number, hashes[i], &found);
         else if (!find_in_file(x, log, part, hashes[i], &found))
             memset(&found, 0xff, sizeof found);

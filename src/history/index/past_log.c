@@ -14,6 +14,7 @@ static void tell_left_out(void *ctx, const struct error *why)
 {
     struct past_log *log = ctx;
     size_t n = strlen(why->text);
+    log->left_out_count++;
     bool told =
         n && log->left_out.len && memmem(log->left_out.data, log->left_out.len, why->text, n);
     if (!told && log->left_out.len < LEFT_OUT_BYTES) buf_printf(&log->left_out, "%s\n", why->text);

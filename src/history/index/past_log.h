@@ -34,7 +34,8 @@ struct past_log {
     /* The last revision and the Raft index of the last committed entry. */
     uint64_t last_revision, last_index;
     int64_t first_ms, last_ms;
-    struct buf left_out; /* The reasons why damaged entries were skipped, one per line. */
+    struct buf left_out;     /* The reasons why damaged entries were skipped, one per line. */
+    uint64_t left_out_count; /* How often something was skipped. It is never reset. */
     /* The clock_now_ms deadline after which reads fail with E_TOOBIG, or 0 for no deadline. */
     uint64_t end_ms;
     /* Points to a flag that is set when the client disconnects, after which reads fail with E_CLOSED. It is NULL if
