@@ -115,6 +115,15 @@ static bool loses_base(const struct doc *now, const struct doc *then)
     return now && then && !now->stored && then->stored;
 }
 
+/* A removal counts too, because a successor with the same name can be changed in the same entry. */
+static bool replaces_lost_base(const struct erasure_walk *w, const struct event *e)
+{
+    bool removes = e->type == EVENT_REMOVED;
+    return w->now &&
+           (((e->body || removes) && loses_base(w->now->body, w->then->body)) ||
+            ((e->status || removes) && loses_base(w->now->status.form, w->then->status.form)));
+}
+
 /* Searches for the pods whose bodies were stored as deltas from the one that this pod was created with. */
 static int search_siblings(struct erasure_walk *w, struct error *err)
 {
@@ -145,9 +154,7 @@ static int plan_event(struct erasure_walk *w, const struct past_event *e, struct
         w->entries.versions.len = start;
     }
     /* An entry that loses a version is rewritten anyway. */
-    bool may_depend = documents == w->plan->documents && w->now &&
-                      ((e->event.body && loses_base(w->now->body, w->then->body)) ||
-                       (e->event.status && loses_base(w->now->status.form, w->then->status.form)));
+    bool may_depend = documents == w->plan->documents && replaces_lost_base(w, &e->event);
     int rc = may_depend ? plan_entries_search(&w->entries, e->revision, e->revision, err) : 0;
     object_unref(w->now);
     object_unref(w->then);
