@@ -138,18 +138,19 @@ static int erase_in_log(struct store *s, struct erased_changes *all, struct erro
 
 /* Applies the erasures to the keyframes, except those that expire old Events and Leases, which affect only log
  * entries. */
-static int erase_values_in_keyframes(struct store *s, const struct recorded_erasure *erasures,
-                                     size_t count, struct error *err)
+static int erase_values_in_keyframes(struct store *s, uint64_t first,
+                                     const struct recorded_erasure *erasures, size_t count,
+                                     struct error *err)
 {
     mem_auto struct recorded_erasure *chosen = mem_alloc((count + 1) * sizeof *chosen);
     size_t n = 0;
     for (size_t i = 0; i < count; i++)
         if (!erasures[i].erasure.expired) chosen[n++] = erasures[i];
-    return n ? erase_in_keyframes(s, chosen, n, err) : 0;
+    return n ? erase_in_keyframes(s, first, chosen, n, err) : 0;
 }
 
 static int carry_out(struct store *s, const uint64_t *revisions, size_t count, bool in_log,
-                     struct error *err)
+                     uint64_t first_keyframe, struct error *err)
 {
     struct recorded_erasure *erasures = mem_zalloc((count + 1) * sizeof *erasures);
     struct erased_changes all = {.store = s, .first_seen = UINT64_MAX};
@@ -164,7 +165,7 @@ static int carry_out(struct store *s, const uint64_t *revisions, size_t count, b
     }
     if (!rc && in_log) rc = changes_gather(&all, erasures, known, err);
     if (!rc && in_log) rc = erase_in_log(s, &all, err);
-    if (!rc) rc = erase_values_in_keyframes(s, erasures, known, err);
+    if (!rc) rc = erase_values_in_keyframes(s, first_keyframe, erasures, known, err);
     if (!rc && in_log)
         trace_info("erasure", "completed %zu erasures in %zu log entries", known, all.count);
     for (size_t i = 0; i < known; i++) recorded_free(&erasures[i]);
@@ -176,11 +177,11 @@ static int carry_out(struct store *s, const uint64_t *revisions, size_t count, b
 
 int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err)
 {
-    return carry_out(s, revisions, count, true, err);
+    return carry_out(s, revisions, count, true, 0, err);
 }
 
-int erasures_carry_out_in_keyframes(struct store *s, const uint64_t *revisions, size_t count,
-                                    struct error *err)
+int erasures_carry_out_in_keyframes(struct store *s, uint64_t first, const uint64_t *revisions,
+                                    size_t count, struct error *err)
 {
-    return carry_out(s, revisions, count, false, err);
+    return carry_out(s, revisions, count, false, first, err);
 }

@@ -9,7 +9,7 @@
 #include "store/store.h"
 
 /* erasures_carry_out applies the erasures to the log and the keyframes, and erasures_carry_out_in_keyframes only to the
- * keyframes. `revisions` lists the revisions of the erasures in ascending order. */
+ * keyframes from the revision `first` on. `revisions` lists the revisions of the erasures in ascending order. */
 int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err);
-int erasures_carry_out_in_keyframes(struct store *s, const uint64_t *revisions, size_t count,
-                                    struct error *err);
+int erasures_carry_out_in_keyframes(struct store *s, uint64_t first, const uint64_t *revisions,
+                                    size_t count, struct error *err);

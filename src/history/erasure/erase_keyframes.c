@@ -282,13 +282,14 @@ static int rewrite_record(void *ctx, struct str record, struct keyframe_writer *
     return held ? put_object(c, &o, value, err) : keyframe_add(w, record, err);
 }
 
-int erase_in_keyframes(struct store *s, const struct recorded_erasure *erasures, size_t count,
-                       struct error *err)
+int erase_in_keyframes(struct store *s, uint64_t first, const struct recorded_erasure *erasures,
+                       size_t count, struct error *err)
 {
     uint64_t *revisions = NULL;
     size_t n = 0;
     int rc = keyframe_list(s, &revisions, &n, err);
     for (size_t i = 0; !rc && i < n; i++) {
+        if (revisions[i] < first) continue;
         struct keyframe_change c = {.erasures = erasures, .count = count, .revision = revisions[i]};
         rc = look_at_all(s, &c, err);
         if (!rc && (c.wanted.by_key.count || c.in_kept))

@@ -66,10 +66,10 @@ int drop_apply(struct store *s, const struct past_drop *drop, const uint64_t *er
     if (!rc) rc = make_base(s, drop, first - 1, err);
     /* The erasures are applied to the new base, because their records may be dropped now, or they were planned on a
      * master that had already dropped these entries. Those that are still to be carried out must wait, because deltas
-     * in the log need the base until then. */
+     * in the log need the base until then. Older keyframes stay usable likewise, in case the drop is interrupted. */
     uint64_t erased = store_erased_get(s);
     while (count && erasures[count - 1] > erased && erasures[count - 1] > drop->revision) count--;
-    if (!rc) rc = erasures_carry_out_in_keyframes(s, erasures, count, err);
+    if (!rc) rc = erasures_carry_out_in_keyframes(s, drop->revision, erasures, count, err);
     if (!rc) rc = keyframe_drop_before(s, drop->revision, err);
     if (!rc) rc = store_drop_before(s, first, err);
     if (!rc)
