@@ -23,6 +23,8 @@ struct rewriting {
     MDB_env *env;
     MDB_txn *txn;
     size_t pending; /* The number of uncommitted bytes in `txn`. */
+    size_t
+        growth; /* How many bytes the new payloads have added since the space was last checked. */
     struct buf payload;
     struct record_base end; /* The last entry copied from the old segment. */
 };
@@ -58,6 +60,22 @@ static int rewriting_put(struct rewriting *w, size_t number, size_t n, void **pl
     return 0;
 }
 
+/* Payloads grow if deltas become whole documents, so the space and the map that sufficed at first may run out. */
+static int rewriting_grow(struct rewriting *w, size_t bytes, struct error *err)
+{
+    MDB_envinfo info;
+    w->growth += bytes;
+    if (w->growth < ROOM_SPARE / 2) return 0;
+    int rc = rewriting_commit(w, err);
+    if (rc) return rc;
+    if (store_usage(w->s).low)
+        return error_set(err, E_FULL, "not enough disk space to write %s", w->path);
+    mdb_env_info(w->env, &info);
+    rc = mdb_env_set_mapsize(w->env, info.me_mapsize + (2 * w->growth >> 16 << 16));
+    w->growth = 0;
+    return rc ? rewriting_failed(w, rc, err) : 0;
+}
+
 static int rewrite_record(struct rewriting *w, struct reader *r, uint64_t index, struct error *err)
 {
     struct record record;
@@ -71,6 +89,8 @@ static int rewrite_record(struct rewriting *w, struct reader *r, uint64_t index,
     chain = record_chain(&previous, &record);
     buf_clear(&w->payload);
     if (w->fn) rc = w->fn(w->ctx, &record, &chain, &w->payload, err);
+    if (!rc && w->payload.len > record.payload.n)
+        rc = rewriting_grow(w, w->payload.len - record.payload.n, err);
     if (w->payload.len) record.payload = buf_str(&w->payload);
     if (!rc) rc = rewriting_put(w, index, record_size(&record), &place, err);
     if (rc) return rc;
