@@ -9,6 +9,7 @@
 
 #include "base/activity.h"
 #include "base/mem.h"
+#include "proto/log/listed_doc.h"
 
 /* The limit on deferred entries, which keeps them from slowing down a takeover as leader. */
 enum { LATE_BYTES_MAX = 256 * 1024 };
@@ -18,7 +19,7 @@ enum { BACKLOG_BYTES_MAX = 64 * 1024 * 1024 };
 struct late_entry {
     struct list link;
     uint64_t index;
-    size_t len;
+    size_t len, expanded_size;
     char bytes[];
 };
 
@@ -71,7 +72,7 @@ static void fold_oldest(struct core *core)
 {
     struct late_work *late = &core->late;
     struct late_entry *e = container_of(list_shift(&late->entries), struct late_entry, link);
-    late->bytes -= e->len;
+    late->bytes -= e->expanded_size;
     fold_counted(core, e->index, (struct str){e->bytes, e->len});
     mem_free(e);
     if (!late->is_backlog) return;
@@ -94,16 +95,17 @@ void late_fold_add(struct core *core, uint64_t index, struct str entry)
         late->is_backlog = true;
         quorum_set_backlog(core->quorum, index);
     }
-    if (!late->is_backlog && !may_wait(core, index, entry.n)) {
+    size_t expanded_size = entry_expanded_size(entry);
+    if (!late->is_backlog && !may_wait(core, index, expanded_size)) {
         late_fold_all(core);
         fold_counted(core, index, entry);
         return;
     }
     struct late_entry *e = mem_alloc(sizeof *e + entry.n);
-    *e = (struct late_entry){.index = index, .len = entry.n};
+    *e = (struct late_entry){.index = index, .len = entry.n, .expanded_size = expanded_size};
     memcpy(e->bytes, entry.p, entry.n);
     list_push(&late->entries, &e->link);
-    late->bytes += entry.n;
+    late->bytes += expanded_size;
     late_work_add(core);
     while (late->bytes > BACKLOG_BYTES_MAX) fold_oldest(core);
 }

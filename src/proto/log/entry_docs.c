@@ -97,8 +97,7 @@ int entry_docs_validate(struct entry_docs *docs, struct error *err)
     int rc = 0;
     for (uint32_t i = 0; !rc && i < docs->count; i++) {
         const struct listed_doc *d = &docs->items[i].listed;
-        if (d->type != LISTED_FORM && !listed_doc_has_earlier_base(d))
-            rc = docs_validate_one(docs, i, err);
+        if (d->type != LISTED_FORM && d->type != LISTED_DELTA) rc = docs_validate_one(docs, i, err);
     }
     return rc;
 }

@@ -22,7 +22,7 @@ struct entry_docs {
 /* Reads the list at the cursor into a zeroed struct, without validating the documents. */
 MUST_CHECK int entry_docs_read(struct entry_docs *docs, struct mp_cursor *at,
                                const struct entry_head *head, struct error *err);
-/* Validates every document that does not need a resolver. */
+/* Validates every document except the deltas, whose results would fill the memory of a thread that reads ahead. */
 MUST_CHECK int entry_docs_validate(struct entry_docs *docs, struct error *err);
 /* Stores a borrowed pointer to a document, which must not be a form. Returns 0, an error, or DELTA_LEFT_OUT. */
 MUST_CHECK int entry_docs_get(struct entry_docs *docs, uint32_t number, struct doc **out,

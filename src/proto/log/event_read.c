@@ -391,8 +391,7 @@ int entry_resolve(struct opened_entry *e, struct delta_resolver *resolver, struc
     int rc = 0;
     docs->resolver = resolver;
     for (uint32_t i = 0; !rc && i < docs->count; i++)
-        if (listed_doc_has_earlier_base(&docs->items[i].listed))
-            rc = entry_docs_get(docs, i, &made, err);
+        if (docs->items[i].listed.type == LISTED_DELTA) rc = entry_docs_get(docs, i, &made, err);
     docs->resolver = NULL;
     return rc;
 }
