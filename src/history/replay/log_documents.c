@@ -32,6 +32,7 @@ struct document_cache {
         size_t bytes;
     } whole, deltas;
     struct world *base_state; /* The state before the log, or NULL until it is needed. */
+    bool must_not_wait;
 };
 
 /* --- the cache --- */
@@ -100,6 +101,11 @@ void log_documents_clear(struct log_documents *d)
     d->cache = NULL;
 }
 
+bool log_documents_hold_state(const struct log_documents *d)
+{
+    return d->cache && d->cache->base_state;
+}
+
 /* --- following a chain --- */
 
 static int wrong_base(uint64_t index, struct error *err)
@@ -132,6 +138,7 @@ static int load_base(struct document_cache *c, struct store *s, const struct del
 {
     const struct document_place place = {base->index, base->number};
     if ((*out = cache_get(c, place))) return 0;
+    if (c->must_not_wait) return E_BUSY;
     if (!c->base_state || place.index > c->base_state->index || !base->kind)
         return load_from_log(c, s, place, out, err);
     doc_auto struct doc *d = world_base_document(c->base_state, base);
@@ -222,10 +229,12 @@ int log_documents_resolve(struct log_documents *d, struct store *s, uint64_t ind
     }
     struct document_cache *c = d->cache;
     cache_trim(c, CACHED_BYTES);
+    c->must_not_wait = d->must_not_wait;
     struct cached_document *wanted = cache_get(c, place);
     if (!wanted || wanted->listed.type != LISTED_DELTA) wanted = cache_put(c, place, delta);
     int rc = build_document(c, s, wanted, out, err);
     if (rc != E_GONE && rc != E_CORRUPT) return rc;
+    if (d->must_not_wait) return E_BUSY;
     rc = build_again(c, s, place, rc, out, err);
     if (rc || listed_delta_checksum(doc_bytes(*out)) == delta->checksum) return rc;
     doc_unref(*out);
@@ -247,9 +256,7 @@ static int resolve_in_log(struct delta_resolver *self, uint32_t number,
 {
     const struct log_resolver *r = container_of(self, struct log_resolver, resolver);
     struct log_documents *d = r->documents;
-    struct error why;
-    const struct document_place base = {delta->base.index, delta->base.number};
-    if (d->must_not_wait && !(d->cache && cache_get(d->cache, base))) return E_BUSY;
+    struct error why = {0};
     int rc = log_documents_resolve(d, r->store, r->index, number, delta, out, &why);
     if (!rc) return 0;
     if (rc != E_CORRUPT || !d->left_out) return error_set(err, rc, "%s", why.text);
@@ -271,6 +278,7 @@ void log_documents_preload(struct log_documents *d, struct store *s, uint64_t in
     struct record r;
     if (store_cursor_open(s, index, &cursor, NULL)) return;
     struct listed_docs it = {0};
+    d->must_not_wait = false;
     if (!store_cursor_next(cursor, &r, NULL)) it = listed_docs_of(r.payload);
     for (uint32_t i = 0; listed_docs_next(&it); i++) {
         struct doc *whole;

@@ -22,6 +22,8 @@ struct log_documents { /* A zeroed struct is ready for use. */
 };
 /* Frees the cache. */
 void log_documents_clear(struct log_documents *d);
+/* Returns whether the cache includes the state of the base keyframe, which is as large as the cluster. */
+bool log_documents_hold_state(const struct log_documents *d);
 
 /* Works like entry_find for a command entry of the store. The callbacks may call it again. Returns E_CONFLICT if a
  * wanted version was erased after the record was read, and E_GONE if it was dropped. */

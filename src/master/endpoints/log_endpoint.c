@@ -7,6 +7,7 @@
 #include "api/auth/viewer.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "history/replay/attributions.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
@@ -29,6 +30,10 @@ enum {
 /* After this time, a reader yields to other work on the edge thread. */
 enum { LOG_TURN_NS = 5 * 1000 * 1000 };
 
+/* Only this many streams at a time may use a worker thread or keep the base keyframe in memory. Each needs a permit. */
+enum { LOG_PERMITS = 2, LOG_PERMIT_RETRY_MS = 5 };
+static atomic_int log_permits = LOG_PERMITS;
+
 /* The state of one client that is streaming the log. */
 struct log_reading {
     uv_timer_t timer;
@@ -44,7 +49,7 @@ struct log_reading {
     struct log_documents documents;
     /* Fills the cache of `documents` for the entry at `index`, on another thread. Nothing else runs meanwhile. */
     uv_work_t preload;
-    bool is_preloading;
+    bool needs_preload, is_preloading, has_permit;
     uint64_t preloaded_index;
     uint64_t cached_until_ms;
     /* The changes that --keep-past has preserved from before the start of the log. It is open while they are being
@@ -63,7 +68,6 @@ static int reading_event(void *ctx, const struct entry_head *head, const struct 
 {
     struct log_reading *r = ctx;
 
-    if (!viewer_may_read(r->viewer, e->kind, e->ns, e->name)) return 0;
     struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&r->callers, txn)};
     if (r->json)
         event_line_json(&l, &r->lines, NULL);
@@ -83,7 +87,9 @@ static void reading_left_out(void *ctx, const struct error *why)
 static bool reading_wants(void *ctx, const struct txn *txn, uint64_t revision,
                           const struct event *e)
 {
-    return event_filter_wants(&((struct log_reading *)ctx)->filter, revision, txn, e);
+    struct log_reading *r = ctx;
+    return event_filter_wants(&r->filter, revision, txn, e) &&
+           viewer_may_read(r->viewer, e->kind, e->ns, e->name);
 }
 
 static void reading_pump(struct log_reading *r);
@@ -116,12 +122,31 @@ static int reading_fill_kept(struct log_reading *r)
 
 static void reading_free(uv_handle_t *timer);
 
+static void reading_timer(uv_timer_t *timer)
+{
+    reading_pump(container_of(timer, struct log_reading, timer));
+}
+
+static void reading_return_permit(struct log_reading *r)
+{
+    if (r->has_permit) atomic_fetch_add(&log_permits, 1);
+    r->has_permit = false;
+}
+
+static void reading_clear_cache(struct log_reading *r)
+{
+    log_documents_clear(&r->documents);
+    reading_return_permit(r);
+    r->preloaded_index = r->cached_until_ms = 0;
+}
+
 /* Resolving a delta can take hundreds of lookups, or the whole base keyframe. So the entry is read on another thread if
  * a wanted event needs a base that is not cached. Errors are left to the read that follows. */
 static void preload_work(uv_work_t *work)
 {
     struct log_reading *r = container_of(work, struct log_reading, preload);
     log_documents_preload(&r->documents, r->store, r->index);
+    wipe_stack();
 }
 
 static void preload_done(uv_work_t *work, int status)
@@ -130,11 +155,25 @@ static void preload_done(uv_work_t *work, int status)
     (void)status;
     r->is_preloading = false;
     r->preloaded_index = r->index;
-
+    if (!r->cached_until_ms) r->cached_until_ms = uv_now(r->edge->loop) + LOG_CACHE_MS;
+    if (!log_documents_hold_state(&r->documents)) reading_return_permit(r);
     if (r->x)
         reading_pump(r);
     else
         uv_close((uv_handle_t *)&r->timer, reading_free);
+}
+
+static void preload_start(struct log_reading *r)
+{
+    int left = atomic_load(&log_permits);
+    if (!r->has_permit && left)
+        r->has_permit = atomic_compare_exchange_strong(&log_permits, &left, left - 1);
+    r->needs_preload = false;
+    r->is_preloading = r->has_permit;
+    if (r->has_permit)
+        uv_queue_work(r->edge->loop, &r->preload, preload_work, preload_done);
+    else
+        uv_timer_start(&r->timer, reading_timer, LOG_PERMIT_RETRY_MS, 0);
 }
 
 /* Appends the events of a limited number of committed entries to r->lines. Returns E_NOTFOUND if there are currently no
@@ -164,8 +203,8 @@ static int reading_fill(struct log_reading *r)
         if (record.type == RAFT_COMMAND)
             rc = attributions_read_entry(&r->attributions, &r->documents, r->store, &record,
                                          reading_wants, reading_event, r, &err);
-        r->is_preloading = rc == E_BUSY && r->documents.must_not_wait;
-        if (r->is_preloading) {
+        r->needs_preload = rc == E_BUSY && r->documents.must_not_wait;
+        if (r->needs_preload) {
             r->lines.len = start;
             break;
         }
@@ -174,11 +213,6 @@ static int reading_fill(struct log_reading *r)
     }
     store_cursor_close(cursor);
     return rc;
-}
-
-static void reading_timer(uv_timer_t *timer)
-{
-    reading_pump(container_of(timer, struct log_reading, timer));
 }
 
 static void reading_drained(struct http_exchange *x)
@@ -192,10 +226,7 @@ static void reading_pump(struct log_reading *r)
 {
     int rc = 0;
     if (r->is_preloading) return;
-    if (uv_now(r->edge->loop) >= r->cached_until_ms && r->preloaded_index != r->index) {
-        log_documents_clear(&r->documents);
-        r->cached_until_ms = uv_now(r->edge->loop) + LOG_CACHE_MS;
-    }
+    if (r->cached_until_ms && uv_now(r->edge->loop) >= r->cached_until_ms) reading_clear_cache(r);
     r->turn_end_ns = uv_hrtime() + LOG_TURN_NS;
     uv_timer_stop(&r->timer);
     while (r->x && !rc && http_stream_queued(r->x) < LOG_AHEAD_BYTES) {
@@ -207,8 +238,14 @@ static void reading_pump(struct log_reading *r)
         if (r->lines.len) http_stream_write(r->x, r->lines.data, r->lines.len);
         buf_clear(&r->lines);
     }
-    if (r->is_preloading) uv_queue_work(r->edge->loop, &r->preload, preload_work, preload_done);
-    if (!r->x || !rc || r->is_preloading || (rc == E_UNKNOWN && r->repeats)) return;
+    if (!r->x) return;
+    if (r->needs_preload) {
+        preload_start(r);
+        return;
+    }
+    /* The cache must also expire while the client does not read. */
+    if (!rc && r->cached_until_ms) uv_timer_start(&r->timer, reading_timer, LOG_CACHE_MS, 0);
+    if (!rc || (rc == E_UNKNOWN && r->repeats)) return;
     r->filter.shows_attributions = true;
     if (rc == E_NOTFOUND && r->follow)
         uv_timer_start(&r->timer, reading_timer, LOG_FOLLOW_MS, 0);
@@ -230,7 +267,7 @@ static void reading_free(uv_handle_t *timer)
     kept_past_close(&r->kept);
     caller_finder_clear(&r->callers);
     attributions_clear(&r->attributions);
-    log_documents_clear(&r->documents);
+    reading_clear_cache(r);
     buf_free(&r->lines);
     viewer_free(r->viewer);
     mem_free(r);
