@@ -105,6 +105,32 @@ class Erasure(unittest.TestCase):
         self.assertNotIn("carols-second", answer)
         self.assertIn("(erased)", answer)
 
+    def test_versions_that_are_stored_as_deltas(self):
+        c = self.cluster
+        text = " ".join(str(n) for n in range(5000))
+        self.write("POST", MAPS, config_map("large", text=text, pin="FIRST_PIN"))
+        pins = {self.change(f"{MAPS}/large", {"pin": pin}): pin for pin in ("second-pin", "3333333333", "LAST")}
+        c.wait_for_agreement()
+        self.assertEqual(sum(f.read_bytes().count(text.encode()) for f in (c.dir / "m2/log").glob("*.mdb")), 1)
+        self.assertTrue(self.holders("second-pin"))
+
+        def check_versions():
+            for revision, pin in pins.items():
+                self.assertEqual(c.get(f"/logship/at/{revision}{MAPS}/large")["data"], {"text": text, "pin": pin})
+                for source in (("--dir", c.dir), ("--kubeconfig", c.kubeconfig)):
+                    line = c.logship("log", *source, "--since", revision, "--until", revision, "-o", "json").stdout
+                    self.assertEqual(json.loads(line)["body"]["data"], {"text": text, "pin": pin})
+
+        check_versions()
+        self.past("erase", "cm/large", "--field", "data.pin", "--until", min(pins))
+        self.assertEqual(self.holders("FIRST_PIN", "second-pin"), set())
+        pins[min(pins)] = "(erased)"
+        pins[self.change(f"{MAPS}/large", {"pin": "later"})] = "later"
+        c.wait_for_agreement()
+        check_versions()
+        self.assertRegex(self.past("changes", "cm/large").stdout, r"data\.pin +3333333333 +LAST")
+        self.verify()
+
     def test_secrets_deleted_objects_and_a_master_that_was_away(self):
         c = self.cluster
         secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "db"}, "stringData": {"password": "first"}}

@@ -100,8 +100,8 @@ class KeepPast(unittest.TestCase):
         for name in ("m1", "m2", "m3"):
             eventually(lambda n=name: self.base(n) == self.base("m1") and self.log_bytes(n) < MIB)
         self.assertLess(base, last)
-        # The log format 7 is only for clusters with followers, because it prevents a rollback.
-        self.assertEqual((c.dir / "m1/identity").read_bytes().partition(b"format")[2][0], 6)
+        # The directory is marked, so that versions without this log format refuse it.
+        self.assertEqual((c.dir / "m1/identity").read_bytes().partition(b"format")[2][0], 8)
 
         # What is gone is said to be.
         status, said = c.call("GET", f"/logship/at/{first}{MAPS}/settings", master=2)

@@ -42,7 +42,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct object *o;
     schema_init();
     int peeked = entry_peek(bytes, &head, &err);
-    int rc = entry_read(bytes, fuzz_event, &seen, &err);
+    int rc = entry_find_with(bytes, &deltas_as_empty, NULL, fuzz_event, &seen, &err);
+    assert(entry_expanded_size(bytes) <= size + DELTA_BYTES_MAX || rc);
     assert(rc == 0 || err.text[0]);
     assert(seen <= head.event_count || peeked);
     if (rc == 0) assert(peeked == 0 && seen == head.event_count);

@@ -3,14 +3,18 @@
 #include "store/scratch.h"
 
 #include "actors/objects/world/world_bases.h"
+#include "base/files.h"
 #include "history/erasure/carry_out.h"
 #include "history/erasure/check.h"
 #include "history/erasure/plan.h"
+#include "history/index/past_index.h"
 #include "history/replay/replay.h"
 #include "history/retention/drop.h"
 #include "history/retention/drop_plan.h"
 #include "proto/log/delta_writer.h"
 #include "proto/object/object_fields.h"
+
+#include <glob.h>
 
 enum { OBJECTS = 8, REVISIONS_MAX = 1500, STEP_MS = 1000 };
 
@@ -309,6 +313,10 @@ static void small_updates_of_a_large_object_average_under_a_kilobyte(void **stat
     assert_int_equal(whole, 2);
     assert_true(l->bytes / l->world->revision < 1000);
     check_log(l);
+    /* Erasing a field makes the segment a hundred times as large. */
+    assert_true(decide_erasure(l, 0, DELTA_DEPTH_MAX / 2, true));
+    carry_out_erasure(l);
+    check_log(l);
     leader_free(l);
 }
 
@@ -340,6 +348,80 @@ static void an_erased_pod_leaves_the_log_and_its_siblings_stay(void **state)
     leader_free(l);
 }
 
+static void a_successor_in_the_same_entry_survives_the_erasure_of_its_predecessor(void **state)
+{
+    struct leader *l = leader_new(*state, 1, 3000);
+    struct event created = event_of(0, EVENT_CREATED);
+    put_alone(l, 0, "old");
+    add(l, 0, event_of(0, EVENT_REMOVED));
+    created.body = document(l, "new");
+    add(l, 0, created);
+    assert_in_range(put_alone(l, 0, "newer"), 3000, 3400);
+    assert_true(decide_erasure(l, 0, 1, false));
+    carry_out_erasure(l);
+    check_log(l);
+    leader_free(l);
+}
+
+static void damage_text(struct scratch *t, const char *text)
+{
+    glob_t segments;
+    buf_auto struct buf file = BUF_INIT;
+    mem_auto char *pattern = mem_printf("%s/log/*.mdb", t->dir);
+    assert_int_equal(glob(pattern, 0, NULL, &segments), 0);
+    size_t size = scratch_size(segments.gl_pathv[0]) + 1;
+    assert_ok(t,
+              files_read(segments.gl_pathv[0], buf_reserve(&file, size), size, &file.len, &t->err));
+    for (size_t at = 0; at + strlen(text) <= file.len; at++)
+        if (!memcmp(file.data + at, text, strlen(text))) scratch_flip(segments.gl_pathv[0], at, 1);
+    globfree(&segments);
+}
+
+static void versions_after_a_damaged_one_are_reported_as_left_out(void **state)
+{
+    struct scratch *t = *state;
+    struct leader *l = leader_new(t, 1, 3000);
+    struct past_log log = {.store = t->store};
+    put_alone(l, 0, "first");
+    put_alone(l, 0, "DECAYS");
+    put(l, 0, "third");
+    put_alone(l, 1, "unrelated");
+    damage_text(t, "DECAYS");
+    assert_ok(t, past_log_refresh(&log, &t->err));
+    assert_ok(t, past_log_read(&log, 3, 4, NULL, check_event, l, &t->err));
+    assert_int_equal(l->read, 1);
+    assert_non_null(
+        memmem(log.left_out.data, log.left_out.len, "differences", strlen("differences")));
+    log_documents_clear(&log.documents);
+    buf_free(&log.left_out);
+    leader_free(l);
+}
+
+/* The damaged delta is the object's only event in its block, so the index does not know of it. */
+static void no_erasure_is_planned_around_a_damaged_delta(void **state)
+{
+    struct scratch *t = *state;
+    struct leader *l = leader_new(t, 1, 600);
+
+    struct erasure_plan plan = {.kind = kind_node, .name = STR("a"), .by = STR("carol")};
+    for (int block = 0; block < 2; block++) {
+        put_alone(l, 0, block ? "DECAYS" : "first");
+        for (int i = 0; i < BLOCK_REVISIONS + 50; i++) put_alone(l, 1, "noise");
+    }
+    add(l, 0, event_of(0, EVENT_REMOVED));
+    commit(l);
+    damage_text(t, "DECAYS");
+    struct past_log log = {.store = t->store, .index = past_index_new(t->dir)};
+    assert_ok(t, past_log_refresh(&log, &t->err));
+    assert_int_equal(erasure_plan(&plan, &log), E_CORRUPT);
+    assert_non_null(strstr(plan.err.text, "use another master"));
+    past_index_free(log.index);
+    buf_free(&log.left_out);
+    erasure_plan_free(&plan);
+    log_documents_clear(&log.documents);
+    leader_free(l);
+}
+
 static void a_fold_refuses_a_delta_from_another_base(void **state)
 {
     struct scratch *t = *state;
@@ -367,6 +449,9 @@ int main(void)
         story(small_updates_of_a_large_object_average_under_a_kilobyte),
         story(a_chain_needs_the_level_and_ends_after_a_day),
         story(an_erased_pod_leaves_the_log_and_its_siblings_stay),
+        story(a_successor_in_the_same_entry_survives_the_erasure_of_its_predecessor),
+        story(versions_after_a_damaged_one_are_reported_as_left_out),
+        story(no_erasure_is_planned_around_a_damaged_delta),
         story(a_fold_refuses_a_delta_from_another_base),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
