@@ -6,7 +6,7 @@
 struct open_values {
     /* The number of values left. In a map, keys count too, and the next value is a key if this number is even. */
     uint64_t left;
-    bool map;
+    uint64_t map; /* 1 for a map, else 0. The padding after a bool would make copies slow. */
 };
 
 static inline bool short_is_ascii(struct str s)

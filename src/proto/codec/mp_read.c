@@ -1,6 +1,7 @@
 #include "proto/codec/mp_pairs.h"
 
 #include "base/work.h"
+#include "proto/codec/mp_body.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -278,22 +279,12 @@ struct mp mp_read(const void *bytes, size_t n)
 
 struct mp_iter mp_items(struct mp v)
 {
-    work_add(2 * WORK_STEP);
-    struct mp_iter it = {0};
-    if ((v.type != MP_ARRAY && v.type != MP_MAP) || !v.raw.n) return it;
-    unsigned char tag = (unsigned char)*v.raw.p;
-    /* The tags 0xdc and 0xde are followed by a 2-byte count, and 0xdd and 0xdf by a 4-byte count. */
-    size_t head = tag < 0xa0 ? 1 : tag & 1 ? 5 : 3;
-    if (head > v.raw.n) return it;
-    it.c = (struct mp_cursor){v.raw.p + head, v.raw.p + v.raw.n};
-    it.left = v.count;
-    it.map = v.type == MP_MAP;
-    return it;
+    const struct mp_cursor c = mp_body(&v);
+    return (struct mp_iter){.c = c, .left = c.p ? v.count : 0, .map = c.p && v.type == MP_MAP};
 }
 
-static bool mp_iter_key(struct mp_iter *it)
+__attribute__((noinline)) static bool mp_iter_long_key(struct mp_iter *it)
 {
-    if (mp_take_short_str(&it->c, &it->key)) return true;
     struct mp key;
     bool good = mp_next(&it->c, &key);
     if (good) it->key = key.s;
@@ -304,6 +295,13 @@ bool mp_iter_next(struct mp_iter *it)
 {
     if (!it->left) return false;
     it->left--;
-    if (it->map && !mp_iter_key(it)) return false;
-    return it->left ? mp_next(&it->c, &it->value) : mp_take_last(&it->c, &it->value);
+    if (it->map && !mp_take_short_str(&it->c, &it->key) && !mp_iter_long_key(it)) return false;
+    if (it->left) return mp_next(&it->c, &it->value);
+    /* This does what mp_take_last does, but decodes in place. */
+    const struct str raw = {it->c.p, (size_t)(it->c.end - it->c.p)};
+    it->value = (struct mp){0};
+    bool good = mp_step_inline(&it->c, &it->value);
+    if (good) it->value.raw = raw;
+    it->c.p = it->c.end;
+    return good;
 }

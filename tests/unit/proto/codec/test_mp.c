@@ -295,6 +295,23 @@ static void an_invalid_byte_is_found_at_every_position_of_a_short_string(void **
     }
 }
 
+/* Iterating and looking up a key must give what reading the value's bytes gives. */
+static void check_lookups(struct mp container)
+{
+    for (struct mp_iter it = mp_items(container); mp_iter_next(&it);) {
+        struct mp found = it.map ? mp_get_str(container, it.key) : it.value;
+        assert_true(found.raw.p && found.raw.p <= it.value.raw.p); /* A key may be repeated. */
+        struct mp read = mp_read(found.raw.p, found.raw.n);
+        assert_int_equal(found.type, read.type);
+        assert_int_equal(found.raw.n, read.raw.n);
+        assert_true(str_eq(found.s, read.s));
+        assert_int_equal(mp_i64(found, 7), mp_i64(read, 7));
+        assert_int_equal(mp_bool(found, false), mp_bool(read, false));
+        assert_int_equal(mp_items(found).left, mp_items(read).left);
+        check_lookups(it.value);
+    }
+}
+
 static bool valid_by_steps(struct mp_cursor *c, bool key)
 {
     struct mp v;
@@ -329,6 +346,7 @@ static void damaged_documents_are_judged_as_by_single_steps(void **state)
         bool is_whole = stepped_over(&stepped);
         assert_int_equal(mp_skip(&skipped, 1), is_whole);
         if (is_whole) assert_ptr_equal(skipped.p, stepped.p);
+        if (mp_valid(bytes, n)) check_lookups(mp_read(bytes, n));
     }
 }
 
