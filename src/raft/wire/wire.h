@@ -19,6 +19,7 @@
  * Fetching the history before a keyframe (raft/snapshot/backfill.h):
  *     FETCH        stream, after, last, limit, chain
  *     RECORDS      stream, after, verdict, [[term, type, first revision, time, bytes], ...]
+ * APPEND, CHUNK and RECORDS may be sent inside a compressed frame (compressed_frame.h).
  *
  * libraft trusts its input, so wire_read checks the structure, the value ranges, the order of terms and the sizes.
  * Peers are authenticated, and the checks protect against bugs and corruption as much as against attacks. The protocol
