@@ -84,6 +84,14 @@ struct store {
     int unwiped[64];
     size_t unwiped_count;
 
+    /* Held for the whole rewrite of a segment, because the writer rewrites some too. It is taken before any other lock,
+     * and before the segment is held. */
+    pthread_mutex_t rewriting;
+    /* The first index of the segment that was sealed last, until store_compress_filled takes it. Only the writer uses
+     * it. */
+    uint64_t filled_first;
+    bool is_scratch; /* See store_set_scratch. */
+
     pthread_mutex_t names; /* Held while the files of old segments are deleted or replaced. */
     /* Guards `segments`, `count`, `clock` and `bounds`, and each segment's reference counts and flags. */
     pthread_mutex_t lock;

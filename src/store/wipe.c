@@ -93,7 +93,8 @@ static bool wipe_try(int fd, enum wipe_rule rule)
 
 void store_wipe_later(struct store *s, int fd, enum wipe_rule rule)
 {
-    if (wipe_try(fd, rule)) return;
+    if (s->is_scratch) close(fd);
+    if (s->is_scratch || wipe_try(fd, rule)) return;
     pthread_mutex_lock(&s->unwiped_lock);
     bool fits = s->unwiped_count < COUNT_OF(s->unwiped);
     if (fits) s->unwiped[s->unwiped_count++] = fd;

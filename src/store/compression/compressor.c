@@ -1,5 +1,6 @@
 #include "store/compression/compressor.h"
 
+#include "base/trace.h"
 #include "store/keyframe/keyframe_internal.h"
 #include "store/state/state_internal.h"
 
@@ -145,6 +146,14 @@ struct compression_inventory compressor_inventory(struct compressor *c)
     return v;
 }
 
+static int compress_committed(struct store *s, uint64_t index, struct error *err)
+{
+    pthread_mutex_lock(&s->rewriting);
+    int rc = segment_compress(s, index, store_committed_get(s), err);
+    pthread_mutex_unlock(&s->rewriting);
+    return rc;
+}
+
 int compressor_compress(struct compressor *c, bool recent_keyframes, struct error *err)
 {
     const struct history_file *f = NULL;
@@ -155,7 +164,7 @@ int compressor_compress(struct compressor *c, bool recent_keyframes, struct erro
     if (!f) return rc ? rc : error_set(err, E_NOTFOUND, "no file is waiting for compression");
     if ((rc = identity_set_compressed(c->s, true, err))) return rc;
     rc = f->is_keyframe ? keyframe_set_compressed(c->s, f->number, true, err)
-                        : segment_compress(c->s, f->number, err);
+                        : compress_committed(c->s, f->number, err);
     /* A file that cannot be read is skipped too, or it would hold up all newer files. The scrub reports it. */
     if (rc && rc != E_FULL && rc != E_BUSY) history_files_add(&c->skipped, f);
     return rc == E_TOOBIG ? 0 : rc;
@@ -170,7 +179,7 @@ static int remove_mark(struct store *s, struct error *err)
     return rc ? rc : identity_set_compressed(s, false, err);
 }
 
-int compressor_expand(struct compressor *c, struct error *err)
+static int expand_next(struct compressor *c, struct error *err)
 {
     int rc = list_files(c, err);
     if (rc) return rc;
@@ -184,4 +193,37 @@ int compressor_expand(struct compressor *c, struct error *err)
         return rc;
     }
     return remove_mark(c->s, err);
+}
+
+int compressor_expand(struct compressor *c, struct error *err)
+{
+    pthread_mutex_lock(&c->s->rewriting);
+    int rc = expand_next(c, err);
+    pthread_mutex_unlock(&c->s->rewriting);
+    return rc;
+}
+
+void store_compress_filled(struct store *s)
+{
+    struct error err;
+    uint64_t first = s->filled_first;
+    if (!first) return;
+    s->filled_first = 0;
+    store_wipe_waiting(s);
+    pthread_mutex_lock(&s->rewriting);
+    int rc = identity_set_compressed(s, true, &err);
+    if (!rc) rc = segment_compress(s, first, store_bounds(s).last_index, &err);
+    pthread_mutex_unlock(&s->rewriting);
+    if (rc && rc != E_TOOBIG && rc != E_BUSY && rc != E_GONE && rc != E_NOTFOUND)
+        trace_warn("compression", "cannot compress received history: %s", err.text);
+}
+
+void store_compress_keyframe(struct store *s, uint64_t revision)
+{
+    if (!identity_set_compressed(s, true, NULL)) keyframe_set_compressed(s, revision, true, NULL);
+}
+
+void store_set_scratch(struct store *s)
+{
+    s->is_scratch = true;
 }

@@ -38,3 +38,13 @@ int compressor_compress(struct compressor *c, bool recent_keyframes, struct erro
 /* Expands a compressed file, or removes the directory's mark if none is left. Returns E_NOTFOUND if the directory is
  * not marked. After a failure, the next call tries another file. */
 int compressor_expand(struct compressor *c, struct error *err);
+
+/* Compresses the segment that the last append has sealed, if any. It is for a writer that copies a long history, and
+ * makes that wait, so that the directory never holds much more than one uncompressed segment. All entries of the log
+ * must be committed in the cluster. After a failure, the segment is left to the compressor. It has the threading rules
+ * of store_append. */
+void store_compress_filled(struct store *s);
+/* Compresses a keyframe if that is possible. No other thread may use the store. */
+void store_compress_keyframe(struct store *s, uint64_t revision);
+/* Declares that the directory will soon be deleted without being overwritten, so replaced files need not be either. */
+void store_set_scratch(struct store *s);

@@ -288,6 +288,7 @@ static int store_load(struct store *s, const struct store_options *options, stru
 int store_open(struct store **out, const struct store_options *options, struct error *err)
 {
     struct store *s = mem_new(struct store);
+    pthread_mutex_init(&s->rewriting, NULL);
     pthread_mutex_init(&s->names, NULL);
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->pages_checked, NULL);
@@ -329,6 +330,7 @@ void store_close(struct store *s)
     if (s->hard_state.fd >= 0) close(s->hard_state.fd);
     if (s->committed_fd >= 0) close(s->committed_fd);
     if (s->lock_fd >= 0) close(s->lock_fd);
+    pthread_mutex_destroy(&s->rewriting);
     pthread_mutex_destroy(&s->names);
     pthread_mutex_destroy(&s->lock);
     pthread_cond_destroy(&s->pages_checked);

@@ -107,7 +107,7 @@ static int drop_before(struct store *s, struct segment *seg, uint64_t first, str
     return rc;
 }
 
-int store_drop_before(struct store *s, uint64_t index, struct error *err)
+static int drop_up_to(struct store *s, uint64_t index, struct error *err)
 {
     struct segment *seg;
     if (index <= store_bounds(s).first_index) {
@@ -122,6 +122,14 @@ int store_drop_before(struct store *s, uint64_t index, struct error *err)
     if (seg->first > store_bounds(s).first_index) rc = drop_before(s, seg, seg->first, err);
     if (!rc && index > seg->first) rc = drop_before(s, seg, index, err);
     segment_release(s, seg);
+    return rc;
+}
+
+int store_drop_before(struct store *s, uint64_t index, struct error *err)
+{
+    pthread_mutex_lock(&s->rewriting);
+    int rc = drop_up_to(s, index, err);
+    pthread_mutex_unlock(&s->rewriting);
     return rc;
 }
 

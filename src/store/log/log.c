@@ -83,6 +83,7 @@ static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct 
     int rc = segment_create(s, &base, ".mdb", err);
     if (rc) return rc;
     segments_add(s, base.index + 1);
+    s->filled_first = (*seg)->first;
     int fd;
     if (env && mdb_env_get_fd(env, &fd) == 0 && ftruncate(fd, (off_t)used))
         trace_debug("store", "%s: cannot truncate the file", (*seg)->name);
@@ -222,15 +223,11 @@ static int truncate_refuse(uint64_t from, struct error *err)
                      from);
 }
 
-/* Deletes the newest segment first and syncs the directory after each deletion, so that a crash at any point leaves a
- * prefix of the log. A compressed segment cannot be written, so the segment after it is kept even if it becomes empty.
- * Its entries are committed, although the file `committed` may not say so after a crash. */
-static int truncate_segments(struct store *s, uint64_t from, struct error *err)
+/* Deletes the segments that start at `from` or later. It deletes the newest first and syncs the directory after each
+ * deletion, so that a crash at any point leaves a prefix of the log. The caller holds `names`. */
+static int truncate_unlink(struct store *s, uint64_t from, struct error *err)
 {
-    uint64_t kept = truncate_compressed_end(s, from);
-    if (from < kept) return truncate_refuse(from, err);
-    while (s->count > 1 && s->segments[s->count - 1]->first >= from &&
-           s->segments[s->count - 1]->first != kept) {
+    while (s->count > 1 && s->segments[s->count - 1]->first >= from) {
         store_mark(STORE_MARK_segment_cut);
         /* The previous segment may be written next, so its pages must be checked again: unlike reads, writes are not
          * guarded against damaged pages. */
@@ -240,6 +237,44 @@ static int truncate_segments(struct store *s, uint64_t from, struct error *err)
         if (rc) return rc;
     }
     return 0;
+}
+
+/* A backfill compresses entries that Raft does not know yet, and may have to take them back. This makes the segment
+ * with entry `from` writable again. The later segments are deleted first, which frees space for that. */
+static int truncate_expand(struct store *s, uint64_t from, struct error *err)
+{
+    pthread_mutex_lock(&s->rewriting);
+    pthread_mutex_lock(&s->names);
+    int rc = truncate_unlink(s, from + 1, err);
+    pthread_mutex_unlock(&s->names);
+    if (!rc) rc = store_load_bounds(s, err);
+    if (!rc) rc = store_roll(s, err); /* Only a sealed segment can be replaced. */
+    if (!rc) rc = segment_expand(s, from, err);
+    pthread_mutex_unlock(&s->rewriting);
+    return rc;
+}
+
+/* A compressed segment cannot be written, so the segment after it is kept even if it becomes empty. Returns E_INVALID if
+ * `from` is in one. Its entries are committed, although the file `committed` may not say so after a crash. */
+static int truncate_segments(struct store *s, uint64_t from, struct error *err)
+{
+    pthread_mutex_lock(&s->names);
+    uint64_t kept = truncate_compressed_end(s, from);
+    int rc =
+        from < kept ? truncate_refuse(from, err) : truncate_unlink(s, from + (from == kept), err);
+    pthread_mutex_unlock(&s->names);
+    return rc;
+}
+
+static int truncate_files(struct store *s, uint64_t from, struct error *err)
+{
+    uint64_t raft_last = 0;
+    int rc = truncate_segments(s, from, err);
+    if (rc != E_INVALID) return rc;
+    if ((rc = store_backfill_get(s, &raft_last, err))) return rc;
+    if (!raft_last || from <= raft_last) return truncate_refuse(from, err);
+    rc = truncate_expand(s, from, err);
+    return rc ? rc : truncate_segments(s, from, err);
 }
 
 int store_truncate(struct store *s, uint64_t from_index, struct error *err)
@@ -264,9 +299,7 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err)
                          from_index, first);
     if (from_index <= store_committed_get(s)) return truncate_refuse(from_index, err);
     s->last_time_known = false;
-    pthread_mutex_lock(&s->names);
-    int rc = truncate_segments(s, from_index, err);
-    pthread_mutex_unlock(&s->names);
+    int rc = truncate_files(s, from_index, err);
     struct segment *seg = NULL;
     if (!rc) rc = segment_hold(s, UINT64_MAX, &seg, err);
     if (!rc && seg->blocks) rc = truncate_refuse(from_index, err);

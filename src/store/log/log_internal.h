@@ -154,8 +154,9 @@ uint64_t log_newest_bytes(struct store *s);
 
 /* These functions compress (segment_compress.c) or expand (segment_rewrite.c) the segment that contains entry `index`.
  * They have the same threading rules and errors as store_rewrite. segment_compress also returns E_BUSY if the segment
- * has uncommitted entries, and E_TOOBIG if it would hardly shrink. */
-int segment_compress(struct store *s, uint64_t index, struct error *err);
+ * has entries after `committed`, and E_TOOBIG if it would hardly shrink. The caller holds `rewriting`, unless no other
+ * thread uses the store. */
+int segment_compress(struct store *s, uint64_t index, uint64_t committed, struct error *err);
 int segment_expand(struct store *s, uint64_t index, struct error *err);
 /* Durably renames the finished file at `path` over the segment's file, provided that the segment is still sealed and
  * ends at `end`. On success, *old is a descriptor of the old file, which the caller wipes and closes. */

@@ -132,12 +132,12 @@ static int compare_compressed(struct reader *old, const char *path, struct recor
     return rc;
 }
 
-static int compress_held(struct store *s, struct segment *seg, const char *path, struct error *err)
+/* The entries up to `committed` cannot be replaced while they are being read. */
+static int compress_held(struct store *s, struct segment *seg, uint64_t committed, const char *path,
+                         struct error *err)
 {
     struct reader r = {.seg = seg};
     struct record_base end = {0};
-    /* The committed index is read first, because entries up to it cannot be replaced while they are being read. */
-    uint64_t committed = store_committed_get(s);
     int rc = segment_check_sealed(s, seg, err), old = -1;
     if (!rc) rc = reader_attach(&r, err);
     if (!rc && (r.last > committed || r.last == r.base.index))
@@ -152,13 +152,13 @@ static int compress_held(struct store *s, struct segment *seg, const char *path,
     return 0;
 }
 
-int segment_compress(struct store *s, uint64_t index, struct error *err)
+int segment_compress(struct store *s, uint64_t index, uint64_t committed, struct error *err)
 {
     struct segment *seg;
     int rc = segment_hold(s, index, &seg, err);
     if (rc) return rc;
     mem_auto char *path = mem_printf("%s/compress.tmp", s->log_dir);
-    if (!seg->blocks) rc = compress_held(s, seg, path, err);
+    if (!seg->blocks) rc = compress_held(s, seg, committed, path, err);
     if (rc) store_discard(path);
     segment_release(s, seg);
     return rc;

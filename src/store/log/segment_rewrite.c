@@ -285,8 +285,10 @@ int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *c
                   struct error *err)
 {
     bool was_compressed = false;
+    pthread_mutex_lock(&s->rewriting);
     int rc = rewrite_segment(s, index, fn, ctx, &was_compressed, err);
-    if (!rc && was_compressed) segment_compress(s, index, NULL);
+    if (!rc && was_compressed) segment_compress(s, index, store_committed_get(s), NULL);
+    pthread_mutex_unlock(&s->rewriting);
     return rc;
 }
 

@@ -146,6 +146,28 @@ static void a_compressed_log_gives_the_same_answers(void **state)
     assert_int_equal(scrub_findings(t), 0);
 }
 
+static void a_backfill_is_compressed_at_once_and_can_be_taken_back(void **state)
+{
+    struct scratch *t = *state;
+    begin(t);
+    assert_ok(t, store_backfill_begin(t->store, 1, &t->err));
+    for (uint64_t first = 1; first < LAST; first += 50) {
+        if (first % 100 == 1) assert_ok(t, store_roll(t->store, &t->err));
+        scratch_append(t, first, first + 49, 1, 50);
+        store_compress_filled(t->store);
+    }
+    assert_int_equal(convert_all(t, true).compressed_files, scratch_count(t, "log", ".mdb") - 1);
+    assert_int_equal(store_truncate(t->store, 1, &t->err), E_INVALID);
+    static const uint64_t cuts[] = {801, 730, 501, 300, 2};
+    for (size_t i = 0; i < COUNT_OF(cuts); i++) {
+        assert_ok(t, store_truncate(t->store, cuts[i], &t->err));
+        scratch_append(t, cuts[i], cuts[i] + 5, 1, 50);
+        scratch_reopen(t);
+        scratch_expect(t, 1, cuts[i] + 5, 1);
+    }
+    assert_ok(t, verify(t));
+}
+
 /* The records have random sizes, types and timestamps, and some are larger than a block. */
 static void any_records_survive_compression(void **state)
 {
@@ -190,7 +212,7 @@ static void only_committed_segments_are_compressed(void **state)
     assert_ok(t, store_roll(t->store, &t->err));
     store_committed_set(t->store, 199);
     assert_false(convert_all(t, true).marked);
-    assert_int_equal(segment_compress(t->store, 1, &t->err), E_BUSY);
+    assert_int_equal(segment_compress(t->store, 1, store_committed_get(t->store), &t->err), E_BUSY);
     store_committed_set(t->store, 200);
     assert_int_equal(convert_all(t, true).compressed_files, 1);
 }
@@ -427,6 +449,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         story(a_compressed_log_gives_the_same_answers),
+        story(a_backfill_is_compressed_at_once_and_can_be_taken_back),
         story(any_records_survive_compression),
         story(only_committed_segments_are_compressed),
         story(a_compressed_segment_is_never_written_again),
