@@ -4,6 +4,7 @@
 #include "master/core/core_internal.h"
 
 #include "actors/admission/admission.h"
+#include "raft/catch_up.h"
 
 #include <stdio.h>
 
@@ -104,6 +105,10 @@ static void agreement_update_features(struct core *core)
         members_features(&core->members, system_level(core->system), core_now_ms(core));
     atomic_store(&core->gate.gate.missing_features, ~features);
     quorum_allow_changes(core->quorum, features & feature_bit(FEATURE_MEMBER_LISTS));
+    const struct catch_up_options catch_up = {
+        .compresses_frames = features & feature_bit(FEATURE_COMPRESSED_TRANSFER),
+        .compresses_segments = core->options.compression_limits && !core->options.expands_history};
+    quorum_set_catch_up(core->quorum, catch_up);
     admission_set_security(core->world->admission, features & feature_bit(FEATURE_ENFORCEMENT));
 }
 

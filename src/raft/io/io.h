@@ -55,3 +55,7 @@ static inline struct quorum *io_quorum(const struct raft_io *io)
 {
     return io->impl;
 }
+
+/* Works like quorum_net.send for an AppendEntries message, and may take the frame's memory (io_compress.c). */
+void io_send_frame(struct quorum *q, struct peer *to, struct buf *frame, bool compresses,
+                   void (*done)(void *arg, int status), void *arg);

@@ -8,6 +8,9 @@
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 
+/* Entries are compressed only for a follower that lacks this many committed ones, so ordinary writes never pay for it. */
+enum { FAR_BEHIND_ENTRIES = 64 };
+
 /* An AppendEntries message whose outcome libraft is waiting for. If libraft's request is completed before the socket
  * write (after a loss of leadership or a timeout), `q` is NULL and the operation only waits to be freed. */
 struct send_op {
@@ -106,7 +109,8 @@ static unsigned io_send_fit(struct quorum *q, const struct peer *to,
                             const struct raft_append_entries *args)
 {
     if (args->n_entries == 0 || !to->up) return 0;
-    if (q->options.net->queued(q->options.net, to->id) > q->options.window_bytes) {
+    if (q->options.net->queued(q->options.net, to->id) + to->compressing_bytes >
+        q->options.window_bytes) {
         mark(q, MARK_window_full);
         return 0;
     }
@@ -181,7 +185,9 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
                            .since_ms = now_ms(q),
                            .first_index = args->n_entries ? first : UINT64_MAX};
     list_push(&to->sends, &op->link);
-    q->options.net->send(q->options.net, to->id, frame.data, frame.len, io_send_written, op);
+    bool is_far_behind = args->prev_log_index + FAR_BEHIND_ENTRIES <= args->leader_commit;
+    io_send_frame(q, to, &frame, n && is_far_behind && q->catch_up.compresses_frames,
+                  io_send_written, op);
 }
 
 /* Sends a vote request, a vote or an AppendEntries result. libraft does not wait for the outcome of these messages. */

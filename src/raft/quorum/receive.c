@@ -11,6 +11,7 @@
 #include "raft/snapshot/install.h"
 #include "raft/state/calls.h"
 #include "raft/state/peer.h"
+#include "raft/wire/compressed_frame.h"
 
 /* No healthy server is this many terms ahead. Terms only increase, so one bogus term near the maximum would leave none
  * for the next election. */
@@ -246,7 +247,8 @@ void receive_frame(struct quorum *q, struct peer *from, struct str frame)
 {
     struct wire w;
     struct error err;
-    if (wire_read(frame, &w, &err)) {
+    buf_auto struct buf expanded = BUF_INIT;
+    if (frame_read(frame, &expanded, &w, &err)) {
         receive_warn(q, from, err.text);
         return;
     }

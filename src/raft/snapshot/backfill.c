@@ -5,8 +5,14 @@
 #include "raft/snapshot/install.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
+#include "store/compression/compressor.h"
 
 enum { RECORDS_BYTES = PIECE_BYTES };
+
+void quorum_set_catch_up(struct quorum *q, struct catch_up_options options)
+{
+    q->catch_up = options;
+}
 
 void backfill_restart(struct backfill *b)
 {
@@ -138,6 +144,7 @@ static enum backfill_next backfill_follows(struct quorum *q, struct backfill *b,
     }
     b->raft_last = b->after < q->log_last ? b->after : q->log_last;
     if (!b->raft_last) b->raft_last = 1; /* libraft always needs a first entry at startup. */
+    b->compresses = q->catch_up.compresses_segments;
     q->ahead = true;
     mark(q, MARK_backfill_stored);
     return BACKFILL_STORE;
@@ -175,6 +182,7 @@ int backfill_store(struct backfill *b, struct store *s, struct error *err)
     if (!rc && (noted == 0 || noted > b->raft_last))
         rc = store_backfill_begin(s, b->raft_last, err);
     if (!rc) rc = store_append(s, b->records, b->count, err);
+    if (!rc && b->compresses) store_compress_filled(s);
     return rc;
 }
 

@@ -42,6 +42,7 @@ struct backfill {
     struct record *records;
     size_t count;
     uint64_t raft_last; /* The last index of the part of the log that libraft knows. */
+    bool compresses;
 };
 
 enum backfill_next {

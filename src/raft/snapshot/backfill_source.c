@@ -4,6 +4,7 @@
 #include "raft/snapshot/install.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
+#include "raft/wire/compressed_frame.h"
 
 /* After this many consecutive read failures, the response is GONE and the follower continues without the history. The
  * follower repeats its request twice per election timeout, and gives up after ten timeouts (install_target.c). */
@@ -16,7 +17,8 @@ struct fetch {
     uint64_t stream, after, last, limit;
     struct digest chain;
     enum wire_verdict verdict;
-    struct buf records;
+    bool compresses;
+    struct buf records, response;
 };
 
 static int fetch_records(struct fetch *f, struct store *s, uint32_t *count, struct error *err)
@@ -52,6 +54,18 @@ static bool fetch_searches_too_early(const struct fetch *f, struct store *s)
     return f->limit == 0 && fetch_is_dropped(f, s);
 }
 
+static void fetch_write_response(struct fetch *f)
+{
+    struct wire w = {.type = WIRE_RECORDS};
+    w.log.stream = f->stream;
+    w.log.after = f->after;
+    w.log.verdict = f->verdict;
+    w.log.records = mp_read_buf(&f->records);
+    wire_write(&f->response, &w);
+    buf_free(&f->records);
+    if (f->compresses) frame_compress(&f->response);
+}
+
 /* Damaged records are reported as GONE. A disk read error (E_IO) may be transient, so no response is sent and the
  * follower retries. */
 static int fetch_read(struct disk_job *job, struct store *s)
@@ -77,6 +91,7 @@ static int fetch_read(struct disk_job *job, struct store *s)
         begin = mp_begin(&f->records);
     }
     mp_end_array(&f->records, begin, count);
+    fetch_write_response(f);
     return rc == E_IO ? rc : 0;
 }
 
@@ -95,15 +110,8 @@ static void fetch_read_done(struct disk_job *job, int status)
         answers = status == E_IO ? gives_up : status != 0 && status != E_BUSY;
     }
     if (status != E_BUSY) f->peer->read_failures = status == E_IO ? f->peer->read_failures + 1 : 0;
-    if (answers) {
-        struct wire w = {.type = WIRE_RECORDS};
-        w.log.stream = f->stream;
-        w.log.after = f->after;
-        w.log.verdict = f->verdict;
-        w.log.records = mp_read(f->records.data, f->records.len);
-        peer_send(q, f->peer, &w);
-    }
-    buf_free(&f->records);
+    if (answers) peer_send_frame(q, f->peer, buf_str(&f->response));
+    buf_free(&f->response);
     mem_free(f);
     dispatch_end(q);
 }
@@ -114,6 +122,7 @@ void backfill_receive_fetch(struct quorum *q, struct peer *from, const struct wi
     struct fetch *f = mem_new(struct fetch);
     f->q = q;
     f->peer = from;
+    f->compresses = q->catch_up.compresses_frames;
     f->stream = w->log.stream;
     f->after = w->log.after;
     f->last =

@@ -10,6 +10,7 @@
 #include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
+#include "raft/wire/compressed_frame.h"
 
 struct keyframe_source {
     struct quorum *q;
@@ -29,7 +30,8 @@ struct keyframe_source {
     bool reading; /* `job` has been submitted to the disk. */
     struct disk_job job;
     uint64_t offset;
-    size_t n;
+    bool compresses;
+    struct buf response;
     int status;
     char bytes[CHUNK_BYTES];
 };
@@ -42,6 +44,7 @@ static uint64_t install_stall_ms(const struct quorum *q)
 static void install_source_free(struct keyframe_source *s)
 {
     if (s->k) keyframe_close(s->k);
+    buf_free(&s->response);
     mem_free(s);
 }
 
@@ -180,11 +183,18 @@ static int install_source_read(struct disk_job *job, struct store *store)
     struct keyframe_source *s = container_of(job, struct keyframe_source, job);
     (void)store;
     struct error err;
-    s->status =
-        keyframe_file_read(s->k, s->offset, s->bytes, s->q->options.chunk_bytes, &s->n, &err);
-    if (s->status)
+    struct wire w = {.type = WIRE_CHUNK,
+                     .chunk = {.stream = s->stream, .offset = s->offset, .bytes.p = s->bytes}};
+    s->status = keyframe_file_read(s->k, s->offset, s->bytes, s->q->options.chunk_bytes,
+                                   &w.chunk.bytes.n, &err);
+    if (s->status) {
         trace_warn("quorum", "keyframe %llu: %s", (unsigned long long)s->revision, err.text);
-    return s->status;
+        return s->status;
+    }
+    buf_clear(&s->response);
+    wire_write(&s->response, &w);
+    if (s->compresses) frame_compress(&s->response);
+    return 0;
 }
 
 static void install_source_read_done(struct disk_job *job, int status)
@@ -200,11 +210,7 @@ static void install_source_read_done(struct disk_job *job, int status)
     } else if (s->status) {
         install_source_end(q, s, RAFT_IOERR);
     } else {
-        struct wire w = {.type = WIRE_CHUNK};
-        w.chunk.stream = s->stream;
-        w.chunk.offset = s->offset;
-        w.chunk.bytes = (struct str){s->bytes, s->n};
-        peer_send(q, s->peer, &w);
+        peer_send_frame(q, s->peer, buf_str(&s->response));
     }
     dispatch_end(q);
 }
@@ -223,6 +229,7 @@ void install_receive_pull(struct quorum *q, struct peer *from, const struct wire
     struct keyframe_source *s = from->source;
     if (s->reading || w->chunk.offset >= s->size) return;
     s->offset = w->chunk.offset;
+    s->compresses = q->catch_up.compresses_frames;
     s->job = (struct disk_job){
         .type = DISK_CALL, .call = install_source_read, .done = install_source_read_done};
     s->reading = true;

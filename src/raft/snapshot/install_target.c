@@ -118,6 +118,7 @@ static void install_target_job_done(struct disk_job *job, int status)
     } else if (t->closed) {
         install_target_free(t);
     } else {
+        t->heard_ms = now_ms(q); /* The leader had nothing to answer during the job. */
         if (t->step == STEP_STORE) backfill_stored(&t->backfill);
         if (t->step == STEP_WRITE) t->offset += t->n;
         if (t->step == STEP_FINISH) t->received = true;

@@ -7,12 +7,17 @@ struct peer *peer_find(struct quorum *q, uint64_t id)
     return NULL;
 }
 
+void peer_send_frame(struct quorum *q, const struct peer *to, struct str frame)
+{
+    if (!to->member) return; /* The slot is free. */
+    q->options.net->send(q->options.net, to->id, frame.p, frame.n, NULL, NULL);
+}
+
 void peer_send(struct quorum *q, const struct peer *to, const struct wire *message)
 {
     struct buf buf_auto frame = BUF_INIT;
-    if (!to->member) return; /* The slot is free. */
     wire_write(&frame, message);
-    q->options.net->send(q->options.net, to->id, frame.data, frame.len, NULL, NULL);
+    peer_send_frame(q, to, buf_str(&frame));
 }
 
 void peer_note_leading(struct quorum *q, struct peer *p)

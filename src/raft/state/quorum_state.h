@@ -6,6 +6,7 @@
 #include "base/rate_limit.h"
 #include "base/trace.h"
 #include "raft/adapter/libraft.h"
+#include "raft/catch_up.h"
 #include "raft/quorum.h"
 #include "raft/state/marks.h"
 #include "raft/state/member_history.h"
@@ -74,6 +75,7 @@ struct peer {
     struct rate_limit warnings; /* Limits the log messages about bad frames from the peer. */
     /* libraft's send requests (struct send_op) that are waiting for the socket. */
     struct list sends;
+    size_t compressing_bytes; /* The size of the frames that are in io_compress.c. */
     struct keyframe_source *source;
     bool reading_records; /* A disk job is reading records for the peer's backfill. */
     /* The number of consecutive failed reads for the peer's backfill. */
@@ -233,6 +235,7 @@ struct quorum {
     struct keyframe_target *target; /* The keyframe that this server is receiving, or NULL. */
     uint64_t last_stream;
     struct verifier verifier;
+    struct catch_up_options catch_up;
 
     /* --- Member lists (roster.h) --- */
     /* `members` defines the slots, instead of the bootstrap configuration. */

@@ -1,6 +1,7 @@
 /* The history before a keyframe (snapshot/backfill.h): a follower that was far behind gets all of
  * it. */
 #include "raft/snapshot/backfill_scenario.h"
+#include "store/state/state_internal.h"
 
 static size_t most_records; /* bytes of the longest RECORDS */
 
@@ -30,6 +31,53 @@ static void a_follower_far_behind_gets_the_whole_history(void **state)
     master_crash(behind);
     master_start(behind);
     backfill_check(&c, behind);
+    cluster_close(&c);
+}
+
+static size_t sent_bytes;
+
+static void count_bytes(void *arg, unsigned from, unsigned to, const void *bytes, size_t n)
+{
+    (void)arg, (void)from, (void)to, (void)bytes;
+    sent_bytes += n;
+}
+
+static void start_with_compression(struct cluster *c, struct master *behind)
+{
+    master_start(behind);
+    for (unsigned i = 0; i < c->count; i++)
+        quorum_set_catch_up(c->masters[i].q, (struct catch_up_options){true, true});
+    c->net.sniff = count_bytes;
+    sent_bytes = 0;
+    cluster_run(c, 3000);
+}
+
+static void history_is_compressed_on_the_way_and_on_arrival(void **state)
+{
+    (void)state;
+    struct cluster c;
+    backfill_setup(&c, 33);
+    struct master *behind = backfill_leave_behind(&c, 400);
+    start_with_compression(&c, behind);
+    assert_in_range(sent_bytes, 1,
+                    100 * VALUE); /* The few entries after the keyframe are not compressed. */
+    assert_true(identity_is_compressed(behind->store));
+    backfill_check(&c, behind);
+    cluster_close(&c);
+}
+
+static void entries_after_the_keyframe_are_compressed_too(void **state)
+{
+    (void)state;
+    struct cluster c;
+    cluster_open(&c, 3, 34);
+    c.value_bytes = 4000;
+    cluster_start(&c);
+    struct master *behind = backfill_leave_behind(&c, 400);
+    start_with_compression(&c, behind);
+    assert_int_equal(behind->restores, 0);
+    assert_int_equal(behind->applied, cluster_leader(&c)->applied);
+    assert_in_range(sent_bytes, 1, 20 * c.value_bytes);
     cluster_close(&c);
 }
 
@@ -178,6 +226,8 @@ int main(void)
     trace_level = TRACE_ERROR + 1;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_follower_far_behind_gets_the_whole_history),
+        cmocka_unit_test(history_is_compressed_on_the_way_and_on_arrival),
+        cmocka_unit_test(entries_after_the_keyframe_are_compressed_too),
         cmocka_unit_test(a_record_longer_than_a_piece_comes_alone),
         cmocka_unit_test(lost_repeated_and_late_frames_change_nothing),
         cmocka_unit_test(a_follower_that_dies_at_any_moment_goes_on_where_it_was),
