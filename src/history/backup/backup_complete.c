@@ -4,12 +4,14 @@
 #include "base/mem.h"
 #include "history/backup/backup_internal.h"
 #include "history/backup/scratch_dir.h"
+#include "store/compression/schedule.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 /* The number of entries between two keyframes, which is the spacing that a master keeps. */
 enum { STATE_SPACING = 1000000 };
+enum { COMPRESSED_FILE_MIN = 128 << 10 };
 
 static int complete_check_log(struct backup_writer *w, struct error *err)
 {
@@ -37,7 +39,9 @@ static int complete_fold_to(struct backup_writer *w, uint64_t revision, struct e
             rc = replay_step(w->replay, 0, err);
         world_end_bulk(world);
         if (rc == E_NOTFOUND) return 0;
-        if (!rc && world->index >= next_keyframe) rc = backup_writer_save_state(w, err);
+        if (rc || world->index < next_keyframe) continue;
+        rc = backup_writer_save_state(w, err);
+        if (!rc) store_compress_keyframe(w->store, world->revision);
     }
     return rc;
 }
@@ -121,6 +125,24 @@ int backup_writer_save_world(struct backup_writer *w, struct world *world, struc
     rc = replay_save_state(world, k, err);
     if (!rc) return keyframe_finish(k, err);
     keyframe_abandon(k);
+    return rc;
+}
+
+int backup_writer_settle_files(struct backup_writer *w, struct error *err)
+{
+    bool expands = !level_has_feature(replay_world(w->replay)->format, FEATURE_COMPRESSED_TRANSFER);
+    replay_close(w->replay);
+    w->replay = NULL;
+    struct compressor *c = compressor_new(w->store, COMPRESSED_FILE_MIN);
+    int rc = 0;
+    while (expands && !rc && compressor_is_marked(c)) rc = compressor_expand(c, err);
+    if (!expands &&
+        compressor_inventory(c).uncompressed_bytes >= compression_default_limits.start_bytes) {
+        rc = store_roll(w->store, err);
+        /* A file that cannot be compressed is still valid, so that is no failure. */
+        while (!rc && !compressor_compress(c, true, NULL)) continue;
+    }
+    compressor_free(c);
     return rc;
 }
 

@@ -41,6 +41,9 @@ int backup_writer_rename(const struct backup_writer *w, const char *partial, con
 /* Saves the current state of w->replay as a keyframe. */
 int backup_writer_save_state(struct backup_writer *w, struct error *err);
 int backup_writer_save_world(struct backup_writer *w, struct world *world, struct error *err);
+/* Closes w->replay and compresses the remaining files. If a version without compression may need this backup for a
+ * rollback, it expands all files instead. */
+int backup_writer_settle_files(struct backup_writer *w, struct error *err);
 /* Closes the store and removes the files that only a running master needs. */
 int backup_writer_close(struct backup_writer *w, struct error *err);
 void backup_writer_free(struct backup_writer *w);

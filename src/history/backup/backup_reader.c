@@ -1,13 +1,13 @@
 #include "history/backup/backup_reader.h"
 
 #include "base/mem.h"
-#include "raft/wire/wire.h"
+#include "raft/wire/compressed_frame.h"
 #include "store/keyframe/keyframe.h"
 
 #include <endian.h>
 #include <inttypes.h>
 
-enum { PIECE_BYTES = 256 << 10 };
+enum { PIECE_BYTES = 256 << 10, COMPRESSED_PIECE_BYTES = 2 << 20 };
 
 struct backup_reader {
     struct store *store;
@@ -17,7 +17,7 @@ struct backup_reader {
     uint64_t offset, size; /* The read position in the keyframe's file, and the file's size. */
     struct store_cursor *cursor;
     uint64_t next; /* The index of the next entry to send. */
-    bool begun;
+    bool begun, compresses;
 };
 
 /* Chooses the state that precedes the first entry sent. This is the newest keyframe at or before `since`, or failing
@@ -71,6 +71,11 @@ int backup_reader_open(struct backup_reader **out, struct store *s, const struct
     return rc;
 }
 
+void backup_reader_compress(struct backup_reader *r)
+{
+    r->compresses = true;
+}
+
 const struct backup_info *backup_reader_info(const struct backup_reader *r)
 {
     return &r->info;
@@ -81,11 +86,11 @@ const struct keyframe_meta *backup_reader_start(const struct backup_reader *r)
     return r->keyframe ? keyframe_meta(r->keyframe) : NULL;
 }
 
-static int reader_chunk(struct backup_reader *r, struct buf *out, struct error *err)
+static int reader_chunk(struct backup_reader *r, size_t n, struct buf *out, struct error *err)
 {
-    mem_auto char *bytes = mem_alloc(PIECE_BYTES);
+    mem_auto char *bytes = mem_alloc(n);
     struct wire w = {.type = WIRE_CHUNK};
-    int rc = keyframe_file_read(r->keyframe, r->offset, bytes, PIECE_BYTES, &w.chunk.bytes.n, err);
+    int rc = keyframe_file_read(r->keyframe, r->offset, bytes, n, &w.chunk.bytes.n, err);
     if (!rc && !w.chunk.bytes.n)
         rc = error_set(err, E_CORRUPT, "a keyframe (snapshot) is truncated");
     if (rc) return rc;
@@ -126,6 +131,22 @@ int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t las
     return 0;
 }
 
+static int reader_piece(struct backup_reader *r, size_t bytes, struct buf *out, struct error *err)
+{
+    if (r->keyframe) return reader_chunk(r, bytes, out, err);
+    return backup_put_records(r->cursor, &r->next, r->info.index, bytes, out, err);
+}
+
+static int reader_compressed_piece(struct backup_reader *r, struct buf *out, struct error *err)
+{
+    buf_auto struct buf frame = BUF_INIT;
+    int rc = reader_piece(r, COMPRESSED_PIECE_BYTES, &frame, err);
+    if (rc) return rc;
+    frame_compress(&frame);
+    buf_append(out, frame.data, frame.len);
+    return 0;
+}
+
 int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *err)
 {
     size_t begin = out->len;
@@ -136,9 +157,8 @@ int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *e
     if (!r->begun)
         backup_info_write(&r->info, out);
     else
-        rc = r->keyframe
-                 ? reader_chunk(r, out, err)
-                 : backup_put_records(r->cursor, &r->next, r->info.index, PIECE_BYTES, out, err);
+        rc = r->compresses ? reader_compressed_piece(r, out, err)
+                           : reader_piece(r, PIECE_BYTES, out, err);
     r->begun = true;
     length = htole32((uint32_t)(out->len - begin - sizeof length));
     memcpy(out->data + begin, &length, sizeof length);

@@ -26,6 +26,8 @@ struct keyframe_meta;
  * revision on. If `since` is 0, it starts as early as possible. */
 int backup_reader_open(struct backup_reader **out, struct store *s, const struct backup_info *info,
                        uint64_t since, struct error *err);
+/* Makes the reader compress its CHUNK and RECORDS frames (raft/wire/compressed_frame.h), which then hold more each. */
+void backup_reader_compress(struct backup_reader *r);
 /* Returns the complete description of the backup. */
 const struct backup_info *backup_reader_info(const struct backup_reader *r);
 /* Returns the state with which the backup starts, or NULL if it has the whole log. Call it before the first frame. */

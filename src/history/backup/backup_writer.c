@@ -5,7 +5,8 @@
 #include "history/backup/backup_folder.h"
 #include "history/backup/backup_reader.h"
 #include "history/backup/scratch_dir.h"
-#include "raft/wire/wire.h"
+#include "raft/wire/compressed_frame.h"
+#include "store/compression/compressor.h"
 
 #include <endian.h>
 #include <inttypes.h>
@@ -44,6 +45,7 @@ static int writer_begin(struct backup_writer *w, struct str frame, struct error 
     struct store_options options = {.dir = w->partial, .create = true, .no_sync = true};
     if (!rc) rc = store_open(&w->store, &options, err);
     if (rc) return rc;
+    if (w->scratch) store_set_scratch(w->store);
     w->begun = true;
     struct store_identity identity = {.server_id = BACKUP_SERVER};
     memcpy(identity.cluster, w->info.cluster, sizeof identity.cluster);
@@ -166,6 +168,14 @@ static int writer_note(struct backup_writer *w, const struct record *r, struct e
     return 0;
 }
 
+static int writer_append(struct backup_writer *w, const struct record *records, size_t count,
+                         struct error *err)
+{
+    int rc = store_append(w->store, records, count, err);
+    if (!rc) store_compress_filled(w->store);
+    return rc;
+}
+
 static int writer_records(struct backup_writer *w, const struct wire *f, struct error *err)
 {
     uint64_t next = store_bounds(w->store).last_index + 1;
@@ -180,7 +190,7 @@ static int writer_records(struct backup_writer *w, const struct wire *f, struct 
         records[n].index = next + n;
         rc = writer_note(w, &records[n], err);
     }
-    return rc ? rc : store_append(w->store, records, n, err);
+    return rc ? rc : writer_append(w, records, n, err);
 }
 
 /* Masters on the same disk stop creating objects when space is low, so the backup fails before that happens. */
@@ -197,8 +207,9 @@ static int writer_frame(struct backup_writer *w, struct str frame, struct error 
 {
     struct wire f;
     if (!w->begun) return writer_begin(w, frame, err);
-    int rc = writer_check_space(w, frame.n, err);
-    if (!rc) rc = wire_read(frame, &f, err);
+    buf_auto struct buf expanded = BUF_INIT;
+    int rc = frame_read(frame, &expanded, &f, err);
+    if (!rc) rc = writer_check_space(w, expanded.len ? expanded.len : frame.n, err);
     if (rc) return rc;
     if (f.type == WIRE_CHUNK) return writer_chunk(w, &f, err);
     if (f.type == WIRE_RECORDS) return writer_records(w, &f, err);
@@ -232,7 +243,7 @@ int backup_writer_add_records(struct backup_writer *w, const struct record *reco
     for (size_t i = 0; i < count; i++) bytes += sizeof *records + records[i].payload.n;
     int rc = writer_check_space(w, bytes, err);
     for (size_t i = 0; !rc && i < count; i++) rc = writer_note(w, &records[i], err);
-    if (!rc) rc = store_append(w->store, records, count, err);
+    if (!rc) rc = writer_append(w, records, count, err);
     w->log_bytes += bytes;
     uint64_t limit = w->scratch ? w->scratch->log_max_bytes : 0;
     if (rc || !limit || w->log_bytes <= limit || records[count - 1].type != RAFT_COMMAND) return rc;
@@ -282,6 +293,7 @@ int backup_writer_take_over(struct backup_writer *w, const char *dir, struct err
     if (!rc && rename(dir, w->partial)) rc = files_errno(err, "rename", dir);
     if (!rc) rc = files_remove(description, err);
     if (!rc) rc = store_open(&w->store, &options, err);
+    if (!rc && w->scratch) store_set_scratch(w->store);
     w->begun = !rc;
     if (!rc) rc = writer_note_store(w, &base, err);
     if (!rc) rc = backup_writer_complete(w, err);
@@ -313,6 +325,7 @@ int backup_writer_finish(struct backup_writer *w, struct backup_info *out, struc
 {
     int rc = backup_writer_complete(w, err);
     if (!rc && w->info.revision) rc = backup_writer_save_state(w, err);
+    if (!rc && !w->scratch) rc = backup_writer_settle_files(w, err);
     if (!rc) rc = backup_writer_close(w, err);
     if (!rc) rc = writer_publish(w, err);
     if (!rc) *out = w->info;

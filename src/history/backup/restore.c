@@ -184,14 +184,11 @@ static int restore_found_quorum(struct restore *r, struct error *err)
  * new master. */
 static int restore_make_master(const struct restore *r, unsigned slot, struct error *err)
 {
-    mem_auto char *dir = restore_partial(r, slot), *old = mem_printf("%s/identity", dir);
+    mem_auto char *dir = restore_partial(r, slot);
     struct store_options options = {.dir = dir, .no_sync = true};
     struct store *s;
-    int rc = files_remove(old, err);
-    if (!rc) rc = store_open(&s, &options, err);
+    int rc = store_open(&s, &options, err);
     if (rc) return rc;
-    struct store_identity identity = {.server_id = r->result.ids[slot - 1]};
-    memcpy(identity.cluster, r->result.info.cluster, sizeof identity.cluster);
     struct stale_disk_evidence known = {.slot_entry = r->entries[slot - 1],
                                         .slot_entry_applied = 1};
     for (unsigned k = 1; k <= r->result.masters; k++) {
@@ -199,7 +196,7 @@ static int restore_make_master(const struct restore *r, unsigned slot, struct er
         known.peers[known.count] = (struct store_peer){.id = r->result.ids[k - 1]};
         known.slot_entries[known.count++] = r->entries[k - 1];
     }
-    rc = store_identity_set(s, &identity, err);
+    rc = store_identity_renumber(s, r->result.ids[slot - 1], err);
     if (!rc) rc = store_stale_disk_set(s, &known, 1, err);
     store_close(s);
     return rc;

@@ -1,6 +1,7 @@
 /* GET /logship/backup streams the current state of the cluster and its log as a sequence of frames
  * (history/backup/backup_reader.h), for `logship backup --server`. The parameter `since` is a revision or a time. The
- * client must have permission to read everything.
+ * client must have permission to read everything. With `frames=compressed`, which older versions ignore, it accepts
+ * compressed frames.
  *
  * The backup contains every write that was acknowledged before the request. It never blocks a master: the log is read
  * on libuv's thread pool, and only as fast as the client receives it. */
@@ -26,6 +27,7 @@ struct backup_request {
     struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
     bool busy;  /* The core or the thread pool is using this request, so it must not be freed. */
     bool begun; /* The response headers have been sent. */
+    bool compresses;
     char *since;
     struct backup_info info;
     struct backup_reader *reader;
@@ -75,6 +77,7 @@ static void backup_work(uv_work_t *work)
                                        &since, NULL, &r->err);
     if (!r->reader && !r->status)
         r->status = backup_reader_open(&r->reader, s, &r->info, since, &r->err);
+    if (!r->status && r->compresses) backup_reader_compress(r->reader);
     if (!r->status) r->status = backup_reader_next(r->reader, &r->frame, &r->err);
     wipe_stack();
 }
@@ -179,6 +182,7 @@ void backup_endpoint_serve(struct request *request)
     r->edge = edge;
     r->x = x;
     r->busy = true;
+    r->compresses = str_is(http_param(x, "frames"), "compressed");
     r->since = since.n ? mem_strndup(since.p, since.n) : NULL;
     r->query = (struct gate_query){.home = edge->home,
                                    .freshness = FRESH_LINEARIZABLE,

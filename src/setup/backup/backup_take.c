@@ -59,6 +59,7 @@ static int backup_from_server(const struct backup_take *w, struct backup_writer 
     buf_puts(&path, "/logship/backup");
     if (w->no_history) buf_printf(&path, "?since=%" PRId64, INT64_MAX);
     session_put_param(&path, "since", w->since);
+    session_put_param(&path, "frames", "compressed");
     const struct session_call call = {.path = path.data,
                                       .consume = backup_consume,
                                       .ctx = to,

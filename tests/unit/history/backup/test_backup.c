@@ -3,6 +3,8 @@
 
 #include "base/files.h"
 #include "history/backup/backup_internal.h"
+#include "store/compression/compressor.h"
+#include "store/state/state_internal.h"
 
 static char *beside(const struct scratch *t, const char *name)
 {
@@ -188,6 +190,59 @@ static void the_past_can_be_left_out(void **state)
     }
 }
 
+static void append_at_level(struct scratch *t, uint64_t revision, uint64_t level)
+{
+    struct entry_writer w = {.format = level};
+    buf_auto struct buf entry = BUF_INIT;
+    entry_txn(&w, &(struct txn){.user = STR("tester")});
+    entry_event(&w, &(struct event){.type = EVENT_REMOVED,
+                                    .kind = kind_configmap,
+                                    .ns = STR("default"),
+                                    .name = STR("m1")});
+    entry_finish(&w, NOW_MS + (int64_t)revision, revision, &entry);
+    entry_free(&w);
+    fixture_append(t, (struct record){.type = RAFT_COMMAND,
+                                      .first_revision = revision,
+                                      .time_ms = NOW_MS + (int64_t)revision,
+                                      .payload = buf_str(&entry)});
+}
+
+/* Takes a backup through compressed frames, and returns whether it keeps versions without compression out. */
+static bool backup_stays_compressed(struct scratch *t, const char *name)
+{
+    mem_auto char *path = mem_printf("%s/%s", t->dir, name);
+    struct backup_info info = fixture_info(t);
+    struct backup_reader *r;
+    struct backup_writer *w;
+    struct store *copy;
+    buf_auto struct buf frame = BUF_INIT;
+    assert_ok(t, backup_reader_open(&r, t->store, &info, 0, &t->err));
+    assert_ok(t, backup_writer_open(&w, path, &t->err));
+    for (backup_reader_compress(r); !backup_reader_next(r, &frame, &t->err); buf_clear(&frame)) {
+        assert_in_range(frame.len, 1, 5 * info.index);
+        assert_ok(t, backup_writer_write(w, frame.data, frame.len, &t->err));
+    }
+    backup_reader_close(r);
+    assert_ok(t, store_roll(w->store, &t->err));
+    store_compress_filled(w->store);
+    assert_true(identity_is_compressed(w->store));
+    assert_ok(t, backup_writer_finish(w, &info, &t->err));
+    assert_ok(t,
+              store_open(&copy, &(struct store_options){.dir = path, .log_only = true}, &t->err));
+    bool is_compressed = identity_is_compressed(copy);
+    store_close(copy);
+    return is_compressed;
+}
+
+static void a_backup_that_a_rollback_may_need_is_not_compressed(void **state)
+{
+    struct scratch *t = *state;
+    fixture_master(t, 1, 500);
+    assert_false(backup_stays_compressed(t, "old"));
+    append_at_level(t, 501, feature_level(FEATURE_COMPRESSED_TRANSFER));
+    assert_true(backup_stays_compressed(t, "new"));
+}
+
 int main(void)
 {
     schema_init();
@@ -200,6 +255,7 @@ int main(void)
         story(what_a_crash_left_is_replaced),
         story(no_master_runs_on_a_backup),
         story(the_past_can_be_left_out),
+        story(a_backup_that_a_rollback_may_need_is_not_compressed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
