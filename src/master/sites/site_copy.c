@@ -5,7 +5,8 @@
 #include "api/server/advice.h"
 #include "base/trace.h"
 #include "history/replay/replay.h"
-#include "raft/wire/wire.h"
+#include "raft/wire/compressed_frame.h"
+#include "store/compression/schedule.h"
 #include "store/log/record.h"
 
 #include <inttypes.h>
@@ -160,6 +161,31 @@ static void delivery_submit(struct sites *s, struct site_delivery *d)
     disk->submit(disk, &d->job);
 }
 
+static int filled_compress(struct disk_job *job, struct store *store)
+{
+    (void)job;
+    store_compress_filled(store);
+    return 0;
+}
+
+static void filled_compressed(struct disk_job *job, int status)
+{
+    (void)status;
+    mem_free(job);
+}
+
+/* Old history arrives faster than the background job compresses it. Recent changes must not wait for compression. */
+static void compress_if_far_behind(struct sites *s, const struct site_report *source)
+{
+    const struct core_options *o = &s->core->options;
+    if (!o->compression_limits || o->expands_history) return;
+    int64_t old_ms = source->time_ms - (int64_t)o->compression_limits->busy_ms;
+    if (s->file.has_copy && s->core->world->time_ms > old_ms) return;
+    struct disk_job *job = mem_new(struct disk_job);
+    *job = (struct disk_job){.type = DISK_CALL, .call = filled_compress, .done = filled_compressed};
+    o->disk->submit(o->disk, job);
+}
+
 static void records_stored(struct disk_job *job, int status)
 {
     struct site_delivery *d = container_of(job, struct site_delivery, job);
@@ -245,7 +271,11 @@ static int receive_records(struct sites *s, const struct site_message *m, int64_
     }
     d->job.type = DISK_APPEND;
     d->job.done = records_stored;
+    uint64_t span = (uint64_t)d->job.count * sites_piece_bytes(s) / d->bytes.len + 1;
+    s->copy.span = span < WIRE_ENTRIES_MAX ? span : WIRE_ENTRIES_MAX;
+    s->copy.delivery_end = s->copy.index + d->job.count;
     delivery_submit(s, d);
+    compress_if_far_behind(s, &m->report);
     return 0;
 }
 
@@ -254,6 +284,7 @@ static int receive_records(struct sites *s, const struct site_message *m, int64_
 void site_copy_abandon_state(struct sites *s)
 {
     struct site_copy *c = &s->copy;
+    if (c->state_size) site_ranges_reset(s);
     if (c->delivery) return; /* The disk is using it, and the next response starts over. */
     keyframe_receive_abandon(c->incoming);
     c->incoming = NULL;
@@ -327,6 +358,8 @@ static int receive_state(struct sites *s, const struct site_message *m, struct e
         return error_set(err, E_INVALID, "the chunks of its snapshot are inconsistent");
     struct site_delivery *d = delivery_new(s, m, 0);
     d->job = (struct disk_job){.type = DISK_CALL, .call = state_store, .done = state_stored};
+    c->span = sites_piece_bytes(s);
+    c->delivery_end = c->state_offset + m->bytes.n;
     delivery_submit(s, d);
     return 0;
 }
@@ -363,20 +396,13 @@ int site_copy_receive(struct sites *s, const struct site_message *m, uint64_t se
     if (m->cargo != SITE_CARGO_RECORDS && m->cargo != SITE_CARGO_STATE) return 0;
     health_problem_clear(problems, HEALTH_COPY);
     int rc = receive_keys(s, m, err);
+    buf_auto struct buf expanded = BUF_INIT;
+    if (!rc && m->is_compressed) rc = frame_expand(m->bytes, &expanded, err);
     if (rc) return rc;
-    if (m->cargo == SITE_CARGO_STATE) return receive_state(s, m, err);
-    return receive_records(s, m, (int64_t)made_ms - (int64_t)m->report.lag_ms, err);
-}
-
-void site_copy_fill_request(struct sites *s, struct site_message *m)
-{
-    const struct site_copy *c = &s->copy;
-    m->cargo = SITE_CARGO_ASK;
-    m->after = c->index;
-    m->chain = store_bounds(s->core->store).chain;
-    m->state_revision = c->state_revision;
-    m->state_offset = c->state_offset;
-    m->state_size = c->state_size;
+    struct site_message plain = *m;
+    if (m->is_compressed) plain.bytes = buf_str(&expanded);
+    if (m->cargo == SITE_CARGO_STATE) return receive_state(s, &plain, err);
+    return receive_records(s, &plain, (int64_t)made_ms - (int64_t)m->report.lag_ms, err);
 }
 
 /* --- The source --- */

@@ -44,7 +44,9 @@ static const struct record_layout report_layout = LAYOUT_MAP(site_report,
     TEXT(backups.verified_revision, "backupRevision"),
     TEXT(backups.copied_ms, "backupCopied"),
     TEXT(backups.failed_revision, "backupFailed"),
-    TEXT(awaited_nodes, "awaitedNodes"));
+    TEXT(awaited_nodes, "awaitedNodes"),
+    TEXT(serves_ranges, "servesRanges"),
+    TEXT(reads_compressed, "readsCompressed"));
 
 static const struct record_layout message_layout = LAYOUT_MAP(site_message,
     MEMBER_STRUCT(site_message, report, &report_layout, "report"),
@@ -56,6 +58,9 @@ static const struct record_layout message_layout = LAYOUT_MAP(site_message,
     CARGO(state_offset, "stateOffset"),
     CARGO(state_size, "stateSize"),
     MEMBER_BINARY(site_message, bytes, "bytes"),
+    CARGO(is_compressed, "compressed"),
+    CARGO(until, "until"),
+    MEMBER_BYTES(site_message, chain_before, "chainBefore", .optional = true),
     CARGO(held_ms, "held"),
     MEMBER(site_message, keys, "keys"));
 // clang-format on
@@ -94,6 +99,7 @@ static bool numbers_are_valid(const struct site_message *m)
                                 r->lag_ms,
                                 (uint64_t)r->time_ms,
                                 m->after,
+                                m->until,
                                 m->held_ms,
                                 m->state_size,
                                 m->state_offset,

@@ -3,7 +3,8 @@
  *
  * Both carry the sender's report, and its view of the sites if the receiver may have another one. A standby master also
  * asks one master, its source, for the entries after its last one. The source holds that request until it has such
- * entries, for at most SITE_HOLD_MS, so that the standby master can tell an idle cluster from a silent one. */
+ * entries, for at most SITE_HOLD_MS, so that the standby master can tell an idle cluster from a silent one. A
+ * standby master that is far behind asks for several ranges at once instead (site_window.h). */
 #pragma once
 
 #include "history/sites/site_file.h"
@@ -14,6 +15,8 @@
 enum {
     SITE_HOLD_MS = 500,
     SITE_PIECE_BYTES = 1 << 20, /* The bytes of entries or of a keyframe in one response. */
+    /* The size of a range is only estimated, so its response may hold this many pieces. */
+    SITE_RANGE_PIECES = 4,
     /* One entry can be much larger than SITE_PIECE_BYTES. */
     SITE_RESPONSE_MAX = 16 << 20,
     SITE_PROBLEMS_MAX = 4096,
@@ -57,6 +60,8 @@ struct site_report {
     bool covers_voters;
     struct backup_status backups;
     uint64_t awaited_nodes;
+    /* Older versions neither serve ranges nor read compressed frames. */
+    bool serves_ranges, reads_compressed;
 };
 
 /* What a message asks for or delivers, besides the report. */
@@ -82,9 +87,14 @@ struct site_message {
     uint64_t after;
     struct digest chain;
     uint64_t state_revision, state_offset, state_size;
+    /* If this is not 0, the message asks for or delivers a range, which ends at this index or keyframe offset. Such a
+     * request has no `chain`, so the response has the value at `after` for the standby master to compare. */
+    uint64_t until;
+    struct digest chain_before;
     struct str bytes;
-    uint64_t held_ms; /* In a response, the time between the request's arrival and the report. */
-    struct mp keys;   /* In a response, the cluster's keys if the standby master has others. */
+    bool is_compressed; /* `bytes` must be expanded first (raft/wire/compressed_frame.h). */
+    uint64_t held_ms;   /* In a response, the time between the request's arrival and the report. */
+    struct mp keys;     /* In a response, the cluster's keys if the standby master has others. */
 };
 
 /* Copies as many whole lines as fit, and says in a last one how many do not. */

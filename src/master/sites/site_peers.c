@@ -193,6 +193,8 @@ void sites_describe(struct sites *s, struct site_report *r)
         .time_ms = core->world->time_ms > 0 ? core->world->time_ms : 0,
         .digest = core->world->digest,
         .lag_ms = sites_own_lag_ms(s),
+        .serves_ranges = true,
+        .reads_compressed = true,
         .erased = own->erased,
         .keys = keys_digest(own),
         .active_keys = active_keys_digest(own),
@@ -306,6 +308,8 @@ struct site_call {
     char api[MEMBER_ADDRESS_MAX];
     uint64_t sent_ms;
     bool asks; /* The request asks for entries. */
+    /* The ID of the range that it asks for or 0, and the end of what the response has delivered of it. */
+    uint64_t range, until;
 };
 
 static void call_failed(struct sites *s, struct site_peer *p, const struct error *why)
@@ -330,7 +334,8 @@ static int call_read_response(struct site_call *call, struct str response, struc
         return error_set(err, E_CONFLICT, "it belongs to another cluster");
     struct site_peer *p = site_peers_hear(s, call->api, &m);
     if (!p) return 0;
-    bool is_behind = m.report.index > s->copy.index && m.bytes.n >= SITE_PIECE_BYTES;
+    bool is_behind =
+        call->range || (m.report.index > s->copy.index && m.bytes.n >= SITE_PIECE_BYTES);
     p->needs_news = false;
     p->why_failed[0] = '\0';
     p->next_call_ms = !call->asks ? p->heard_ms + CALL_PERIOD_MS
@@ -338,7 +343,9 @@ static int call_read_response(struct site_call *call, struct str response, struc
                                   : call->sent_ms + ASK_PERIOD_MS;
     if (!call->asks || s->is_leaving) return 0;
     if (!site_peer_shares_branch(s, p) && sites_guard(s, GUARD_SITE_BRANCH)) return 0;
-    return site_copy_receive(s, &m, call->sent_ms, err);
+    if (!call->range) return site_copy_receive(s, &m, call->sent_ms, err);
+    call->until = m.until;
+    return 0;
 }
 
 static void call_done(void *arg, const struct error *failure, struct str response)
@@ -346,25 +353,31 @@ static void call_done(void *arg, const struct error *failure, struct str respons
     mem_auto struct site_call *call = arg;
     struct sites *s = call->sites;
     struct error err = *failure;
-    if (call->asks) s->copy.is_asking = false;
+    if (call->asks && !call->range) s->copy.is_asking = false;
     int rc = err.code ? err.code : call_read_response(call, response, &err);
     struct site_peer *p = site_peer_find(s, call->api);
-    if (p) p->is_called = false;
+    if (call->range)
+        site_window_answer(&s->copy.window, call->range, call->until, response,
+                           core_now_ms(s->core));
+    if (call->range && !rc && !call->until) site_ranges_reset(s);
+    if (p && !call->range) p->is_called = false;
     if (p && rc) call_failed(s, p, &err);
     if (s->core->follows) site_copy_choose_source(s);
 }
 
-static void call_start(struct sites *s, struct site_peer *p, bool asks)
+static void call_start(struct sites *s, struct site_peer *p, bool asks,
+                       const struct site_range *range)
 {
     struct site_call *call = mem_new(struct site_call);
     struct site_message m = {.keys.type = MP_END};
     buf_auto struct buf request = BUF_INIT;
     *call = (struct site_call){.sites = s, .sent_ms = core_now_ms(s->core), .asks = asks};
     memcpy(call->api, p->at.api, sizeof call->api);
-    p->is_called = true;
-    s->copy.is_asking |= asks;
+    call->range = range ? range->id : 0;
+    p->is_called |= !range;
+    s->copy.is_asking |= asks && !range;
     sites_describe(s, &m.report);
-    if (asks) site_copy_fill_request(s, &m);
+    if (asks) site_ranges_fill_request(s, range, &m);
     sites_write_message(s, &m, p->heard_ms ? &p->report : NULL, &request);
     s->options->net->call(s->options->net, call->api, buf_str(&request), CALL_TIMEOUT_MS, call_done,
                           call);
@@ -382,6 +395,14 @@ static bool call_is_due(const struct sites *s, const struct site_peer *p, uint64
     return !p->heard_ms || now_ms - p->heard_ms >= VOTER_CALLS_AFTER_MS;
 }
 
+static void call_source(struct sites *s, struct site_peer *p)
+{
+    if (s->copy.is_asking) return;
+    for (const struct site_range *range; (range = site_ranges_plan(s, p));)
+        call_start(s, p, true, range);
+    if (!s->copy.window.count && !s->copy.delivery) call_start(s, p, true, NULL);
+}
+
 void site_peers_call(struct sites *s)
 {
     uint64_t now_ms = core_now_ms(s->core);
@@ -390,7 +411,9 @@ void site_peers_call(struct sites *s)
         if (p->is_called || now_ms < p->next_call_ms) continue;
         /* The log must not continue on a branch that the site file does not name yet. */
         bool is_source = !s->is_leaving && !s->is_unsaved && strcmp(p->at.api, s->copy.source) == 0;
-        if (is_source ? !s->copy.is_asking && !s->copy.delivery : call_is_due(s, p, now_ms))
-            call_start(s, p, is_source);
+        if (is_source)
+            call_source(s, p);
+        else if (call_is_due(s, p, now_ms))
+            call_start(s, p, false, NULL);
     }
 }

@@ -1,11 +1,12 @@
 /* Answers the calls of other sites' masters, and sends standby masters the entries that they lack.
  *
- * A master keeps nothing for a standby master except one waiting request. It reads the entries from its disk on a bulk
+ * A master keeps nothing for a standby master except its waiting requests. It reads the entries from its disk on a bulk
  * thread, like a backup, so neither a slow standby master nor one that is far behind delays a write. */
 #include "master/sites/sites_internal.h"
 
 #include "base/wipe.h"
 #include "history/backup/backup_reader.h"
+#include "raft/wire/compressed_frame.h"
 
 enum { BASE_IDLE_MS = 10 * 1000 };
 
@@ -45,7 +46,8 @@ static void answer_send(struct site_answer *a)
         buf_clear(&a->bytes);
     }
     m->report.keys = now.keys;
-    if (m->cargo && s->options->put_keys && !digest_equal(&now.keys, &a->asked.report.keys) &&
+    if (m->cargo && !a->asked.until && s->options->put_keys &&
+        !digest_equal(&now.keys, &a->asked.report.keys) &&
         s->options->put_keys(s->core, &keys, NULL))
         buf_wipe(&keys);
     m->keys = keys.len ? mp_read_buf(&keys) : (struct mp){.type = MP_END};
@@ -93,9 +95,16 @@ static int read_state(struct site_answer *a, struct store *store, struct error *
     if (a->asked.state_revision == m->state_revision && a->asked.state_size == m->state_size &&
         a->asked.state_offset < m->state_size)
         m->state_offset = a->asked.state_offset;
-    rc = keyframe_file_read(serving->base, m->state_offset,
-                            buf_reserve(&a->bytes, SITE_PIECE_BYTES), SITE_PIECE_BYTES, &n, err);
+    bool is_range = m->state_offset && a->asked.until > m->state_offset;
+    if (a->asked.until && !is_range)
+        return 0; /* The standby master must ask without a range first. */
+    size_t most = sites_piece_bytes(a->sites);
+    if (is_range && most > a->asked.until - m->state_offset)
+        most = a->asked.until - m->state_offset;
+    rc = keyframe_file_read(serving->base, m->state_offset, buf_reserve(&a->bytes, most), most, &n,
+                            err);
     a->bytes.len = n;
+    if (is_range) m->until = m->state_offset + n;
     return rc;
 }
 
@@ -103,17 +112,21 @@ static int read_records(struct site_answer *a, struct store *store, struct error
 {
     struct site_message *m = &a->answer;
     struct store_cursor *cursor;
-    uint64_t next = a->asked.after + 1;
+    uint64_t next = a->asked.after + 1, until = a->asked.until;
+    uint64_t last = until && until < m->report.index ? until : m->report.index;
+    size_t bytes = sites_piece_bytes(a->sites) * (until ? SITE_RANGE_PIECES : 1);
     int rc = store_chain_at(store, a->asked.after, &m->chain, err);
     if (rc) return rc;
-    bool differs =
-        !digest_equal(&m->chain, &a->asked.chain) && sites_guard(a->sites, GUARD_SITE_CHAIN);
+    m->chain_before = m->chain;
+    bool differs = !until && !digest_equal(&m->chain, &a->asked.chain) &&
+                   sites_guard(a->sites, GUARD_SITE_CHAIN);
     m->cargo = differs ? SITE_CARGO_DIFFERS : SITE_CARGO_RECORDS;
-    if (differs || next > m->report.index) return 0;
+    if (differs || next > last || (until && a->asked.state_size)) return 0;
     rc = store_cursor_open(store, next, &cursor, err);
     if (rc) return rc;
-    rc = backup_put_records(cursor, &next, m->report.index, SITE_PIECE_BYTES, &a->bytes, err);
+    rc = backup_put_records(cursor, &next, last, bytes, &a->bytes, err);
     store_cursor_close(cursor);
+    if (until) m->until = next - 1;
     return rc ? rc : store_chain_at(store, next - 1, &m->chain, err);
 }
 
@@ -125,9 +138,13 @@ static void answer_read(struct bulk_job *bulk)
     int rc = read_records(a, store, &err);
     if (rc == E_GONE) {
         buf_clear(&a->bytes);
+        a->answer.until = 0;
         rc = read_state(a, store, &err);
     }
+    if (!rc && a->asked.report.reads_compressed)
+        a->answer.is_compressed = frame_compress(&a->bytes);
     if (!rc) return;
+    a->answer.until = 0;
     a->answer.cargo = SITE_CARGO_FAILED;
     buf_clear(&a->bytes);
     buf_puts(&a->bytes, err.text);
@@ -184,13 +201,16 @@ void site_serving_tick(struct sites *s)
     serving->base = NULL;
 }
 
-/* A standby master that asks again has given up its earlier request. */
-static void answer_earlier_requests(struct sites *s, const char *api)
+/* A standby master that asks again has given up its earlier requests, except for the other ranges of its window. */
+static void answer_earlier_requests(struct sites *s, const struct site_message *asked)
 {
+    unsigned ranges = 0;
     list_each_safe(it, &s->serving.waiting)
     {
         struct site_answer *a = container_of(it, struct site_answer, link);
-        if (strcmp(a->asked.report.at.api, api) == 0) answer_without_cargo(a);
+        if (strcmp(a->asked.report.at.api, asked->report.at.api) != 0) continue;
+        if (!asked->until || !a->asked.until || ++ranges >= SITE_WINDOW_DEPTH)
+            answer_without_cargo(a);
     }
 }
 
@@ -210,7 +230,7 @@ void sites_serve(struct sites *s, struct site_request *r)
     }
     bool is_limited = sites_guard(s, GUARD_SITE_LIMITS);
     bool is_listed = site_peers_hear(s, from->at.api, &a->asked) != NULL;
-    if (is_limited) answer_earlier_requests(s, from->at.api);
+    if (is_limited) answer_earlier_requests(s, &a->asked);
     if (a->asked.cargo == SITE_CARGO_ASK && s->file.view.origin &&
         from->origin == s->file.view.origin && (is_listed || !is_limited))
         list_push(&s->serving.waiting, &a->link);

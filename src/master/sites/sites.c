@@ -62,6 +62,7 @@ void sites_follow(struct sites *s, const struct site_view *view, struct site_for
     if (rewinds) leave_role(s, s->is_closed ? HANDOVER_STAY_MS : 0);
     sites_save(s);
     site_copy_abandon_state(s);
+    site_ranges_reset(s);
     site_peers_refresh(s);
     for (unsigned i = 0; i < s->peer_count; i++) {
         s->peers[i].needs_news = true;
@@ -225,6 +226,7 @@ void sites_turn(struct sites *s)
         s->hooks->writes_changed(s->core);
     }
     site_serving_turn(s);
+    site_ranges_deliver(s);
     site_peers_call(s);
     if (!s->restart_ms || now_ms < s->restart_ms || s->is_unsaved) return;
     s->restart_ms = 0;
@@ -234,7 +236,8 @@ void sites_turn(struct sites *s)
 uint64_t sites_due_ms(const struct sites *s)
 {
     if (!s || s->is_unsaved) return 0;
-    if (s->is_leaving || !s->copy.source[0] || s->copy.delivery || s->copy.is_asking)
+    if (s->is_leaving || !s->copy.source[0] || s->copy.delivery || s->copy.is_asking ||
+        s->copy.window.count)
         return s->restart_ms;
     const struct site_peer *source = site_peer_find((struct sites *)s, s->copy.source);
     return source && !source->is_called ? source->next_call_ms : 0;

@@ -3,6 +3,7 @@
 
 #include "history/replay/keyframe_masters.h"
 #include "master/sites/site_message.h"
+#include "master/sites/site_window.h"
 #include "master/sites/sites.h"
 
 enum {
@@ -28,8 +29,13 @@ struct site_copy {
     uint64_t index; /* The last entry that is stored and folded. */
     /* The job that stores what a response has brought, or NULL. There is only one at a time. */
     struct site_delivery *delivery;
+    uint64_t delivery_end;           /* The index or keyframe offset up to which that job stores. */
     char source[MEMBER_ADDRESS_MAX]; /* The API address of the master that is asked, or "". */
-    bool is_asking;
+    bool is_asking;                  /* A request without a range is in flight. */
+    /* The ranges that have been asked for. They are those of the keyframe while one is being received. */
+    struct site_window window;
+    /* The length of a range that fills a piece, judging by the last response. If it is 0, the next request has no range. */
+    uint64_t span;
     int64_t
         current_ms; /* The monotonic time up to which the state is known to have every change. */
     bool has_other_keys;
@@ -96,6 +102,10 @@ static inline bool sites_guard(const struct sites *s, uint32_t guard)
 {
     return !(s->core->options.guards_off & guard);
 }
+static inline size_t sites_piece_bytes(const struct sites *s)
+{
+    return s->core->options.piece_bytes ? s->core->options.piece_bytes : SITE_PIECE_BYTES;
+}
 static inline const char *sites_own_api(const struct sites *s)
 {
     return s->core->members.own.api_address;
@@ -152,13 +162,23 @@ int site_copy_start(struct sites *s, struct error *err);
 /* Chooses the source again, and updates the standby master's health and its waiting readers. */
 void site_copy_tick(struct sites *s);
 void site_copy_choose_source(struct sites *s);
-void site_copy_fill_request(struct sites *s, struct site_message *m);
 /* Handles the source's response to a request that was sent at `sent_ms`. Returns an error if the standby master should
  * try another source. */
 int site_copy_receive(struct sites *s, const struct site_message *m, uint64_t sent_ms,
                       struct error *err);
-/* Discards a partly received keyframe. */
+/* Discards a partly received keyframe, and its ranges. */
 void site_copy_abandon_state(struct sites *s);
+
+/* --- site_ranges.c --- */
+/* Asks for the range or, if that is NULL, for whatever follows the copy. */
+void site_ranges_fill_request(struct sites *s, const struct site_range *range,
+                              struct site_message *m);
+/* Returns the next range to ask the source for, or NULL if there is none now. */
+const struct site_range *site_ranges_plan(struct sites *s, const struct site_peer *source);
+/* Passes the next range to site_copy_receive, if it has arrived and the disk is ready for it. */
+void site_ranges_deliver(struct sites *s);
+/* Discards all ranges, so that the next request has none. */
+void site_ranges_reset(struct sites *s);
 
 /* --- site_serve.c --- */
 /* Answers the requests that need not wait any longer. */

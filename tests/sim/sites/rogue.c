@@ -41,6 +41,7 @@ static void rogue_write(struct master_process *to, struct buf *out)
     m.report.last_id = random_chance(s, 500) ? SITE_ID_LIMIT - 1 - random_below(s, 9) : 0;
     m.after = random_chance(s, 500) ? m.report.index : random_below(s, SITE_ID_LIMIT);
     m.state_offset = random_below(s, 1 << 20);
+    m.until = m.state_offset % 8 ? m.state_offset % 1000 : 0;
     if (random_chance(s, 300)) store_chain_at(to->store, m.after, &m.chain, NULL);
     if (is_stranger) {
         snprintf(m.report.at.api, sizeof m.report.at.api, "stranger:%" PRIu64, m.state_offset);

@@ -2,7 +2,7 @@
  * and an entry in a response may be falsified. */
 #include "sites/site_sim.h"
 
-#include "raft/wire/wire.h"
+#include "raft/wire/compressed_frame.h"
 
 struct sim_call {
     struct master_process *from;
@@ -74,14 +74,22 @@ static void response_falsify(struct buf *response)
     struct site_message m;
     struct wire frame;
     struct mp last = {.type = MP_END};
+    buf_auto struct buf bytes = BUF_INIT, falsified = BUF_INIT;
     if (site_message_read(buf_str(response), &m, NULL) || m.cargo != SITE_CARGO_RECORDS ||
-        !m.bytes.n || wire_read(m.bytes, &frame, NULL))
+        !m.bytes.n)
         return;
+    if (frame_expand(m.bytes, &bytes, NULL)) buf_append(&bytes, m.bytes.p, m.bytes.n);
+    if (wire_read(buf_str(&bytes), &frame, NULL)) return;
     for (struct mp_iter it = mp_items(frame.log.records); mp_iter_next(&it);) last = it.value;
     struct str term = mp_at(last, 0).raw;
-    unsigned char *low = (unsigned char *)response->data + (term.p - response->data) + term.n - 1;
+    unsigned char *low = (unsigned char *)bytes.data + (term.p - bytes.data) + term.n - 1;
     if (*low % 128 == 127) return;
     ++*low;
+    m.is_compressed = frame_compress(&bytes);
+    m.bytes = buf_str(&bytes);
+    site_message_write(&m, &falsified);
+    buf_clear(response);
+    buf_append(response, falsified.data, falsified.len);
     sim_log(sim_current, "an entry from %s is falsified", m.report.at.api);
 }
 

@@ -49,6 +49,8 @@ static void draw_storage(struct sim *s)
     static const struct compression_limits limits = {
         .start_bytes = 64 << 10, .quiet_bytes = 1 << 20, .quiet_ms = 1000, .busy_ms = 2000};
     s->segment_bytes = 64 << 10;
+    /* With small pieces, standby masters have several ranges in flight. */
+    if (s->seed % 3 == 0) s->piece_bytes = 2 << 10;
     s->keyframe_entries = random_between(s, 20, random_chance(s, 400) ? 60 : 600);
     s->trailing_entries = random_between(s, 2, 100);
     if (random_chance(s, 300)) s->compression_limits = &limits;
