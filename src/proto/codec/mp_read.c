@@ -2,6 +2,7 @@
 
 #include "base/work.h"
 #include "proto/codec/mp_body.h"
+#include "proto/codec/mp_memo.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -212,7 +213,7 @@ static const struct mp_extent mp_extents[256] = {
 };
 
 /* This is a loop rather than a recursion, so that deep nesting uses no stack. */
-bool mp_skip(struct mp_cursor *c, uint64_t left)
+bool mp_skip_each(struct mp_cursor *c, uint64_t left)
 {
     const char *p = c->p, *end = c->end;
     uint64_t values = 0;
@@ -253,6 +254,11 @@ bool mp_skip(struct mp_cursor *c, uint64_t left)
     work_add(WORK_STEP + 4 * values);
     c->p = p;
     return true;
+}
+
+bool mp_skip(struct mp_cursor *c, uint64_t values)
+{
+    return mp_memo_current ? mp_skip_with_memo(c, values) : mp_skip_each(c, values);
 }
 
 bool mp_next(struct mp_cursor *c, struct mp *out)

@@ -2,6 +2,7 @@
 
 #include "actors/objects/kinds/field_owners.h"
 #include "actors/objects/kinds/kinds_internal.h"
+#include "proto/codec/mp_memo.h"
 #include "proto/log/erasure.h"
 
 static decide_fn *decide_fn_of(const struct kind *kind)
@@ -36,6 +37,7 @@ static void decide_erase(const struct world *w, const struct actor *a, const str
 void decide_command(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
                     struct decision *out)
 {
+    mp_memo_auto struct mp_memo *memo = mp_memo_begin(a->object && c->body ? c->body->len : 0);
     if (c->op == COMMAND_ERASE)
         decide_erase(w, a, c, out);
     else if (c->op == COMMAND_DROP_PAST)
