@@ -64,10 +64,31 @@ bool mp_valid(const void *bytes, size_t n)
 
 static bool mp_same_map(struct mp a, struct mp b)
 {
+    /* The keys are usually in the same order, and a difference then shows without reading what follows it. */
+    struct mp_iter it = mp_items(a), other = mp_items(b);
+    bool more;
+    while ((more = mp_iter_next(&it)) && mp_iter_next(&other) && str_eq(it.key, other.key))
+        if (!mp_same(it.value, other.value)) return false;
+    if (!more) return true;
     struct lookup lookup_auto others = lookup_map(b);
-    for (struct mp_iter it = mp_items(a); mp_iter_next(&it);) {
+    for (; more; more = mp_iter_next(&it)) {
         uint32_t at = lookup_find(&others, it.key);
         if (at == LOOKUP_NONE || !mp_same(it.value, others.items[at].value)) return false;
+    }
+    return true;
+}
+
+static bool mp_same_array(struct mp a, struct mp b)
+{
+    for (struct mp_iter x = mp_items(a), y = mp_items(b); mp_iter_next(&x);) {
+        /* An item with the same bytes need not be read twice to find its end. */
+        struct str item = x.value.raw;
+        if (y.left && item.n <= (size_t)(y.c.end - y.c.p) && memcmp(item.p, y.c.p, item.n) == 0) {
+            y.c.p += item.n;
+            y.left--;
+        } else if (mp_iter_next(&y) && !mp_same(x.value, y.value)) {
+            return false;
+        }
     }
     return true;
 }
@@ -79,13 +100,8 @@ bool mp_same(struct mp a, struct mp b)
     switch (a.type) {
     case MP_MAP:
         return a.count == b.count && mp_same_map(a, b);
-    case MP_ARRAY: {
-        if (a.count != b.count) return false;
-        struct mp_iter x = mp_items(a), y = mp_items(b);
-        while (mp_iter_next(&x) && mp_iter_next(&y))
-            if (!mp_same(x.value, y.value)) return false;
-        return true;
-    }
+    case MP_ARRAY:
+        return a.count == b.count && mp_same_array(a, b);
     case MP_STR:
     case MP_BIN:
         return str_eq(a.s, b.s);
