@@ -1,5 +1,6 @@
 /* Splits the Kubernetes form of an object into its stored parts, and reassembles it from them. */
 #include "base/mem.h"
+#include "proto/codec/lookup.h"
 #include "proto/object/object.h"
 #include "proto/object/unschedulable.h"
 #include "proto/scalar/timefmt.h"
@@ -273,36 +274,37 @@ void object_put_doc(const struct object *o, const struct kind_version *version, 
     doc_auto struct doc *whole = doc_whole(o->body);
     struct mp body = doc_root(whole);
     assert(body.type == MP_MAP);
-    struct mp metadata = mp_get(body, "metadata"), spec = mp_get(body, "spec");
+    /* The body is read in one pass, because each search would skip its large values again. */
+    lookup_auto struct lookup fields = lookup_map(body);
+    struct mp metadata = lookup_get(&fields, "metadata");
     if (metadata.type != MP_MAP) metadata = (struct mp){0};
-    uint32_t pairs = body.count - (mp_get(body, "metadata").type != MP_END);
-    bool names_version = o->id->kind->custom && mp_get(body, "apiVersion").type != MP_END;
-    pairs -= names_version;
     if (!version) version = form_stored_version(o->id->kind);
-    bool status_apart =
-        o->status.form && !(o->id->kind->custom && mp_get(body, "status").type != MP_END);
+    bool custom = o->id->kind->custom;
+    bool status_apart = o->status.form && !(custom && lookup_get(&fields, "status").type != MP_END);
     /* Earlier versions stored an empty status in the body of a scheduled Job. It must not hide the real one. */
-    bool drops_status =
-        status_apart && o->id->kind == kind_job && mp_get(body, "status").type != MP_END;
-    pairs -= drops_status;
-    buf_reserve(out, o->body->len + status_size(o->status) * 2 + 512);
-    bool spec_missing = o->node && spec.type == MP_END;
-    mp_put_map(out, 3 + pairs + (uint32_t)spec_missing + (uint32_t)status_apart);
+    bool drops_status = status_apart && o->id->kind == kind_job;
+    buf_reserve(out, o->body->len + status_size(o->status) + 1024);
+    bool spec_missing = o->node && lookup_get(&fields, "spec").type == MP_END;
+    uint32_t pairs = 3 + (uint32_t)spec_missing + (uint32_t)status_apart;
+    size_t mark = mp_begin(out);
     form_pair(out, "apiVersion", str_of(version->api_version));
     form_pair(out, "kind", str_of(version->kind->kind));
     mp_put_z(out, "metadata");
     form_put_metadata_out(o, metadata, out);
-    for (struct mp_iter it = mp_items(body); mp_iter_next(&it);) {
-        if (str_is(it.key, "metadata") || (names_version && str_is(it.key, "apiVersion"))) continue;
-        if (drops_status && str_is(it.key, "status")) continue;
-        if (o->node && str_is(it.key, "spec")) {
-            form_put_bound_spec(it.value, o->node, out);
+    for (uint32_t i = 0; i < fields.count; i++) {
+        const struct lookup_member *f = &fields.items[i];
+        if (str_is(f->key, "metadata") || (custom && str_is(f->key, "apiVersion"))) continue;
+        if (drops_status && str_is(f->key, "status")) continue;
+        pairs++;
+        if (o->node && str_is(f->key, "spec")) {
+            form_put_bound_spec(f->value, o->node, out);
             continue;
         }
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
+        mp_put_str(out, f->key);
+        mp_put(out, f->value);
     }
-    if (spec_missing) form_put_bound_spec(spec, o->node, out);
+    if (spec_missing) form_put_bound_spec((struct mp){0}, o->node, out);
+    mp_end_map(out, mark, pairs);
     if (!status_apart) return;
     mp_put_z(out, "status");
     doc_auto struct doc *shown = unschedulable_shown_status(o);
