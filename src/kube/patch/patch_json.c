@@ -284,6 +284,7 @@ int patch_json(struct mp target, struct mp operations, struct buf *out, struct e
     for (struct mp_iter it = mp_items(operations); !rc && mp_iter_next(&it);)
         rc = patch_apply(&p, it.value);
     size_t before = out->len;
+    buf_reserve(out, target.raw.n + operations.raw.n);
     if (!rc && !node_write(p.root, 0, out)) {
         out->len = before;
         rc = error_set(err, E_INVALID, "the patched document nests too deeply");

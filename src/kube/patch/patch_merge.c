@@ -41,6 +41,7 @@ int patch_merge(struct mp target, struct mp patch, struct buf *out, struct error
 {
     if (patch.type != MP_MAP)
         return error_set(err, E_INVALID, "a merge patch must be a JSON object");
+    buf_reserve(out, target.raw.n + patch.raw.n);
     merge_value(target, patch, out);
     return 0;
 }

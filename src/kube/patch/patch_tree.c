@@ -1,6 +1,7 @@
 #include "kube/patch/patch_tree.h"
 
 #include "base/mem.h"
+#include "proto/codec/mp_pairs.h"
 
 struct node *node_new(struct mp value)
 {
@@ -34,7 +35,7 @@ void node_open(struct node *n)
 {
     if (n->open || (n->type != MP_ARRAY && n->type != MP_MAP)) return;
     n->open = true;
-    for (struct mp_iter it = mp_items(mp_read(n->raw.p, n->raw.n)); mp_iter_next(&it);)
+    for (struct mp_iter it = mp_items(mp_whole(n->raw.p, n->raw.n)); mp_iter_next(&it);)
         node_link(n, n->count, it.key, node_new(it.value));
 }
 
@@ -71,15 +72,19 @@ void node_remove(struct node *n, uint32_t at)
     memmove(n->links + at, n->links + at + 1, (n->count - at) * sizeof *n->links);
 }
 
-static int node_raw_depth(struct mp v, int depth)
+/* Skips values that are at this depth, and returns whether nothing in them is nested too deeply. */
+static bool node_values_fit(struct mp_cursor *c, uint64_t values, int depth)
 {
-    int deepest = depth;
-    if (depth > MP_DEPTH_MAX) return depth;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
-        int d = node_raw_depth(it.value, depth + 1);
-        if (d > deepest) deepest = d;
+    if (values && depth > MP_DEPTH_MAX) return false;
+    for (struct mp v; values; values--) {
+        if (mp_take_short_str(c, &v.s)) continue;
+        if (!mp_step(c, &v)) break;
+        uint64_t below = v.type == MP_MAP     ? 2 * (uint64_t)v.count
+                         : v.type == MP_ARRAY ? v.count
+                                              : 0;
+        if (below && !node_values_fit(c, below, depth + 1)) return false;
     }
-    return deepest;
+    return true;
 }
 
 bool node_write(const struct node *n, int depth, struct buf *out)
@@ -87,7 +92,8 @@ bool node_write(const struct node *n, int depth, struct buf *out)
     if (depth > MP_DEPTH_MAX) return false;
     if (!n->open) {
         mp_put_raw(out, n->raw);
-        return node_raw_depth(mp_read(n->raw.p, n->raw.n), depth) <= MP_DEPTH_MAX;
+        return !n->raw.n ||
+               node_values_fit(&(struct mp_cursor){n->raw.p, n->raw.p + n->raw.n}, 1, depth);
     }
     if (n->type == MP_MAP)
         mp_put_map(out, n->count);
