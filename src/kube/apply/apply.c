@@ -13,7 +13,9 @@ struct applying {
     struct managers managers;
     struct fieldset last; /* The fields of the applier's previous configuration. */
     struct str last_version;
-    struct fieldset config; /* The fields of the new configuration. */
+    struct fieldset config;  /* The fields of the new configuration. */
+    struct fieldset claimed; /* Those of them that can have an owner. */
+    struct buf encoded;      /* The FieldsV1 of `claimed`. */
     struct buf merged;
     struct mp pruned;
 };
@@ -23,7 +25,11 @@ struct applying {
 static void applying_load_managers(struct applying *p)
 {
     struct writer before = p->input->writer;
-    p->managers = managers_load(p->arena, p->input->live, (struct mp){0});
+    /* An applier usually sends the same fields as last time. */
+    const struct managers_shortcut shortcut = {
+        .writer = &before, .encoded = buf_str(&p->encoded), .known = p->claimed};
+    p->managers = managers_load_with(p->arena, mp_path(p->input->live, "metadata.managedFields"),
+                                     (struct mp){0}, &shortcut);
     managers_fit_schema(&p->managers, &before);
     if (p->managers.count || p->input->live.type == MP_END) return;
     before.manager = STR("before-first-apply");
@@ -37,11 +43,11 @@ static void applying_claim(struct applying *p)
     struct manager *self = managers_find_or_add(&p->managers, &p->input->writer, true);
     p->last = self->fields;
     p->last_version = self->api_version;
-    struct fieldset fields = managed_strip(p->arena, &p->config);
-    if (!fieldset_equal(&p->last, &fields) ||
+    if (!fieldset_equal(&p->last, &p->claimed) ||
         !str_eq(self->api_version, p->input->writer.api_version))
         manager_set_time(p->arena, self, p->input->writer.now_s);
-    self->fields = fields;
+    self->fields = p->claimed;
+    self->encoded = buf_str(&p->encoded);
     self->api_version = p->input->writer.api_version;
 }
 
@@ -115,6 +121,8 @@ static int applying_run(struct applying *p, struct buf *out, struct buf *managed
     int rc = typed_fields(p->arena, in->writer.type, in->config, &config, err);
     if (rc) return rc;
     p->config = managed_without_resets(p->arena, &in->writer, &config);
+    p->claimed = managed_strip(p->arena, &p->config);
+    fieldset_write(&p->claimed, &p->encoded);
     applying_load_managers(p);
     applying_claim(p);
     if (in->live.type == MP_END)
@@ -122,7 +130,7 @@ static int applying_run(struct applying *p, struct buf *out, struct buf *managed
     else
         typed_merge(view_root_for_owners(in->writer.type), in->live, in->config, &p->merged);
     struct prune prune = {in, p->arena, &p->managers, &p->config, &p->last, p->last_version};
-    p->pruned = apply_prune(&prune, mp_read_buf(&p->merged));
+    p->pruned = apply_prune(&prune, mp_whole(p->merged.data, p->merged.len));
     rc = applying_release_others(p, conflicts, err);
     if (rc) return rc;
     apply_client_side_update(in, p->pruned, out);
@@ -136,6 +144,7 @@ int apply_config(const struct apply *a, struct buf *out, struct buf *managed,
     struct applying p = {.input = a, .arena = arena_new()};
     int rc = applying_run(&p, out, managed, conflicts, err);
     buf_free(&p.merged);
+    buf_free(&p.encoded);
     arena_free(p.arena);
     return rc;
 }

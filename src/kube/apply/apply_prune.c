@@ -112,17 +112,6 @@ static struct versioned prune_keep_owned(const struct prune *p, struct versioned
     return rest;
 }
 
-/* Returns the fields that may be removed: those of the previous configuration, and their enclosing objects. */
-static struct fieldset prune_candidates(const struct prune *p, const struct kind_version *version)
-{
-    struct fieldset last = *p->last;
-    if (version == p->apply->writer.served) {
-        struct fieldset replaced = unowned_replaced(p);
-        last = fieldset_combine(p->arena, FIELDSET_UNION, &last, &replaced);
-    }
-    return typed_with_parents(p->arena, prune_type(p, version), &last);
-}
-
 /* Returns whether any field in `last`, the previous configuration, has no owner anymore. Most applies drop no field,
  * and can skip the rest of the pruning. */
 static bool prune_is_needed(const struct prune *p, const struct kind_version *version,
@@ -137,7 +126,14 @@ struct mp apply_prune(const struct prune *p, struct mp merged)
     const struct writer *w = &p->apply->writer;
     const struct kind_version *version = version_by_name(w, p->last_version);
     if (fieldset_empty(p->last) || (w->served && !version)) return merged;
-    struct fieldset last = prune_candidates(p, version);
+    /* The fields that may be removed are those of the previous configuration, and their enclosing objects. */
+    struct fieldset last = *p->last;
+    if (version == w->served) {
+        struct fieldset replaced = unowned_replaced(p);
+        last = fieldset_combine(p->arena, FIELDSET_UNION, &last, &replaced);
+        if (!fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &last, p->config).count) return merged;
+    }
+    last = typed_with_parents(p->arena, prune_type(p, version), &last);
     if (!prune_is_needed(p, version, &last)) return merged;
     struct versioned whole = {w->served, merged}, as_before = prune_convert(p, whole, version);
     struct fieldset unowned =

@@ -107,6 +107,8 @@ static struct fieldset replaced_below(const struct replacement *r, struct typed_
 {
     v.kind = view_kind_of(v, live);
     if (v.kind == VIEW_LEAF || str_eq(live.raw, config.raw)) return (struct fieldset){0};
+    /* Only empty objects are replaced, and they are encoded as this byte. */
+    if (!live.raw.n || !memchr(live.raw.p, 0x80, live.raw.n)) return (struct fieldset){0};
     return v.kind == VIEW_LIST ? replaced_in_list(r, v, live, config, last)
                                : replaced_in_map(r, v, live, config, last);
 }

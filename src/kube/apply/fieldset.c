@@ -5,21 +5,19 @@
 
 #include <stdlib.h>
 
-static int step_order(struct step a, struct step b)
-{
-    /* As in Kubernetes, fields come first, then keys, values and indexes. Only the order among keys differs from that
-     * of Kubernetes. */
-    static const char rank[256] = {['f'] = 0, ['k'] = 1, ['v'] = 2, ['i'] = 3};
-    int order = rank[(unsigned char)a.kind] - rank[(unsigned char)b.kind];
-    return order ? order : str_cmp(a.text, b.text);
-}
-
 struct fieldset_node *fieldset_add(struct arena *a, struct fieldset *s, struct step step)
 {
     s->nodes = arena_grow_array(a, s->nodes, sizeof *s->nodes, s->count, &s->cap);
     struct fieldset_node *node = &s->nodes[s->count++];
     *node = (struct fieldset_node){.step = step};
     return node;
+}
+
+void fieldset_reserve(struct arena *a, struct fieldset *s, uint32_t count)
+{
+    if (s->cap || !count) return;
+    s->nodes = arena_array(a, struct fieldset_node, count);
+    s->cap = count;
 }
 
 static int node_order(const void *x, const void *y)
@@ -32,11 +30,13 @@ static int node_order(const void *x, const void *y)
 static void fieldset_sort(struct fieldset *s)
 {
     enum { FEW = 24 };
-    if (s->count > FEW) {
+    uint32_t sorted = 1;
+    while (sorted < s->count && node_order(&s->nodes[sorted - 1], &s->nodes[sorted]) <= 0) sorted++;
+    if (sorted < s->count && s->count > FEW) {
         qsort(s->nodes, s->count, sizeof *s->nodes, node_order);
         return;
     }
-    for (uint32_t i = 1; i < s->count; i++) {
+    for (uint32_t i = sorted; i < s->count; i++) {
         struct fieldset_node node = s->nodes[i];
         uint32_t at = i;
         for (; at && step_order(node.step, s->nodes[at - 1].step) < 0; at--)
@@ -51,7 +51,7 @@ void fieldset_finish(struct arena *a, struct fieldset *s)
     fieldset_sort(s);
     for (uint32_t i = 0; i < s->count; i++) {
         struct fieldset_node node = s->nodes[i];
-        fieldset_finish(a, &node.children);
+        if (node.children.count) fieldset_finish(a, &node.children);
         if (!node.marks && !node.children.count) continue;
         struct fieldset_node *last = kept ? &s->nodes[kept - 1] : NULL;
         if (last && step_order(last->step, node.step) == 0) {
@@ -93,6 +93,7 @@ struct fieldset fieldset_combine(struct arena *a, enum fieldset_op op, const str
     struct fieldset out = {0};
     if (!y->count && keep_x) return *x;
     if (!x->count && keep_y) return *y;
+    if (x->nodes == y->nodes && x->count == y->count) return op == FIELDSET_DIFFERENCE ? out : *x;
     uint32_t i = 0, j = 0;
     while (i < x->count || j < y->count) {
         int order = i == x->count   ? 1
@@ -146,6 +147,7 @@ struct fieldset fieldset_select(struct arena *a, const struct fieldset *s, uint8
 bool fieldset_equal(const struct fieldset *x, const struct fieldset *y)
 {
     if (x->count != y->count) return false;
+    if (x->nodes == y->nodes) return true;
     for (uint32_t i = 0; i < x->count; i++) {
         const struct fieldset_node *a = &x->nodes[i], *b = &y->nodes[i];
         if (step_order(a->step, b->step) || !a->marks != !b->marks ||

@@ -26,6 +26,15 @@ struct step {
     /* The part after the colon in FieldsV1. For STEP_KEY and STEP_VALUE, it is canonical JSON. */
     struct str text;
 };
+/* As in Kubernetes, fields come first, then keys, values and indexes. Only the order among keys differs from that of
+ * Kubernetes. */
+static inline int step_order(struct step a, struct step b)
+{
+    static const char rank[256] = {['f'] = 0, ['k'] = 1, ['v'] = 2, ['i'] = 3};
+    if (a.kind != b.kind) return rank[(unsigned char)a.kind] - rank[(unsigned char)b.kind];
+    int order = a.text.n && b.text.n ? (unsigned char)*a.text.p - (unsigned char)*b.text.p : 0;
+    return order ? order : str_cmp(a.text, b.text);
+}
 struct step_field { /* One field of a list element's key. */
     struct str name;
     struct mp value;
@@ -48,11 +57,16 @@ struct fieldset_node {
     /* The membership bits, or 0 if the node is not a member and only leads to members. */
     uint8_t marks;
     struct fieldset children;
+    /* The FieldsV1 of a subtree that typed_read_touched left unparsed, or NULL. The node then stands for the subtree
+     * as a member without children. */
+    const struct str *unparsed;
 };
 
 /* Adds a step to a set under construction. Steps may be added in any order and more than once; call fieldset_finish at
  * the end. The returned node is valid until the next one is added to the same set. */
 struct fieldset_node *fieldset_add(struct arena *a, struct fieldset *s, struct step step);
+/* Makes room for this number of steps in a new set, so that it need not grow. */
+void fieldset_reserve(struct arena *a, struct fieldset *s, uint32_t count);
 /* Completes a set: it sorts the tree, merges equal steps, and drops nodes that lead to no member. */
 void fieldset_finish(struct arena *a, struct fieldset *s);
 
@@ -62,6 +76,8 @@ struct fieldset fieldset_of_path(struct arena *a, struct str path);
 /* These functions convert from and to FieldsV1. fieldset_read returns E_INVALID if `fields` is not valid FieldsV1. */
 MUST_CHECK int fieldset_read(struct arena *a, struct mp fields, struct fieldset *out,
                              struct error *err);
+/* Parses one key of FieldsV1 other than ".". The step may point into `key`. */
+MUST_CHECK int step_read(struct arena *a, struct str key, struct step *out, struct error *err);
 void fieldset_write(const struct fieldset *s, struct buf *out);
 
 enum fieldset_op { FIELDSET_UNION, FIELDSET_DIFFERENCE, FIELDSET_INTERSECTION };

@@ -29,17 +29,64 @@ static int codec_read_index(struct arena *a, struct mp v, struct step *out)
     return 0;
 }
 
-/* Keys and values are normalized, so that equal ones have identical text however the client formatted them. */
-static int codec_read_step(struct arena *a, struct str key, struct step *out, struct error *err)
+static bool codec_take_char(struct str *s, char c)
 {
-    buf_auto struct buf packed = BUF_INIT;
+    if (!s->n || *s->p != c) return false;
+    *s = (struct str){s->p + 1, s->n - 1};
+    return true;
+}
+
+/* Reads a JSON string of ASCII characters that json_write does not escape. */
+static bool codec_take_plain_text(struct str *s, struct str *text)
+{
+    size_t n = 0;
+    if (!codec_take_char(s, '"')) return false;
+    for (; n < s->n && s->p[n] != '"'; n++) {
+        char c = s->p[n];
+        if (c < ' ' || c > '~' || c == '\\' || c == '<' || c == '>' || c == '&') return false;
+    }
+    *text = (struct str){s->p, n};
+    *s = (struct str){s->p + n, s->n - n};
+    return codec_take_char(s, '"');
+}
+
+/* Reads a plain string or a small positive integer. */
+static bool codec_take_plain_value(struct str *s)
+{
+    enum { DIGITS_MAX = 15 };
+    size_t n = 0;
+    if (!s->n || *s->p < '1' || *s->p > '9') return codec_take_plain_text(s, &(struct str){0});
+    while (n < s->n && n < DIGITS_MAX && s->p[n] >= '0' && s->p[n] <= '9') n++;
+    *s = (struct str){s->p + n, s->n - n};
+    return true;
+}
+
+/* Recognizes the usual steps that are already in canonical form, which then need no JSON parser. */
+static bool codec_is_plain(char kind, struct str s)
+{
+    struct str last = STR(""), name;
+    if (kind == STEP_VALUE) return codec_take_plain_value(&s) && !s.n;
+    if (kind != STEP_KEY || !codec_take_char(&s, '{')) return false;
+    do {
+        if (!codec_take_plain_text(&s, &name) || str_cmp(last, name) >= 0 ||
+            !codec_take_char(&s, ':') || !codec_take_plain_value(&s))
+            return false;
+        last = name;
+    } while (codec_take_char(&s, ','));
+    return codec_take_char(&s, '}') && !s.n;
+}
+
+/* Keys and values are normalized, so that equal ones have identical text however the client formatted them. */
+int step_read(struct arena *a, struct str key, struct step *out, struct error *err)
+{
     int rc = E_INVALID;
     if (key.n < 2 || key.p[1] != ':') return codec_refuse(key, err);
     struct str text = {key.p + 2, key.n - 2};
-    if (key.p[0] == STEP_FIELD) {
-        *out = (struct step){STEP_FIELD, text};
+    if (key.p[0] == STEP_FIELD || codec_is_plain(key.p[0], text)) {
+        *out = (struct step){(enum step_kind)key.p[0], text};
         return 0;
     }
+    buf_auto struct buf packed = BUF_INIT;
     if (json_parse(text.p, text.n, &packed, NULL)) return codec_refuse(key, err);
     struct mp v = mp_read_buf(&packed);
     if (key.p[0] == STEP_KEY && v.type == MP_MAP) rc = codec_read_key(a, v, out);
@@ -57,6 +104,7 @@ static int codec_read(struct arena *a, struct mp fields, struct fieldset *out, b
     if (fields.type != MP_MAP)
         return error_set(err, E_INVALID, "FieldsV1 must contain only objects");
     *itself = fields.count == 0;
+    fieldset_reserve(a, out, fields.count);
     for (struct mp_iter it = mp_items(fields); mp_iter_next(&it);) {
         struct step step = {0};
         struct fieldset children = {0};
@@ -65,7 +113,7 @@ static int codec_read(struct arena *a, struct mp fields, struct fieldset *out, b
             *itself = true;
             continue;
         }
-        int rc = codec_read_step(a, it.key, &step, err);
+        int rc = step_read(a, it.key, &step, err);
         if (!rc) rc = codec_read(a, it.value, &children, &member, err);
         if (rc) return rc;
         struct fieldset_node *node = fieldset_add(a, out, step);
@@ -96,7 +144,10 @@ static void codec_write(const struct fieldset *s, bool itself, struct buf *out)
     for (uint32_t i = 0; i < s->count; i++) {
         const struct fieldset_node *node = &s->nodes[i];
         step_write(node->step, out);
-        codec_write(&node->children, node->marks && node->children.count, out);
+        if (node->unparsed)
+            mp_put_raw(out, *node->unparsed);
+        else
+            codec_write(&node->children, node->marks && node->children.count, out);
     }
 }
 

@@ -15,7 +15,8 @@ static int step_field_order(const void *x, const void *y)
 struct step step_of_key(struct arena *a, struct step_field *fields, uint32_t count)
 {
     buf_auto struct buf text = BUF_INIT;
-    if (count > 1) qsort(fields, count, sizeof *fields, step_field_order);
+    if (count > 2 || (count == 2 && step_field_order(fields, fields + 1) > 0))
+        qsort(fields, count, sizeof *fields, step_field_order);
     buf_putc(&text, '{');
     for (uint32_t i = 0; i < count; i++) {
         if (i) buf_putc(&text, ',');
@@ -59,8 +60,7 @@ static void step_format_key(struct str json, struct buf *out)
 void step_write(struct step step, struct buf *out)
 {
     mp_put_str_head(out, step.text.n + 2);
-    buf_putc(out, (char)step.kind);
-    buf_putc(out, ':');
+    buf_append(out, (char[]){(char)step.kind, ':'}, 2);
     buf_append(out, step.text.p, step.text.n);
 }
 

@@ -115,22 +115,13 @@ static void managers_limit_updaters(struct managers *m)
     managers_drop_empty(m);
 }
 
-/* Takes the fields that the write added, changed or removed away from all managers. Returns the added and changed
- * ones. */
-static struct fieldset managers_disown_written(struct managers *m, const struct writer *w,
-                                               struct mp before, struct mp after)
-{
-    struct changes changes = {.arena = m->arena, .writer = w, .before = before, .after = after};
-    managers_disown_changes(m, NULL, &changes);
-    return changes_in_version(&changes, w->api_version)->changed;
-}
-
 /* An entry's time is that of the last write that added or changed one of its fields. */
-void managers_track_update(struct managers *m, const struct writer *w, struct mp before,
-                           struct mp after)
+static void managers_track_changes(struct managers *m, struct changes *changes)
 {
-    struct fieldset taken = managers_disown_written(m, w, before, after);
-    taken = managed_strip(m->arena, &taken);
+    const struct writer *w = changes->writer;
+    managers_disown_changes(m, NULL, changes);
+    struct fieldset taken =
+        managed_strip(m->arena, &changes_in_version(changes, w->api_version)->changed);
     if (fieldset_empty(&taken)) return;
     struct manager *self = managers_find_or_add(m, w, false);
     self->fields = fieldset_combine(m->arena, FIELDSET_UNION, &self->fields, &taken);
@@ -138,16 +129,40 @@ void managers_track_update(struct managers *m, const struct writer *w, struct mp
     managers_limit_updaters(m);
 }
 
+void managers_track_update(struct managers *m, const struct writer *w, struct mp before,
+                           struct mp after)
+{
+    managers_track_changes(
+        m, &(struct changes){.arena = m->arena, .writer = w, .before = before, .after = after});
+}
+
+/* Loads the managers, with only those parts of their sets parsed that the write can affect. */
+static struct managers managers_load_touched(struct changes *c, struct mp given)
+{
+    struct mp stored = mp_path(c->before, "metadata.managedFields");
+    if (stored.type != MP_ARRAY) return managers_load_with(c->arena, stored, given, NULL);
+    const struct version_change *seen = changes_in_version(c, c->writer->api_version);
+    struct fieldset touched =
+        fieldset_combine(c->arena, FIELDSET_UNION, &seen->changed, &seen->removed);
+    const struct managers_shortcut shortcut = {.writer = c->writer, .touched = &touched};
+    struct managers m = managers_load_with(c->arena, stored, given, &shortcut);
+    uint32_t updaters = !managers_find(&m, c->writer, false);
+    for (uint32_t i = 0; i < m.count; i++) updaters += !m.items[i].applies;
+    /* Merging the oldest entries needs their whole sets. */
+    return updaters > UPDATERS_MAX ? managers_load_with(c->arena, stored, given, NULL) : m;
+}
+
 void managed_track(const struct writer *w, struct mp before, struct mp after, struct mp given,
                    struct buf *out)
 {
     struct arena *a = arena_new();
-    struct managers m = managers_load(a, before, given);
+    struct changes changes = {.arena = a, .writer = w, .before = before, .after = after};
+    struct managers m = managers_load_touched(&changes, given);
     managers_fit_schema(&m, w);
     bool fresh = before.type == MP_END && !m.count;
     bool tracked = before.type == MP_END || m.count;
     if (tracked && !(fresh && managers_track_create(&m, w, after)))
-        managers_track_update(&m, w, before, after);
+        managers_track_changes(&m, &changes);
     if (m.count) managers_write(&m, out);
     arena_free(a);
 }

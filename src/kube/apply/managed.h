@@ -21,7 +21,7 @@ struct manager {
     struct str subresource;
     bool applies; /* The operation is Apply rather than Update. */
     struct fieldset fields;
-    /* Ready-made FieldsV1 that is written instead of `fields`. Only managers_track_create sets it. */
+    /* Ready-made FieldsV1 that is written instead of `fields`. */
     struct str encoded;
 };
 
@@ -60,6 +60,18 @@ MUST_CHECK int managers_read(struct arena *a, struct mp list, struct managers *o
 /* Returns the managers that a write starts from: those that the client sent (`given`), or else those of the live
  * object. The result is empty if there are none, or if the client resets them by sending [{}]. */
 struct managers managers_load(struct arena *a, struct mp live, struct mp given);
+/* What a caller knows that makes some field sets cheaper to read. */
+struct managers_shortcut {
+    const struct writer *writer;
+    /* If this is set, the sets of the writer's API version are read with typed_read_touched. */
+    const struct fieldset *touched;
+    /* If `encoded` is not empty, it is the FieldsV1 of `known`, and an entry with those bytes gets that set. */
+    struct str encoded;
+    struct fieldset known;
+};
+/* Works like managers_load, with the live object's managedFields in `stored`. `shortcut` may be NULL. */
+struct managers managers_load_with(struct arena *a, struct mp stored, struct mp given,
+                                   const struct managers_shortcut *shortcut);
 /* Adapts the managers' field sets to the current schema, in which some values may have become atomic. */
 void managers_fit_schema(struct managers *m, const struct writer *w);
 /* Returns whether two managedFields lists are equal apart from their times. */

@@ -15,7 +15,20 @@ static bool entry_is(struct mp entry, const char *key, const char *text)
     return mp_is(mp_get(entry, key), text);
 }
 
-static int manager_read(struct arena *a, struct mp entry, struct manager *out, struct error *err)
+static bool manager_take_shortcut(struct arena *a, struct mp fields,
+                                  const struct managers_shortcut *s, struct manager *m)
+{
+    if (!s || !str_eq(m->api_version, s->writer->api_version)) return false;
+    if (s->encoded.n && str_eq(s->encoded, fields.raw)) {
+        m->fields = s->known;
+        return true;
+    }
+    const struct type *type = s->writer->served ? s->writer->served->type : s->writer->type;
+    return s->touched && typed_read_touched(a, type, fields, s->touched, &m->fields);
+}
+
+static int manager_read(struct arena *a, struct mp entry, const struct managers_shortcut *shortcut,
+                        struct manager *out, struct error *err)
 {
     struct manager m = {
         .name = mp_str(mp_get(entry, "manager")),
@@ -31,7 +44,10 @@ static int manager_read(struct arena *a, struct mp entry, struct manager *out, s
     if (m.name.n > MANAGER_NAME_MAX)
         return error_set(err, E_INVALID, "manager: Too long: may not be more than %d bytes",
                          MANAGER_NAME_MAX);
-    int rc = fieldset_read(a, mp_get(entry, "fieldsV1"), &m.fields, err);
+    struct mp fields = mp_get(entry, "fieldsV1");
+    int rc = manager_take_shortcut(a, fields, shortcut, &m)
+                 ? 0
+                 : fieldset_read(a, fields, &m.fields, err);
     if (!rc) *out = m;
     return rc;
 }
@@ -43,27 +59,40 @@ static struct manager *managers_add(struct managers *m)
     return &m->items[m->count++];
 }
 
-int managers_read(struct arena *a, struct mp list, struct managers *out, struct error *err)
+static int managers_read_with(struct arena *a, struct mp list,
+                              const struct managers_shortcut *shortcut, struct managers *out,
+                              struct error *err)
 {
     struct managers m = {.arena = a};
     int rc = 0;
     if (list.type != MP_ARRAY && list.type != MP_END && list.type != MP_NIL)
         return error_set(err, E_INVALID, "must be a list");
     for (struct mp_iter it = mp_items(list); !rc && mp_iter_next(&it);)
-        rc = manager_read(a, it.value, managers_add(&m), err);
+        rc = manager_read(a, it.value, shortcut, managers_add(&m), err);
     if (!rc) *out = m;
     return rc;
 }
 
+int managers_read(struct arena *a, struct mp list, struct managers *out, struct error *err)
+{
+    return managers_read_with(a, list, NULL, out, err);
+}
+
 struct managers managers_load(struct arena *a, struct mp live, struct mp given)
+{
+    return managers_load_with(a, mp_path(live, "metadata.managedFields"), given, NULL);
+}
+
+struct managers managers_load_with(struct arena *a, struct mp stored, struct mp given,
+                                   const struct managers_shortcut *shortcut)
 {
     struct managers m = {.arena = a};
     bool reset = given.type == MP_ARRAY && given.count == 1 && mp_at(given, 0).type == MP_MAP &&
                  mp_at(given, 0).count == 0;
     if (reset) return m;
     bool few = given.type == MP_ARRAY && given.count <= MANAGERS_MAX;
-    if (few && managers_read(a, given, &m, NULL) == 0 && m.count) return m;
-    if (managers_read(a, mp_path(live, "metadata.managedFields"), &m, NULL) == 0) return m;
+    if (few && managers_read_with(a, given, shortcut, &m, NULL) == 0 && m.count) return m;
+    if (managers_read_with(a, stored, shortcut, &m, NULL) == 0) return m;
     return (struct managers){.arena = a};
 }
 

@@ -15,6 +15,7 @@ static void compare_member(struct compare *c, struct typed_view v, struct str ke
                            const struct mp outer[2], struct mp before, struct mp after,
                            struct fieldset *out)
 {
+    if (before.raw.n && str_eq(before.raw, after.raw)) return;
     struct typed_view member = view_member(v, key);
     bool present = view_is_always_present(v, member);
     if (present && before.type == MP_END && outer[0].type != MP_END) before.type = MP_NIL;
@@ -43,8 +44,9 @@ static void compare_maps(struct compare *c, struct typed_view v, struct mp befor
 {
     struct lookup lookup_auto old = lookup_map(before), new = lookup_map(after);
     const struct mp outer[2] = {before, after};
-    for (struct mp_iter it = mp_items(after); mp_iter_next(&it);)
-        compare_member(c, v, it.key, outer, lookup_value(&old, it.key), it.value, out);
+    for (uint32_t i = 0; i < new.count; i++)
+        compare_member(c, v, new.items[i].key, outer, lookup_value(&old, new.items[i].key),
+                       new.items[i].value, out);
     for (uint32_t i = 0; i < old.count; i++)
         if (lookup_find(&new, old.items[i].key) == LOOKUP_NONE)
             compare_member(c, v, old.items[i].key, outer, old.items[i].value, (struct mp){0}, out);

@@ -111,7 +111,7 @@ static void merge_value(struct merger *m, struct typed_view v, struct mp live, s
         return;
     }
     v.kind = view_kind_of(v, config);
-    if (v.kind == VIEW_LEAF || view_kind_of(v, live) != v.kind)
+    if (v.kind == VIEW_LEAF || view_kind_of(v, live) != v.kind || str_eq(live.raw, config.raw))
         mp_put(out, config);
     else if (v.kind == VIEW_LIST)
         merge_lists(m, v, live, config, out);
@@ -122,6 +122,7 @@ static void merge_value(struct merger *m, struct typed_view v, struct mp live, s
 void typed_merge(struct typed_view root, struct mp live, struct mp config, struct buf *out)
 {
     struct merger m = {arena_new()};
+    buf_reserve(out, live.raw.n);
     merge_value(&m, root, live, config, out);
     arena_free(m.arena);
 }
