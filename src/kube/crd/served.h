@@ -12,6 +12,15 @@
  * an apply configuration, in which a null is meaningful and is kept. */
 int served_prune(const struct kind_version *served, struct mp doc, bool applied, struct buf *out,
                  struct causes *unknown, struct error *err);
+/* Works like served_prune, but skips what `doc` shares with `conforming`, which is empty or a document for which
+ * served_put_doc returned true. */
+int served_prune_changes(const struct kind_version *served, struct mp doc, struct str conforming,
+                         bool applied, struct buf *out, struct causes *unknown, struct error *err);
 /* Appends the whole object as a document, like object_put_doc. A custom resource is also pruned and defaulted according
- * to the current schema, which may be newer than the stored object. */
-void served_put_doc(const struct object *o, const struct kind_version *served, struct buf *out);
+ * to the current schema, which may be newer than the stored object. Returns true for a custom resource that conforms
+ * to the schema, which means that neither step changed it. */
+bool served_put_doc(const struct object *o, const struct kind_version *served, struct buf *out);
+/* Makes later calls of served_put_doc for `after` cheaper, by checking only where it differs from `before`. Either may
+ * be NULL. */
+void served_note_change(const struct object *before, const struct object *after,
+                        const struct kind_version *served);

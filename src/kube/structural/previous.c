@@ -1,7 +1,7 @@
 #include "kube/structural/previous.h"
 
 #include "base/mem.h"
-#include "proto/codec/lookup.h"
+#include "kube/structural/named_fields.h"
 
 /* Returns the bytes that identify an item in a list of type map, or an empty string if the item lacks one of the keys.
  * Defaults have already been applied to the document. If there are several keys, the result is stored in `joined`. */
@@ -9,9 +9,9 @@ static struct str item_key(struct mp keys, struct mp item, struct buf *joined)
 {
     if (keys.count == 1) return mp_get_str(item, mp_str(mp_at(keys, 0))).raw;
     buf_clear(joined);
-    lookup_auto struct lookup fields = lookup_map(item);
+    lookup_auto struct lookup fields = fields_for(item, keys);
     for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
-        struct mp v = lookup_value(&fields, mp_str(it.value));
+        struct mp v = field_of(&fields, item, mp_str(it.value));
         if (v.type == MP_END) return (struct str){0};
         mp_put(joined, v);
     }
@@ -26,10 +26,10 @@ static struct str part_key(const struct structural *schema, const struct mp_iter
 
 void previous_begin(struct previous *p, const struct structural *schema, struct mp old)
 {
-    struct buf joined buf_auto = BUF_INIT;
     *p = (struct previous){.schema = schema};
     bool keyed = old.type == MP_ARRAY && schema->list == STRUCTURAL_MAP;
     if ((old.type != MP_MAP && !keyed) || !old.count) return;
+    struct buf joined buf_auto = BUF_INIT;
     p->memory = arena_new();
     struct mp *values = arena_array(p->memory, struct mp, old.count);
     for (struct mp_iter it = mp_items(old); mp_iter_next(&it); values++) {
@@ -51,6 +51,7 @@ struct mp previous_of(const struct previous *p, const struct mp_iter *part)
 
 void previous_end(struct previous *p)
 {
+    if (!p->memory) return;
     map_free(&p->parts);
     arena_free(p->memory);
 }

@@ -79,6 +79,8 @@ struct structural {
     bool has_int_or_string;  /* This schema or a nested one has x-kubernetes-int-or-string. */
     uint32_t property_count;
     const struct structural_property *properties; /* The properties, sorted by name. */
+    /* For each value of a cheap hash, the index of a property whose name may have it. This spares most searches. */
+    const uint8_t *guesses;
     /* The schema of the fields that are not in `properties`, or NULL if there is none. */
     const struct structural *additional;
     const struct structural *items;
@@ -110,6 +112,13 @@ void structural_prune(const struct structural *s, struct mp doc, enum prune_part
                       struct causes *unknown, struct buf *out);
 /* Appends the document with the schema's defaults filled in. */
 void structural_default(const struct structural *s, struct mp doc, struct buf *out);
+/* These two functions work like the previous ones, but return the result. It is `doc` itself if nothing changes, and
+ * nothing is appended then. `conforming` is empty, or a document that neither PRUNE_OBJECT nor the defaults of this
+ * schema would change. Values that `doc` shares with it are skipped. */
+struct mp structural_pruned(const struct structural *s, struct mp doc, struct str conforming,
+                            enum prune_part part, struct causes *unknown, struct buf *out);
+struct mp structural_defaulted(const struct structural *s, struct mp doc, struct str conforming,
+                               struct buf *out);
 
 /* Returns the string format with this name, such as "date-time", or NULL if Kubernetes does not check that format. The
  * formats are defined in structural_format.c. */

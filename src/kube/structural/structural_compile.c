@@ -1,5 +1,6 @@
 /* Compiles the OpenAPI schema of a CRD into a struct structural. */
 #include "base/mem.h"
+#include "base/str_inline.h"
 #include "kube/structural/regex.h"
 #include "kube/structural/structural.h"
 #include "proto/codec/lookup.h"
@@ -31,6 +32,17 @@ static enum structural_type compile_type(const struct lookup *schema)
     return STRUCTURAL_ANY;
 }
 
+enum { GUESS_BITS = 7 };
+
+static uint32_t guess_slot(struct str name)
+{
+    const unsigned char *p = (const unsigned char *)name.p;
+    if (!name.n) return 0;
+    uint32_t sample =
+        (uint32_t)name.n << 24 | (uint32_t)(p[0] << 16 | p[name.n / 2] << 8 | p[name.n - 1]);
+    return sample * 0x9e3779b1U >> (32 - GUESS_BITS);
+}
+
 static int by_name(const void *a, const void *b)
 {
     const struct structural_property *x = a, *y = b;
@@ -56,6 +68,10 @@ static int compile_properties(struct compiler *c, const struct lookup *schema, s
     }
     qsort(list, s->property_count, sizeof *list, by_name);
     s->properties = list;
+    uint8_t *guesses = arena_array(c->memory, uint8_t, (size_t)1 << GUESS_BITS);
+    for (uint32_t i = 0; i < s->property_count && i <= UINT8_MAX; i++)
+        guesses[guess_slot(list[i].name)] = (uint8_t)i;
+    s->guesses = guesses;
     return 0;
 }
 
@@ -229,6 +245,9 @@ int structural_compile(struct arena *memory, struct mp schema, const struct stru
 
 const struct structural_property *structural_property(const struct structural *s, struct str name)
 {
+    const struct structural_property *guess =
+        s->guesses ? &s->properties[s->guesses[guess_slot(name)]] : NULL;
+    if (guess && str_eq_inline(name, guess->name)) return guess;
     uint32_t low = 0, high = s->property_count;
     while (low < high) {
         uint32_t middle = (low + high) / 2;

@@ -1,14 +1,21 @@
 /* Prunes documents and fills in their defaults according to a structural schema. */
 #include "base/mem.h"
+#include "kube/structural/rewrite.h"
 #include "kube/structural/structural.h"
 #include "proto/schema/field_path.h"
 #include "proto/schema/schema_prune.h"
 
 struct pruner {
-    struct buf path;
+    struct rewrite w;
     struct causes *unknown; /* Collects the unknown fields. It may be NULL. */
-    struct buf *out;
     bool drops_nulls;
+};
+
+/* The last step of the path to a value. The path is formatted only for an unknown field. */
+struct prune_step {
+    const struct prune_step *above;
+    struct str key; /* This is unset for an item of a list. */
+    unsigned index;
 };
 
 /* The schema information that applies to the value being pruned. */
@@ -21,7 +28,8 @@ struct prune_scope {
     bool open;
 };
 
-static void prune_value(struct pruner *p, struct prune_scope at, struct mp v);
+static void prune_value(struct pruner *p, struct prune_scope at, const struct prune_step *step,
+                        struct str known);
 
 static struct prune_scope prune_scope(const struct structural *s)
 {
@@ -57,146 +65,181 @@ static enum prune_fate prune_field(const struct prune_scope *at, struct str key,
 
 /* Go clients write null for a list or map that is not set. A null field is therefore dropped if the schema does not
  * allow null. If the schema has a default, the null stays so that defaulting replaces it. */
-static bool prune_is_dropped_null(const struct pruner *p, const struct structural *s, struct mp v)
+static bool prune_is_dropped_null(const struct pruner *p, const struct structural *s)
 {
-    return p->drops_nulls && s && v.type == MP_NIL && !s->nullable &&
+    return rewrite_is_at_null(&p->w) && p->drops_nulls && s && !s->nullable &&
            s->default_value.type == MP_END;
 }
 
+static void prune_put_path(const struct prune_step *step, struct buf *path)
+{
+    if (step->above) prune_put_path(step->above, path);
+    if (step->key.p)
+        path_field(path, step->key);
+    else
+        path_index(path, step->index);
+}
+
+static void prune_report(struct pruner *p, const struct prune_step *step)
+{
+    buf_auto struct buf path = BUF_INIT;
+    if (!p->unknown || causes_full(p->unknown)) return;
+    prune_put_path(step, &path);
+    causes_add(p->unknown, "FieldValueInvalid", path_text(&path), "unknown field");
+}
+
 /* The metadata of an embedded object is pruned like the metadata of any other object. */
-static void prune_metadata(struct pruner *p, struct mp metadata)
+static void prune_metadata(struct pruner *p, const struct prune_step *step, struct mp metadata)
 {
     struct error err;
     struct causes unknown = {0};
-    /* Metadata that cannot be pruned is copied unchanged, so that validation reports the error later. */
-    if (schema_prune(type_by_name("apis.meta.v1.ObjectMeta"), metadata, p->out,
-                     p->unknown ? &unknown : NULL, &err))
-        mp_put(p->out, metadata);
-    for (size_t i = 0; i < unknown.count; i++) {
-        size_t path = path_field(&p->path, str_of(unknown.items[i].field));
-        causes_add(p->unknown, "FieldValueInvalid", path_text(&p->path), "unknown field");
-        path_cut(&p->path, path);
+    buf_auto struct buf pruned = BUF_INIT;
+    /* Metadata that cannot be pruned stays unchanged, so that validation reports the error later. */
+    if (!schema_prune(type_by_name("apis.meta.v1.ObjectMeta"), metadata, &pruned,
+                      p->unknown ? &unknown : NULL, &err) &&
+        !str_eq(buf_str(&pruned), metadata.raw)) {
+        rewrite_drop(&p->w, metadata.raw.p);
+        mp_put_raw(p->w.out, buf_str(&pruned));
     }
+    for (size_t i = 0; i < unknown.count; i++)
+        prune_report(p, &(struct prune_step){.above = step, .key = str_of(unknown.items[i].field)});
     causes_free(&unknown);
 }
 
-/* Copies the value of a PRUNE_KEEP field unchanged, except that the metadata of an embedded object is pruned. The
+/* Leaves the value of a PRUNE_KEEP field unchanged, except that the metadata of an embedded object is pruned. The
  * metadata of the root object is left to the caller, which prunes it and handles its errors. */
-static void prune_kept(struct pruner *p, const struct prune_scope *at, struct str key, bool is_root,
-                       struct mp v)
+static void prune_kept(struct pruner *p, const struct prune_scope *at,
+                       const struct prune_step *step)
 {
-    if (!is_root && at->object && str_is(key, "metadata"))
-        prune_metadata(p, v);
-    else
-        mp_put(p->out, v);
+    struct mp v;
+    if (mp_next(&p->w.at, &v) && step->above && at->object && str_is(step->key, "metadata"))
+        prune_metadata(p, step, v);
 }
 
-static void prune_map(struct pruner *p, const struct prune_scope *at, struct mp map)
+static void prune_map(struct pruner *p, const struct prune_scope *at,
+                      const struct prune_step *above, struct rewrite_container *map)
 {
-    uint32_t kept = 0;
-    size_t mark = mp_begin(p->out);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    uint32_t kept = map->head.count;
+    for (uint32_t i = 0; i < map->head.count; i++) {
+        const char *pair = p->w.at.p;
+        const struct prune_step step = {.above = above, .key = rewrite_key(&p->w)};
         const struct structural *nested;
-        size_t path = path_field(&p->path, it.key);
-        enum prune_fate fate = prune_field(at, it.key, &nested);
-        if (fate == PRUNE_DROP) {
-            if (p->unknown)
-                causes_add(p->unknown, "FieldValueInvalid", path_text(&p->path), "unknown field");
-        } else if (fate == PRUNE_KEEP || !prune_is_dropped_null(p, nested, it.value)) {
-            mp_put_str(p->out, it.key);
-            if (fate == PRUNE_KEEP)
-                prune_kept(p, at, it.key, path == 0, it.value);
-            else
-                prune_value(p, prune_scope(nested), it.value);
-            kept++;
+        struct str text;
+        enum prune_fate fate = prune_field(at, step.key, &nested);
+        if (fate == PRUNE_KEEP) {
+            prune_kept(p, at, &step);
+        } else if (fate == PRUNE_DROP || prune_is_dropped_null(p, nested)) {
+            if (fate == PRUNE_DROP) prune_report(p, &step);
+            mp_skip(&p->w.at, 1);
+            rewrite_drop(&p->w, pair);
+            kept--;
+        } else if (!mp_take_short_str(&p->w.at, &text)) {
+            prune_value(p, prune_scope(nested), &step, rewrite_known_field(map, step.key));
         }
-        path_cut(&p->path, path);
     }
-    mp_end_map(p->out, mark, kept);
+    rewrite_end_map(&p->w, map, kept);
 }
 
-static void prune_list(struct pruner *p, const struct prune_scope *at, struct mp list)
+static void prune_value(struct pruner *p, struct prune_scope at, const struct prune_step *step,
+                        struct str known)
 {
-    unsigned i = 0;
-    struct prune_scope item = prune_scope(at->schema ? at->schema->items : NULL);
-    item.open |= at->open;
-    mp_put_array(p->out, list.count);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
-        size_t path = path_index(&p->path, i);
-        prune_value(p, item, it.value);
-        path_cut(&p->path, path);
+    struct rewrite_container c;
+    if (!rewrite_enter(&p->w, known, &c)) return;
+    if (c.head.type == MP_MAP) {
+        prune_map(p, &at, step, &c);
+        return;
     }
+    struct prune_scope item = prune_scope(at.schema ? at.schema->items : NULL);
+    item.open |= at.open;
+    for (struct prune_step below = {.above = step}; below.index < c.head.count; below.index++)
+        prune_value(p, item, &below, rewrite_known_item(&c));
 }
 
-static void prune_value(struct pruner *p, struct prune_scope at, struct mp v)
+struct mp structural_pruned(const struct structural *s, struct mp doc, struct str conforming,
+                            enum prune_part part, struct causes *unknown, struct buf *out)
 {
-    if (v.type == MP_MAP)
-        prune_map(p, &at, v);
-    else if (v.type == MP_ARRAY)
-        prune_list(p, &at, v);
-    else
-        mp_put(p->out, v);
+    if (!doc.raw.n) return doc;
+    size_t start = out->len;
+    struct pruner p = {
+        .w = rewrite_begin(doc, out), .unknown = unknown, .drops_nulls = part == PRUNE_OBJECT};
+    struct prune_scope root = prune_scope(s);
+    root.object |= part != PRUNE_DEFAULT;
+    prune_value(&p, root, NULL, conforming);
+    return rewrite_end(&p.w, doc, start);
 }
 
 void structural_prune(const struct structural *s, struct mp doc, enum prune_part part,
                       struct causes *unknown, struct buf *out)
 {
-    struct pruner p = {.unknown = unknown, .out = out, .drops_nulls = part == PRUNE_OBJECT};
-    struct prune_scope root = prune_scope(s);
-    root.object |= part != PRUNE_DEFAULT;
-    prune_value(&p, root, doc);
-    buf_free(&p.path);
+    if (structural_pruned(s, doc, (struct str){0}, part, unknown, out).raw.p == doc.raw.p)
+        mp_put(out, doc);
 }
 
 /* ---- defaults */
 
-static bool needs_default(const struct structural *s, struct mp given)
+static void default_value(struct rewrite *w, const struct structural *s, struct str known);
+
+static void default_field(struct rewrite *w, const struct structural *s, struct str known)
 {
-    return s && s->default_value.type != MP_END &&
-           (given.type == MP_END || (given.type == MP_NIL && !s->nullable));
+    struct str text;
+    if (mp_take_short_str(&w->at, &text)) return;
+    if (!s || !s->has_defaults) {
+        mp_skip(&w->at, 1);
+    } else if (rewrite_is_at_null(w) && !s->nullable && s->default_value.type != MP_END) {
+        const char *null = w->at.p++;
+        rewrite_drop(w, null);
+        structural_default(s, s->default_value, w->out);
+    } else {
+        default_value(w, s, known);
+    }
 }
 
-static void default_field(const struct structural *s, struct mp v, struct buf *out)
+static void default_map(struct rewrite *w, const struct structural *s,
+                        struct rewrite_container *map)
 {
-    if (needs_default(s, v)) v = s->default_value;
-    if (s && s->has_defaults)
-        structural_default(s, v, out);
-    else
-        mp_put(out, v);
-}
-
-static void default_map(const struct structural *s, struct mp map, struct buf *out)
-{
+    bool few[64] = {false};
+    bool *present = s->property_count <= COUNT_OF(few) ? few : mem_zalloc(s->property_count);
     uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
-    mem_auto bool *present = mem_zalloc(s->property_count + 1);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it); pairs++) {
-        const struct structural_property *p = structural_property(s, it.key);
+    for (; pairs < map->head.count; pairs++) {
+        struct str key = rewrite_key(w);
+        const struct structural_property *p = structural_property(s, key);
         if (p) present[p - s->properties] = true;
-        mp_put_str(out, it.key);
-        default_field(p ? p->schema : s->additional, it.value, out);
+        default_field(w, p ? p->schema : s->additional, rewrite_known_field(map, key));
     }
     for (uint32_t i = 0; i < s->property_count; i++) {
         const struct structural_property *p = &s->properties[i];
-        if (p->schema->default_value.type == MP_END || present[i]) continue;
-        mp_put_str(out, p->name);
-        default_field(p->schema, (struct mp){0}, out);
+        if (present[i] || p->schema->default_value.type == MP_END) continue;
+        rewrite_drop(w, w->at.p);
+        mp_put_str(w->out, p->name);
+        structural_default(p->schema, p->schema->default_value, w->out);
         pairs++;
     }
-    mp_end_map(out, mark, pairs);
+    rewrite_end_map(w, map, pairs);
+    if (present != few) mem_free(present);
+}
+
+static void default_value(struct rewrite *w, const struct structural *s, struct str known)
+{
+    struct rewrite_container c;
+    if (!rewrite_enter(w, known, &c)) return;
+    if (c.head.type == MP_MAP)
+        default_map(w, s, &c);
+    else
+        for (uint32_t i = 0; i < c.head.count; i++)
+            default_field(w, s->items, rewrite_known_item(&c));
+}
+
+struct mp structural_defaulted(const struct structural *s, struct mp doc, struct str conforming,
+                               struct buf *out)
+{
+    if (!s->has_defaults || !doc.raw.n) return doc;
+    size_t start = out->len;
+    struct rewrite w = rewrite_begin(doc, out);
+    default_value(&w, s, conforming);
+    return rewrite_end(&w, doc, start);
 }
 
 void structural_default(const struct structural *s, struct mp doc, struct buf *out)
 {
-    if (!s->has_defaults) {
-        mp_put(out, doc);
-    } else if (doc.type == MP_MAP) {
-        default_map(s, doc, out);
-    } else if (doc.type == MP_ARRAY) {
-        mp_put_array(out, doc.count);
-        for (struct mp_iter it = mp_items(doc); mp_iter_next(&it);)
-            default_field(s->items, it.value, out);
-    } else {
-        mp_put(out, doc);
-    }
+    if (structural_defaulted(s, doc, (struct str){0}, out).raw.p == doc.raw.p) mp_put(out, doc);
 }

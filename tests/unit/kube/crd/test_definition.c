@@ -360,6 +360,55 @@ static int setup(void **state)
     return 0;
 }
 
+/* The object is large enough for served_note_change. */
+static struct object *large_object(const struct definition *d, const char *spec)
+{
+    mem_auto char *text =
+        mem_printf("{'metadata':{},'spec':%s,'status':{'log':'%9000s'}}", spec, "");
+    buf_auto struct buf body = doc_of(text);
+    struct object *o =
+        object_new(ident_new(d->identity, NULL, STR("one")), doc_from_buf(&body), NULL);
+    object_seal(o);
+    return o;
+}
+
+static void assert_served_spec(const struct object *o, const struct definition_version *v,
+                               bool conforms, const char *spec)
+{
+    for (int i = 0; i < 2; i++) {
+        buf_auto struct buf doc = BUF_INIT;
+        assert_int_equal(served_put_doc(o, &v->served, &doc), conforms);
+        assert_doc(mp_get(doc_mp(&doc), "spec"), spec);
+    }
+}
+
+#define EMPTY_SPEC(name)                                                                           \
+    "{'name':'" name "','served':true,'storage':true,'schema':{'openAPIV3Schema':{'type':'object'" \
+    ",'properties':{'spec':{'type':'object'}}}}}"
+
+static void an_object_conforms_only_to_the_schema_that_it_was_checked_against(void **state)
+{
+    (void)state;
+    struct object *crd = crd_of(VERSION("v2", "") "," EMPTY_SPEC("v1"), "Cluster", true),
+                  *changed = crd_of(EMPTY_SPEC("v2"), "Cluster", true);
+    struct definition *d, *later;
+    assert_int_equal(definition_share(crd, &d, NULL), 0);
+    assert_int_equal(definition_share(changed, &later, NULL), 0);
+    struct object *o = large_object(d, "{'n':1}"), *next = large_object(d, "{'unknown':1}");
+    assert_served_spec(o, &d->versions[0], true, "{'n':1}");
+    assert_served_spec(o, &d->versions[1], false, "{}");
+    served_note_change(o, o, &later->versions[0].served);
+    assert_served_spec(o, &later->versions[0], false, "{}");
+    served_note_change(o, next, &d->versions[0].served);
+    assert_served_spec(next, &d->versions[0], false, "{'n':5}");
+    object_unref(o);
+    object_unref(next);
+    definition_unref(d);
+    definition_unref(later);
+    object_unref(crd);
+    object_unref(changed);
+}
+
 /* Threads of the API that follow one cluster. */
 static void who_asks_for_the_same_version_gets_the_same_definition(void **state)
 {
@@ -419,6 +468,7 @@ int main(void)
         cmocka_unit_test(metadata_is_pruned_and_type_checked),
         cmocka_unit_test(cells_follow_their_json_paths),
         cmocka_unit_test(json_paths_select_values),
+        cmocka_unit_test(an_object_conforms_only_to_the_schema_that_it_was_checked_against),
         cmocka_unit_test(who_asks_for_the_same_version_gets_the_same_definition),
         cmocka_unit_test(an_earlier_state_shares_the_definitions_that_have_not_changed),
     };
