@@ -11,6 +11,7 @@ struct structural_walk {
     /* The current value as it was before the update. Errors are dropped for a value that has not changed. It is MP_END
      * if there was no previous value, or if this walk does not compare. */
     struct mp old;
+    bool omits_paths; /* The walk only finds out whether there is an error. */
     /* The number of checks that have applied, which ranks failing subschemas (structural_subschemas.c). */
     uint64_t matches;
     /* The work done so far: one unit for each value visited, plus the cost of checks such as patterns and enums. It is

@@ -1,6 +1,7 @@
 /* Checks the constraints of a structural schema other than the type: bounds, patterns, enums and unique items. */
 #include "base/map.h"
 #include "base/mem.h"
+#include "kube/structural/named_fields.h"
 #include "kube/structural/regex.h"
 #include "kube/validation/structural_internal.h"
 #include "proto/codec/lookup.h"
@@ -27,7 +28,7 @@ static bool fits_pattern(struct structural_walk *w, const struct regex *pattern,
 /* Only the first failure among the length limits and the pattern is reported. */
 static void check_text(struct structural_walk *w, const struct structural_rules *r, struct mp v)
 {
-    if (r->max_length >= 0 && rune_count(v.s) > r->max_length)
+    if (r->max_length >= 0 && (int64_t)v.s.n > r->max_length && rune_count(v.s) > r->max_length)
         report_too_long(w, r->max_length);
     else if (r->min_length >= 0 && rune_count(v.s) < r->min_length)
         report_invalid(w, v, "should be at least %" PRId64 " chars long", r->min_length);
@@ -95,9 +96,9 @@ static void check_map(struct structural_walk *w, const struct structural_rules *
     check_count(w, v, r->min_properties, r->max_properties, "properties");
     if (r->required.type != MP_ARRAY || !r->required.count) return;
     if (!structural_charge_work(w, (uint64_t)r->required.count + v.count)) return;
-    lookup_auto struct lookup fields = lookup_map(v);
+    lookup_auto struct lookup fields = fields_for(v, r->required);
     for (struct mp_iter it = mp_items(r->required); mp_iter_next(&it);)
-        if (lookup_find(&fields, mp_str(it.value)) == LOOKUP_NONE)
+        if (field_of(&fields, v, mp_str(it.value)).type == MP_END)
             report_required(w, mp_str(it.value));
 }
 
@@ -142,9 +143,9 @@ static void put_item_key(const struct structural *s, struct mp item, struct buf 
 {
     uint32_t pairs = 0;
     size_t mark = mp_begin(out);
-    lookup_auto struct lookup fields = lookup_map(item);
+    lookup_auto struct lookup fields = fields_for(item, s->list_keys);
     for (struct mp_iter it = mp_items(s->list_keys); mp_iter_next(&it);) {
-        struct mp v = lookup_value(&fields, mp_str(it.value));
+        struct mp v = field_of(&fields, item, mp_str(it.value));
         if (v.type == MP_END) continue;
         mp_put_str(out, mp_str(it.value));
         mp_put(out, v);
@@ -171,7 +172,7 @@ void structural_check_list_keys(struct structural_walk *w, const struct structur
 {
     struct map seen = {0};
     unsigned i = 0;
-    if (had_duplicates(w, s)) return;
+    bool has_duplicates = false;
     mem_auto struct buf *keys = mem_zalloc((list.count + 1) * sizeof *keys);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
         if (s->list == STRUCTURAL_MAP)
@@ -179,10 +180,12 @@ void structural_check_list_keys(struct structural_walk *w, const struct structur
         else
             mp_put(&keys[i], it.value);
         if (!map_put(&seen, keys[i].data, keys[i].len, keys)) continue;
+        if (!has_duplicates && had_duplicates(w, s)) break;
+        has_duplicates = true;
         size_t mark = path_index(&w->path, i);
         report_duplicate(w, mp_read_buf(&keys[i]));
         path_cut(&w->path, mark);
     }
-    for (unsigned k = 0; k < i; k++) buf_free(&keys[k]);
+    for (unsigned k = 0; k <= i; k++) buf_free(&keys[k]);
     map_free(&seen);
 }

@@ -2,7 +2,9 @@
 #include "kube/validation/structural_internal.h"
 
 #include "base/mem.h"
+#include "base/work.h"
 #include "kube/structural/previous.h"
+#include "proto/codec/mp_pairs.h"
 
 #include <math.h>
 
@@ -42,13 +44,18 @@ static const char *type_name(enum structural_type type)
     return names[type];
 }
 
-static void walk_part(struct structural_walk *w, const struct structural *s, struct mp v,
-                      struct mp old)
+/* Checks the field or item at `part`. `index` is the position of an item. */
+static void walk_part(struct structural_walk *w, const struct structural *s,
+                      const struct mp_iter *part, unsigned index, const struct previous *old)
 {
     struct mp around = w->old;
-    w->old = old;
-    structural_check_value(w, s, v);
+    size_t mark = w->path.len;
+    if (!w->omits_paths)
+        mark = part->map ? path_field(&w->path, part->key) : path_index(&w->path, index);
+    w->old = previous_of(old, part);
+    structural_check_value(w, s, part->value);
     w->old = around;
+    path_cut(&w->path, mark);
 }
 
 static void walk_fields(struct structural_walk *w, const struct structural *s, struct mp map)
@@ -58,10 +65,7 @@ static void walk_fields(struct structural_walk *w, const struct structural *s, s
     for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
         const struct structural_property *p = structural_property(s, it.key);
         const struct structural *below = p ? p->schema : s->additional;
-        if (!below) continue;
-        size_t mark = path_field(&w->path, it.key);
-        walk_part(w, below, it.value, previous_of(&old, &it));
-        path_cut(&w->path, mark);
+        if (below) walk_part(w, below, &it, 0, &old);
     }
     previous_end(&old);
 }
@@ -71,11 +75,8 @@ static void walk_items(struct structural_walk *w, const struct structural *s, st
     struct previous old;
     unsigned i = 0;
     previous_begin(&old, s, w->old);
-    for (struct mp_iter it = mp_items(list); s->items && mp_iter_next(&it); i++) {
-        size_t mark = path_index(&w->path, i);
-        walk_part(w, s->items, it.value, previous_of(&old, &it));
-        path_cut(&w->path, mark);
-    }
+    for (struct mp_iter it = mp_items(list); s->items && mp_iter_next(&it); i++)
+        walk_part(w, s->items, &it, i, &old);
     previous_end(&old);
     if (s->list != STRUCTURAL_ATOMIC) structural_check_list_keys(w, s, list);
 }
@@ -95,10 +96,41 @@ static void check_value(struct structural_walk *w, const struct structural *s, s
     }
 }
 
+/* Finds the same errors as check_value in a value without a previous one, but in another order and without paths. A
+ * container is checked after its parts, so that no separate pass has to find its end. */
+static void check_next(struct structural_walk *w, const struct structural *s, struct mp_cursor *c)
+{
+    const char *start = c->p;
+    struct mp v, key;
+    if (!s || !structural_charge_work(w, 1)) {
+        mp_skip(c, 1);
+        return;
+    }
+    if (!mp_step(c, &v) || (v.type == MP_NIL && s->nullable)) return;
+    work_add(WORK_STEP);
+    for (uint32_t i = 0; v.type == MP_ARRAY && i < v.count; i++) check_next(w, s->items, c);
+    for (uint32_t i = 0; v.type == MP_MAP && i < v.count; i++) {
+        if (!mp_take_short_str(c, &key.s)) mp_next(c, &key);
+        const struct structural_property *p = structural_property(s, key.s);
+        check_next(w, p ? p->schema : s->additional, c);
+    }
+    v.raw = (struct str){start, (size_t)(c->p - start)};
+    if (!type_fits(s->type, v)) report_wrong_type(w, type_name(s->type), v);
+    if (s->rules) structural_check_rules(w, s, v);
+    if (v.type == MP_MAP && s->embedded) structural_check_embedded(w, v);
+    if (v.type == MP_ARRAY && s->list != STRUCTURAL_ATOMIC) structural_check_list_keys(w, s, v);
+}
+
 void structural_check_value(struct structural_walk *w, const struct structural *s, struct mp v)
 {
     size_t before = w->causes->count;
+    if (w->omits_paths && w->old.type == MP_END && v.raw.n && w->work <= WORK_MAX) {
+        check_next(w, s, &(struct mp_cursor){v.raw.p, v.raw.p + v.raw.n});
+        return;
+    }
     if (!structural_charge_work(w, 1)) return;
+    /* The errors in an unchanged value would be dropped, so it need not be checked. */
+    if (w->old.type != MP_END && str_eq(v.raw, w->old.raw)) return;
     check_value(w, s, v);
     if (w->causes->count == before || w->old.type == MP_END || !mp_same(v, w->old)) return;
     causes_cut(w->causes, before);
@@ -128,12 +160,11 @@ bool structural_validate(const struct structural *s, struct mp doc, struct mp ol
                          struct causes *causes)
 {
     size_t before = causes->count;
-    struct structural_walk w = {.causes = causes};
+    struct structural_walk w = {.causes = causes, .old = old, .omits_paths = true};
     buf_puts(&w.path, path);
     validate(&w, s, doc, path);
-    /* Most updates are valid, so the comparison with the old document runs only in a second pass, after errors were
-     * found. */
-    if (causes->count > before && old.type != MP_END) {
+    /* Most documents are valid, so paths are built only in a second pass, after errors were found. */
+    if (causes->count > before) {
         causes_cut(causes, before);
         w = (struct structural_walk){.causes = causes, .old = old, .path = w.path};
         validate(&w, s, doc, path);

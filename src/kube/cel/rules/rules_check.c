@@ -245,6 +245,12 @@ static void check_values(struct checker *c, const struct cel_rules *r, struct le
 static void check_level(struct checker *c, const struct cel_rules *r, struct level *at)
 {
     if (at->value.type == MP_END || at->value.type == MP_NIL) return;
+    /* Without oldSelf, the parts of an unchanged value need not be matched with previous values. Their rules still
+     * run, because they count toward the cost limit and may warn. */
+    if (!r->uses_old && str_eq(at->value.raw, at->old.raw)) {
+        at->state = SAME;
+        at->old = (struct mp){0};
+    }
     for (uint32_t i = 0; i < r->rule_count && !c->ended; i++) check_rule(c, r, &r->rules[i], at);
     if (c->ended) return;
     if (at->value.type == MP_ARRAY && r->items) check_items(c, r, at);

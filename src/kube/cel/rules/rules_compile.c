@@ -272,6 +272,10 @@ static const struct cel_rules *compile_node(struct compiler *c, struct mp schema
         out.additional = compile_many(c, schema, "additionalProperties", s->additional, at,
                                       s->rules ? s->rules->max_properties : -1);
     if (!out.rule_count && !out.field_count && !out.items && !out.additional) return NULL;
+    out.uses_old =
+        (out.items && out.items->uses_old) || (out.additional && out.additional->uses_old);
+    for (uint32_t i = 0; i < out.rule_count; i++) out.uses_old |= out.rules[i].uses_old;
+    for (uint32_t i = 0; i < out.field_count; i++) out.uses_old |= out.fields[i].rules->uses_old;
     struct cel_rules *copy = arena_new_of(c->memory, struct cel_rules);
     *copy = out;
     return copy;
