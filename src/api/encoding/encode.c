@@ -38,7 +38,8 @@ static void encode_custom(const struct encoder *e, const struct object *o, struc
 {
     buf_auto struct buf doc = BUF_INIT;
     served_put_doc(o, e->version, &doc);
-    json_write(mp_read_buf(&doc), json);
+    buf_reserve(json, doc.len + doc.len / 4);
+    json_write(mp_whole(doc.data, doc.len), json);
 }
 
 /* Appends the object in an API version that differs from the stored form. If `bare` is set, apiVersion and kind are

@@ -291,7 +291,8 @@ bool body_check_structure(struct request *r, const struct write_options *o, stru
 {
     struct causes unknown = {0};
     struct error err = {0};
-    int rc = served_prune(r->route.served, doc, o->applied, out, &unknown, &err);
+    int rc =
+        served_prune_changes(r->route.served, doc, o->conforming, o->applied, out, &unknown, &err);
     if (o->unknown_fields != FIELDS_OWNED) body_add_repeated(r, &unknown);
     bool good = rc == 0;
     if (rc)

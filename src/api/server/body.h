@@ -20,6 +20,8 @@ struct write_options {
     bool patched; /* The document is the result of a patch. */
     bool applied; /* The document is an apply configuration, or the result of applying one. */
     enum strictness unknown_fields;
+    /* The current document if it conforms to the schema of its CRD (kube/crd/served.h), and otherwise empty. */
+    struct str conforming;
 };
 /* Parses ?dryRun and ?fieldValidation. */
 MUST_CHECK bool write_options_parse(struct request *r, struct write_options *out);

@@ -2,6 +2,7 @@
  * frame. An event is encoded once for all watches that need it in the same format. */
 #include "api/watch/watch.h"
 
+#include "kube/crd/served.h"
 #include "kube/protobuf/protobuf.h"
 #include "proto/codec/json.h"
 
@@ -101,6 +102,8 @@ static bool watch_encode(const struct watch *w, const struct feed_change *c, con
         o = object_next(c->before);
         o->revision = c->revision;
     }
+    if (!deleted && w->encoder.form.kind != FORM_PARTIAL)
+        served_note_change(c->before, o, w->encoder.version);
     bool shown = line_encode(w, type, o, line);
     if (deleted) object_unref(o);
     return shown;

@@ -10,7 +10,6 @@
 #include "api/server/conversion.h"
 #include "api/server/deprecated.h"
 #include "api/server/reply.h"
-#include "api/server/request_audit.h"
 #include "api/write/escalation.h"
 #include "api/write/handlers.h"
 #include "api/write/node_restriction.h"
@@ -22,6 +21,7 @@
 #include "base/mem.h"
 #include "kube/crd/served.h"
 #include "proto/codec/json.h"
+#include "proto/codec/mp_memo.h"
 #include "proto/record/record.h"
 
 enum { MUTATE_TRIES = 20 };
@@ -49,8 +49,6 @@ static void mutation_free(void *state)
     owner_conversions_free(m->conversions);
     mem_free(m);
 }
-
-static void mutate_start(struct request *r);
 
 static void mutate_pods_fetched(struct request *r, struct fetch *f)
 {
@@ -81,6 +79,7 @@ static void mutate_answer(struct request *r, const struct result *result)
     struct mutation *m = r->state;
     bool lost_race = result->http == 409 && !result_is_denial(result) && !m->has_version &&
                      ++m->tries < MUTATE_TRIES;
+    served_note_change(m->attempt.old, result->object, r->route.served);
     if (lost_race)
         mutate_start(r);
     else if (result->http >= 400)
@@ -165,7 +164,7 @@ static void mutate_answer_unchanged(struct request *r, struct mp doc)
 static void mutate_unchanged(struct request *r)
 {
     const struct mutation *m = r->state;
-    struct mp stored = mp_read_buf(&m->attempt.old_doc);
+    struct mp stored = mutate_read(&m->attempt.old_doc);
     if (m->target == TARGET_SCALE)
         mutate_answer_unchanged(r, stored);
     else
@@ -182,7 +181,7 @@ static void mutate_send(struct request *r, struct attempt *a, struct object_part
     if (c->op == COMMAND_UPDATE) policy_types_check(r, c, a->old);
     c->revision = a->old->revision;
     c->keeps_generation = r->route.kind->custom &&
-                          mutate_same_content(mp_read_buf(&a->old_doc), mp_read_buf(&a->next_doc));
+                          mutate_same_content(mutate_read(&a->old_doc), mutate_read(&a->next_doc));
     c->merges_finalizers = m->target == TARGET_FINALIZERS;
     mutate_keep_final_version(m, a->sealed, c);
     write_send(r, c, a->old, m->stored, mutate_answer);
@@ -193,7 +192,7 @@ static void mutate_store(struct request *r, struct mp admitted)
     struct mutation *m = r->state;
     struct attempt *a = &m->attempt;
     struct object_parts parts = {0};
-    struct mp whole = mp_read_buf(&a->next_doc), old = mp_read_buf(&a->old_doc);
+    struct mp whole = mutate_read(&a->next_doc), old = mutate_read(&a->old_doc);
     (void)admitted;
     if (!escalation_check(r, old, whole) || !signer_check(r, old, whole) ||
         !node_restriction_check(r, old, whole))
@@ -228,9 +227,9 @@ static void mutate_validate_scale(struct request *r, struct mp requested)
     buf_auto struct buf present = BUF_INIT, next = BUF_INIT;
     int64_t replicas = mp_i64(mp_path(requested, "spec.replicas"), 0);
     scale_put_doc(r->route.served, m->attempt.old, &present);
-    record_write(&next, FIELD_EDIT(NULL, mp_read_buf(&present),
+    record_write(&next, FIELD_EDIT(NULL, mutate_read(&present),
                                    FIELD_MAP("spec", OMIT_EMPTY(FIELD_INT("replicas", replicas)))));
-    mutate_admit(r, mp_read_buf(&next), REVIEW_VALIDATE, mutate_store);
+    mutate_admit(r, mutate_read(&next), REVIEW_VALIDATE, mutate_store);
 }
 
 static void mutate_validate(struct request *r, struct mp requested)
@@ -247,6 +246,7 @@ static void mutate_mutated(struct request *r, struct mp doc)
 {
     struct mutation *m = r->state;
     buf_auto struct buf named = BUF_INIT;
+    mp_memo_auto struct mp_memo *memo = mp_memo_begin(doc.raw.n);
     if (!body_check_path(r, doc) || !mutate_check_versions(r, &m->attempt, doc)) return;
     if (m->target == TARGET_SCALE) {
         mutate_validate(r, doc);
@@ -254,7 +254,7 @@ static void mutate_mutated(struct request *r, struct mp doc)
     }
     ownership_take_admitted(r, doc, &m->attempt.managed);
     prepare_metadata(r->route.kind, doc, r->route.name, r->route.ns, &named);
-    mutate_validate(r, mp_read_buf(&named));
+    mutate_validate(r, mutate_read(&named));
 }
 
 static void mutate_requested(struct request *r, const struct attempt *a)
@@ -268,7 +268,7 @@ static void mutate_requested(struct request *r, const struct attempt *a)
         return;
     }
     if (m->target != TARGET_SCALE) ownership_put(doc, &a->managed, &owned);
-    mutate_admit(r, owned.len ? mp_read_buf(&owned) : doc, REVIEW_MUTATE, mutate_mutated);
+    mutate_admit(r, owned.len ? mutate_read(&owned) : doc, REVIEW_MUTATE, mutate_mutated);
 }
 
 /* --- attempts --- */
@@ -292,7 +292,7 @@ static void mutate_missing(struct request *r)
         mutate_apply_new(r);
         return;
     }
-    struct mp doc = mp_read_buf(&m->input);
+    struct mp doc = mutate_read(&m->input);
     struct str uid = mp_str(mp_path(doc, "metadata.uid"));
     if (uid.n) {
         mutate_conflict(r, "Precondition failed: UID in precondition: %.*s, UID in object meta: ",
@@ -323,7 +323,10 @@ static void mutate_attempt(struct request *r, struct object *sealed)
         reply_error(r, 500, NULL, "%s", a->err.text);
         return;
     }
-    served_put_doc(a->old, r->route.served, &a->old_doc);
+    mp_memo_auto struct mp_memo *memo =
+        mp_memo_begin(a->old->body->len + status_size(a->old->status));
+    bool conforms = served_put_doc(a->old, r->route.served, &a->old_doc);
+    m->options.conforming = conforms ? buf_str(&a->old_doc) : (struct str){0};
     if (r->route.kind == kind_namespace) {
         struct pod_policy before;
         pod_policy_read(object_labels(a->old), &before, NULL);
@@ -349,6 +352,7 @@ static void mutate_fetched(struct request *r, struct fetch *f)
     struct mutation *m = r->state;
     owner_conversions_free(m->conversions);
     m->conversions = NULL;
+    m->options.conforming = (struct str){0};
     object_unref(m->stored);
     m->stored = f->count && request_converts(r) ? object_ref(f->objects[0]) : NULL;
     if (!f->count)
@@ -359,14 +363,14 @@ static void mutate_fetched(struct request *r, struct fetch *f)
         mutate_attempt(r, f->objects[0]);
 }
 
-static void mutate_start(struct request *r)
+void mutate_start(struct request *r)
 {
     mutate_reset_warnings(r);
     r->admitted = 0;
     fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE, mutate_fetched);
 }
 
-static struct mutation *mutate_new(struct request *r)
+struct mutation *mutate_new(struct request *r)
 {
     struct mutation *m = mem_new(struct mutation);
     r->state = m;
@@ -383,7 +387,7 @@ void serve_update(struct request *r)
         m->target == TARGET_SCALE ? type_by_name("autoscaling.v1.Scale") : r->route.served->type;
     if (!write_options_parse(r, &m->options) || !ownership_check(r, false)) return;
     if (!body_read(r, type, false, &m->input)) return;
-    struct mp doc = mp_read_buf(&m->input);
+    struct mp doc = mutate_read(&m->input);
     /* Kubernetes checks the name and namespace before it looks up the object. */
     if (!body_check_named(r, doc) || !body_check_path(r, doc)) return;
     struct str version = mp_str(mp_path(doc, "metadata.resourceVersion"));
@@ -398,72 +402,5 @@ void mutate_replace_as_creation(struct request *r, const struct write_options *o
     m->input = *doc;
     *doc = BUF_INIT;
     m->has_version = m->is_creation = true;
-    mutate_start(r);
-}
-
-static bool mutate_patch_type(struct request *r, struct mutation *m)
-{
-    static const struct {
-        const char *media;
-        enum mutation_how how;
-    } types[] = {{.media = "application/json-patch+json", .how = MUTATE_JSON},
-                 {.media = "application/merge-patch+json", .how = MUTATE_MERGE},
-                 {.media = "application/strategic-merge-patch+json", .how = MUTATE_STRATEGIC},
-                 {.media = "application/apply-patch+yaml", .how = MUTATE_APPLY}};
-    struct str header = http_header(r->x, "Content-Type");
-    struct media media = {0};
-    media_next(&header, &media);
-    /* A strategic merge patch needs a schema that says how to merge lists, which custom resources lack. */
-    bool custom = r->route.kind->custom;
-    for (size_t i = 0; i < COUNT_OF(types); i++) {
-        m->how = types[i].how;
-        if (str_is(media.type, types[i].media) && !(custom && m->how == MUTATE_STRATEGIC))
-            return true;
-    }
-    reply_error(r, 415, NULL,
-                "the body of the request was in an unknown format - accepted media types "
-                "include: application/json-patch+json, application/merge-patch+json, "
-                "%sapplication/apply-patch+yaml",
-                custom ? "" : "application/strategic-merge-patch+json, ");
-    return false;
-}
-
-/* A null patch changes nothing, so it is replaced with an empty one. A null merge patch is left alone, because it would
- * replace the object with null. */
-static void mutate_read_null(struct mutation *m)
-{
-    if (m->how == MUTATE_MERGE || mp_read_buf(&m->input).type != MP_NIL) return;
-    buf_clear(&m->input);
-    (m->how == MUTATE_JSON ? mp_put_array : mp_put_map)(&m->input, 0);
-}
-
-/* An apply configuration is parsed as YAML, which is a superset of JSON. */
-static bool mutate_read_patch(struct request *r, struct mutation *m)
-{
-    struct error err = {0};
-    bool yaml = m->how == MUTATE_APPLY;
-    int rc = body_parse(r, yaml, &m->input, &err);
-    if (rc == 0) mutate_read_null(m);
-    if (rc == 0) return true;
-    reply_error(r, rc == E_TOOBIG ? 413 : 400, NULL, "error decoding %s: %s",
-                yaml ? "YAML" : "patch", err.text);
-    return false;
-}
-
-void serve_patch(struct request *r)
-{
-    struct mutation *m = mutate_new(r);
-    if (!mutate_patch_type(r, m) || !write_options_parse(r, &m->options)) return;
-    m->options.patched = m->how != MUTATE_APPLY;
-    m->options.applied = m->how == MUTATE_APPLY;
-    if (!ownership_check(r, m->how == MUTATE_APPLY) || !mutate_read_patch(r, m)) return;
-    struct mp patch = mp_read_buf(&m->input);
-    request_audit_body(r, patch, false);
-    if (patch.type != (m->how == MUTATE_JSON ? MP_ARRAY : MP_MAP)) {
-        reply_error(r, 400, NULL, "a patch of this type must be %s",
-                    m->how == MUTATE_JSON ? "an array of operations" : "an object");
-        return;
-    }
-    m->has_version = mp_str(mp_path(patch, "metadata.resourceVersion")).n > 0;
     mutate_start(r);
 }

@@ -48,6 +48,16 @@ struct mutation {
     struct owner_conversions *conversions;
 };
 
+/* Reads a buffer that is empty or holds exactly one document, in constant time. */
+static inline struct mp mutate_read(const struct buf *b)
+{
+    return mp_whole(b->data, b->len);
+}
+
+/* Gives the request a new state. Once the caller has filled in the input, mutate_start begins an attempt. */
+struct mutation *mutate_new(struct request *r);
+void mutate_start(struct request *r);
+
 /* Serves a request without a state like a PUT of `doc`, which has a resourceVersion, but responds with 201. It takes
  * over `doc`. */
 void mutate_replace_as_creation(struct request *r, const struct write_options *o, struct buf *doc);

@@ -51,7 +51,7 @@ static bool apply_read_config(struct request *r, struct buf *out)
     struct mutation *m = r->state;
     struct write_options strict = m->options;
     buf_auto struct buf pruned = BUF_INIT;
-    struct mp doc = mp_read_buf(&m->input);
+    struct mp doc = mutate_read(&m->input);
     if (apply_is_typed(r)) strict.unknown_fields = FIELDS_OWNED;
     if (!apply_check(r, doc) || !body_check_path(r, doc)) return false;
     if (m->target == TARGET_SCALE) {
@@ -94,7 +94,7 @@ bool mutate_applied(struct request *r, struct attempt *a, struct mp live, struct
 {
     buf_auto struct buf config = BUF_INIT;
     if (!apply_read_config(r, &config)) return false;
-    struct mp doc = mp_read_buf(&config);
+    struct mp doc = mutate_read(&config);
     if (!mutate_check_versions(r, a, doc)) return false;
     return apply_run(r, live, doc, out, &a->managed);
 }
@@ -104,7 +104,7 @@ void mutate_apply_new(struct request *r)
     struct mutation *m = r->state;
     buf_auto struct buf config = BUF_INIT, applied = BUF_INIT, whole = BUF_INIT, managed = BUF_INIT;
     if (!apply_read_config(r, &config)) return;
-    struct mp doc = mp_read_buf(&config);
+    struct mp doc = mutate_read(&config);
     struct str uid = mp_str(mp_path(doc, "metadata.uid"));
     if (uid.n)
         mutate_conflict(r,
@@ -114,6 +114,6 @@ void mutate_apply_new(struct request *r)
     else if (!(r->route.kind->verbs & VERB_CREATE))
         reply_not_found(r);
     else if (apply_run(r, (struct mp){0}, doc, &applied, &managed) &&
-             body_check_structure(r, &m->options, mp_read_buf(&applied), &whole))
+             body_check_structure(r, &m->options, mutate_read(&applied), &whole))
         create_applied(r, &m->options, &whole, &managed);
 }

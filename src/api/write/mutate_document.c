@@ -16,7 +16,7 @@
 static bool mutate_patched(struct request *r, struct attempt *a, struct mp target, struct buf *out)
 {
     struct mutation *m = r->state;
-    struct mp input = mp_read_buf(&m->input);
+    struct mp input = mutate_read(&m->input);
     const struct type *type =
         m->target == TARGET_SCALE ? type_by_name("autoscaling.v1.Scale") : r->route.served->type;
     int rc = 0;
@@ -29,7 +29,7 @@ static bool mutate_patched(struct request *r, struct attempt *a, struct mp targe
         rc = patch_merge(target, input, out, &a->err);
     else
         rc = patch_strategic(type, target, input, out, &a->err);
-    if (rc == 0 && mp_read_buf(out).type == MP_MAP) return true;
+    if (rc == 0 && mutate_read(out).type == MP_MAP) return true;
     bool unprocessable = m->how == MUTATE_JSON && rc && rc != E_TOOBIG;
     reply_error(r,
                 unprocessable    ? 422
@@ -111,13 +111,13 @@ static bool mutate_next_scale(struct request *r, struct attempt *a, const struct
     buf_auto struct buf scale = BUF_INIT, owners = BUF_INIT, owned = BUF_INIT;
     scale_put_doc(r->route.served, a->old, &scale);
     if (m->how == MUTATE_APPLY) managed_to_scale(o, &owners);
-    ownership_put(mp_read_buf(&scale), &owners, &owned);
-    return mutate_patched(r, a, mp_read_buf(&owned), out);
+    ownership_put(mutate_read(&scale), &owners, &owned);
+    return mutate_patched(r, a, mutate_read(&owned), out);
 }
 
 static struct scaled_object mutate_scaled_object(struct request *r, const struct attempt *a)
 {
-    return (struct scaled_object){mutate_writer(r), mp_read_buf(&a->old_doc),
+    return (struct scaled_object){mutate_writer(r), mutate_read(&a->old_doc),
                                   scale_replicas_path(r->route.served)};
 }
 
@@ -126,7 +126,7 @@ static bool mutate_request_scale(struct request *r, struct attempt *a)
     buf_auto struct buf next = BUF_INIT;
     const struct scaled_object o = mutate_scaled_object(r, a);
     if (!mutate_next_scale(r, a, &o, &next)) return false;
-    struct mp doc = mp_read_buf(&next);
+    struct mp doc = mutate_read(&next);
     if (!mutate_ignores_type(r) && !body_check_type(r, doc, "autoscaling/v1", "Scale"))
         return false;
     if (!body_check_named(r, doc) || !body_check_path(r, doc) || !mutate_check_versions(r, a, doc))
@@ -139,19 +139,19 @@ static bool mutate_scale(struct request *r, struct attempt *a, struct mp doc)
 {
     const struct mutation *m = r->state;
     buf_auto struct buf whole = BUF_INIT, managed = BUF_INIT;
-    struct mp old = mp_read_buf(&a->old_doc);
+    struct mp old = mutate_read(&a->old_doc);
     struct scaled_object o = mutate_scaled_object(r, a);
     if (scale_apply(r->route.served, old, doc, &whole, &a->err)) return mutate_refuse_scale(r, a);
     if (m->how == MUTATE_APPLY)
-        managed_from_scale(&o, mp_read_buf(&a->managed), &managed);
+        managed_from_scale(&o, mutate_read(&a->managed), &managed);
     else
         managed_track_scale(&o, mp_i64(mp_path(doc, "spec.replicas"), 0), &managed);
-    ownership_put(mp_read_buf(&whole), &managed, &a->next_doc);
+    ownership_put(mutate_read(&whole), &managed, &a->next_doc);
     if (!r->route.kind->custom) return true;
     /* The schema of a custom resource may restrict the replica count. */
     const struct pipeline pipeline = write_pipeline(r);
     struct causes errors = {0}, warnings = {0};
-    struct mp scaled = mp_read_buf(&a->next_doc);
+    struct mp scaled = mutate_read(&a->next_doc);
     pipeline_validate(&pipeline, scaled, old, &errors, &warnings);
     return write_report(r, scaled, old, &errors, &warnings);
 }
@@ -227,8 +227,10 @@ static bool mutate_next(struct request *r, struct attempt *a, struct mp old, str
 {
     struct mutation *m = r->state;
     buf_auto struct buf next = BUF_INIT;
-    if (!mutate_patched(r, a, old, &next)) return false;
-    struct mp doc = mp_read_buf(&next), owners = mp_path(doc, "metadata.managedFields");
+    bool replaces = m->how == MUTATE_REPLACE;
+    if (!replaces && !mutate_patched(r, a, old, &next)) return false;
+    struct mp doc = mutate_read(replaces ? &m->input : &next);
+    struct mp owners = mp_path(doc, "metadata.managedFields");
     a->clears_managed = !r->route.kind->custom && owners.type == MP_ARRAY && !owners.count;
     if (!mutate_ignores_type(r) && !body_check_kind(r, doc)) return false;
     if (!body_check_named(r, doc) || !body_check_path(r, doc)) return false;
@@ -300,7 +302,7 @@ static void mutate_put_owners(struct attempt *a, struct mp old, struct mp next, 
     struct mp before = mp_path(old, "metadata.managedFields");
     bool is_edited = given.count && !mp_same(given, before);
     if (a->managed.len && !is_edited && mutate_is_unchanged(old, next) &&
-        managed_same_owners(before, mp_read_buf(&a->managed))) {
+        managed_same_owners(before, mutate_read(&a->managed))) {
         buf_clear(&a->managed);
         mp_put(&a->managed, before);
     }
@@ -315,8 +317,9 @@ static bool mutate_request_object(struct request *r, struct attempt *a, struct m
     buf_auto struct buf stored = BUF_INIT;
     struct mp doc = version_to_stored(r->route.served, next, &stored);
     if (!mutate_check_versions(r, a, doc) || !mutate_check_has_version(r, doc)) return false;
-    const struct pipeline pipeline = write_pipeline(r);
-    pipeline_begin_update(&pipeline, doc, mp_read_buf(&a->old_doc), r->route.ns, r->route.name,
+    struct pipeline pipeline = write_pipeline(r);
+    pipeline.conforming = m->options.conforming;
+    pipeline_begin_update(&pipeline, doc, mutate_read(&a->old_doc), r->route.ns, r->route.name,
                           &a->request);
     struct mp given = mp_path(next, "metadata.managedFields");
     if (m->how != MUTATE_APPLY && given.count) mp_put(&a->given_owners, given);
@@ -329,15 +332,15 @@ bool mutate_request(struct request *r, struct attempt *a)
     const struct mutation *m = r->state;
     buf_auto struct buf next = BUF_INIT, own = BUF_INIT;
     if (m->target == TARGET_SCALE) return mutate_request_scale(r, a);
-    struct mp shown = version_from_stored(r->route.served, mp_read_buf(&a->old_doc), &own);
+    struct mp shown = version_from_stored(r->route.served, mutate_read(&a->old_doc), &own);
     return mutate_next(r, a, shown, &next) &&
-           mutate_request_object(r, a, shown, mp_read_buf(&next));
+           mutate_request_object(r, a, shown, mutate_read(&next));
 }
 
 bool mutate_document(struct request *r, struct attempt *a, struct mp admitted)
 {
     const struct mutation *m = r->state;
-    struct mp old = mp_read_buf(&a->old_doc), doc = admitted;
+    struct mp old = mutate_read(&a->old_doc), doc = admitted;
     buf_auto struct buf whole = BUF_INIT, decided = BUF_INIT;
     if (m->target == TARGET_SCALE) return mutate_scale(r, a, doc);
     if (m->target == TARGET_STATUS && prepare_is_signing_request(r->route.kind)) {
@@ -345,12 +348,14 @@ bool mutate_document(struct request *r, struct attempt *a, struct mp admitted)
         doc = mp_whole(decided.data, decided.len);
     }
     mutate_restrict(r, m->target, doc, old, &whole);
+    buf_free(
+        &a->request); /* The next copy can reuse its memory while that is still in the CPU's cache. */
     const struct pipeline pipeline = write_pipeline(r);
     struct causes errors = {0}, warnings = {0};
     pipeline_finish_update(&pipeline, &whole, old, &errors, &warnings);
     doc = mp_whole(whole.data, whole.len);
     if (!write_report(r, doc, old, &errors, &warnings)) return false;
     mutate_keep_token_owners(r, a, old);
-    mutate_put_owners(a, old, doc, mp_read_buf(&a->given_owners));
+    mutate_put_owners(a, old, doc, mutate_read(&a->given_owners));
     return true;
 }

@@ -2,8 +2,10 @@
 
 #include "api/encoding/versions.h"
 #include "api/write/prepare.h"
+#include "kube/crd/definition.h"
 #include "kube/defaults/adjust.h"
 #include "kube/defaults/defaults.h"
+#include "kube/structural/structural.h"
 #include "kube/validation/validate.h"
 #include "proto/object/edit.h"
 
@@ -78,7 +80,16 @@ void pipeline_begin_update(const struct pipeline *p, struct mp doc, struct mp ol
 {
     buf_auto struct buf named = BUF_INIT;
     prepare_metadata(p->kind, doc, name, ns, &named);
-    pipeline_default(p, pipeline_read(&named), old, out);
+    if (!p->conforming.n) {
+        pipeline_default(p, pipeline_read(&named), old, out);
+        return;
+    }
+    structural_defaulted(definition_of(p->kind)->structural, pipeline_read(&named), p->conforming,
+                         out);
+    if (out->len) return;
+    buf_free(out);
+    *out = named;
+    named = BUF_INIT;
 }
 
 void pipeline_finish_update(const struct pipeline *p, struct buf *doc, struct mp old,

@@ -14,6 +14,8 @@ struct pipeline {
     const char *subresource;           /* A name such as "status", or NULL. */
     bool is_legacy;                    /* The cluster has legacy behavior enabled. */
     bool skips_crd_rules; /* The cluster does not enforce x-kubernetes-validations yet. */
+    /* The stored document if it conforms to the schema of its CRD (kube/crd/served.h), and otherwise empty. */
+    struct str conforming;
 };
 
 /* Appends `doc` with its defaults. `old` is the stored document, or MP_END. */
@@ -46,7 +48,8 @@ void pipeline_create(const struct pipeline *p, const struct pipeline_creation *c
 void pipeline_created_free(struct pipeline_created *c);
 #define pipeline_created_auto __attribute__((cleanup(pipeline_created_free)))
 
-/* Appends the document that an update of `old` requests, with this namespace and name and with its defaults. */
+/* Writes the document that an update of `old` requests, with this namespace and name and with its defaults. `out`
+ * must be empty. */
 void pipeline_begin_update(const struct pipeline *p, struct mp doc, struct mp old, struct str ns,
                            struct str name, struct buf *out);
 /* Adjusts the requested document in place (kube/defaults/adjust.h), and validates it as pipeline_validate does. */
