@@ -3,6 +3,7 @@
 #include "api/encoding/gzip.h"
 #include "api/encoding/scale.h"
 #include "api/server/conversion.h"
+#include "api/server/reply_withheld.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "base/wipe.h"
@@ -201,8 +202,29 @@ void reply_scale(struct request *r, struct object *o)
     reply_json(r, 200, &json);
 }
 
+static _Thread_local struct {
+    const struct request *request;
+    bool has_status;
+} reply_withheld;
+
+void reply_withheld_begin(const struct request *r)
+{
+    reply_withheld.request = r;
+    reply_withheld.has_status = false;
+}
+
+bool reply_withheld_end(void)
+{
+    reply_withheld.request = NULL;
+    return reply_withheld.has_status;
+}
+
 void reply_status(struct request *r, const struct status *s)
 {
+    if (r == reply_withheld.request) {
+        reply_withheld.has_status = true;
+        return;
+    }
     buf_auto struct buf json = BUF_INIT;
     status_put(s, &json);
     request_audit_status(r, s);

@@ -1,6 +1,10 @@
 /* Serves PUT and PATCH for an object and for subresources such as status, scale and finalize. It reads the current
  * version, computes the next one, and stores it on the condition that the object has not changed in the meantime. On a
- * conflict it starts again, unless the client specified a resourceVersion. */
+ * conflict it starts again, unless the client specified a resourceVersion.
+ *
+ * A linearizable read costs a round of messages between the masters, so the first attempt of a frequent kind of update
+ * is optimistic and uses this master's own copy. If the leader accepts the condition, that copy was current. Any other
+ * outcome, such as an error or no change, is reported only after a linearizable read. */
 #include "api/write/mutate.h"
 
 #include "api/admission/admit.h"
@@ -10,6 +14,7 @@
 #include "api/server/conversion.h"
 #include "api/server/deprecated.h"
 #include "api/server/reply.h"
+#include "api/server/reply_withheld.h"
 #include "api/write/escalation.h"
 #include "api/write/handlers.h"
 #include "api/write/node_restriction.h"
@@ -80,7 +85,9 @@ static void mutate_answer(struct request *r, const struct result *result)
     bool lost_race = result->http == 409 && !result_is_denial(result) && !m->has_version &&
                      ++m->tries < MUTATE_TRIES;
     served_note_change(m->attempt.old, result->object, r->route.served);
-    if (lost_race)
+    bool was_stale = m->is_optimistic && (result->http == 409 || result->http == 404) &&
+                     !result_is_denial(result);
+    if (lost_race || was_stale)
         mutate_start(r);
     else if (result->http >= 400)
         reply_refusal(r, r->route.name, result);
@@ -163,9 +170,11 @@ static void mutate_answer_unchanged(struct request *r, struct mp doc)
 /* An update that changes nothing sends no command to the leader, so its validating admission phase runs here. */
 static void mutate_unchanged(struct request *r)
 {
-    const struct mutation *m = r->state;
+    struct mutation *m = r->state;
     struct mp stored = mutate_read(&m->attempt.old_doc);
-    if (m->target == TARGET_SCALE)
+    if (m->is_optimistic)
+        m->attempt.is_unchanged = true;
+    else if (m->target == TARGET_SCALE)
         mutate_answer_unchanged(r, stored);
     else
         mutate_admit(r, stored, REVIEW_VALIDATE, mutate_answer_unchanged);
@@ -239,7 +248,7 @@ static void mutate_validate(struct request *r, struct mp requested)
     if (m->target == TARGET_SCALE)
         mutate_validate_scale(r, requested);
     else
-        mutate_store(r, requested);
+        mutate_store(r, (struct mp){0});
 }
 
 static void mutate_mutated(struct request *r, struct mp doc)
@@ -262,8 +271,9 @@ static void mutate_requested(struct request *r, const struct attempt *a)
     const struct mutation *m = r->state;
     buf_auto struct buf owned = BUF_INIT;
     struct mp doc = mp_whole(a->request.data, a->request.len);
-    r->admitted = REVIEW_MUTATE;
-    if (!admit_is_needed(r, RULE_UPDATE, REVIEW_MUTATE)) {
+    /* After an optimistic attempt, the leader checks that there is still no mutating rule. */
+    r->admitted = m->is_optimistic ? 0 : REVIEW_MUTATE;
+    if (m->is_optimistic || !admit_is_needed(r, RULE_UPDATE, REVIEW_MUTATE)) {
         mutate_validate(r, doc);
         return;
     }
@@ -363,11 +373,60 @@ static void mutate_fetched(struct request *r, struct fetch *f)
         mutate_attempt(r, f->objects[0]);
 }
 
+/* The checks of other writes depend on more than the object, such as on roles, keys, the legacy setting or a
+ * Pod Security level, and rely on the linearizable read to bring those up to date. */
+static bool mutate_may_be_optimistic(struct request *r)
+{
+    const struct mutation *m = r->state;
+    const struct kind *kind = r->route.kind;
+    bool is_self_contained = m->target == TARGET_STATUS ? kind != kind_csr && kind != kind_job
+                                                        : m->target == TARGET_OBJECT &&
+                                                              (kind->custom || kind == kind_lease ||
+                                                               kind == kind_configmap);
+    return is_self_contained && !m->options.dry_run && !write_pipeline(r).skips_crd_rules &&
+           !r->api->options.gate->follows &&
+           !(kind->custom && definition_of(kind)->definition->webhook.type == MP_MAP) &&
+           !admit_is_needed(r, RULE_UPDATE, REVIEW_MUTATE);
+}
+
+static void mutate_confirmed(struct request *r, struct fetch *f)
+{
+    const struct mutation *m = r->state;
+    if (f->count && f->objects[0] == m->attempt.sealed && mutate_may_be_optimistic(r)) {
+        r->admitted = REVIEW_MUTATE;
+        mutate_unchanged(r);
+        return;
+    }
+    mutate_reset_warnings(r);
+    mutate_fetched(r, f);
+}
+
+static void mutate_fetched_own(struct request *r, struct fetch *f)
+{
+    struct mutation *m = r->state;
+    reply_withheld_begin(r);
+    if (f->count) mutate_attempt(r, f->objects[0]);
+    if (reply_withheld_end() || !f->count) {
+        mutate_start(r);
+    } else if (m->attempt.is_unchanged) {
+        m->is_optimistic = false;
+        fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
+                    mutate_confirmed);
+    }
+}
+
 void mutate_start(struct request *r)
 {
+    struct mutation *m = r->state;
     mutate_reset_warnings(r);
     r->admitted = 0;
-    fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE, mutate_fetched);
+    m->is_optimistic = !m->has_started && mutate_may_be_optimistic(r);
+    m->has_started = true;
+    if (m->is_optimistic)
+        fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_ANY, mutate_fetched_own);
+    else
+        fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
+                    mutate_fetched);
 }
 
 struct mutation *mutate_new(struct request *r)

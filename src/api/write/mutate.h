@@ -20,6 +20,7 @@ struct attempt {
     /* The managedFields of the next version. The buffer is empty if there are none. */
     struct buf managed;
     bool clears_managed; /* The client sent an empty managedFields list, which removes them. */
+    bool is_unchanged;   /* An optimistic attempt has found nothing to store. */
     struct error err;
 };
 
@@ -33,6 +34,9 @@ struct mutation {
     bool has_version;
     bool is_creation; /* The client asked to create the object, and expects 201. */
     unsigned tries;
+    bool has_started;
+    /* The attempt is based on this master's own copy of the object, which no quorum has confirmed to be current. */
+    bool is_optimistic;
     struct attempt attempt;
     size_t headers; /* The length of the response headers before the first attempt. */
     /* The next version of an object that is being deleted, or NULL. It is the response if the update removes the last
@@ -66,7 +70,7 @@ void mutate_replace_as_creation(struct request *r, const struct write_options *o
  * first (see owner_conversions_pending). */
 bool mutate_request(struct request *r, struct attempt *a);
 /* Builds and validates a->next_doc from `admitted`, the request after the mutating phase. Returns false if it has sent
- * an error response. */
+ * an error response. It frees a->request, unless that is a Scale. */
 bool mutate_document(struct request *r, struct attempt *a, struct mp admitted);
 /* Returns whether two complete documents are equal apart from their metadata. */
 bool mutate_same_content(struct mp old, struct mp next);

@@ -254,6 +254,24 @@ static void a_loop_that_reads_a_long_text_each_time_is_given_up(void **state)
     assert_says(post(c, LAMPS, lamp, 422), "evaluation takes too long");
 }
 
+/* This master's copy may be stale, so only the leader or a linearizable read may settle an update. Here, such reads fail
+ * while commands still succeed. */
+static void an_update_that_stores_nothing_needs_a_linearizable_read(void **state)
+{
+    struct local_cluster *c = *state;
+    const char *path = "/api/v1/namespaces/default/configmaps/a";
+    post(c, "/api/v1/namespaces/default/configmaps", "{'metadata':{'name':'a'}}", 201);
+    c->leaderless = true;
+    patch(c, path, "{'data':{'k':'v'}}", 200);
+    patch(c, path, "{'data':{'k':'v'}}", 504);
+    patch(c, path, "{'data':{'/':'v'}}", 504);
+    patch(c, path, "{'metadata':{'resourceVersion':'999'}}", 504);
+    patch(c, "/api/v1/namespaces/default/configmaps/missing", "{}", 504);
+    c->leaderless = false;
+    patch(c, path, "{'data':{'k':'v'}}", 200);
+    patch(c, path, "{'data':{'/':'v'}}", 422);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
 int main(void)
@@ -269,6 +287,7 @@ int main(void)
         TEST(custom_objects_are_selected_by_keys_of_maps_and_by_later_defaults),
         TEST(a_pattern_that_is_slow_on_a_long_text_is_given_up),
         TEST(a_loop_that_reads_a_long_text_each_time_is_given_up),
+        TEST(an_update_that_stores_nothing_needs_a_linearizable_read),
         TEST(a_default_must_keep_the_rules),
         TEST(an_object_that_breaks_a_new_rule_can_lose_its_finalizers),
     };
