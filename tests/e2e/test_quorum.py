@@ -2,6 +2,7 @@
 import signal
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import QUICK_ELECTIONS, STEADY_ELECTION_MS, Cluster, eventually
 from writers import Writers
@@ -65,6 +66,25 @@ class Failover(unittest.TestCase):
     @staticmethod
     def others(name):
         return [m for m in ("m1", "m2", "m3") if m != name]
+
+    def test_racing_patches_of_a_large_object_each_apply_once(self) -> None:
+        """Followers patch their own copies, which are often stale, and forward deltas against them."""
+        self.start()
+        data = {f"key{i}": str(i) * 100 for i in range(200)}
+        body = {"metadata": {"name": "large", "finalizers": ["example.com/first"]}, "data": data}
+        self.assertEqual(self.cluster.call("POST", CONFIG_MAPS, body)[0], 201)
+        names = [f"example.com/f{i:02}" for i in range(18)]
+
+        def append(i: int) -> int:
+            patch = [{"op": "add", "path": "/metadata/finalizers/-", "value": names[i]}]
+            return self.cluster.call("PATCH", CONFIG_MAPS + "/large", patch, master=i % 3 + 1,
+                                     headers={"Content-Type": "application/json-patch+json"})[0]
+
+        with ThreadPoolExecutor(3) as pool:
+            self.assertEqual(set(pool.map(append, range(len(names)))), {200})
+        stored = self.cluster.get(CONFIG_MAPS + "/large")
+        self.assertEqual(sorted(stored["metadata"]["finalizers"][1:]), names)
+        self.assertEqual(stored["data"], data)
 
     def test_all_masters_are_killed_at_once(self):
         self.start()

@@ -9,6 +9,7 @@
  *   504 without Retry-After   A leader may have written the command, or may still write it. */
 #include "master/core/core_internal.h"
 
+#include "actors/objects/command/command_delta.h"
 #include "actors/system/reserved_secrets.h"
 #include "base/activity.h"
 #include "base/mem.h"
@@ -33,6 +34,8 @@ struct client_command {
     /* The number of copies that were sent to a leader, which may have written them or may still do so. */
     unsigned undecided;
     bool sent, answered;
+    /* Only the first copy is sent as a delta, because the command itself may have replaced the base since then. */
+    bool was_forwarded, is_delta;
 };
 
 static void client_command_reply(struct inbox_task *n)
@@ -166,6 +169,25 @@ static void client_command_decided_here(struct command *c, const struct result *
         client_command_decided(x, result_is_undecided(r));
 }
 
+static int client_command_forward(struct client_command *x, uint64_t leader)
+{
+    struct core *core = x->core;
+    const struct command *c = x->c;
+    buf_auto struct buf message = BUF_INIT, whole = BUF_INIT, delta = BUF_INIT;
+    command_encode(c, &whole);
+    x->is_delta = !x->was_forwarded && c->revision &&
+                  gate_has_feature(&core->gate.gate, FEATURE_DELTAS) &&
+                  command_delta_make(world_get(core->world, c->kind, c->ns, str_of(c->name)),
+                                     buf_str(&whole), &delta);
+    x->was_forwarded = true;
+    const struct buf *inner = x->is_delta ? &delta : &whole;
+    record_write(&message, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, x->is_delta ? "delta" : "command"),
+                                       FIELD_UINT(NULL, x->sequence),
+                                       FIELD_BYTES(NULL, inner->data, inner->len),
+                                       FIELD_UINT(NULL, x->sent_term)));
+    return quorum_send(core->quorum, leader, buf_str(&message));
+}
+
 static void client_command_send(struct client_command *x)
 {
     struct core *core = x->core;
@@ -183,6 +205,7 @@ static void client_command_send(struct client_command *x)
     }
     x->sent_ms = core_now_ms(core);
     x->sent_term = q.term;
+    x->is_delta = false;
     if (q.leads || x->c->dry_run) {
         struct command *copy = command_copy(x->c);
         copy->done = client_command_decided_here;
@@ -194,12 +217,7 @@ static void client_command_send(struct client_command *x)
         return;
     }
     if (!q.leader_id || q.leader_id == core->options.id) return;
-    buf_auto struct buf message = BUF_INIT, inner = BUF_INIT;
-    command_encode(x->c, &inner);
-    record_write(&message,
-                 FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "command"), FIELD_UINT(NULL, x->sequence),
-                             FIELD_BYTES(NULL, inner.data, inner.len), FIELD_UINT(NULL, q.term)));
-    int rc = quorum_send(core->quorum, q.leader_id, buf_str(&message));
+    int rc = client_command_forward(x, q.leader_id);
     if (rc == E_TOOBIG) {
         client_command_refuse(x, 413, "RequestEntityTooLarge",
                               "the object is too large to be stored; make it smaller");
@@ -318,12 +336,22 @@ static void client_command_receive_reviewed(struct core_gate *g, uint64_t sequen
         x->deadline_ms = core_now_ms(g->core) + COMMAND_TIMEOUT_MS;
 }
 
+/* The leader lacks the base of a delta, so it gets the whole command. */
+static void client_command_receive_no_base(struct core_gate *g, uint64_t sequence, uint64_t term)
+{
+    struct client_command *x = map_get(&g->by_sequence, &sequence, sizeof sequence);
+    if (x && !x->answered && x->sent && x->is_delta && term == x->sent_term) client_command_send(x);
+}
+
 void client_commands_receive(struct core_gate *g, uint64_t from, struct str bytes)
 {
     struct mp v = mp_read(bytes.p, bytes.n);
     uint64_t sequence = (uint64_t)mp_i64(mp_at(v, 1), 0), term = (uint64_t)mp_i64(mp_at(v, 3), 0);
     struct str inner = mp_str(mp_at(v, 2));
     if (mp_is(mp_at(v, 0), "command")) remote_command_receive(g->core, from, sequence, term, inner);
+    if (mp_is(mp_at(v, 0), "delta"))
+        remote_command_receive_delta(g->core, from, sequence, term, inner);
+    if (mp_is(mp_at(v, 0), "no-base")) client_command_receive_no_base(g, sequence, term);
     if (mp_is(mp_at(v, 0), "result")) client_command_receive_result(g, sequence, term, inner);
     if (mp_is(mp_at(v, 0), "reviewed")) client_command_receive_reviewed(g, sequence, term);
 }

@@ -55,6 +55,9 @@ void client_commands_tick(struct core_gate *g, uint64_t now_ms);
 /* Handles a command that another master has forwarded to this one as the leader (remote_command.c). */
 void remote_command_receive(struct core *core, uint64_t from, uint64_t sequence, uint64_t term,
                             struct str bytes);
+/* Does the same for a command that was sent as a delta (command_delta.h). */
+void remote_command_receive_delta(struct core *core, uint64_t from, uint64_t sequence,
+                                  uint64_t term, struct str bytes);
 /* Returns whether the leader was lost before it had decided the command, so that the command should be retried. */
 bool result_is_undecided(const struct result *r);
 /* Returns whether the result was decided without writing to the log. Such a result is valid only after a linearizable

@@ -10,6 +10,7 @@
  * sent only after a linearizable read has proved that this master was still the leader. */
 #include "master/core/core_internal.h"
 
+#include "actors/objects/command/command_delta.h"
 #include "actors/objects/command/review.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -176,4 +177,24 @@ void remote_command_receive(struct core *core, uint64_t from, uint64_t sequence,
     result_encode(&r, &e->result);
     remote_command_reply(core, e);
     remote_command_free(e);
+}
+
+static const struct object *remote_command_find_base(void *world, const struct kind *kind, istr ns,
+                                                     struct str name)
+{
+    return world_get(world, kind, ns, name);
+}
+
+void remote_command_receive_delta(struct core *core, uint64_t from, uint64_t sequence,
+                                  uint64_t term, struct str bytes)
+{
+    buf_auto struct buf whole = BUF_INIT;
+    /* A master that does not lead refuses a command without reading it. */
+    if (!core_leads_in(core, term) ||
+        command_delta_apply(bytes, remote_command_find_base, core->world, &whole))
+        remote_command_receive(core, from, sequence, term, buf_str(&whole));
+    else
+        remote_command_tell(
+            core, &(struct remote_command){.from = from, .sequence = sequence, .term = term},
+            "no-base");
 }

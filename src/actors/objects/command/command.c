@@ -143,7 +143,7 @@ static bool take_doc(struct mp_iter *it, struct doc **out)
     struct mp v = take(it);
     if (v.type == MP_NIL || v.type == MP_END) return true;
     /* Every document in the log must be a map. */
-    if (v.type != MP_BIN || !mp_valid(v.s.p, v.s.n) || mp_read(v.s.p, v.s.n).type != MP_MAP)
+    if (v.type != MP_BIN || !mp_valid(v.s.p, v.s.n) || mp_whole(v.s.p, v.s.n).type != MP_MAP)
         return false;
     *out = doc_new(v.s.p, v.s.n);
     return true;
