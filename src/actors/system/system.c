@@ -390,7 +390,7 @@ void system_committed(struct system *s, uint64_t index, struct str entry)
     uint64_t before = s->world->revision;
     if (world_fold(s->world, index, entry, &err))
         trace_fatal("system", "cannot apply a committed log entry: %s", err.text);
-    /* After a drop, chains start anew, so that few reads need the base keyframe. */
+    /* After a drop, new chains begin, so that few reads need the base keyframe. */
     if (s->in_flight && s->world->drop.revision <= before)
         delta_writer_committed(s->deltas, index);
     else

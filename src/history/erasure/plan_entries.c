@@ -67,18 +67,15 @@ static uint64_t unassigned_first(const struct unassigned *u)
 /* Takes everything before the revision `end`, and appends the list of those versions. */
 static void unassigned_take(struct unassigned *u, uint64_t end, struct buf *versions)
 {
-    size_t mark = mp_begin(versions);
-    uint32_t count = 0;
-    for (; unassigned_version_revision(u) < end; count++) {
-        mp_put(versions, u->version);
-        unassigned_next_version(u);
-    }
-    mp_end_array(versions, mark, count);
+    record_list_auto struct record_list taken = {0};
+    for (; unassigned_version_revision(u) < end; unassigned_next_version(u))
+        record_list_add(&taken, FIELD_VALUE(NULL, u->version));
+    record_write(versions, FIELD_LIST(NULL, &taken));
     for (; u->dependent_count && *u->dependents < end; u->dependent_count--) u->dependents++;
 }
 
 static int plan_record(struct plan_entries *p, struct unassigned *u, const struct record *r,
-                       struct buf *out, struct error *err)
+                       struct record_list *out, struct error *err)
 {
     buf_auto struct buf versions = BUF_INIT, expanded = BUF_INIT, payload = BUF_INIT;
     struct entry_head head;
@@ -94,9 +91,9 @@ static int plan_record(struct plan_entries *p, struct unassigned *u, const struc
         rc = apply_to_entry(p, mp_read_buf(&versions), buf_str(&expanded), &chain, &payload, err);
     if (rc) return rc;
     struct digest digest = digest_of(payload.data, payload.len);
-    record_write(out, FIELD_ARRAY(NULL, FIELD_UINT(NULL, r->index),
-                                  FIELD_BYTES(NULL, &digest, sizeof digest),
-                                  FIELD_VALUE(NULL, &versions)));
+    record_list_add(out, FIELD_ARRAY(NULL, FIELD_UINT(NULL, r->index),
+                                     FIELD_BYTES(NULL, &digest, sizeof digest),
+                                     FIELD_VALUE(NULL, &versions)));
     if (payload.len > r->payload.n) p->growth += payload.len - r->payload.n;
     if (p->growth <= GROWTH_MAX) return 0;
     return error_set(err, E_TOOBIG,
@@ -112,20 +109,20 @@ int plan_entries_write(struct plan_entries *p, struct buf *out, struct error *er
     struct unassigned u = {.versions = {versions, versions + p->versions.len},
                            .dependents = (const uint64_t *)p->dependents.data,
                            .dependent_count = p->dependents.len / sizeof(uint64_t)};
-    size_t mark = mp_begin(out);
-    uint32_t count = 0;
+    record_list_auto struct record_list entries = {0};
     int rc = 0;
-    for (unassigned_next_version(&u); !rc && unassigned_first(&u) != UINT64_MAX; count++) {
+    unassigned_next_version(&u);
+    while (!rc && unassigned_first(&u) != UINT64_MAX) {
         struct store_cursor *c = NULL;
         struct record r;
         uint64_t index;
         rc = store_find_revision(p->log->store, unassigned_first(&u), &index, err);
         if (!rc) rc = store_cursor_open(p->log->store, index, &c, err);
         if (!rc) rc = store_cursor_next(c, &r, err);
-        if (!rc) rc = plan_record(p, &u, &r, out, err);
+        if (!rc) rc = plan_record(p, &u, &r, &entries, err);
         store_cursor_close(c);
     }
-    mp_end_array(out, mark, count);
+    record_write(out, FIELD_LIST(NULL, &entries));
     return rc;
 }
 

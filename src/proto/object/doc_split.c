@@ -222,7 +222,7 @@ static struct doc *split_new(struct docs *table, const struct doc *body,
     return d;
 }
 
-/* The parts are valid in the sibling, at the same depth, so the body is valid if it is with empty maps in their place. */
+/* The parts are valid in the sibling, at the same depth, so validation can see nil in their place. */
 struct doc *doc_split_like(const struct doc *body, const struct doc *sibling)
 {
     struct part_values values = {.like = sibling};
@@ -234,7 +234,7 @@ struct doc *doc_split_like(const struct doc *body, const struct doc *sibling)
         struct str value = values.items[i];
         if (!str_eq(value, doc_bytes(doc_part(sibling, i)))) return NULL;
         buf_append(&rest, from, (size_t)(value.p - from));
-        mp_put_map(&rest, 0);
+        mp_put_nil(&rest);
         from = value.p + value.n;
     }
     return mp_valid(rest.data, rest.len) ? split_new(NULL, body, &values) : NULL;
