@@ -1,5 +1,6 @@
 #include "proto/schema/schema_prune.h"
 #include "proto/codec/base64.h"
+#include "proto/codec/mp_take.h"
 #include "proto/scalar/quantity.h"
 #include "proto/scalar/timefmt.h"
 #include "proto/schema/field_path.h"
@@ -7,7 +8,19 @@
 #include <assert.h>
 #include <stdio.h>
 
+/* One step of the path to the current value. The path is written out only for a message. */
+struct prune_step {
+    const struct prune_step *outer;
+    enum field_shape shape; /* The shape of the container. */
+    struct str key;
+    uint32_t index;
+};
+
+/* The pruner reads the document in one pass. A function that gets a container has only its header, and finds the items
+ * at the cursor. */
 struct pruner {
+    struct mp_cursor in;
+    const struct prune_step *step;
     struct buf *out;
     struct buf path;
     struct causes *unknown;
@@ -23,17 +36,58 @@ static const char *const type_names[] = {
     [MP_MAP] = "an object",
 };
 
+static void prune_put_path(const struct prune_step *step, struct buf *out)
+{
+    if (!step) return;
+    prune_put_path(step->outer, out);
+    if (step->shape == SHAPE_LIST)
+        path_index(out, step->index);
+    else if (step->shape == SHAPE_MAP)
+        path_key(out, step->key);
+    else
+        path_field(out, step->key);
+}
+
+static const char *prune_path(struct pruner *p)
+{
+    path_cut(&p->path, 0);
+    prune_put_path(p->step, &p->path);
+    return path_text(&p->path);
+}
+
+/* Reads a scalar or the header of a container, after its key unless `key` is NULL. */
+static bool prune_read(struct pruner *p, struct str *key, struct mp *out)
+{
+    if (key && !mp_take_str(&p->in, key)) return false;
+    const char *start = p->in.p;
+    *out = (struct mp){.type = MP_STR};
+    if (!mp_take_short_str(&p->in, &out->s) && !mp_step(&p->in, out)) return false;
+    out->raw = (struct str){start, (size_t)(p->in.p - start)};
+    return true;
+}
+
+/* Reads the rest of the value that prune_read has begun. */
+static bool prune_read_rest(struct pruner *p, struct mp *v)
+{
+    p->in.p = v->raw.p;
+    return mp_next(&p->in, v);
+}
+
+static int prune_damaged(struct pruner *p)
+{
+    return error_set(p->err, E_INVALID, "the object is not valid msgpack");
+}
+
 static int wrong_type(struct pruner *p, const char *expected, struct mp v)
 {
     return error_set(p->err, E_INVALID, "%s: expected %s, got %s",
-                     p->path.len ? path_text(&p->path) : "the object", expected,
-                     type_names[v.type]);
+                     p->step ? prune_path(p) : "the object", expected, type_names[v.type]);
 }
 
 static int prune_integer(struct pruner *p, struct mp v, int64_t low, int64_t high)
 {
     if (v.type == MP_UINT || (v.type == MP_INT && (v.i < low || v.i > high)))
-        return error_set(p->err, E_INVALID, "%s: the number is out of range", path_text(&p->path));
+        return error_set(p->err, E_INVALID, "%s: the number is out of range", prune_path(p));
     if (v.type != MP_INT) return wrong_type(p, "an integer", v);
     mp_put(p->out, v);
     return 0;
@@ -66,7 +120,7 @@ static int prune_quantity(struct pruner *p, struct mp v)
             p->err, E_INVALID,
             "%s: \"%.*s\" is not a quantity: quantities must match the regular expression "
             "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
-            path_text(&p->path), (int)(text.n < 64 ? text.n : 64), text.p);
+            prune_path(p), (int)(text.n < 64 ? text.n : 64), text.p);
     mp_put_str(p->out, buf_str(&canonical));
     return 0;
 }
@@ -77,8 +131,8 @@ static int prune_time(struct pruner *p, struct mp v, bool micro)
     char text[TIME_TEXT];
     if (v.type != MP_STR) return wrong_type(p, "a time", v);
     if (!time_parse(v.s, &us))
-        return error_set(p->err, E_INVALID, "%s: \"%.*s\" is not an RFC 3339 time",
-                         path_text(&p->path), (int)(v.s.n < 64 ? v.s.n : 64), v.s.p);
+        return error_set(p->err, E_INVALID, "%s: \"%.*s\" is not an RFC 3339 time", prune_path(p),
+                         (int)(v.s.n < 64 ? v.s.n : 64), v.s.p);
     if (micro)
         time_format_us(us, text);
     else
@@ -92,8 +146,7 @@ static int prune_bytes(struct pruner *p, struct mp v)
     struct buf bytes buf_auto = BUF_INIT;
     if (v.type != MP_STR) return wrong_type(p, "base64 text", v);
     if (!base64_decode_lenient(v.s, &bytes))
-        return error_set(p->err, E_INVALID, "%s: the text is not valid base64",
-                         path_text(&p->path));
+        return error_set(p->err, E_INVALID, "%s: the text is not valid base64", prune_path(p));
     /* The bytes are encoded again, because the client's text may contain line breaks. */
     struct buf text buf_auto = BUF_INIT;
     base64_encode(buf_str(&bytes), &text);
@@ -130,6 +183,7 @@ static int prune_scalar(struct pruner *p, enum scalar scalar, struct mp v)
     case SCALAR_BYTES:
         return prune_bytes(p, v);
     case SCALAR_ANY:
+        if (!prune_read_rest(p, &v)) return prune_damaged(p);
         break;
     case SCALAR_NONE:
         assert(false);
@@ -160,32 +214,34 @@ static int prune_element(struct pruner *p, const struct field *f, struct mp v)
     return f->type ? prune_object(p, f->type, v) : prune_scalar(p, f->scalar, v);
 }
 
+/* Prunes the items of a list or map. */
+static int prune_items(struct pruner *p, const struct field *f, uint32_t count)
+{
+    struct prune_step step = {.outer = p->step, .shape = (enum field_shape)f->shape};
+    struct str *key = f->shape == SHAPE_MAP ? &step.key : NULL;
+    for (struct mp item; step.index < count; step.index++) {
+        if (!prune_read(p, key, &item)) return prune_damaged(p);
+        if (key) mp_put_str(p->out, *key);
+        p->step = &step;
+        int rc = prune_element(p, f, item);
+        p->step = step.outer;
+        if (rc) return rc;
+    }
+    return 0;
+}
+
 static int prune_list(struct pruner *p, const struct field *f, struct mp v)
 {
     if (v.type != MP_ARRAY) return wrong_type(p, "a list", v);
     mp_put_array(p->out, v.count);
-    unsigned i = 0;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it); i++) {
-        size_t mark = path_index(&p->path, i);
-        int rc = prune_element(p, f, it.value);
-        if (rc) return rc;
-        path_cut(&p->path, mark);
-    }
-    return 0;
+    return prune_items(p, f, v.count);
 }
 
 static int prune_map(struct pruner *p, const struct field *f, struct mp v)
 {
     if (v.type != MP_MAP) return wrong_type(p, "an object", v);
     mp_put_map(p->out, v.count);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
-        size_t mark = path_key(&p->path, it.key);
-        mp_put_str(p->out, it.key);
-        int rc = prune_element(p, f, it.value);
-        if (rc) return rc;
-        path_cut(&p->path, mark);
-    }
-    return 0;
+    return prune_items(p, f, v.count);
 }
 
 static int prune_field(struct pruner *p, const struct field *f, struct mp v)
@@ -225,24 +281,32 @@ static bool is_absent(const struct field *f, struct mp v)
     }
 }
 
+static int prune_member(struct pruner *p, const struct type *type, struct mp v, uint32_t *kept)
+{
+    const struct field *f = type_field(type, p->step->key);
+    if (!f && p->unknown) {
+        const char *path = prune_path(p);
+        causes_add(p->unknown, "FieldValueInvalid", path, "unknown field \"%s\"", path);
+    }
+    if (!f) return prune_read_rest(p, &v) ? 0 : prune_damaged(p);
+    if (is_absent(f, v)) return 0;
+    mp_put_str(p->out, p->step->key);
+    ++*kept;
+    return prune_field(p, f, v);
+}
+
 static int prune_object(struct pruner *p, const struct type *type, struct mp v)
 {
     if (v.type != MP_MAP) return wrong_type(p, "an object", v);
     uint32_t kept = 0;
     size_t begin = mp_begin(p->out);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
-        const struct field *f = type_field(type, it.key);
-        size_t mark = path_field(&p->path, it.key);
-        if (!f && p->unknown)
-            causes_add(p->unknown, "FieldValueInvalid", path_text(&p->path), "unknown field \"%s\"",
-                       path_text(&p->path));
-        if (f && !is_absent(f, it.value)) {
-            mp_put_str(p->out, it.key);
-            int rc = prune_field(p, f, it.value);
-            if (rc) return rc;
-            kept++;
-        }
-        path_cut(&p->path, mark);
+    struct prune_step step = {.outer = p->step, .shape = SHAPE_OBJECT};
+    for (struct mp member; step.index < v.count; step.index++) {
+        if (!prune_read(p, &step.key, &member)) return prune_damaged(p);
+        p->step = &step;
+        int rc = prune_member(p, type, member, &kept);
+        p->step = step.outer;
+        if (rc) return rc;
     }
     mp_end_map(p->out, begin, kept);
     return 0;
@@ -251,7 +315,7 @@ static int prune_object(struct pruner *p, const struct type *type, struct mp v)
 int schema_prune(const struct type *type, struct mp doc, struct buf *out, struct causes *unknown,
                  struct error *err)
 {
-    struct pruner p = {.out = out, .unknown = unknown, .err = err};
+    struct pruner p = {.in = mp_items(doc).c, .out = out, .unknown = unknown, .err = err};
     size_t before = out->len;
     buf_reserve(out, doc.raw.n);
     int rc = prune_object(&p, type, doc);

@@ -143,6 +143,19 @@ static void untyped_values_are_kept(void **state)
                   "{'managedFields':[{'fieldsV1':{'f:a':{},'x':[null,1]}}]}");
 }
 
+static void a_truncated_document_is_an_error(void **state)
+{
+    (void)state;
+    struct buf doc
+        buf_auto =
+            doc_of("{'x':{'y':[1]},'managedFields':[{'fieldsV1':{'f:a':{}}}],'labels':{'a':'b'}}"),
+        out buf_auto = BUF_INIT;
+    for (size_t n = 1; n <= doc.len; n++)
+        assert_int_equal(schema_prune(type_by_name("apis.meta.v1.ObjectMeta"),
+                                      mp_whole(doc.data, n), &out, NULL, NULL),
+                         n < doc.len ? E_INVALID : 0);
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -161,6 +174,7 @@ int main(void)
         cmocka_unit_test(quantities_become_canonical),
         cmocka_unit_test(times_ports_and_bytes_become_canonical),
         cmocka_unit_test(untyped_values_are_kept),
+        cmocka_unit_test(a_truncated_document_is_an_error),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
