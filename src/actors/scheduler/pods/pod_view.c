@@ -8,12 +8,13 @@
 
 void pod_view_free(struct pod_view *p)
 {
+    pod_rules_unref(p->rules);
+    mem_free(p->bytes);
+    if (p->borrows) return;
     extended_free(&p->extended);
     host_ports_free(&p->ports);
-    pod_rules_unref(p->rules);
     node_keys_free(&p->node_keys);
     istr_release(p->only_node);
-    mem_free(p->bytes);
 }
 
 static struct mp filled_or_nothing(struct mp v)
@@ -162,6 +163,7 @@ void pod_view_read(struct pod_view *p, const struct pod_source *from,
                    const struct resource_row *requests)
 {
     struct mp spec = pod_view_copy(p, from);
+    p->spec = spec.raw;
     p->ns = from->ns;
     p->owner = from->owner;
     p->rules = pod_rules_read(p->ns, p->labels, spec);
@@ -183,5 +185,20 @@ void pod_view_read(struct pod_view *p, const struct pod_source *from,
     struct digest filter = filter_of(p);
     p->filter = filter.lane[0] | 1;
     p->shape = shape_of(p, &filter);
+    p->rule_group = rule_group_of(p, spec);
+}
+
+void pod_view_relabel(struct pod_view *p, const struct pod_view *original, struct mp labels)
+{
+    struct mp spec = mp_whole(original->spec.p, original->spec.n);
+    *p = *original;
+    p->borrows = true;
+    p->bytes = labels.raw.n ? mem_copy(labels.raw.p, labels.raw.n) : NULL;
+    p->labels = mp_whole(p->bytes, labels.raw.n);
+    /* Rules depend on the pod's own labels only through matchLabelKeys and mismatchLabelKeys. */
+    if (p->rules && memmem(spec.raw.p, spec.raw.n, "matchLabelKeys", strlen("matchLabelKeys")))
+        p->rules = pod_rules_read(p->ns, p->labels, spec);
+    else if (p->rules)
+        pod_rules_ref(p->rules);
     p->rule_group = rule_group_of(p, spec);
 }

@@ -15,6 +15,8 @@ struct pod_view {
     /* A copy of the labels and of the relevant fields of the spec. All slices in the view point into it. */
     char *bytes;
     struct mp labels;
+    struct str spec; /* The encoded relevant fields. */
+    bool borrows;    /* All memory except the labels and rules belongs to another view. */
     /* The pod's affinity and spread rules about other pods, or NULL if it has none. */
     struct pod_rules *rules;
     /* A digest that is equal for pods with the same labels and rules (topology.h). */
@@ -58,4 +60,7 @@ struct pod_source pod_source_of(istr ns, const struct doc *body);
 /* Fills a zeroed view. `requests` replaces the requests in the spec, unless it is NULL. */
 void pod_view_read(struct pod_view *p, const struct pod_source *from,
                    const struct resource_row *requests);
+/* Works like pod_view_read for a pod that differs from that of `original` only in its labels. `original` must outlive the
+ * new view. */
+void pod_view_relabel(struct pod_view *p, const struct pod_view *original, struct mp labels);
 void pod_view_free(struct pod_view *p);

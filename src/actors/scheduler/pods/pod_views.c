@@ -20,6 +20,8 @@ struct shared_view {
     atomic_uint refs;
     bool is_resizing;              /* The requests differ from those in the spec. */
     const struct pod_views *table; /* The table of the view, or NULL if it has been freed. */
+    struct shared_view *original;  /* A reference to the view from which `pod` borrows, or NULL. */
+    uint64_t hash;                 /* The hash of the whole key. */
     XXH128_hash_t spec;
     struct pod_view pod;
 };
@@ -34,6 +36,7 @@ static void shared_view_unref(struct shared_view *v)
 {
     if (atomic_fetch_sub_explicit(&v->refs, 1, memory_order_acq_rel) != 1) return;
     pod_view_free(&v->pod);
+    if (v->original) shared_view_unref(v->original);
     mem_free(v);
 }
 
@@ -49,20 +52,32 @@ static void doc_views_free(struct doc_view *view)
 
 static uint64_t shared_view_hash(const void *item)
 {
+    return ((const struct shared_view *)item)->hash;
+}
+
+static uint64_t shared_view_spec_hash(const void *item)
+{
     return ((const struct shared_view *)item)->spec.low64;
+}
+
+static bool shared_view_has_spec(const void *item, const void *key)
+{
+    const struct shared_view *v = item;
+    const struct view_key *k = key;
+    return v->spec.low64 == k->spec.low64 && v->spec.high64 == k->spec.high64 &&
+           v->pod.ns == k->ns && v->pod.owner == k->owner;
 }
 
 static bool shared_view_has_key(const void *item, const void *key)
 {
     const struct shared_view *v = item;
     const struct view_key *k = key;
-    return v->spec.low64 == k->spec.low64 && v->spec.high64 == k->spec.high64 &&
-           v->pod.ns == k->ns && v->pod.owner == k->owner && str_eq(v->pod.labels.raw, k->labels);
+    return shared_view_has_spec(v, k) && str_eq(v->pod.labels.raw, k->labels);
 }
 
 void pod_views_init(struct pod_views *t)
 {
-    *t = (struct pod_views){.all.hash = shared_view_hash};
+    *t = (struct pod_views){.all.hash = shared_view_hash, .originals.hash = shared_view_spec_hash};
 }
 
 void pod_views_free(struct pod_views *t)
@@ -73,15 +88,23 @@ void pod_views_free(struct pod_views *t)
         shared_view_unref(v);
     }
     hash_set_free(&t->all);
+    hash_set_free(&t->originals);
 }
 
 void pod_views_sweep(struct pod_views *t, size_t slots)
 {
     for (; slots && t->all.count; slots--) {
         struct shared_view *v = hash_set_at(&t->all, t->sweep_at++ & (t->all.cap - 1));
-        if (!v || atomic_load_explicit(&v->refs, memory_order_acquire) > 1) continue;
-        hash_set_remove(&t->all, shared_view_hash(v), v);
-        shared_view_unref(v);
+        while (v && atomic_load_explicit(&v->refs, memory_order_acquire) == 1) {
+            struct shared_view *original = v->original;
+            hash_set_remove(&t->all, shared_view_hash(v), v);
+            if (!original) hash_set_remove(&t->originals, shared_view_spec_hash(v), v);
+            /* The table still holds the original, so this is not its last reference. */
+            if (original) atomic_fetch_sub_explicit(&original->refs, 1, memory_order_acq_rel);
+            v->original = NULL;
+            shared_view_unref(v);
+            v = original;
+        }
     }
 }
 
@@ -89,7 +112,7 @@ static struct view_key view_key_of(const struct pod_source *from, const struct r
 {
     struct str labels = from->labels.raw, spec = from->spec.raw;
     const uint64_t seed[] = {(uintptr_t)from->ns, from->owner,
-                             labels.n ? hash_bytes(labels.p, labels.n) : 0,
+
                              held ? hash_bytes(held, sizeof *held) : 0};
     return (struct view_key){
         .spec = XXH3_128bits_withSeed(spec.n ? spec.p : "", spec.n, hash_bytes(seed, sizeof seed)),
@@ -122,7 +145,8 @@ static const struct pod_view *pod_views_add(struct pod_views *t, istr ns, struct
     enum { SLOTS_PER_VIEW = 8 };
     struct pod_source from = pod_source_of(ns, body);
     struct view_key key = view_key_of(&from, held);
-    struct shared_view *v = hash_set_find(&t->all, key.spec.low64, shared_view_has_key, &key);
+    uint64_t hash = key.spec.low64 ^ hash_bytes(str_not_null(key.labels.p), key.labels.n);
+    struct shared_view *v = hash_set_find(&t->all, hash, shared_view_has_key, &key);
     if (!v) {
         pod_views_sweep(t, SLOTS_PER_VIEW);
         v = mem_new(struct shared_view);
@@ -130,8 +154,16 @@ static const struct pod_view *pod_views_add(struct pod_views *t, istr ns, struct
         v->is_resizing = held != NULL;
         v->table = t;
         v->spec = key.spec;
-        pod_view_read(&v->pod, &from, held);
-        hash_set_add(&t->all, key.spec.low64, v);
+        v->hash = hash;
+        v->original = hash_set_find(&t->originals, key.spec.low64, shared_view_has_spec, &key);
+        if (v->original) {
+            atomic_fetch_add_explicit(&v->original->refs, 1, memory_order_relaxed);
+            pod_view_relabel(&v->pod, &v->original->pod, from.labels);
+        } else {
+            pod_view_read(&v->pod, &from, held);
+            hash_set_add(&t->originals, key.spec.low64, v);
+        }
+        hash_set_add(&t->all, hash, v);
     }
     body_add_view(body, v);
     return &v->pod;

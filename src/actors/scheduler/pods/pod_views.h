@@ -7,6 +7,9 @@
 
 struct pod_views {
     struct hash_set all;
+    /* The first view of each namespace, owner and spec. Views with other labels are derived from it, which is common
+     * because a binding adds the node's topology labels. */
+    struct hash_set originals;
     size_t sweep_at;
 };
 

@@ -56,11 +56,52 @@ static void a_new_table_does_not_use_the_views_of_an_earlier_one(void **state)
     doc_unref(fpga);
 }
 
+static void assert_same_view(const struct pod_view *a, const struct pod_view *b)
+{
+    assert_true(digest_equal(&a->shape, &b->shape) && digest_equal(&a->rule_group, &b->rule_group));
+    assert_true(mp_same(a->labels, b->labels) && mp_same(a->selector, b->selector));
+    assert_int_equal(!a->rules, !b->rules);
+    if (a->rules && b->rules) assert_true(digest_equal(&a->rules->peers->id, &b->rules->peers->id));
+}
+
+#define APART(more)                                                                                \
+    "'affinity':{'podAntiAffinity':{'requiredDuringSchedulingIgnoredDuringExecution':"             \
+    "[{'topologyKey':'zone','labelSelector':{}" more "}]}}"
+
+static void a_derived_view_equals_one_that_is_read(void **state)
+{
+    (void)state;
+    static const char *const labels[] = {"", LABELS, "'labels':{'app':'db','zone':'a'}"};
+    static const char *const specs[] = {SPEC, APART(""), APART(",'matchLabelKeys':['app']"),
+                                        APART(",'mismatchLabelKeys':['app']")};
+    enum { N = COUNT_OF(labels) };
+    struct pod_views views;
+    pod_views_init(&views);
+    for (size_t i = 0; i < COUNT_OF(specs) * N * N; i++) {
+        struct doc *first = body_of(labels[i % N], specs[i / N / N]),
+                   *second = body_of(labels[i / N % N], specs[i / N / N]);
+        struct pod_source source = pod_source_of(NULL, second);
+        struct pod_view read = {0};
+        pod_view_read(&read, &source, NULL);
+        pod_views_get(&views, NULL, first);
+        const struct pod_view *derived = pod_views_get(&views, NULL, second);
+        doc_unref(first);
+        pod_views_sweep(&views, views.all.cap);
+        assert_same_view(derived, &read);
+        pod_view_free(&read);
+        doc_unref(second);
+        pod_views_sweep(&views, views.all.cap);
+        assert_int_equal(views.all.count + views.originals.count, 0);
+    }
+    pod_views_free(&views);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_equivalent_pods_share_a_view),
         cmocka_unit_test(a_new_table_does_not_use_the_views_of_an_earlier_one),
+        cmocka_unit_test(a_derived_view_equals_one_that_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
