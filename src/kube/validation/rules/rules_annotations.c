@@ -55,7 +55,8 @@ void check_pod_specific_annotations(struct checker *c, const char *where, struct
     for (struct mp_iter it = mp_items(mp_path(pod, "metadata.annotations")); mp_iter_next(&it);) {
         struct str key = it.key, value = mp_str(it.value);
         if (!key.p) continue; /* Skip the items of an array, which have no keys. */
-        mem_auto char *item = mem_printf("%s[%.*s]", where, STR_ARGS(key));
+        bool is_reported = str_is(key, MIRROR) || str_starts(key, APPARMOR);
+        mem_auto char *item = is_reported ? mem_printf("%s[%.*s]", where, STR_ARGS(key)) : NULL;
         if (str_is(key, MIRROR) && check_empty(mp_get(spec, "nodeName"))) {
             check_invalid(c, item, it.value,
                           "must set spec.nodeName if mirror pod annotation is set");

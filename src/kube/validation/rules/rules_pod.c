@@ -159,7 +159,10 @@ void check_toleration(struct checker *c, const struct check_scope *at)
 check_fn check_ephemeral_claims;
 void check_ephemeral_claims(struct checker *c, const struct check_scope *at)
 {
-    struct mp volumes = mp_get(check_get(at, "spec"), "volumes");
+    struct mp spec = check_get(at, "spec");
+    /* This rule also runs for a known spec, and a search of the bytes is faster than skipping the containers. */
+    if (!spec.raw.n || !memmem(spec.raw.p, spec.raw.n, "ephemeral", strlen("ephemeral"))) return;
+    struct mp volumes = mp_get(spec, "volumes");
     struct str pod = check_object_name(at);
     struct map ephemeral = {0};
     unsigned i = 0;

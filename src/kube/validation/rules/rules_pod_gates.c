@@ -28,7 +28,8 @@ check_fn check_gated_node;
 void check_gated_node(struct checker *c, const struct check_scope *at)
 {
     struct mp spec = check_get(at, "spec");
-    if (!check_is_update(c) && pod_is_gated(spec) && !check_empty(mp_get(spec, "nodeName")))
+    if (!check_is_update(c) && !c->known_valid && pod_is_gated(spec) &&
+        !check_empty(mp_get(spec, "nodeName")))
         check_forbidden(c, "spec.nodeName",
                         "cannot be set until all schedulingGates have been cleared");
 }
