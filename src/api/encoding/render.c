@@ -39,9 +39,16 @@ static void put_pair(struct str key, struct mp value, struct buf *out)
 
 static void fragment_find_holes(struct fragment *f, const struct buf *text)
 {
-    for (uint32_t i = 0; i < text->len; i++)
+    const uint64_t ones = UINT64_MAX / 255;
+    for (uint32_t i = 0; i < text->len; i++) {
+        /* Holes are rare, so skip eight bytes at a time while none of them is small enough to be one. */
+        for (uint64_t word; text->len - i > sizeof word; i += sizeof word) {
+            memcpy(&word, text->data + i, sizeof word);
+            if ((word - ones * (JSON_HOLE_LAST + 1)) & ~word & ones * 0x80) break;
+        }
         if (text->data[i] >= JSON_HOLE && text->data[i] <= JSON_HOLE_LAST)
             buf_append(&f->holes, &i, sizeof i);
+    }
 }
 
 static void fragment_of_body(struct fragment *f, const struct doc *body)

@@ -91,7 +91,7 @@ static bool find_name(struct str body, struct str name, size_t *at)
     static const char key[] = "\"name\"";
     buf_printf(&quoted, "\"%.*s\"", STR_ARGS(name));
     const char *found = memmem(body.p, body.n, quoted.data, quoted.len);
-    if (!found || memmem(body.p, body.n, "\\u", 2)) return false;
+    if (!found || (memchr(body.p, '\\', body.n) && memmem(body.p, body.n, "\\u", 2))) return false;
     size_t begin = (size_t)(found - body.p), behind = begin + quoted.len, colon = begin;
     if (memmem(body.p + behind, body.n - behind, quoted.data, quoted.len)) return false;
     while (colon && strchr(" \t\r\n", body.p[colon - 1])) colon--;
