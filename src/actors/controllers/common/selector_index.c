@@ -122,6 +122,7 @@ void selector_index_each(const struct selector_index *index, istr ns, struct mp 
 void selector_index_each_changed(const struct selector_index *index, const struct object *before,
                                  const struct object *after, selector_index_fn *fn, void *ctx)
 {
+    if (!index->groups.count) return;
     istr ns = (after ? after : before)->id->ns;
     if (before && (!after || after->body != before->body))
         selector_index_each(index, ns, object_labels(before), fn, ctx);

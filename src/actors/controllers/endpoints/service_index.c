@@ -18,11 +18,15 @@ static void service_enqueue(struct service *s, uint64_t revision)
 
 /* --- pods --- */
 
+static bool pod_may_serve(const struct object *pod)
+{
+    return pod && pod->node && !pod_is_finished(pod) && mp_str(status_path(pod->status, "podIP")).n;
+}
+
 /* A pod can be an endpoint if it is on a node, has not finished, and has an IP address. */
 static bool service_selects(const struct service *s, const struct object *pod)
 {
-    return pod && pod->node && s->selector && selector_matches(s->selector, object_labels(pod)) &&
-           !pod_is_finished(pod) && mp_str(status_path(pod->status, "podIP")).n;
+    return s->selector && pod_may_serve(pod) && selector_matches(s->selector, object_labels(pod));
 }
 
 static struct str second_address(const struct object *pod)
@@ -107,6 +111,7 @@ void services_pod_changed(struct endpoints_controller *c, const struct change *c
 {
     struct change copy = *change;
     pod_finder_changed(&c->finder, change->before, change->after);
+    if (!pod_may_serve(change->before) && !pod_may_serve(change->after)) return;
     selector_index_each_changed(&c->index, change->before, change->after, on_match, &copy);
 }
 
