@@ -8,12 +8,11 @@
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_traits.h"
 
 struct ephemeral_claims {
     struct reconciler reconciler;
     struct recorder *recorder;
-    /* The most recent pod body that was found to have no ephemeral volume. */
-    struct doc *without;
 };
 
 static struct ephemeral_claims *ephemeral_of(struct reconciler *r)
@@ -21,13 +20,11 @@ static struct ephemeral_claims *ephemeral_of(struct reconciler *r)
     return container_of(r, struct ephemeral_claims, reconciler);
 }
 
-static bool has_ephemeral(struct ephemeral_claims *c, const struct object *pod)
+static bool has_ephemeral(const struct object *pod)
 {
-    if (pod->body == c->without) return false;
+    if (!pod_body_has_claims(pod->body)) return false;
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
         if (mp_get(it.value, "ephemeral").type == MP_MAP) return true;
-    doc_unref(c->without);
-    c->without = doc_ref(pod->body);
     return false;
 }
 
@@ -85,8 +82,7 @@ static void ephemeral_reconcile(struct reconciler *r, struct work_item *item)
 
 static void queue_if_ephemeral(struct work_queue *q, const struct object *pod, uint64_t cause)
 {
-    if (has_ephemeral(ephemeral_of(container_of(q, struct reconciler, queue)), pod))
-        work_queue_add(q, kind_pod, pod->id->ns, object_name(pod), cause);
+    if (has_ephemeral(pod)) work_queue_add(q, kind_pod, pod->id->ns, object_name(pod), cause);
 }
 
 /* Queues the pods that use a removed claim. This recreates a claim that was deleted before its pod, and creates one
@@ -107,9 +103,6 @@ static void ephemeral_changed(struct reconciler *r, const struct change *change)
         claim_removed(r, change);
     else if (any->id->kind == kind_pod && !change->before)
         queue_if_ephemeral(&r->queue, any, change->revision);
-    if (!change_gives_up(change, ephemeral_of(r)->without)) return;
-    doc_unref(ephemeral_of(r)->without);
-    ephemeral_of(r)->without = NULL;
 }
 
 static void ephemeral_add_all(struct reconciler *r)
@@ -126,7 +119,6 @@ static void ephemeral_init(struct reconciler *r, const struct controller_times *
 static void ephemeral_free(struct reconciler *r)
 {
     recorder_free(ephemeral_of(r)->recorder);
-    doc_unref(ephemeral_of(r)->without);
 }
 
 static const struct reconciler_type ephemeral_type = {

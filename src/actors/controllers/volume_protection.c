@@ -96,7 +96,7 @@ static void protection_changed(struct reconciler *r, const struct change *change
     struct users_change users = {r, change->revision};
     struct change moved = *change;
     if (kind == kind_pod && change->before && after && pod_is_shut_down(after)) moved.after = NULL;
-    claim_users_moved(system_claim_users(r->system), &moved, users_changed, &users);
+    claim_users_moved(&moved, users_changed, &users);
     if ((kind == kind_pvc || kind == kind_pv) && after && may_need_update(after))
         work_queue_add(&r->queue, kind, after->id->ns, object_name(after), change->revision);
 }

@@ -1,7 +1,9 @@
 #include "proto/object/pod.h"
 
 #include "proto/object/condition.h"
+#include "proto/object/doc_split.h"
 #include "proto/object/pod_resources.h"
+#include "proto/object/pod_traits.h"
 #include "proto/scalar/quantity.h"
 
 #include <stdio.h>
@@ -10,6 +12,8 @@ enum phase { PHASE_OTHER, PHASE_PENDING, PHASE_RUNNING, PHASE_SUCCEEDED, PHASE_F
 static const struct str phases[PHASES] = {
     {0}, STR("Pending"), STR("Running"), STR("Succeeded"), STR("Failed")};
 enum { FLAG_PHASE = 7, FLAG_READY = 8, FLAGS_KNOWN = 16 };
+/* A spec uses the other bits of doc.pod_flags. */
+enum { TRAIT_CLAIMS = 32, TRAIT_GATED = 64, TRAITS_KNOWN = 128 };
 
 /* Reading only the form is enough, because the phase and readiness are always in the shared part of a status
  * (object_status.h). */
@@ -28,7 +32,7 @@ static unsigned flags_of(const struct object *pod)
     struct doc *form = pod->status.form;
     if (!form) return 0;
     unsigned flags = atomic_load_explicit(&form->pod_flags, memory_order_relaxed);
-    if (flags) return flags;
+    if (flags & FLAGS_KNOWN) return flags;
     flags = flags_read(form);
     atomic_store_explicit(&form->pod_flags, (unsigned char)flags, memory_order_relaxed);
     return flags;
@@ -55,6 +59,31 @@ bool pod_is_gated(struct mp spec)
 {
     struct mp gates = mp_get(spec, "schedulingGates");
     return gates.type == MP_ARRAY && gates.count > 0;
+}
+
+static unsigned traits_of(const struct doc *body)
+{
+    struct doc *holder = body->part_count ? doc_spec_part(body) : (struct doc *)body;
+    unsigned traits = atomic_load_explicit(&holder->pod_flags, memory_order_relaxed);
+    if (traits & TRAITS_KNOWN) return traits;
+    struct mp spec = doc_path(body, "spec");
+    traits = TRAITS_KNOWN | (pod_is_gated(spec) ? TRAIT_GATED : 0);
+    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
+        if (mp_get(it.value, "persistentVolumeClaim").type == MP_MAP ||
+            mp_get(it.value, "ephemeral").type == MP_MAP)
+            traits |= TRAIT_CLAIMS;
+    atomic_store_explicit(&holder->pod_flags, (unsigned char)traits, memory_order_relaxed);
+    return traits;
+}
+
+bool pod_body_has_claims(const struct doc *body)
+{
+    return traits_of(body) & TRAIT_CLAIMS;
+}
+
+bool pod_body_is_gated(const struct doc *body)
+{
+    return traits_of(body) & TRAIT_GATED;
 }
 
 bool container_is_sidecar(struct mp init_container)

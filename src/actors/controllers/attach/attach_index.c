@@ -126,7 +126,7 @@ static void attach_pod_changed(struct attach_change *c, const struct change *cha
     c->node = change_object(change)->node;
     if (!c->node || !world_count(c->attacher->reconciler.world, kind_pv)) return;
     if (before && after && pod_is_finished(after) && !pod_is_finished(before)) moved.after = NULL;
-    claim_users_moved(system_claim_users(c->attacher->reconciler.system), &moved, add_volume_of, c);
+    claim_users_moved(&moved, add_volume_of, c);
 }
 
 static void queue_if_csi(struct work_queue *q, const struct object *volume, uint64_t cause)

@@ -153,7 +153,7 @@ static void binder_changed(struct reconciler *r, const struct change *change)
     struct binder_change c = {binder_of(r), change->revision};
     const struct kind *kind = change_object(change)->id->kind;
     if (kind == kind_pod)
-        claim_users_moved(system_claim_users(r->system), change, claim_used, &c);
+        claim_users_moved(change, claim_used, &c);
     else if (kind == kind_pvc)
         claim_changed(&c, change);
     else if (kind == kind_pv)

@@ -9,6 +9,7 @@
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/pod_traits.h"
 #include "proto/object/unschedulable.h"
 
 #include <stdio.h>
@@ -51,7 +52,7 @@ static void decide_bind(struct world *w, const struct actor *a, const struct com
         refuse_binding(a, out, "is being deleted, cannot be assigned to a host");
     } else if (pod->node) {
         refuse_binding(a, out, "is already assigned to node \"%s\"", pod->node);
-    } else if (pod_is_gated(doc_path(pod->body, "spec"))) {
+    } else if (pod_body_is_gated(pod->body)) {
         refuse_binding(a, out, "has non-empty .spec.schedulingGates");
     } else {
         decide_metadata(w, a, c, out);

@@ -3,15 +3,13 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_traits.h"
 
 struct claim_users {
     struct subscriber subscriber;
     struct world *world;
     /* Maps the address of the interned namespace plus the claim's name to a struct claim_use. */
     struct map by_claim;
-    /* The most recent pod body that uses no claims. Caching it saves parsing, because pods from one template share
-     * their body and arrive consecutively. */
-    struct doc *no_claims;
 };
 
 struct claim_use {
@@ -102,33 +100,27 @@ static void use_end(struct claim_users *u, const struct object *pod, struct str 
 
 /* Returns the changed pod if the change affects the index, or NULL. A pod's volumes never change, so only its creation,
  * removal and binding matter. */
-static const struct object *moved_pod(const struct claim_users *u, const struct change *change)
+static const struct object *moved_pod(const struct change *change)
 {
     const struct object *before = change->before, *after = change->after;
     const struct object *pod = after ? after : before;
-    if (pod->id->kind != kind_pod || pod->body == u->no_claims) return NULL;
+    if (pod->id->kind != kind_pod || !pod_body_has_claims(pod->body)) return NULL;
     return before && after && before->node == after->node ? NULL : pod;
 }
 
 static void pod_moved(struct claim_users *u, const struct object *pod, bool exists)
 {
     char name[CLAIM_NAME];
-    bool any = false;
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);) {
         if (!pod_claim_name(object_name(pod), it.value, name)) continue;
-        any = true;
         (exists ? use_begin : use_end)(u, pod, str_of(name));
     }
-    if (any) return;
-    doc_unref(u->no_claims);
-    u->no_claims = doc_ref(pod->body);
 }
 
-void claim_users_moved(const struct claim_users *u, const struct change *change, claim_users_fn *fn,
-                       void *ctx)
+void claim_users_moved(const struct change *change, claim_users_fn *fn, void *ctx)
 {
     char name[CLAIM_NAME];
-    const struct object *pod = moved_pod(u, change);
+    const struct object *pod = moved_pod(change);
     if (!pod) return;
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
         if (pod_claim_name(object_name(pod), it.value, name)) fn(ctx, pod->id->ns, str_of(name));
@@ -143,6 +135,7 @@ static bool changes_volumes(const struct claim_users *u, const struct change *c)
 {
     return u->by_claim.count && c->before && c->after && c->after->id->kind == kind_pod &&
            c->before->body != c->after->body &&
+           (pod_body_has_claims(c->before->body) || pod_body_has_claims(c->after->body)) &&
            !str_eq(doc_path(c->before->body, "spec.volumes").raw,
                    doc_path(c->after->body, "spec.volumes").raw);
 }
@@ -151,13 +144,10 @@ static void users_changed(struct subscriber *s, const struct change *change)
 {
     struct claim_users *u = users_of(s);
     /* Only validation keeps the volumes unchanged. The index does not rely on it, because it points to actors. */
-    if (moved_pod(u, change) || changes_volumes(u, change)) {
+    if (moved_pod(change) || changes_volumes(u, change)) {
         if (change->before) pod_moved(u, change->before, false);
         if (change->after) pod_moved(u, change->after, true);
     }
-    if (!change_gives_up(change, u->no_claims)) return;
-    doc_unref(u->no_claims);
-    u->no_claims = NULL;
 }
 
 static void users_clear(struct claim_users *u)
@@ -166,8 +156,6 @@ static void users_clear(struct claim_users *u)
     for (size_t i = 0; (use = map_next(&u->by_claim, &i));) use_free(u, use);
     map_free(&u->by_claim);
     u->by_claim = (struct map){0};
-    doc_unref(u->no_claims);
-    u->no_claims = NULL;
 }
 
 static void users_restored(struct subscriber *s)
@@ -175,7 +163,7 @@ static void users_restored(struct subscriber *s)
     struct claim_users *u = users_of(s);
     users_clear(u);
     for (struct actor *a = world_first(u->world, kind_pod, NULL); a; a = world_next(a, NULL))
-        if (a->object->body != u->no_claims) pod_moved(u, a->object, true);
+        if (pod_body_has_claims(a->object->body)) pod_moved(u, a->object, true);
 }
 
 struct claim_users *claim_users_new(struct world *w)

@@ -13,8 +13,7 @@ void claim_users_free(struct claim_users *u);
 /* claim_users_moved calls this function for each claim of a pod that was created, removed or bound to a node. It
  * ignores all other changes. */
 typedef void claim_users_fn(void *ctx, istr ns, struct str claim);
-void claim_users_moved(const struct claim_users *u, const struct change *change, claim_users_fn *fn,
-                       void *ctx);
+void claim_users_moved(const struct change *change, claim_users_fn *fn, void *ctx);
 
 /* Returns whether the claim is used by a pod that is bound to a node. */
 bool claim_users_any_placed(const struct claim_users *u, istr ns, struct str claim);
