@@ -190,13 +190,13 @@ static bool admit_pod_input(struct world *w, const struct actor *a, const struct
                             struct admitted_pod *result, struct decision *out)
 {
     struct admission_cache *cache = &w->admission->cache;
-    doc_auto struct doc *input = pod_input_of(body);
-    if (admission_cache_find(cache, a->ns, input, result)) return true;
-    struct doc *admitted = run_plugins(w, a, c, doc_ref(input), ON_CREATE, out);
+    struct digest key = pod_input_key(body);
+    if (admission_cache_find(cache, a->ns, &key, result)) return true;
+    struct doc *admitted = run_plugins(w, a, c, pod_input_of(body), ON_CREATE, out);
     if (!admitted) return false;
     result->status = docs_intern(&w->docs, first ? first(c, admitted) : NULL);
     result->body = docs_intern_pod(&w->docs, admitted);
-    admission_cache_keep(cache, a->ns, input, *result);
+    admission_cache_keep(cache, a->ns, &key, *result);
     return true;
 }
 
@@ -208,7 +208,7 @@ static bool admit_pod(struct world *w, const struct actor *a, const struct comma
     if (admission_cache_find_recent(cache, a->ns, body, result)) return true;
     if (!admit_pod_input(w, a, c, body, first, result, out)) return false;
     doc_auto struct doc *reduced = result->body;
-    result->body = docs_intern_pod(&w->docs, pod_input_merge(body, reduced));
+    result->body = docs_intern_pod(&w->docs, pod_input_merge(&w->docs, body, reduced));
     admission_cache_keep_recent(cache, a->ns, body, *result);
     return true;
 }

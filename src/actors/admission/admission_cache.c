@@ -11,7 +11,7 @@ struct cached_admission {
 
 struct cached_namespace {
     istr ns;
-    /* Maps the digest of a reduced body to its struct cached_admission. */
+    /* Maps the key of a reduced body to its struct cached_admission. */
     struct map by_given;
 };
 
@@ -31,17 +31,16 @@ static void admitted_unref(struct admitted_pod p)
     doc_unref(p.status);
 }
 
-bool admission_cache_find(const struct admission_cache *c, istr ns, const struct doc *input,
+bool admission_cache_find(const struct admission_cache *c, istr ns, const struct digest *key,
                           struct admitted_pod *out)
 {
     struct cached_namespace *cn = cached_namespace_of(c, ns);
-    struct cached_admission *found =
-        cn ? map_get(&cn->by_given, doc_digest(input), sizeof(struct digest)) : NULL;
+    struct cached_admission *found = cn ? map_get(&cn->by_given, key, sizeof(struct digest)) : NULL;
     if (found) *out = admitted_ref(found->result);
     return found;
 }
 
-void admission_cache_keep(struct admission_cache *c, istr ns, const struct doc *input,
+void admission_cache_keep(struct admission_cache *c, istr ns, const struct digest *key,
                           struct admitted_pod result)
 {
     if (c->count >= CACHE_MAX) admission_cache_clear(c);
@@ -52,7 +51,7 @@ void admission_cache_keep(struct admission_cache *c, istr ns, const struct doc *
         map_put(&c->namespaces, &cn->ns, sizeof cn->ns, cn);
     }
     struct cached_admission *kept = mem_new(struct cached_admission);
-    *kept = (struct cached_admission){*doc_digest(input), admitted_ref(result)};
+    *kept = (struct cached_admission){*key, admitted_ref(result)};
     map_put(&cn->by_given, &kept->key, sizeof kept->key, kept);
     c->count++;
 }

@@ -24,9 +24,9 @@ struct admission_cache {
 };
 
 /* The find functions return false if the result is not cached. Otherwise they store new references in *out. */
-bool admission_cache_find(const struct admission_cache *c, istr ns, const struct doc *input,
+bool admission_cache_find(const struct admission_cache *c, istr ns, const struct digest *key,
                           struct admitted_pod *out);
-void admission_cache_keep(struct admission_cache *c, istr ns, const struct doc *input,
+void admission_cache_keep(struct admission_cache *c, istr ns, const struct digest *key,
                           struct admitted_pod result);
 bool admission_cache_find_recent(const struct admission_cache *c, istr ns, const struct doc *given,
                                  struct admitted_pod *out);

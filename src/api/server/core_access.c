@@ -197,9 +197,10 @@ void fetch_unchanged(struct request *r, const struct kind *kind, struct str ns, 
     api_query(r->api, &f->query, FRESH_ANY);
 }
 
+/* A document has been validated before it is split. */
 static bool command_doc_is_valid(const struct doc *d)
 {
-    return !d || mp_valid(doc_bytes(d).p, d->len);
+    return !d || d->part_count || mp_valid(doc_bytes(d).p, d->len);
 }
 
 void request_send_command(struct request *r, struct command *c,

@@ -284,13 +284,15 @@ static void create_try(struct request *r)
         admit_request(r, &a, REVIEW_VALIDATE, create_refuse_version);
         return;
     }
-    if (object_split(r->route.kind, create_read(&whole), &parts, &err)) {
+    if (c->known.complete ? known_spec_split(&c->known, &whole, &parts, &err)
+                          : object_split(r->route.kind, create_read(&whole), &parts, &err)) {
         reply_error(r, 400, NULL, "%s", err.text);
         return;
     }
     if (r->route.kind == kind_secret)
         parts.body = seal_encrypt(r->api->options.seal_key, parts.body, NULL);
-    if (c->may_keep_spec) known_specs_keep(r->api->known_specs, &c->spec_key, create_read(&whole));
+    if (c->may_keep_spec)
+        known_specs_keep(r->api->known_specs, &c->spec_key, create_read(&whole), &parts.body);
     create_remember(r, &parts);
     create_send(r, &parts);
 }

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/codec/mp_take.h"
+#include "proto/object/edit.h"
 
 /* Sharing a value costs about 100 bytes of headers, so smaller values stay in the outline. */
 enum { PART_BYTES_MIN = 256 };
@@ -193,6 +194,21 @@ static bool find_parts(const struct doc *body, struct part_values *out)
     return spec.n >= PART_BYTES_MIN && mp_whole(spec.p, spec.n).type == MP_MAP;
 }
 
+/* Takes over the references to the parts. */
+static struct doc *split_assemble(struct str outline, const struct split_part *parts,
+                                  unsigned count)
+{
+    size_t len = outline.n, parts_size = count * sizeof *parts;
+    for (unsigned i = 0; i < count; i++) len += parts[i].doc->len - MP_HOLE_BYTES;
+    /* The memory is zeroed because the padding is part of doc_identity. */
+    struct doc *d = mem_zalloc(sizeof *d + split_parts_offset(outline.n) + parts_size);
+    *d = (struct doc){.refs = 1, .len = (uint32_t)len, .part_count = (uint8_t)count};
+    split_header(d)->outline_len = outline.n;
+    memcpy(d->own + sizeof(struct split_header), str_not_null(outline.p), outline.n);
+    memcpy(split_parts(d), parts, parts_size);
+    return d;
+}
+
 static struct doc *split_new(struct docs *table, const struct doc *body,
                              const struct part_values *values)
 {
@@ -208,13 +224,7 @@ static struct doc *split_new(struct docs *table, const struct doc *body,
         mp_put_hole(&outline, (uint8_t)i);
         from = value.p + value.n;
     }
-    size_t parts_size = values->count * sizeof *parts;
-    /* The memory is zeroed because the padding is part of doc_identity. */
-    struct doc *d = mem_zalloc(sizeof *d + split_parts_offset(outline.len) + parts_size);
-    *d = (struct doc){.refs = 1, .len = body->len, .part_count = (uint8_t)values->count};
-    split_header(d)->outline_len = outline.len;
-    memcpy(d->own + sizeof(struct split_header), str_not_null(outline.data), outline.len);
-    memcpy(split_parts(d), parts, parts_size);
+    struct doc *d = split_assemble(buf_str(&outline), parts, values->count);
     if (atomic_load_explicit(&body->has_digest, memory_order_acquire) == DOC_DIGEST_DONE) {
         d->own_digest = body->own_digest;
         atomic_init(&d->has_digest, DOC_DIGEST_DONE);
@@ -264,4 +274,38 @@ struct doc *doc_index_intern_pod(struct doc_index *x, struct docs *table, struct
     }
     doc_unref(body);
     return split;
+}
+
+/* --- editing --- */
+
+struct doc *doc_split_with_spec(struct docs *table, const struct doc *body, const struct doc *other)
+{
+    struct split_part parts[DOC_PARTS_MAX];
+    for (unsigned i = 0; i < body->part_count; i++) {
+        parts[i].at = split_parts(body)[i].at;
+        parts[i].doc = i + 1 == body->part_count
+                           ? doc_ref(doc_spec_part(other))
+                           : docs_intern_bytes(table, doc_bytes(doc_part(body, i)));
+    }
+    return split_assemble(split_outline(body), parts, body->part_count);
+}
+
+struct doc *doc_edit_metadata(const struct doc *body, const char *path, struct str value)
+{
+    struct str old = mp_path(doc_outline(body), path).raw;
+    if (!body->part_count || !old.n) return edit_doc(body, path, value);
+    struct str outline = split_outline(body);
+    buf_auto struct buf edited = BUF_INIT;
+    struct split_part parts[DOC_PARTS_MAX];
+    size_t at = (size_t)(old.p - outline.p);
+    buf_reserve(&edited, outline.n + value.n);
+    buf_append(&edited, outline.p, at);
+    buf_append(&edited, value.p, value.n);
+    buf_append(&edited, old.p + old.n, outline.n - at - old.n);
+    for (unsigned i = 0; i < body->part_count; i++) {
+        parts[i] = split_parts(body)[i];
+        doc_ref(parts[i].doc);
+        if (parts[i].at > at) parts[i].at = parts[i].at - old.n + value.n;
+    }
+    return split_assemble(buf_str(&edited), parts, body->part_count);
 }

@@ -23,6 +23,14 @@ struct doc *doc_index_intern_pod(struct doc_index *x, struct docs *table, struct
  * Returns NULL otherwise. `body` need not have been validated, and its parts are compared instead of parsed. */
 struct doc *doc_split_like(const struct doc *body, const struct doc *sibling);
 
+/* Returns a new split document, which is `body` with the spec of `other`. Both must be split, and `other` must be in the
+ * table. The result has the table's parts, even if `body` was split by another thread. */
+struct doc *doc_split_with_spec(struct docs *table, const struct doc *body,
+                                const struct doc *other);
+/* Works like edit_doc for a field of the metadata other than managedFields. If `body` is split and already has the
+ * field, the result is split too, and has the same parts. */
+struct doc *doc_edit_metadata(const struct doc *body, const char *path, struct str value);
+
 /* Returns the document's outline. That is its root if it is not split. */
 struct mp doc_outline(const struct doc *d);
 /* Returns a borrowed pointer to the part for the placeholder with this number. */

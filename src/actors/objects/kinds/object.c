@@ -88,11 +88,18 @@ static void decide_removal(const struct actor *a, const struct doc *body, struct
         decision_event(out, a, EVENT_REMOVED);
 }
 
+/* The labels are compared first, because most bindings change them, and comparing the rest joins split bodies. */
+static bool metadata_differs(const struct doc *old, const struct doc *new)
+{
+    return doc_path(old, "metadata.labels").count != doc_path(new, "metadata.labels").count ||
+           !doc_same_at(old, new, "metadata");
+}
+
 void object_decide_body(const struct actor *a, struct doc *body, struct decision *out)
 {
     const struct object *o = a->object;
     bool spec = !doc_equal(o->body, body) && spec_differs(o->body, body);
-    if (doc_equal(o->body, body) || (!spec && doc_same_at(o->body, body, "metadata"))) {
+    if (doc_equal(o->body, body) || (!spec && !metadata_differs(o->body, body))) {
         doc_unref(body);
         return;
     }

@@ -31,12 +31,11 @@ static bool owner_selects_by(struct world *w, const struct doc *pod, const char 
 
 /* The node's value replaces the pod's own, unless an owner selects the pod by this label. That owner would release the
  * pod and create a replacement, in an endless loop. */
-static struct record_field topology_label(struct world *w, const struct doc *pod,
-                                          const struct object *node, const char *key)
+static struct record_field topology_label(struct world *w, const struct doc *pod, struct mp labels,
+                                          struct mp of_node, const char *key)
 {
-    struct mp value = mp_get(object_labels(node), key);
-    bool changes = value.type == MP_STR &&
-                   !mp_same(value, mp_get(doc_path(pod, "metadata.labels"), key)) &&
+    struct mp value = mp_get(of_node, key);
+    bool changes = value.type == MP_STR && !mp_same(value, mp_get(labels, key)) &&
                    !owner_selects_by(w, pod, key);
     return FIELD_IF(changes, FIELD_VALUE(key, value));
 }
@@ -45,11 +44,14 @@ struct doc *pod_with_topology(struct world *w, struct doc *body, istr node)
 {
     const struct object *o = node ? world_get(w, kind_node, NULL, istr_str(node)) : NULL;
     if (!o) return body;
-    struct record_field region = topology_label(w, body, o, REGION),
-                        zone = topology_label(w, body, o, ZONE);
+    struct mp labels = doc_path(body, "metadata.labels"), of_node = object_labels(o);
+    struct record_field region = topology_label(w, body, labels, of_node, REGION),
+                        zone = topology_label(w, body, labels, of_node, ZONE);
     if (region.type == RECORD_ABSENT && zone.type == RECORD_ABSENT) return body;
-    struct mp labels = doc_path(body, "metadata.labels");
+    buf_auto struct buf all = BUF_INIT;
+    record_write(&all, FIELD_EDIT(NULL, labels, region, zone));
+    struct doc *labeled = doc_edit_metadata(body, "metadata.labels", buf_str(&all));
+    doc_unref(body);
     /* Interning lets pods from the same template and in the same zone continue to share one body. */
-    return docs_intern_pod(
-        &w->docs, replace_field(body, FIELD_EDIT("metadata.labels", labels, region, zone)));
+    return docs_intern_pod(&w->docs, labeled);
 }

@@ -43,6 +43,7 @@ static void the_cache_changes_no_response(void **state)
         CONTAINERS,
         CONTAINERS ",\"hostNetwork\":true,\"nodeName\":\"n\"",
         CONTAINERS ",\"misspelled\":1",
+        CONTAINERS ",\"schedulingGates\":[{\"name\":\"g\"}],\"nodeName\":\"n\"",
         CONTAINERS ",\"restartPolicy\":\"Sometimes\"",
         CONTAINERS ",\"securityContext\":{\"seccompProfile\":{\"type\":\"RuntimeDefault\"}}",
         CONTAINERS
@@ -53,6 +54,7 @@ static void the_cache_changes_no_response(void **state)
     static const char *const metadata[] = {
         "\"name\":\"p\"",
         "\"name\":\"p\",\"labels\":{\"app\":\"x\"},\"annotations\":{\"a\":\"b\"}",
+        "\"name\":\"q\",\"labels\":{\"app\":\"y\"},\"annotations\":{\"a\":\"other\"}",
         "\"name\":\"p\",\"labels\":{\"app\":\"not valid\"}",
         "\"name\":\"p\",\"annotations\":{\"seccomp.security.alpha.kubernetes.io/"
         "pod\":\"unconfined\"}",

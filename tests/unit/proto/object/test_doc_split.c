@@ -140,12 +140,41 @@ static void a_body_is_split_like_its_sibling_only_if_the_long_way_agrees(void **
     docs_free(&table);
 }
 
+static void editing_the_outline_equals_editing_the_whole_body(void **state)
+{
+    (void)state;
+    uint64_t random = 3;
+    unsigned edits = 0;
+    struct docs table = {0}, foreign = {0};
+    for (int round = 0; round < 500; round++) {
+        doc_auto struct doc *body = docs_intern_pod(&foreign, random_body(&random));
+        doc_auto struct doc *other = docs_intern_pod(&table, random_body(&random));
+        const char *path = round % 2 ? "metadata.labels" : "metadata.finalizers";
+        struct str text = filler(&random);
+        doc_auto struct doc *labels = RECORD_DOC(FIELD_IF(text.n, FIELD_TEXT("zone", text)));
+        if (!body->part_count || !other->part_count) continue;
+        doc_auto struct doc *merged = doc_split_with_spec(&table, body, other);
+        doc_auto struct doc *found =
+            docs_intern_pod(&table, doc_edit_metadata(merged, path, doc_bytes(labels)));
+        doc_auto struct doc *whole = edit_doc(body, "spec", doc_path(other, "spec").raw);
+        doc_auto struct doc *wanted =
+            docs_intern_pod(&table, edit_doc(whole, path, doc_bytes(labels)));
+        check_reading(merged, whole);
+        assert_ptr_equal(found, wanted);
+        edits++;
+    }
+    assert_true(edits > 100);
+    docs_free(&table);
+    docs_free(&foreign);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_split_body_reads_like_the_whole_one),
         cmocka_unit_test(a_body_is_split_like_its_sibling_only_if_the_long_way_agrees),
         cmocka_unit_test(equal_bodies_and_equal_specs_exist_once),
+        cmocka_unit_test(editing_the_outline_equals_editing_the_whole_body),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
