@@ -5,8 +5,8 @@
 
 The nodes are Node objects without an agent, like those of KWOK. They send no heartbeats, so the grace period is set to
 a day, and their pods are bound but never started. Each pod is created by its own request, unless --deployments is
-given. Finally, the leader is killed. With --dir, the cluster's data is kept, and a later run adds the missing nodes and
-its own pods.
+given. Finally, the leader is killed, unless --no-failover is given. With --dir, the cluster's data is kept, and a later
+run adds the missing nodes and its own pods.
 """
 import argparse
 import contextlib
@@ -178,6 +178,8 @@ def main() -> None:
     parser.add_argument("--nodes", type=int, default=1000000, help="number of nodes (default: 1000000)")
     parser.add_argument("--pods", type=int, help="number of pods (default: the number of nodes)")
     parser.add_argument("--deployments", action="store_true", help=f"create Deployments of {REPLICAS} pods")
+    parser.add_argument("--no-failover", action="store_true",
+                        help="keep the leader, and raise the election timeout to a minute, as older versions need")
     parser.add_argument("--api-port", type=int, default=26643, help="API port of the first master (default: 26643)")
     parser.add_argument("--dir", help="directory that keeps the cluster (default: a temporary one)")
     args = parser.parse_args()
@@ -187,16 +189,19 @@ def main() -> None:
     if args.deployments and pods % REPLICAS:
         parser.error(f"with --deployments, the number of pods must be a multiple of {REPLICAS}")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+    election = ["--election-ms", "60000"] if args.no_failover else []
     with tempfile.TemporaryDirectory() as temporary:
         directory = args.dir or temporary
         try:
             subprocess.run([LOGSHIP, "up", "--dir", directory, "--api-port", str(args.api_port), "--nodes", "0",
-                            "--node-grace-ms", str(DAY_MS), "--detach"], check=True, stdout=subprocess.DEVNULL)
+                            "--node-grace-ms", str(DAY_MS), "--detach", *election], check=True,
+                           stdout=subprocess.DEVNULL)
             c = Cluster(directory, args.api_port)
             missing = range(json.loads(c.get("/logship/status"))["nodes"]["count"], args.nodes)
             measure(c, len(missing), "nodes created", lambda: create_nodes(c, missing))
             measure(c, pods, "pods bound", lambda: create_pods(c, pods, args.deployments))
-            fail_over(c)
+            if not args.no_failover:
+                fail_over(c)
         except (RequestError, subprocess.CalledProcessError) as error:
             sys.exit(str(error))
         finally:

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """How long usual commands take with a million running pods on 5,000 simulated nodes, also with a new leader.
 
-    bench/million_pods.py [PODS]     needs build/logship (or LOGSHIP=PATH), kubectl and 6 GB of memory
+    bench/million_pods.py [PODS] [--no-commands]     needs build/logship (or LOGSHIP=PATH), kubectl and 6 GB of memory
 
 The pods belong to 1,000 Deployments in 100 namespaces.
 """
+import argparse
 import json
 import os
 import pathlib
@@ -17,7 +18,7 @@ import time
 from typing import Any
 
 LOGSHIP = os.environ.get("LOGSHIP", str(pathlib.Path(__file__).resolve().parent.parent / "build" / "logship"))
-PORT, NODES, NAMESPACES, WORKLOADS = 26643, 5000, 100, 10
+NODES, NAMESPACES, WORKLOADS = 5000, 100, 10
 COMMANDS = ["get nodes", "get deployments -A", "get pods -n team-7 -l app=app-3", "get pods -n team-7",
             "get pod -n team-7 {pod}", "describe pod -n team-7 {pod}",
             "get pods -A --field-selector spec.nodeName={node}",
@@ -28,9 +29,9 @@ COMMANDS = ["get nodes", "get deployments -A", "get pods -n team-7 -l app=app-3"
 
 
 class Cluster:
-    def __init__(self, folder: str) -> None:
+    def __init__(self, folder: str, port: int) -> None:
         self.folder = pathlib.Path(folder)
-        self.server = PORT
+        self.first_port = self.server = port
 
     def kubectl(self, *args: str, given: Any = None, check: bool = True) -> str:
         command = ["kubectl", "--kubeconfig", str(self.folder / "kubeconfig"),
@@ -79,7 +80,7 @@ def run_commands(c: Cluster, replicas: int) -> None:
 
 def kill_leader(c: Cluster) -> None:
     leader = c.get("/logship/status")["leader"]
-    c.server = PORT + int(leader[1:]) % 3
+    c.server = c.first_port + int(leader[1:]) % 3
     name = f"after-{int(time.time())}"
     os.kill(c.pid(leader), signal.SIGKILL)
     began = time.monotonic()
@@ -93,8 +94,8 @@ def kill_leader(c: Cluster) -> None:
 
 def start(c: Cluster) -> subprocess.Popen[bytes]:
     """The nodes of `logship up` have room for too few pods, so others join in the same way."""
-    subprocess.run([LOGSHIP, "up", "--dir", c.folder, "--api-port", str(PORT), "--nodes", "0", "--sim-nodes", "1",
-                    "--detach"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([LOGSHIP, "up", "--dir", c.folder, "--api-port", str(c.first_port), "--nodes", "0",
+                    "--sim-nodes", "1", "--detach"], check=True, stdout=subprocess.DEVNULL)
     words = pathlib.Path(f"/proc/{c.pid('sim')}/cmdline").read_text().split("\0")
     joining = [word for pair in zip(words, words[1:]) if pair[0] in ("--master", "--token-file", "--ca")
                for word in pair]
@@ -102,23 +103,31 @@ def start(c: Cluster) -> subprocess.Popen[bytes]:
                              *joining], stderr=subprocess.DEVNULL)
 
 
-def measure(c: Cluster, replicas: int) -> None:
+def measure(c: Cluster, replicas: int, with_commands: bool) -> None:
     while c.kubectl("get", "nodes").count(" Ready ") < NODES:
         time.sleep(5)
     fill(c, replicas)
     for name in ("m1", "m2", "m3"):
         print(name, *re.findall(r"VmRSS:\s+(.*)", pathlib.Path(f"/proc/{c.pid(name)}/status").read_text()))
-    run_commands(c, replicas)
+    if with_commands:
+        run_commands(c, replicas)
     kill_leader(c)
-    run_commands(c, replicas + 1)
+    if with_commands:
+        run_commands(c, replicas + 1)
 
 
 def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("pods", type=int, nargs="?", default=1000000, help="number of pods (default: 1000000)")
+    parser.add_argument("--no-commands", action="store_true", help="measure only the change of leader")
+    parser.add_argument("--api-port", type=int, default=26643, help="API port of the first master (default: 26643)")
+    args = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     with tempfile.TemporaryDirectory() as folder:
-        c = Cluster(folder)
+        c = Cluster(folder, args.api_port)
         nodes = start(c)
         try:
-            measure(c, int(sys.argv[1] if sys.argv[1:] else 1000000) // (NAMESPACES * WORKLOADS))
+            measure(c, args.pods // (NAMESPACES * WORKLOADS), not args.no_commands)
         finally:
             nodes.kill()
             subprocess.run([LOGSHIP, "down", "--dir", folder], stdout=subprocess.DEVNULL)
