@@ -1,5 +1,6 @@
 #include "history/index/index_file.h"
 
+#include "base/mem.h"
 #include "history/index/index_pages.h"
 
 #include <stdlib.h>
@@ -10,10 +11,40 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+static void bucket_sort(uint64_t *items, size_t count)
+{
+    enum { INSERTIONS_MAX = 16 };
+    if (count > INSERTIONS_MAX) {
+        qsort(items, count, sizeof *items, by_value);
+        return;
+    }
+    for (size_t i = 1; i < count; i++) {
+        uint64_t item = items[i];
+        size_t at = i;
+        for (; at && items[at - 1] > item; at--) items[at] = items[at - 1];
+        items[at] = item;
+    }
+}
+
+/* Hashes are evenly distributed, so their first bits divide them into buckets that are almost all tiny. */
+void postings_sort(uint64_t *postings, size_t count)
+{
+    if (count < 2) return;
+    unsigned shift = (unsigned)__builtin_clzll(count) + 1;
+    size_t buckets = (size_t)1 << (64 - shift);
+    mem_auto size_t *next = mem_zalloc((buckets + 1) * sizeof *next);
+    mem_auto uint64_t *copy = mem_copy(postings, count * sizeof *postings);
+    for (size_t i = 0; i < count; i++) next[(copy[i] >> shift) + 1]++;
+    for (size_t b = 1; b < buckets; b++) next[b] += next[b - 1];
+    for (size_t i = 0; i < count; i++) postings[next[copy[i] >> shift]++] = copy[i];
+    for (size_t b = 0, first = 0; b < buckets; first = next[b++])
+        bucket_sort(postings + first, next[b] - first);
+}
+
 int index_file_write(const char *path, uint64_t seed, uint64_t *postings, size_t count,
                      struct error *err)
 {
-    if (count) qsort(postings, count, sizeof *postings, by_value);
+    postings_sort(postings, count);
     return index_pages_write(path, seed, postings, count, err);
 }
 

@@ -19,6 +19,7 @@ static inline uint64_t posting_of(uint64_t hash, uint64_t block)
 {
     return (hash & ~(uint64_t)(PART_BLOCKS - 1)) | block % PART_BLOCKS;
 }
+void postings_sort(uint64_t *postings, size_t count);
 static inline void block_set_add(struct block_set *s, uint64_t block)
 {
     s->words[block % PART_BLOCKS / 64] |= 1ULL << block % 64;

@@ -2,17 +2,10 @@
 
 #include "base/mem.h"
 
-static int by_value(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 void postings_end_block(struct postings *p)
 {
     size_t kept = p->sorted;
-    if (p->count > p->sorted)
-        qsort(p->items + p->sorted, p->count - p->sorted, sizeof *p->items, by_value);
+    if (p->count > p->sorted) postings_sort(p->items + p->sorted, p->count - p->sorted);
     for (size_t i = p->sorted; i < p->count; i++)
         if (i == p->sorted || p->items[i] != p->items[kept - 1]) p->items[kept++] = p->items[i];
     if (kept > p->sorted && p->blocks < PART_BLOCKS) p->ends[p->blocks++] = kept;
@@ -21,11 +14,15 @@ void postings_end_block(struct postings *p)
 
 static void postings_add(struct postings *p, uint64_t hash)
 {
+    uint64_t posting = posting_of(hash, p->block);
+    size_t *recent = &p->recent[hash % COUNT_OF(p->recent)];
+    if (*recent >= p->sorted && *recent < p->count && p->items[*recent] == posting) return;
+    *recent = p->count;
     if (p->count == p->cap) {
         p->cap = p->cap ? p->cap * 2 : 1024;
         p->items = mem_resize(p->items, p->cap * sizeof *p->items);
     }
-    p->items[p->count++] = posting_of(hash, p->block);
+    p->items[p->count++] = posting;
 }
 
 /* Adds the postings for the user and the caller, and returns whether either is a person. The caller is cached, because

@@ -10,6 +10,8 @@ struct postings {
     size_t count, cap;
     size_t sorted; /* The number of items in finished blocks; each block is sorted. */
     size_t ends[PART_BLOCKS], blocks; /* The sorted blocks' end positions, and their number. */
+    /* The positions of recent items, by hash. They keep most duplicates from being added and sorted. */
+    size_t recent[128];
     uint64_t block;
     uint64_t revision; /* The last indexed revision. Events up to it are not indexed again. */
     struct caller_finder callers;

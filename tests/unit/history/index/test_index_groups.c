@@ -88,9 +88,31 @@ static void a_damaged_part_is_named(void **state)
     index_groups_free(g);
 }
 
+static int posting_order(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+static void postings_are_sorted_as_by_qsort(void **state)
+{
+    (void)state;
+    static uint64_t ours[TERMS], expected[TERMS];
+    for (size_t count = 0; count < TERMS; count += 1 + count / 16) {
+        /* Some terms repeat, and some share their first bits. */
+        for (size_t i = 0; i < count; i++)
+            ours[i] = expected[i] =
+                posting_of(term(count, i % 3 ? i : i % 7) >> (i % 5 ? 0 : 20), i);
+        postings_sort(ours, count);
+        qsort(expected, count, sizeof *expected, posting_order);
+        assert_memory_equal(ours, expected, sizeof ours);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(postings_are_sorted_as_by_qsort),
         cmocka_unit_test_setup_teardown(a_reader_finds_the_same_blocks, scratch_setup,
                                         scratch_teardown),
         cmocka_unit_test_setup_teardown(a_damaged_part_is_named, scratch_setup, scratch_teardown),
