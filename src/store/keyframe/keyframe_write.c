@@ -9,7 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { WRITER_COMMIT_BYTES = 16 << 20 };
+/* Commits do not sync, and small ones let LMDB reuse pages that are still in the CPU's cache. */
+enum { WRITER_COMMIT_BYTES = 1 << 20 };
 static const size_t writer_map = (size_t)64 << 30; /* The map reserves only address space. */
 
 struct keyframe_writer {
@@ -19,7 +20,8 @@ struct keyframe_writer {
     char *configuration;
     MDB_env *env;
     MDB_txn *txn;
-    size_t pending; /* The number of uncommitted bytes in `txn`. */
+    MDB_cursor *end; /* The cursor that appends records. LMDB frees it with `txn`. */
+    size_t pending;  /* The number of uncommitted bytes in `txn`. */
     uint32_t records_crc;
 };
 
@@ -71,6 +73,7 @@ static int writer_commit(struct keyframe_writer *w, struct error *err)
 {
     int rc = mdb_txn_commit(w->txn);
     w->txn = NULL;
+    w->end = NULL;
     w->pending = 0;
     return rc ? writer_lmdb(w, rc, err) : 0;
 }
@@ -87,10 +90,12 @@ int keyframe_add(struct keyframe_writer *w, struct str record, struct error *err
     int rc = 0;
     if (w->pending > WRITER_COMMIT_BYTES && (rc = writer_commit(w, err))) return rc;
     if (!w->txn && (rc = mdb_txn_begin(w->env, NULL, 0, &w->txn))) return writer_lmdb(w, rc, err);
+    if (!w->end && (rc = mdb_cursor_open(w->txn, STORE_DBI, &w->end)))
+        return writer_lmdb(w, rc, err);
     size_t number = w->meta.record_count + 1;
     uint32_t crc = keyframe_record_crc(number, record);
     MDB_val key = {sizeof number, &number}, value = {sizeof crc + record.n, NULL};
-    rc = mdb_put(w->txn, STORE_DBI, &key, &value, MDB_APPEND | MDB_RESERVE);
+    rc = mdb_cursor_put(w->end, &key, &value, MDB_APPEND | MDB_RESERVE);
     if (rc) return writer_lmdb(w, rc, err);
     memcpy(value.mv_data, &crc, sizeof crc);
     if (record.n) memcpy((char *)value.mv_data + sizeof crc, record.p, record.n);

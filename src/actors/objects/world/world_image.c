@@ -20,7 +20,7 @@ struct image_writer {
     /* Holds the keys of `written`. They are copied, because a status document may exist only while it is being
      * written. */
     struct arena *keys;
-    struct buf record;
+    struct buf record, object;
 };
 
 static int image_put(struct image_writer *iw, struct error *err)
@@ -53,11 +53,11 @@ static int image_put_whole(struct image_writer *iw, const struct object *o, stru
     int rc = image_put_doc(iw, o->body, err);
     if (!rc) rc = image_put_doc(iw, status_doc(o->status), err);
     if (rc) return rc;
-    buf_auto struct buf encoded = BUF_INIT;
-    object_encode(o, &encoded);
+    buf_clear(&iw->object);
+    object_encode(o, &iw->object);
     mp_put_array(&iw->record, 2);
     mp_put_z(&iw->record, "o");
-    mp_put_bin(&iw->record, encoded.data, encoded.len);
+    mp_put_bin(&iw->record, iw->object.data, iw->object.len);
     return image_put(iw, err);
 }
 
@@ -83,6 +83,20 @@ static int kind_order(const void *left, const void *right)
     return (a->id->kind->index > b->id->kind->index) - (a->id->kind->index < b->id->kind->index);
 }
 
+/* Prefetches a later object, and the parts of one that was prefetched before. */
+static void image_prefetch(struct object *const *next, size_t left)
+{
+    enum { PARTS_AHEAD = 4 };
+    objects_prefetch(next, 0, left);
+    if (left <= PARTS_AHEAD) return;
+    const struct object *o = next[PARTS_AHEAD];
+    __builtin_prefetch(o->id);
+    __builtin_prefetch(o->id->name);
+    __builtin_prefetch(o->body);
+    __builtin_prefetch(o->status.own);
+    __builtin_prefetch(o->node);
+}
+
 /* Writes the objects kind by kind, because a CRD must precede its custom resources. */
 static int image_put_objects(struct image_writer *iw, struct world_image *image, struct error *err)
 {
@@ -91,6 +105,7 @@ static int image_put_objects(struct image_writer *iw, struct world_image *image,
     int rc = 0;
     qsort(kept, (size_t)(end - kept), sizeof(struct object *), kind_order);
     for (struct object **middle = kept; !rc && (taken < middle || kept < end);) {
+        image_prefetch(taken, (size_t)(middle - taken));
         bool next_kept = kept < end && (taken == middle || kind_order(kept, taken) < 0);
         rc = image_put_object(iw, next_kept ? *kept++ : *taken++, err);
     }
@@ -124,5 +139,6 @@ int world_image_write(struct world_image *image, world_record_fn *sink, void *ct
     map_free(&iw.written);
     arena_free(iw.keys);
     buf_free(&iw.record);
+    buf_free(&iw.object);
     return rc;
 }
