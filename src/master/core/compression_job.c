@@ -24,6 +24,7 @@ struct compression_job {
     struct disk_job roll;
     bool running;
     uint64_t due_ms, began_ms;
+    uint64_t leader_id; /* The last known leader, or 0. */
     /* While the job is running, only its other thread may use the remaining fields. */
     struct compression_inventory taken;
     enum compression_action action;
@@ -149,6 +150,18 @@ static void compression_inventory_taken(struct bulk_job *bulk, int ran)
     compression_step_begin(job);
 }
 
+/* Little is written after a change of leader, but the masters are busy with their indexes and returning clients. */
+static void compression_note_leader(struct compression_job *job, uint64_t now_ms)
+{
+    const struct core *core = job->core;
+    uint64_t before = job->leader_id;
+    uint64_t leader_id = core->quorum ? quorum_status(core->quorum).leader_id : 0;
+    if (leader_id) job->leader_id = leader_id;
+    if ((before && before != job->leader_id) ||
+        (core->has_leader_actors && world_is_catching_up(core->world)))
+        compression_load_interrupt(&job->load, now_ms);
+}
+
 void compression_job_tick(struct compression_job *job)
 {
     struct core *core = job->core;
@@ -156,7 +169,9 @@ void compression_job_tick(struct compression_job *job)
     uint64_t now_ms = core_now_ms(core);
     bool was_quiet = job->load.quiet;
     compression_load_note(&job->load, job->limits, now_ms, store_appended_bytes(core->store));
-    if (job->running || core->stopping) return;
+    if (core->stopping) return;
+    compression_note_leader(job, now_ms);
+    if (job->running) return;
     if (now_ms >= job->due_ms || (job->load.quiet && !was_quiet))
         compression_submit(job, compression_take_inventory, compression_inventory_taken);
 }

@@ -20,6 +20,12 @@ void compression_load_note(struct compression_load *load, const struct compressi
     if (load->quiet) load->quiet_at_ms = now_ms;
 }
 
+void compression_load_interrupt(struct compression_load *load, uint64_t now_ms)
+{
+    load->quiet = false;
+    load->window_ms = now_ms;
+}
+
 enum compression_action compression_choose(const struct compression_limits *limits,
                                            const struct compression_load *load,
                                            const struct compression_inventory *inventory,

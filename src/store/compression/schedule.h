@@ -26,6 +26,8 @@ struct compression_load {
 /* Records the total number of bytes that were appended up to `now_ms`. */
 void compression_load_note(struct compression_load *load, const struct compression_limits *limits,
                            uint64_t now_ms, uint64_t appended_bytes);
+/* Ends the quiet time because of work that appends nothing. Call it after compression_load_note. */
+void compression_load_interrupt(struct compression_load *load, uint64_t now_ms);
 
 enum compression_action {
     COMPRESSION_WAIT,

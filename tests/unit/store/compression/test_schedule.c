@@ -76,9 +76,26 @@ static void a_slowly_growing_log_has_few_segments_and_a_short_tail(void **state)
     assert_in_range(sealed, 100, 350);
 }
 
+static void an_interruption_starts_a_new_wait(void **state)
+{
+    (void)state;
+    const struct compression_inventory inventory = {.uncompressed_bytes = 300 * MIB,
+                                                    .waiting_files = 2};
+    struct timeline l = {0};
+    write_for(&l, 9, 0);
+    assert_int_equal(choose(&l, inventory, false), COMPRESSION_ANY_FILE);
+    compression_load_interrupt(&l.load, l.now_ms);
+    write_for(&l, 4, 0);
+    assert_int_equal(choose(&l, inventory, false), COMPRESSION_WAIT);
+    assert_int_equal(choose(&l, inventory, true), COMPRESSION_OLD_FILE);
+    write_for(&l, 1, 0);
+    assert_int_equal(choose(&l, inventory, false), COMPRESSION_ANY_FILE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_interruption_starts_a_new_wait),
         cmocka_unit_test(a_burst_postpones_compression_but_not_for_ever),
         cmocka_unit_test(a_small_directory_stays_uncompressed),
         cmocka_unit_test(a_slowly_growing_log_has_few_segments_and_a_short_tail),
