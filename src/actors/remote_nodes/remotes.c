@@ -1,4 +1,5 @@
 #include "actors/remote_nodes/remotes_internal.h"
+#include "base/intern.h"
 #include "proto/object/condition.h"
 
 struct remote *remote_of(struct remotes *r, istr name)
@@ -7,13 +8,17 @@ struct remote *remote_of(struct remotes *r, istr name)
     if (remote) return remote;
     remote = mem_new(struct remote);
     remote->name = name;
-    mem_auto char *who = mem_printf("system:node:%s", name);
-    remote->who = istr_of(who);
     map_put(&r->by_name, &remote->name, sizeof remote->name, remote);
     list_push(&r->all, &remote->known);
     list_init(&remote->joining);
     list_init(&remote->session);
     return remote;
+}
+
+istr remote_user(struct remote *remote)
+{
+    if (!remote->user) remote->user = istr_printf("system:node:%s", remote->name);
+    return remote->user;
 }
 
 static void remote_add_pod(struct remotes *r, const struct object *pod)
@@ -101,7 +106,7 @@ static void remotes_pod_changed(struct remotes *r, const struct change *c)
             c->before->id->uid;
         return;
     }
-    bool own = c->type == EVENT_STATUS && str_eq(c->txn->user, istr_str(remote->who));
+    bool own = c->type == EVENT_STATUS && str_eq(c->txn->user, istr_str(remote_user(remote)));
     if (!own) remotes_queue_pod(r, remote, c->after);
     remotes_refresh_marked(r, remote, c);
 }
@@ -140,7 +145,7 @@ static bool remotes_forget_changed(struct remotes *r, struct remote *remote, con
 static void remotes_node_created(struct remotes *r, const struct change *c)
 {
     struct remote *remote = remote_of(r, istr_get(object_name(c->after)));
-    if (!remote->edge || str_eq(c->txn->user, istr_str(remote->who))) return;
+    if (!remote->edge || str_eq(c->txn->user, istr_str(remote_user(remote)))) return;
     remotes_queue(remote->edge, remote->link, NODE_MESSAGE_API_ACCESS);
     remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
 }
@@ -156,7 +161,7 @@ static void remotes_node_changed(struct remotes *r, const struct change *c)
     struct remote *remote = remote_of(r, istr_get(object_name(c->after)));
     if (!remote->edge || remotes_forget_changed(r, remote, c)) return;
     if (c->type != EVENT_STATUS && c->type != EVENT_CONDITION) return;
-    if (!node_is_ready(c->after) && !str_eq(c->txn->user, istr_str(remote->who)))
+    if (!node_is_ready(c->after) && !str_eq(c->txn->user, istr_str(remote_user(remote))))
         remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
     else if (node_is_ready(c->after) && !node_is_ready(c->before))
         remotes_request_marked(r, remote);

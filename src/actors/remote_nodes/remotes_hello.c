@@ -35,7 +35,7 @@ static void hello_decided(struct command *c, const struct result *result)
 static void hello_make_node(struct remotes *r, struct remote *remote, struct remote_report *report)
 {
     struct command *c =
-        command_new(COMMAND_CREATE, kind_node, NULL, istr_str(remote->name), remote->who);
+        command_new(COMMAND_CREATE, kind_node, NULL, istr_str(remote->name), remote_user(remote));
     c->body = report->body;
     report->body = NULL;
     c->data = r;

@@ -21,7 +21,8 @@ struct remote {
     struct list known;   /* Links the node into remotes.all. */
     struct list joining; /* Links the node into remotes.joining while it waits for its pods. */
     struct list session; /* Links a connected node into remotes.sessions or remotes.dismissed. */
-    istr name, who;
+    istr name;
+    istr user;       /* This is NULL until remote_user is called. */
     struct map pods; /* Maps the UID of each pod on the node to a reference to its ident. */
     struct map
         users; /* Maps the UID of each sent pod that uses ConfigMaps or Secrets to its struct using_pod. */
@@ -64,6 +65,8 @@ struct remotes {
 struct remotes *remotes_of(struct world *w);
 /* Returns the state of the node with this name, creating it if necessary. */
 struct remote *remote_of(struct remotes *r, istr name);
+/* Returns the user who makes the node's writes. */
+istr remote_user(struct remote *remote);
 /* Frees the state of the node if nothing needs it any more. */
 void remote_release(struct remotes *r, struct remote *remote);
 /* Returns a borrowed pointer to the pod with this ident, or NULL if it was removed. */

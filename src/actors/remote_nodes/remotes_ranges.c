@@ -65,8 +65,9 @@ static struct doc *body_with_ranges(const struct object *node, const struct doc 
 void remotes_request_ranges(struct remotes *r, struct remote_edge *e, struct remote_report *report)
 {
     const struct object *node = world_get(r->world, kind_node, NULL, istr_str(report->node));
-    struct command *c = command_new(node ? COMMAND_UPDATE : COMMAND_CREATE, kind_node, NULL,
-                                    istr_str(report->node), remote_of(r, report->node)->who);
+    struct command *c =
+        command_new(node ? COMMAND_UPDATE : COMMAND_CREATE, kind_node, NULL, istr_str(report->node),
+                    remote_user(remote_of(r, report->node)));
     struct range_request *q = mem_new(struct range_request);
     *q = (struct range_request){r, e, report->link};
     if (node) {

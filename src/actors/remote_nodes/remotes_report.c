@@ -38,7 +38,8 @@ static void report_pod(struct remotes *r, struct remote *remote, struct remote_r
 {
     enum command_op op =
         report->type == NODE_MESSAGE_POD_STOPPED ? COMMAND_CONFIRM_GONE : COMMAND_STATUS;
-    struct command *c = command_new(op, kind_pod, report->ns, str_of(report->name), remote->who);
+    struct command *c =
+        command_new(op, kind_pod, report->ns, str_of(report->name), remote_user(remote));
     c->cause = report->revision;
     c->has_uid = true;
     c->uid = report->uid;
@@ -53,7 +54,7 @@ void remotes_report_node(struct remotes *r, struct remote *remote, struct remote
 {
     if (!report->status) return;
     struct command *c =
-        command_new(COMMAND_STATUS, kind_node, NULL, istr_str(remote->name), remote->who);
+        command_new(COMMAND_STATUS, kind_node, NULL, istr_str(remote->name), remote_user(remote));
     c->status = rival_mark_status(remote, report->status);
     report->status = NULL;
     remotes_send(r, remote, c);
@@ -65,7 +66,7 @@ static void report_event(struct remotes *r, struct remote *remote, struct remote
     struct str name = str_of(report->name);
     bool known = world_get(r->world, kind_event, report->ns, name) != NULL;
     struct command *c = command_new(known ? COMMAND_UPDATE : COMMAND_CREATE, kind_event, report->ns,
-                                    name, remote->who);
+                                    name, remote_user(remote));
     c->body = report->body;
     report->body = NULL;
     system_send(r->options.system, c);
