@@ -10,6 +10,8 @@
 enum {
     /* The share of a subscriber whose predecessors have already used up the whole turn. */
     SHARE_MIN = SYSTEM_TURN_COST / 50,
+    /* The share of an urgent subscriber that is behind. The others get SHARE_MIN meanwhile. */
+    SHARE_URGENT = SYSTEM_TURN_COST / 2,
     /* The cost of every step if the host measures none. */
     STEP_COST = SYSTEM_TURN_COST / 5000,
     /* The number of existing objects that a subscriber receives in one step. */
@@ -104,12 +106,14 @@ static void subscriber_catch_up(struct system *s, struct subscriber *sub)
 static void subscribers_turn(struct system *s, uint64_t now_ms)
 {
     ACTIVITY("turn", NULL);
+    bool hurries = s->turn.has_waiting && world_urgent_is_behind(s->world);
     s->turn.has_waiting = false;
     list_each(it, &s->world->subscribers)
     {
         struct subscriber *sub = container_of(it, struct subscriber, link);
         activity_rename(sub->name);
         share_begin(&s->turn);
+        if (hurries) s->turn.share_end = s->turn.last + (sub->is_urgent ? SHARE_URGENT : SHARE_MIN);
         if (sub->behind) subscriber_catch_up(s, sub);
         subscriber_tell_lead(s, sub);
         if (sub->behind || !sub->leads)
