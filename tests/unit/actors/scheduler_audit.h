@@ -73,26 +73,39 @@ static inline void audit_nodes(const struct node_table *kept, const struct node_
     assert_int_equal(named + free, kept->count);
 }
 
+/* Returns a copy of the slots whose count is not zero. */
+static inline struct spread_slot *audit_spread_slots(const struct spread *s, size_t *count)
+{
+    struct buf slots = BUF_INIT;
+    for (size_t i = 0; s->shards && i < SPREAD_SHARDS; i++)
+        for (size_t k = 0; k < s->shards[i].cap; k++)
+            if (s->shards[i].slots[k].count)
+                buf_append(&slots, &s->shards[i].slots[k], sizeof(struct spread_slot));
+    *count = slots.len / sizeof(struct spread_slot);
+    return (struct spread_slot *)slots.data;
+}
+
 /* Both have the same counts. Zones are numbered differently in each, so they are summed up from the
  * nodes. */
 static inline void audit_spread(const struct placer *kept, const struct placer *fresh)
 {
-    size_t live = 0, wanted = 0;
+    size_t count, live, wanted;
     struct spread again = {0};
-    for (size_t i = 0; i < fresh->spread.cap; i++) {
-        const struct spread_slot *slot = &fresh->spread.slots[i];
-        if (!slot->count || slot->where >= SPREAD_MARKS) continue;
+    mem_auto struct spread_slot *slots = audit_spread_slots(&fresh->spread, &count);
+    for (size_t i = 0; i < count; i++) {
+        const struct spread_slot *slot = &slots[i];
+        if (slot->where >= SPREAD_MARKS) continue;
         int64_t index = node_table_index(&kept->nodes, fresh->nodes.rows[slot->where].name);
         assert_true(index >= 0);
         for (uint32_t n = 0; n < slot->count; n++)
             spread_add(&again, slot->owner, (uint32_t)index, kept->nodes.rows[index].zone, 1);
     }
-    for (size_t i = 0; i < again.cap; i++) {
-        const struct spread_slot *slot = &again.slots[i];
-        wanted += slot->count > 0;
+    mem_auto struct spread_slot *sums = audit_spread_slots(&again, &wanted);
+    for (size_t i = 0; i < wanted; i++) {
+        const struct spread_slot *slot = &sums[i];
         assert_int_equal(spread_count(&kept->spread, slot->owner, slot->where), slot->count);
     }
-    for (size_t i = 0; i < kept->spread.cap; i++) live += kept->spread.slots[i].count > 0;
+    mem_free(audit_spread_slots(&kept->spread, &live));
     assert_int_equal(live, wanted);
     spread_free(&again);
 }

@@ -1,7 +1,8 @@
 /* Counts how many pods of each owner run on each node, in each zone, and in total.
  *
  * It is a hash table from (owner, where) to a count. `where` is either the index of a node or one of the SPREAD_
- * constants. */
+ * constants. The table is divided into shards by owner. Pods of one owner usually arrive together, so their shard stays
+ * in the CPU's cache, and growing it is quick. */
 #pragma once
 
 #include <stddef.h>
@@ -15,9 +16,14 @@ struct spread_slot {
     uint64_t owner; /* The owner, or 0 if the slot is free. */
     uint32_t where, count;
 };
-struct spread {
+struct spread_shard {
     struct spread_slot *slots;
-    size_t cap, used;
+    uint32_t cap, used;
+    uint32_t live; /* The number of slots whose count is not zero. */
+};
+enum { SPREAD_SHARDS = 2048 };
+struct spread {
+    struct spread_shard *shards; /* SPREAD_SHARDS shards, or NULL before the first count. */
 };
 
 uint32_t spread_count(const struct spread *s, uint64_t owner, uint32_t where);
