@@ -63,31 +63,58 @@ static uint32_t load_tree_join(struct load_item *items, uint32_t before, uint32_
     return load_tree_summarize(items, after);
 }
 
+static uint32_t *load_tree_branch(struct load_item *items, uint32_t above, uint32_t node)
+{
+    return load_item_before(items, node, above) ? &items[above].left : &items[above].right;
+}
+
+/* This function and the next return whether the subtree's `most` or `least` may have changed. If not, they have not
+ * changed further up either, which saves most of the memory accesses in a large tree. */
+static bool subtree_insert(struct load_item *items, uint32_t *link, uint32_t node)
+{
+    struct load_item *item = &items[node];
+    if (*link == NO_NODE || load_item_priority(*link) <= load_item_priority(node)) {
+        struct halves h = load_tree_split(items, *link, node);
+        item->left = h.before;
+        item->right = h.after;
+        *link = load_tree_summarize(items, node);
+        return true;
+    }
+    struct load_item *above = &items[*link];
+    above->count++;
+    if (!subtree_insert(items, load_tree_branch(items, *link, node), node)) return false;
+    if (space_covers(&above->most, &item->own) && space_covers(&item->own, &above->least))
+        return false;
+    space_raise(&above->most, &item->own);
+    space_lower(&above->least, &item->own);
+    return true;
+}
+
+static bool subtree_remove(struct load_item *items, uint32_t *link, uint32_t node)
+{
+    assert(*link != NO_NODE);
+    if (*link == node) {
+        *link = load_tree_join(items, items[node].left, items[node].right);
+        return true;
+    }
+    struct load_item *above = &items[*link];
+    above->count--;
+    if (!subtree_remove(items, load_tree_branch(items, *link, node), node)) return false;
+    struct space most = above->most, least = above->least;
+    load_tree_summarize(items, *link);
+    return !space_covers(&above->most, &most) || !space_covers(&least, &above->least);
+}
+
 uint32_t load_tree_insert(struct load_item *items, uint32_t root, uint32_t node)
 {
-    uint32_t *link = &root;
-    uint64_t priority = load_item_priority(node);
-    items[node].left = items[node].right = NO_NODE;
-    load_tree_summarize(items, node);
-    while (*link != NO_NODE && load_item_priority(*link) > priority) {
-        struct load_item *above = &items[*link];
-        load_item_include(above, &items[node]);
-        link = load_item_before(items, node, *link) ? &above->left : &above->right;
-    }
-    struct halves h = load_tree_split(items, *link, node);
-    items[node].left = h.before;
-    items[node].right = h.after;
-    *link = load_tree_summarize(items, node);
+    subtree_insert(items, &root, node);
     return root;
 }
 
 uint32_t load_tree_remove(struct load_item *items, uint32_t root, uint32_t node)
 {
-    assert(root != NO_NODE);
-    if (root == node) return load_tree_join(items, items[node].left, items[node].right);
-    uint32_t *child = load_item_before(items, node, root) ? &items[root].left : &items[root].right;
-    *child = load_tree_remove(items, *child, node);
-    return load_tree_summarize(items, root);
+    subtree_remove(items, &root, node);
+    return root;
 }
 
 uint32_t load_tree_first(const struct load_item *items, uint32_t root)
