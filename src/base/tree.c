@@ -43,7 +43,9 @@ struct tree_node *tree_next(const struct tree_node *node)
     work_add(WORK_LOOKUP);
     if (node->right) {
         struct tree_node *next = node->right;
-        while (next->left) next = next->left;
+        /* A walk returns to each of these nodes, and then continues to its right. */
+        for (; next->left; next = next->left) __builtin_prefetch(next->right);
+        __builtin_prefetch(next->right);
         return next;
     }
     while (node->up && node->up->right == node) node = node->up;

@@ -132,6 +132,7 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
     const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
     if (kind == kind_pod) {
+        preemption_prefetch(&s->preemption, change_object(c)->node);
         if (!c->before) pod_uids_add(&s->uids, system_world(s->system), c->after);
         if (!c->before) at_once_created(s, c->after);
         pod_finder_changed(&s->finder, c->before, c->after);
@@ -181,13 +182,19 @@ static void scheduler_restored(struct subscriber *sub)
     scheduler_forget(s);
     volume_index_free(&s->volumes);
     driver_index_restored(&s->drivers, w);
-    node_table_reserve(&s->placer.nodes, world_count(w, kind_node));
+    size_t nodes = world_count(w, kind_node), average = world_count(w, kind_pod) / (nodes + 1);
+    node_table_reserve(&s->placer.nodes, nodes);
+    /* The limit matters if most pods are pending, or are bound to nodes that do not exist. */
+    enum { EXPECTED_MAX = 256 };
+    s->preemption.residents.expected =
+        (uint32_t)(average < EXPECTED_MAX ? average + average / 8 : EXPECTED_MAX);
 }
 
 static void scheduler_lead(struct subscriber *sub, bool leads)
 {
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
     if (!leads) return;
+    s->preemption.residents.expected = 0;
     pod_start_forget(s);
     s->helped = true;
     s->woken_ms = 0;

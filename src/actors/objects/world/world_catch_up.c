@@ -88,9 +88,14 @@ static struct actor *deliver_batch(struct world *w, struct subscriber *s, struct
         batch[count++] = a;
         __builtin_prefetch(a->object);
         __builtin_prefetch(&a->object->node);
-        __builtin_prefetch(&a->created_revision);
+        __builtin_prefetch(&a->kind);
+        __builtin_prefetch(a->name);
     }
-    for (unsigned i = 0; i < count; i++) __builtin_prefetch(batch[i]->object->status.own);
+    for (unsigned i = 0; i < count; i++) {
+        const struct object *o = batch[i]->object;
+        __builtin_prefetch(o->body);
+        __builtin_prefetch(o->status.own);
+    }
     for (unsigned i = 0; i < count; i++) {
         struct object *o = batch[i]->object;
         world_cursor_set(&s->catch_up.cursor, batch[i]);

@@ -7,9 +7,25 @@
 #include <assert.h>
 #include <xxhash.h>
 
+static uint64_t node_name_hash(istr name)
+{
+    uint64_t hash = (uintptr_t)name * 0x9e3779b97f4a7c15ULL;
+    return hash ^ hash >> 32;
+}
+
+static uint64_t node_row_hash(const void *row)
+{
+    return node_name_hash(((const struct node_row *)row)->name);
+}
+
+static bool node_row_has_name(const void *row, const void *name)
+{
+    return ((const struct node_row *)row)->name == name;
+}
+
 void node_table_init(struct node_table *t)
 {
-    *t = (struct node_table){.zone_count = 1};
+    *t = (struct node_table){.by_name.hash = node_row_hash, .zone_count = 1};
 }
 
 static void node_row_free(struct node_row *row)
@@ -24,7 +40,7 @@ static void node_row_free(struct node_row *row)
 void node_table_clear(struct node_table *t)
 {
     for (uint32_t i = 0; i < t->count; i++) node_row_free(&t->rows[i]);
-    map_free(&t->by_name);
+    hash_set_free(&t->by_name);
     t->count = t->present = t->free = 0;
     memset(t->zone_nodes, 0, sizeof t->zone_nodes);
     /* Overflowing the change log forces all derived data to be rebuilt. */
@@ -40,8 +56,21 @@ void node_table_free(struct node_table *t)
 
 int64_t node_table_index(const struct node_table *t, istr name)
 {
-    const struct node_row *row = map_get(&t->by_name, &name, sizeof name);
+    work_add(WORK_LOOKUP);
+    const struct node_row *row =
+        hash_set_find(&t->by_name, node_name_hash(name), node_row_has_name, name);
     return row ? row - t->rows : -1;
+}
+
+int64_t node_table_prefetch(const struct node_table *t, istr name)
+{
+    const struct node_row *row = hash_set_guess(&t->by_name, node_name_hash(name));
+    if (!row) return -1;
+    __builtin_prefetch(row);
+    __builtin_prefetch(&row->used);
+    __builtin_prefetch(&row->extended_allocatable);
+    __builtin_prefetch(&row->same);
+    return row - t->rows;
 }
 
 bool node_table_before(const struct node_table *t, uint32_t a, uint32_t b)
@@ -57,10 +86,9 @@ void node_table_reserve(struct node_table *t, size_t rows)
     while (t->cap < rows) t->cap = t->cap ? t->cap * 2 : 64;
     t->rows = mem_resize(t->rows, t->cap * sizeof *t->rows);
     t->tiebreak = mem_resize(t->tiebreak, t->cap * sizeof *t->tiebreak);
-    map_free(&t->by_name); /* The map points into the rows, which have moved. */
+    hash_set_free(&t->by_name); /* The set points into the rows, which have moved. */
     for (uint32_t i = 0; i < t->count; i++)
-        if (t->rows[i].name)
-            map_put(&t->by_name, &t->rows[i].name, sizeof t->rows[i].name, &t->rows[i]);
+        if (t->rows[i].name) hash_set_add(&t->by_name, node_row_hash(&t->rows[i]), &t->rows[i]);
 }
 
 uint32_t node_table_make(struct node_table *t, istr name)
@@ -78,7 +106,7 @@ uint32_t node_table_make(struct node_table *t, istr name)
     struct node_row *row = &t->rows[index];
     *row = (struct node_row){.name = name, .version = ++t->versions};
     t->tiebreak[index] = XXH3_64bits(name, strlen(name));
-    map_put(&t->by_name, &row->name, sizeof row->name, row);
+    hash_set_add(&t->by_name, node_row_hash(row), row);
     return index;
 }
 
@@ -102,7 +130,7 @@ static void node_table_settle(struct node_table *t, uint32_t index)
     struct node_row *row = &t->rows[index];
     if (row->object || row->pods) return;
     assert(!row->ports.count);
-    map_del(&t->by_name, &row->name, sizeof row->name);
+    hash_set_remove(&t->by_name, node_row_hash(row), row);
     node_row_free(row);
     *row = (struct node_row){.version = ++t->versions, .next_free = t->free};
     t->free = index + 1;
@@ -235,7 +263,7 @@ void node_table_add_pod(struct node_table *t, uint32_t index, const struct pod_v
     if (same) {
         same->count++;
     } else {
-        mem_grow(row->same, row->same_count, row->same_cap, 4);
+        mem_grow(row->same, row->same_count, row->same_cap, 1);
         row->same[row->same_count++] = (struct same_pods){.view = pod, .count = 1};
     }
     host_ports_add(&row->ports, &pod->ports);

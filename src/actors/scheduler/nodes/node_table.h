@@ -49,7 +49,7 @@ struct node_table {
     uint32_t count, cap, present;
     /* The index of the first free row plus 1, or 0. Free rows are chained through next_free. */
     uint32_t free;
-    struct map by_name; /* Maps a node's name to its row. */
+    struct hash_set by_name; /* The rows that have a name, hashed by its address. */
     /* The zone names. Index 0 stands for no zone, and for all zones that do not fit in the array. */
     istr zones[ZONES_MAX];
     uint32_t zone_nodes[ZONES_MAX]; /* The index of a zone without nodes can be reused. */
@@ -89,5 +89,7 @@ void node_row_count(struct node_row *row, const struct pod_view *pod, int sign);
 struct same_pods *node_row_same(const struct node_row *row, const struct pod_view *pod);
 /* Returns the index of the node's row, or -1 if the name is unknown. */
 int64_t node_table_index(const struct node_table *t, istr name);
+/* Prefetches the node's row. Returns an index that is probably the row's, or -1. */
+int64_t node_table_prefetch(const struct node_table *t, istr name);
 /* Returns whether node `a` is preferred to node `b` when all else is equal. The result is the same on every master. */
 bool node_table_before(const struct node_table *t, uint32_t a, uint32_t b);

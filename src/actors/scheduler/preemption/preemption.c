@@ -44,8 +44,31 @@ static uint32_t preemption_node(const struct preemption *e, istr node)
     return (uint32_t)index;
 }
 
+void preemption_prefetch(const struct preemption *e, istr node)
+{
+    int64_t index = node_table_prefetch(&e->placer->nodes, node);
+    if (index < 0 || index >= e->residents.cap) return;
+    __builtin_prefetch(&e->residents.nodes[index]);
+    __builtin_prefetch(&e->residents.nodes[index].level_count);
+}
+
+/* Prefetches what a new pod changes in the node's lists, so that these cache misses overlap. */
+static void preemption_prefetch_lists(const struct preemption *e, istr node)
+{
+    int64_t index = node_table_prefetch(&e->placer->nodes, node);
+    if (index < 0 || index >= e->residents.cap) return;
+    const struct node_residents *on = &e->residents.nodes[index];
+    const struct node_row *row = &e->placer->nodes.rows[index];
+    if (!on->levels || !row->same) return;
+    __builtin_prefetch(on->levels);
+    __builtin_prefetch(&on->levels->extended);
+    __builtin_prefetch(on->at + on->count);
+    __builtin_prefetch(row->same + row->same_count);
+}
+
 void preemption_add(struct preemption *e, istr node, const struct resident *one)
 {
+    preemption_prefetch_lists(e, node);
     residents_add(&e->residents, placer_use(e->placer, node, one->pod, 1), one);
 }
 

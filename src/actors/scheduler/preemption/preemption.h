@@ -25,6 +25,8 @@ struct preemption {
 void preemption_init(struct preemption *e, struct placer *placer);
 /* Frees all state. Call it before clearing the placer. */
 void preemption_clear(struct preemption *e);
+/* Prefetches the node's state. Call it a while before a pod is added or removed there. */
+void preemption_prefetch(const struct preemption *e, istr node);
 
 /* preemption_add counts a pod on its node, which includes calling placer_use, and preemption_remove reverses that.
  * `like` identifies the pod as in residents_find. */

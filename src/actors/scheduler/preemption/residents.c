@@ -146,10 +146,7 @@ void residents_add(struct residents *r, uint32_t node, const struct resident *on
 {
     residents_make_node(r, node);
     struct node_residents *on = &r->nodes[node];
-    if (on->count == on->cap) {
-        on->cap = on->cap ? on->cap * 2 : 4;
-        on->at = mem_resize(on->at, on->cap * sizeof *on->at);
-    }
+    mem_grow(on->at, on->count, on->cap, r->expected + 1);
     on->at[on->count++] = *one;
     count_state(on, one, 1);
     priority_add(r, one->pod->priority);

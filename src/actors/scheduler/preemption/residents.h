@@ -57,6 +57,8 @@ struct residents {
     /* The residents of each node, by its index in the node table. */
     struct node_residents *nodes;
     uint32_t cap;
+    /* A node's first pod makes space for this many more, so that a new leader rarely has to move the lists. */
+    uint32_t expected;
     /* The number of pods with each priority across all nodes, lowest priority first. */
     struct priority_count *priorities;
     uint32_t priority_count, priority_cap;
