@@ -44,6 +44,7 @@ class Cluster:
         self.tls = ssl.create_default_context(cafile=pki / "ca.crt")
         self.tls.load_cert_chain(pki / "admin.crt", pki / "admin.key")
         self.leader = self.wait_for_leader()
+        wait_until_idle(self)
         self.connections = [self.connect() for _ in range(CONNECTIONS)]
 
     def wait_for_leader(self) -> str:
@@ -73,7 +74,7 @@ class Cluster:
         return read_response(self.connections[0]).decode()
 
     def metric(self, name: str) -> int:
-        return int(re.findall(rf"^{name} (\d+)", self.get("/metrics"), re.MULTILINE)[0])
+        return int(re.findall(rf"\n{name} (\d+)", self.get("/metrics"))[0])
 
     def pids(self) -> dict[str, str]:
         return dict(line.split()[:2] for line in (self.directory / "pids").read_text().splitlines())
@@ -139,7 +140,19 @@ def create_pods(c: Cluster, count: int, deployments: bool) -> None:
         create_all(c, "/api/v1/namespaces/default/pods",
                    numbered({"metadata": {"name": name}, "spec": POD_SPEC}, range(count)))
     while c.metric(r'scheduler_schedule_attempts_total\{.*result="scheduled"\}') < count:
-        time.sleep(0.2)
+        time.sleep(0.2 if count <= REPLICAS else 0.5)
+
+
+def wait_until_idle(c: Cluster) -> None:
+    """Masters that start with a large state first index, check and compress it."""
+    def cpu_seconds() -> float:
+        return sum(cpu for cpu, _ in c.usage())
+
+    for _ in range(START_S):
+        before = cpu_seconds()
+        time.sleep(1)
+        if cpu_seconds() - before < 0.1:
+            return
 
 
 def measure(c: Cluster, count: int, what: str, work: Callable[[], None]) -> None:
@@ -192,9 +205,11 @@ def main() -> None:
     election = ["--election-ms", "60000"] if args.no_failover else []
     with tempfile.TemporaryDirectory() as temporary:
         directory = args.dir or temporary
+        # With a large state, the "up" of older versions stops waiting before the masters have started.
+        is_restart = args.no_failover and pathlib.Path(directory, "pki").exists()
         try:
             subprocess.run([LOGSHIP, "up", "--dir", directory, "--api-port", str(args.api_port), "--nodes", "0",
-                            "--node-grace-ms", str(DAY_MS), "--detach", *election], check=True,
+                            "--node-grace-ms", str(DAY_MS), "--detach", *election], check=not is_restart,
                            stdout=subprocess.DEVNULL)
             c = Cluster(directory, args.api_port)
             missing = range(json.loads(c.get("/logship/status"))["nodes"]["count"], args.nodes)

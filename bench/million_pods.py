@@ -103,7 +103,7 @@ def start(c: Cluster) -> subprocess.Popen[bytes]:
                              *joining], stderr=subprocess.DEVNULL)
 
 
-def measure(c: Cluster, replicas: int, with_commands: bool) -> None:
+def measure(c: Cluster, replicas: int, with_commands: bool, pause_s: float) -> None:
     while c.kubectl("get", "nodes").count(" Ready ") < NODES:
         time.sleep(5)
     fill(c, replicas)
@@ -111,6 +111,7 @@ def measure(c: Cluster, replicas: int, with_commands: bool) -> None:
         print(name, *re.findall(r"VmRSS:\s+(.*)", pathlib.Path(f"/proc/{c.pid(name)}/status").read_text()))
     if with_commands:
         run_commands(c, replicas)
+    time.sleep(pause_s)
     kill_leader(c)
     if with_commands:
         run_commands(c, replicas + 1)
@@ -120,6 +121,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("pods", type=int, nargs="?", default=1000000, help="number of pods (default: 1000000)")
     parser.add_argument("--no-commands", action="store_true", help="measure only the change of leader")
+    parser.add_argument("--pause", type=float, default=0, metavar="SECONDS",
+                        help="time for the masters to compress their history before the leader is killed (default: 0)")
     parser.add_argument("--api-port", type=int, default=26643, help="API port of the first master (default: 26643)")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
@@ -127,7 +130,7 @@ def main() -> None:
         c = Cluster(folder, args.api_port)
         nodes = start(c)
         try:
-            measure(c, args.pods // (NAMESPACES * WORKLOADS), not args.no_commands)
+            measure(c, args.pods // (NAMESPACES * WORKLOADS), not args.no_commands, args.pause)
         finally:
             nodes.kill()
             subprocess.run([LOGSHIP, "down", "--dir", folder], stdout=subprocess.DEVNULL)
