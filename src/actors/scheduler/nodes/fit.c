@@ -23,7 +23,9 @@ bool fit_selects(const struct node_row *row, const struct pod_view *p)
 {
     if (!row->object || !fit_ready(row, p)) return false;
     if (row->unschedulable && !taints_tolerate_cordon(p->tolerations)) return false;
-    if (!affinity_matches_node_selector(p->selector, row->object)) return false;
+    /* Reading the labels of every node would cost several cache misses for each. */
+    if (p->selector.type != MP_END && !affinity_matches_node_selector(p->selector, row->object))
+        return false;
     if (!affinity_allows(p->affinity, row->object)) return false;
     if (!row->tainted) return true;
     struct mp taints = doc_path(row->object->body, "spec.taints");
