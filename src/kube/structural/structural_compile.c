@@ -245,9 +245,10 @@ int structural_compile(struct arena *memory, struct mp schema, const struct stru
 
 const struct structural_property *structural_property(const struct structural *s, struct str name)
 {
-    const struct structural_property *guess =
-        s->guesses ? &s->properties[s->guesses[guess_slot(name)]] : NULL;
-    if (guess && str_eq_inline(name, guess->name)) return guess;
+    if (s->guesses) {
+        const struct structural_property *guess = &s->properties[s->guesses[guess_slot(name)]];
+        if (str_eq_inline(name, guess->name)) return guess;
+    }
     uint32_t low = 0, high = s->property_count;
     while (low < high) {
         uint32_t middle = (low + high) / 2;
