@@ -8,7 +8,7 @@ enum {
     MEMO_DOCUMENT_MIN = 16 << 10,
     MEMO_RUN_MIN = 512, /* A run of fewer bytes is not worth a copy. */
     MEMO_SETS = 32,
-    /* The old and the new form of a value usually start alike, so they need a place each in one set. */
+    /* The old and the new form of a value usually start with the same bytes, and so share a set. */
     MEMO_WAYS = 4,
     MEMO_COPIES_MAX = 4, /* The copies take at most this multiple of the document's size. */
     /* A run of this many values is remembered only as a whole, because its values are usually small. */
