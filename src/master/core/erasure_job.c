@@ -9,9 +9,11 @@
 #include "base/trace.h"
 #include "base/wipe.h"
 #include "history/erasure/carry_out.h"
+#include "master/core/pending_erasure.h"
 #include "master/queries/history.h"
 #include "proto/codec/json_forget.h"
 #include "proto/log/erasure.h"
+#include "raft/erasures.h"
 
 enum {
     RETRY_MS = 5000,
@@ -29,8 +31,10 @@ struct erasure_job {
     uint64_t *revisions; /* The revisions of the erasures that are currently being applied. */
     size_t count;
     uint64_t last;
-    /* The revision of the last erasure whose log entry this process has seen. */
+    /* The revision of the last erasure that this process has noted. */
     uint64_t applied;
+    /* The revision of the last of those that may remove values rather than only expired content. */
+    uint64_t applied_values;
     /* Since memory was last cleaned, an erasure has removed actual values rather than only expired content. */
     bool of_values;
     uint64_t sweep_until_ms;
@@ -53,14 +57,27 @@ static bool is_erasure(void *ctx, const struct txn *txn, uint64_t revision, cons
     return e->type == EVENT_ERASED;
 }
 
+/* If the erasure with this revision arrived in a keyframe, any entry in Raft's memory may hold its values. */
+static void note_unseen(struct erasure_job *job, uint64_t revision)
+{
+    if (revision <= job->applied || revision <= job->core->members.own.erased) return;
+    job->applied = job->applied_values = revision;
+    job->of_values = true;
+    quorum_forget_entries(job->core->quorum, job->core->world->index);
+}
+
 static int forget_entries(void *ctx, const struct entry_head *head, const struct txn *txn,
                           uint64_t revision, const struct event *e)
 {
     struct erasure_job *job = ctx;
     struct erasure erasure;
     struct erasure_entry entry;
-    (void)head, (void)txn, (void)revision;
-    if (!erasure_read(e->body, &erasure) || erasure.expired) return 0;
+    (void)head, (void)txn;
+    if (!erasure_read(e->body, &erasure)) return 0;
+    note_unseen(job, erasure.after);
+    job->applied = revision;
+    if (erasure.expired) return 0;
+    job->applied_values = revision;
     job->of_values = true;
     for (struct mp_iter it = mp_items(erasure.entries); mp_iter_next(&it);)
         if (erasure_entry_read(it.value, &entry))
@@ -75,7 +92,6 @@ void erasure_job_applied(struct erasure_job *job, struct str entry)
     struct entry_head head;
     if (last <= job->applied || last <= job->core->members.own.erased) return;
     if (entry_peek(entry, &head, NULL) || head.first_revision > last) return;
-    job->applied = last;
     entry_find(entry, is_erasure, forget_entries, job, NULL);
 }
 
@@ -156,6 +172,16 @@ static void erasure_rolled(struct disk_job *roll, int status)
         bulk->submit(bulk, &job->bulk);
 }
 
+uint64_t erasure_job_pending(const struct erasure_job *job)
+{
+    const struct world *w = job->core->world;
+    uint64_t last =
+        world_last_erasure(w) > job->applied ? world_last_erasure(w) : job->applied_values;
+    return last > job->core->members.own.erased && level_has_feature(w->format, FEATURE_DELTAS)
+               ? last
+               : 0;
+}
+
 static void erasure_begin(struct erasure_job *job)
 {
     struct core *core = job->core;
@@ -166,16 +192,18 @@ static void erasure_begin(struct erasure_job *job)
     job->count = count - first;
     job->revisions = mem_copy(&all[first], job->count * sizeof *all);
     job->last = all[count - 1];
-    if (job->last > job->applied) {
-        /* The erasure arrived in a keyframe, so any entry in Raft's memory may hold its values. */
-        job->of_values = true;
-        quorum_forget_entries(core->quorum, core->world->index);
-    }
+    note_unseen(job, job->last);
     core->rewrites_files = true;
     health_work_begin(&core->health_problems, HEALTH_WORK_ERASURE, core_now_ms(core));
     job->err = (struct error){0};
     job->roll = (struct disk_job){.type = DISK_CALL, .call = erasure_roll, .done = erasure_rolled};
-    core->options.disk->submit(core->options.disk, &job->roll);
+    int rc = erasure_job_pending(job)
+                 ? quorum_begin_erasures(core->quorum, core->world->index, &job->err)
+                 : 0;
+    if (rc)
+        erasure_rolled(&job->roll, rc);
+    else
+        core->options.disk->submit(core->options.disk, &job->roll);
 }
 
 /* An erasure waits for a keyframe that is being written, because the keyframe may contain the values to erase. It also
@@ -185,6 +213,11 @@ void erasure_job_tick(struct erasure_job *job)
 {
     struct core *core = job->core;
     sweep_memory(job);
+    /* Unlike the world's index, that of the quorum also counts barriers. */
+    if (!erasure_job_pending(job))
+        quorum_set_erased(core->quorum, list_empty(&core->late.entries)
+                                            ? quorum_status(core->quorum).applied_index
+                                            : core->world->index);
     if (core->rewrites_files || core->stopping || core->keyframe_running) return;
     if (world_last_erasure(core->world) <= core->members.own.erased) return;
     if (core_now_ms(core) < job->due_ms || retention_job_is_behind(core->retention)) return;

@@ -93,6 +93,11 @@ uint64_t libraft_leader(const struct libraft *r)
     }
 }
 
+void libraft_learn_commit(struct libraft *r, uint64_t index)
+{
+    if (index > r->raft.commit_index) r->raft.commit_index = index;
+}
+
 void libraft_forget_leader(struct libraft *r)
 {
     raft_free(r->raft.follower_state.current_leader.address);

@@ -85,6 +85,8 @@ bool libraft_is_pre_vote_result(const struct raft_request_vote_result *result);
 
 /* The commit index never decreases, and never exceeds the stored index except during the install of a snapshot. */
 uint64_t libraft_commit_index(const struct libraft *r);
+/* Tells a leader that a stored entry was committed in an earlier term. It is applied after the next write. */
+void libraft_learn_commit(struct libraft *r, uint64_t index);
 uint64_t libraft_applied_index(const struct libraft *r);
 /* Returns the last index on disk, or 0 while a snapshot is being installed. */
 uint64_t libraft_stored_index(const struct libraft *r);

@@ -25,6 +25,8 @@ int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_mess
 /* Frees the payloads that are no longer needed in memory. It must be called before an event enters libraft, because
  * libraft holds the addresses of payloads during a call. */
 void io_release_payloads(struct quorum *q);
+/* Returns the last entry that must be sent from disk, because it was released or an erasure may have rewritten it. */
+uint64_t io_last_on_disk_only(const struct quorum *q);
 struct loaded_entries {
     struct raft_entry *items;
     unsigned count;

@@ -41,6 +41,12 @@ void io_release_payloads(struct quorum *q)
     if (last > q->released_index) q->released_index = last;
 }
 
+uint64_t io_last_on_disk_only(const struct quorum *q)
+{
+    uint64_t outdated = q->forget_index < q->horizon ? q->forget_index : q->horizon;
+    return outdated > q->released_index ? outdated : q->released_index;
+}
+
 static int payloads_read(struct quorum *q, uint64_t first, const struct raft_entry *entries,
                          struct loaded_entries *out, unsigned count, struct error *err)
 {
@@ -69,7 +75,8 @@ struct loaded_entries io_load_payloads(struct quorum *q, uint64_t first,
     struct loaded_entries loaded = {.items = mem_alloc(count * sizeof *loaded.items)};
     struct error err = {0};
     /* Later entries may not be on this master's disk yet. */
-    if (count > q->released_index - first + 1) count = (unsigned)(q->released_index - first + 1);
+    uint64_t stored = io_last_on_disk_only(q) - first + 1;
+    if (count > stored) count = (unsigned)stored;
     if (!payloads_read(q, first, entries, &loaded, count, &err)) {
         mark(q, MARK_entries_reloaded);
     } else {

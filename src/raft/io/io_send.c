@@ -3,6 +3,7 @@
 #include "raft/guards/guards.h"
 #include "raft/io/io.h"
 #include "raft/members/membership.h"
+#include "raft/snapshot/horizon.h"
 #include "raft/snapshot/install.h"
 #include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
@@ -108,7 +109,7 @@ uint64_t io_first_sent_index(const struct peer *peer)
 static unsigned io_send_fit(struct quorum *q, const struct peer *to,
                             const struct raft_append_entries *args)
 {
-    if (args->n_entries == 0 || !to->up) return 0;
+    if (args->n_entries == 0 || !to->up || to->horizon > q->erased_index) return 0;
     if (q->options.net->queued(q->options.net, to->id) + to->compressing_bytes >
         q->options.window_bytes) {
         mark(q, MARK_window_full);
@@ -140,17 +141,26 @@ static void io_send_rewind(struct quorum *q, struct deferred *d)
     mem_free(r);
 }
 
+/* A peer that waits for an erasure gets only heartbeats. libraft would send the next one after each acknowledgment. */
+static bool io_send_must_pause(struct quorum *q, struct peer *to)
+{
+    if (to->horizon <= q->erased_index) return false;
+    if (now_ms(q) < to->next_heartbeat_ms) return true;
+    to->next_heartbeat_ms = now_ms(q) + q->options.heartbeat_ms / 2;
+    return false;
+}
+
 static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_send *req,
                            const struct raft_append_entries *args, raft_io_send_cb cb)
 {
     unsigned n = io_send_fit(q, to, args);
     uint64_t first = args->prev_log_index + 1;
     struct loaded_entries loaded = {0};
-    if (n && first <= q->released_index) {
+    if (n && first <= io_last_on_disk_only(q)) {
         loaded = io_load_payloads(q, first, args->entries, n);
         n = loaded.count;
     }
-    if (loaded.items && !n) {
+    if ((loaded.items && !n) || io_send_must_pause(q, to)) {
         /* An empty message would be acknowledged. libraft would then try again at once, and a leader that cannot supply
          * a quorum of followers would never step down. */
         loaded_entries_free(&loaded);
@@ -158,6 +168,7 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
         return;
     }
     struct wire w = {.type = WIRE_APPEND, .term = args->term};
+    w.stamp = horizon_stamp(q, args->prev_log_index, q->erased_index);
     w.append.prev_index = args->prev_log_index;
     w.append.prev_term = args->prev_log_term;
     w.append.commit = args->leader_commit;

@@ -68,7 +68,8 @@ static void leadership_begin(struct quorum *q)
     mark(q, MARK_became_leader);
     q->barrier_term = libraft_current_term(q->raft);
     q->barrier.data = q;
-    for (unsigned i = 0; i < q->options.server_count; i++) q->peers[i].sent_commit = 0;
+    for (unsigned i = 0; i < q->options.server_count; i++)
+        q->peers[i].sent_commit = q->peers[i].horizon = 0;
     q->in_raft++;
     int rc = libraft_barrier(q->raft, &q->barrier, leadership_barrier_applied);
     q->in_raft--;

@@ -7,6 +7,7 @@
 #include "raft/quorum/leadership.h"
 #include "raft/quorum/reads.h"
 #include "raft/quorum/receive.h"
+#include "raft/snapshot/horizon.h"
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
 #include "raft/snapshot/verifier.h"
@@ -136,6 +137,7 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
     q->options = o;
     int rc = roster_open(q, err);
     if (!rc) rc = quorum_check(&o, q->lists_members, err);
+    if (!rc) rc = horizon_open(q, err);
     if (rc) {
         mem_free(q);
         return rc;

@@ -8,6 +8,7 @@
 #include "raft/quorum/reads.h"
 #include "raft/quorum/stalls.h"
 #include "raft/snapshot/backfill.h"
+#include "raft/snapshot/horizon.h"
 #include "raft/snapshot/install.h"
 #include "raft/state/calls.h"
 #include "raft/state/peer.h"
@@ -170,14 +171,16 @@ static void receive_append(struct quorum *q, struct peer *from, const struct wir
 {
     if (w->term >= libraft_current_term(q->raft)) peer_note_leading(q, from);
     stale_disk_observe(q, from, w->term, w->append.commit);
+    /* Without its entries, the message still serves as a heartbeat. */
+    bool has_entries = horizon_admits(q, from, w->term, w);
     struct raft_message m = {
         .type = RAFT_APPEND_ENTRIES, .server_id = from->id, .server_address = from->address};
     m.append_entries = (struct raft_append_entries){.term = w->term,
                                                     .prev_log_index = w->append.prev_index,
                                                     .prev_log_term = w->append.prev_term,
                                                     .leader_commit = w->append.commit,
-                                                    .entries = wire_entries(w),
-                                                    .n_entries = w->append.count};
+                                                    .entries = has_entries ? wire_entries(w) : NULL,
+                                                    .n_entries = has_entries ? w->append.count : 0};
     if (guard_s8_foreign_change(q, w->append.prev_index + 1, m.append_entries.entries,
                                 m.append_entries.n_entries)) {
         trace_warn("quorum", "rejected an unexpected membership change from server %llu",
@@ -280,6 +283,9 @@ void receive_frame(struct quorum *q, struct peer *from, struct str frame)
         break;
     case WIRE_RECORDS:
         install_receive_records(q, from, &w);
+        break;
+    case WIRE_HORIZON:
+        horizon_receive(q, from, &w);
         break;
     case WIRE_PING:
     case WIRE_PONG:

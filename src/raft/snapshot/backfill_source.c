@@ -1,6 +1,7 @@
 /* The leader's side of a backfill (backfill.h). Each FETCH request is served from the log on disk by a separate disk
  * job. The leader handles one request per peer at a time, and requests are independent of each other. */
 #include "raft/snapshot/backfill.h"
+#include "raft/snapshot/horizon.h"
 #include "raft/snapshot/install.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
@@ -14,7 +15,7 @@ struct fetch {
     struct disk_job job;
     struct quorum *q;
     struct peer *peer;
-    uint64_t stream, after, last, limit;
+    uint64_t stream, after, last, limit, erased_index;
     struct digest chain;
     enum wire_verdict verdict;
     bool compresses;
@@ -57,6 +58,7 @@ static bool fetch_searches_too_early(const struct fetch *f, struct store *s)
 static void fetch_write_response(struct fetch *f)
 {
     struct wire w = {.type = WIRE_RECORDS};
+    w.stamp = horizon_stamp(f->q, f->after, f->erased_index);
     w.log.stream = f->stream;
     w.log.after = f->after;
     w.log.verdict = f->verdict;
@@ -123,6 +125,7 @@ void backfill_receive_fetch(struct quorum *q, struct peer *from, const struct wi
     f->q = q;
     f->peer = from;
     f->compresses = q->catch_up.compresses_frames;
+    f->erased_index = q->erased_index;
     f->stream = w->log.stream;
     f->after = w->log.after;
     f->last =

@@ -6,6 +6,7 @@
  * libraft defects that only a long install triggers. */
 #include "raft/guards/guards.h"
 #include "raft/members/membership.h"
+#include "raft/snapshot/horizon.h"
 #include "raft/snapshot/install_internal.h"
 #include "raft/state/peer.h"
 #include "raft/state/quorum_state.h"
@@ -89,7 +90,8 @@ void install_receive_offer(struct quorum *q, struct peer *from, const struct wir
     peer_note_leading(q, from);
     if (w->term < libraft_current_term(q->raft) ||
         guard_s8_foreign_configuration(q, w->offer.conf) ||
-        membership_receive_offer(q, w->offer.members, NULL)) {
+        membership_receive_offer(q, w->offer.members, NULL) ||
+        !horizon_admits(q, from, w->term, w)) {
         mark(q, MARK_install_refused);
         return;
     }

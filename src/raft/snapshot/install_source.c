@@ -5,6 +5,7 @@
  * the snapshot state. It fails when the follower stops responding, so that libraft retries immediately and not after
  * its own timeout of several minutes. */
 #include "raft/members/membership.h"
+#include "raft/snapshot/horizon.h"
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/verifier.h"
 #include "raft/state/calls.h"
@@ -67,6 +68,7 @@ static void install_source_offer(struct quorum *q, struct keyframe_source *s)
 {
     const struct keyframe_meta *meta = keyframe_meta(s->k);
     struct wire w = {.type = WIRE_OFFER, .term = s->term};
+    w.stamp = horizon_stamp(q, meta->index, q->erased_index);
     w.offer.stream = s->stream;
     w.offer.revision = s->revision;
     w.offer.index = meta->index;

@@ -1,5 +1,6 @@
 /* The follower's side of a keyframe transfer. It completes the log up to the keyframe (backfill.h), and then pulls the
  * keyframe from the leader into the store. */
+#include "raft/snapshot/horizon.h"
 #include "raft/snapshot/install_internal.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
@@ -132,7 +133,7 @@ void install_receive_records(struct quorum *q, struct peer *from, const struct w
     struct keyframe_target *t = q->target;
     if (!t || t->from != from || t->stream != w->log.stream) return;
     t->heard_ms = now_ms(q);
-    if (t->state != TARGET_FETCHING) return;
+    if (t->state != TARGET_FETCHING || !horizon_admits(q, from, t->term, w)) return;
     enum backfill_next next = backfill_handle_response(q, &t->backfill, w);
     if (next == BACKFILL_WAIT) return;
     if (next == BACKFILL_REFUSED) {

@@ -21,7 +21,8 @@
     X(seat_lost) X(seat_given) X(seat_refused) X(seat_waits) X(seat_abstained) X(seat_held) \
     X(stood_back) X(resigned) X(founding_abstained) \
     X(members_listed) X(members_cut) X(members_told) X(member_promoted) X(member_gone) \
-    X(install_base) X(entries_reloaded)
+    X(install_base) X(entries_reloaded) \
+    X(horizon_adopted) X(horizon_refused) X(horizon_committed)
 /* clang-format on */
 
 enum mark {

@@ -80,6 +80,9 @@ struct peer {
     bool reading_records; /* A disk job is reading records for the peer's backfill. */
     /* The number of consecutive failed reads for the peer's backfill. */
     unsigned read_failures;
+    /* The peer takes no entries until this leader's erasures are complete up to this index (snapshot/horizon.h). */
+    uint64_t horizon;
+    uint64_t next_heartbeat_ms; /* Meanwhile, it gets no AppendEntries before this time. */
 };
 
 /* The highest index up to which this server's log is known to match that of the leader of `term` (guards S2 and S3). */
@@ -208,6 +211,11 @@ struct quorum {
     uint64_t
         bytes_since_release; /* The bytes of commands applied since payloads were last released. */
     bool has_unreadable_entry; /* A follower needs a released entry that cannot be read. */
+
+    /* --- Erasures (snapshot/horizon.h) --- */
+    _Atomic uint64_t horizon; /* The disk's thread reads it too. */
+    uint64_t horizon_source;
+    uint64_t erased_index; /* See quorum_set_erased. */
 
     /* --- Keyframes --- */
     uint64_t keyframe_index; /* The index of the newest keyframe that libraft knows. */

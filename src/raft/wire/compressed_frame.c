@@ -20,6 +20,9 @@ static size_t frame_put_columns(struct str frame, struct buf *out)
 {
     struct mp root = mp_read(frame.p, frame.n);
     struct mp entries = root.type == MP_ARRAY && root.count ? mp_at(root, root.count - 1) : root;
+    /* The two numbers of a struct wire_stamp may follow the entries. */
+    if (root.type == MP_ARRAY && root.count > 2 && entries.type == MP_INT)
+        entries = mp_at(root, root.count - 3);
     if (entries.type != MP_ARRAY || entries.count >= COLUMNS_ROWS_MAX)
         return columns_encode(&frame, 1, out);
     mem_auto struct str *rows = mem_alloc((entries.count + 1) * sizeof *rows);

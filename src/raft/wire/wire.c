@@ -22,6 +22,16 @@ static bool wire_entry_read(struct mp item, struct wire_entry *out)
     return f.ok;
 }
 
+bool wire_command_next(struct mp_iter *it, struct str *out)
+{
+    for (struct wire_entry e; mp_iter_next(it) && wire_entry_read(it->value, &e);) {
+        if (e.type != RAFT_COMMAND) continue;
+        *out = (struct str){e.bytes.p + ENTRY_HEADER, e.bytes.n - ENTRY_HEADER};
+        return true;
+    }
+    return false;
+}
+
 bool wire_is_replacement(struct str command)
 {
     uint64_t revision = REPLACEMENT_REVISION;
@@ -167,7 +177,7 @@ static int wire_check_offer(struct fields *f, struct wire *w, struct error *err)
 
 static int wire_fields(struct fields *f, struct wire *w, struct error *err)
 {
-    bool has_term = w->type <= WIRE_OFFER;
+    bool has_term = w->type <= WIRE_OFFER || w->type == WIRE_HORIZON;
     if (has_term) {
         w->term = fields_number(f);
         if (!f->ok || w->term == 0) return error_set(err, E_INVALID, "message without term");
@@ -226,8 +236,19 @@ static int wire_fields(struct fields *f, struct wire *w, struct error *err)
         w->log.stream = fields_nonce(f);
         w->log.after = fields_number(f);
         return wire_check_records(f, w, err);
+    case WIRE_HORIZON:
+        return 0;
     }
     return error_set(err, E_INVALID, "unknown message type %d", (int)w->type);
+}
+
+static void wire_read_stamp(struct fields *f, struct wire *w)
+{
+    bool has_data = w->type == WIRE_APPEND || w->type == WIRE_OFFER || w->type == WIRE_RECORDS;
+    if (w->type != WIRE_HORIZON && !(has_data && f->it.left)) return;
+    w->stamp.horizon = fields_number(f);
+    w->stamp.erased_index = fields_number(f);
+    if (!w->stamp.horizon) f->ok = false;
 }
 
 int wire_read(struct str frame, struct wire *out, struct error *err)
@@ -239,11 +260,12 @@ int wire_read(struct str frame, struct wire *out, struct error *err)
     struct fields f = {mp_items(root), true};
     struct wire w = {0};
     uint64_t type = fields_number(&f);
-    if (!f.ok || type < WIRE_APPEND || type > WIRE_RECORDS)
+    if (!f.ok || type < WIRE_APPEND || type > WIRE_HORIZON)
         return error_set(err, E_INVALID, "unknown message type");
     w.type = (enum wire_type)type;
     int rc = wire_fields(&f, &w, err);
     if (rc) return rc;
+    wire_read_stamp(&f, &w);
     if (!f.ok || mp_iter_next(&f.it))
         return error_set(err, E_INVALID, "wrong fields in message of type %d", (int)w.type);
     *out = w;

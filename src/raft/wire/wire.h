@@ -19,6 +19,9 @@
  * Fetching the history before a keyframe (raft/snapshot/backfill.h):
  *     FETCH        stream, after, last, limit, chain
  *     RECORDS      stream, after, verdict, [[term, type, first revision, time, bytes], ...]
+ * Catching up across an erasure (raft/snapshot/horizon.h):
+ *     HORIZON      term, horizon, erased index
+ * APPEND, OFFER and RECORDS may end with the same two numbers.
  * APPEND, CHUNK and RECORDS may be sent inside a compressed frame (compressed_frame.h).
  *
  * libraft trusts its input, so wire_read checks the structure, the value ranges, the order of terms and the sizes.
@@ -50,6 +53,7 @@ enum wire_type {
     WIRE_APPLICATION,
     WIRE_FETCH,
     WIRE_RECORDS,
+    WIRE_HORIZON = WIRE_RECORDS + 2, /* The number before it marks a compressed frame. */
 };
 
 /* The result that a WIRE_RECORDS frame reports: the requested records follow, the two logs differ at the requested
@@ -77,10 +81,17 @@ enum {
 #define REPLACEMENT_REVISION UINT64_MAX
 #define MEMBERS_REVISION     (UINT64_MAX - 1)
 
+/* How far erasures may have changed the sender's data, and how far they are complete. It is not sent if `horizon` is
+ * 0, as it always is below the level of FEATURE_DELTAS. */
+struct wire_stamp {
+    uint64_t horizon, erased_index;
+};
+
 /* A decoded frame. After wire_read, its strings and msgpack values point into the bytes of the frame. */
 struct wire {
     enum wire_type type;
     uint64_t term;
+    struct wire_stamp stamp;
     union {
         struct {
             uint64_t prev_index, prev_term, commit;
@@ -128,6 +139,8 @@ MUST_CHECK int wire_read(struct str frame, struct wire *out, struct error *err);
 /* Copies the entries of a WIRE_APPEND into the form that libraft expects: one array of entries and one batch that holds
  * their bytes. Both are allocated with libraft's allocator. Returns NULL if there are no entries. */
 struct raft_entry *wire_entries(const struct wire *append);
+/* Reads the next command among the entries of a WIRE_APPEND, without its header. Returns false at the end. */
+bool wire_command_next(struct mp_iter *it, struct str *out);
 /* Reads the next record of a WIRE_RECORDS frame. The record's index is not set, and its payload points into the frame.
  * Returns false at the end or if the record is malformed. */
 bool wire_record_next(struct mp_iter *it, struct record *out);

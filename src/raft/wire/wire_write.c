@@ -5,8 +5,15 @@
 
 static void wire_head(struct buf *out, const struct wire *w, uint32_t fields)
 {
-    mp_put_array(out, 1 + fields);
+    mp_put_array(out, 1 + fields + (w->stamp.horizon ? 2 : 0));
     mp_put_uint(out, w->type);
+}
+
+static void wire_write_stamp(struct buf *out, const struct wire *w)
+{
+    if (!w->stamp.horizon) return;
+    mp_put_uint(out, w->stamp.horizon);
+    mp_put_uint(out, w->stamp.erased_index);
 }
 
 void wire_write_append(struct buf *out, const struct wire *w, const struct raft_entry *entries,
@@ -29,6 +36,7 @@ void wire_write_append(struct buf *out, const struct wire *w, const struct raft_
         mp_put_bin(out, entries[i].buf.base,
                    entries[i].type == RAFT_BARRIER ? 0 : entries[i].buf.len);
     }
+    wire_write_stamp(out, w);
 }
 
 static void wire_write_read(struct buf *out, const struct wire *w)
@@ -89,7 +97,7 @@ void wire_write(struct buf *out, const struct wire *w)
     switch (w->type) {
     case WIRE_APPEND:
         wire_write_append(out, w, NULL, 0);
-        break;
+        return;
     case WIRE_APPENDED:
         wire_head(out, w, 3 + w->appended.abstains);
         mp_put_uint(out, w->term);
@@ -134,6 +142,11 @@ void wire_write(struct buf *out, const struct wire *w)
     case WIRE_RECORDS:
         wire_write_log(out, w);
         break;
+    case WIRE_HORIZON:
+        wire_head(out, w, 1);
+        mp_put_uint(out, w->term);
+        break;
     }
+    wire_write_stamp(out, w);
     assert(out->len > 0);
 }

@@ -14,8 +14,8 @@
 struct single {
     struct cluster c;
     struct master *m;
-    struct wire last[WIRE_RECORDS + 1]; /* what it last sent to a peer, by type */
-    unsigned sent[WIRE_RECORDS + 1];
+    struct wire last[WIRE_HORIZON + 1]; /* what it last sent to a peer, by type */
+    unsigned sent[WIRE_HORIZON + 1];
     char *bytes; /* of a keyframe file that the test serves */
     uint64_t size;
 };

@@ -59,6 +59,7 @@ static const char *const master_names[] = {"log",
                                            "lost-+([0-9])?(.partial)",
                                            "follower-token",
                                            "erased",
+                                           "horizon",
                                            "lock",
                                            "identity",
                                            NULL};

@@ -107,6 +107,13 @@ static void every_message_survives_writing_and_reading(void **state)
     assert_true(wire_record_next(&it, &r) && r.first_revision == 7 && r.time_ms == -8);
     assert_true(str_is(r.payload, "payload"));
     assert_false(wire_record_next(&it, &r));
+    w.stamp = (struct wire_stamp){12, 11};
+    reads_back(&w, &back);
+    assert_true(back.stamp.horizon == 12 && back.stamp.erased_index == 11);
+    w = (struct wire){.type = WIRE_HORIZON, .term = 2, .stamp = {12, 0}};
+    reads_back(&w, &back);
+    w.type = WIRE_APPEND;
+    reads_back(&w, &back);
     w = (struct wire){.type = WIRE_APPLICATION};
     w.application = STR("anything");
     reads_back(&w, &back);
