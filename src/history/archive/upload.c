@@ -202,7 +202,7 @@ int upload_backup(struct archive *a, const struct upload_options *o, struct erro
 }
 
 int upload_log_resume(struct archive *a, struct store *s, struct archived_backup *b,
-                      struct log_copy *out, struct error *err)
+                      uint64_t erasure, struct log_copy *out, struct error *err)
 {
     struct log_files files = {0};
     struct digest copied = b->manifest.info.chain, own;
@@ -219,6 +219,9 @@ int upload_log_resume(struct archive *a, struct store *s, struct archived_backup
     if (rc == E_NOTFOUND) return error_wrap(err, E_BUSY, "the backup is ahead of this master");
     if (!rc && !digest_equal(&own, &copied))
         rc = error_set(err, E_GONE, "the backup's log has diverged from this master's log");
+    /* An original delta could never be folded after the erased form of its base. */
+    if (!rc && b->end.revision < erasure && store_erased_get(s) < erasure)
+        rc = error_set(err, E_GONE, "it may lack values that this master has yet to erase");
     if (!rc) *out = (struct log_copy){b->name, b->end};
     return rc;
 }

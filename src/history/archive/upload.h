@@ -32,9 +32,10 @@ struct log_copy {
     struct log_point end;
 };
 /* Finds where the backup's log ends. Returns E_GONE if the store's log does not continue from there, so that a new
- * backup is needed, and E_BUSY if the store has not reached that point yet. */
+ * backup is needed, and E_BUSY if the store has not reached that point yet. `erasure` is the revision of an
+ * erasure that the backup's last writer may have carried out before this master, or 0. */
 int upload_log_resume(struct archive *a, struct store *s, struct archived_backup *b,
-                      struct log_copy *out, struct error *err);
+                      uint64_t erasure, struct log_copy *out, struct error *err);
 /* Copies the entries up to `through`, which must be committed. Returns E_GONE if the store has dropped some of them. */
 int upload_log(struct archive *a, struct store *s, struct log_copy *copy, uint64_t through,
                struct error *err);

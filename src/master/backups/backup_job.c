@@ -7,6 +7,7 @@
 #include "history/backup/scratch_dir.h"
 #include "master/backups/backup_run.h"
 #include "master/backups/detached_thread.h"
+#include "master/core/pending_erasure.h"
 #include "master/endpoints/endpoints.h"
 #include "master/sites/sites.h"
 #include "proto/scalar/timefmt.h"
@@ -51,6 +52,7 @@ static void job_start_run(struct backup_job *job, struct core *core,
         .backed_up = job->keys->options->backed_up,
         .revision = job->revision > promoted ? job->revision : promoted,
         .promoted_revision = promoted,
+        .pending_erasure = erasure_job_pending(core->erasure),
         .lineage = {site_view_path(sites_view(core->sites)), job->schedule.restored_ms}};
     if (schedule_read(buf_str(&job->schedule.bytes), &copy, NULL)) return;
     sites_put_evidence(core->sites, &options.site_view);

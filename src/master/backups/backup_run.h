@@ -25,6 +25,7 @@ struct backup_run_options {
     /* The revision at which the log continued after the last promotion of a site, or 0. The log is never copied into an
      * older backup, because the old site may still be copying other changes into it. */
     uint64_t promoted_revision;
+    uint64_t pending_erasure; /* The result of erasure_job_pending when the run started. */
     struct lineage lineage;
     struct buf site_view; /* The view to store with each backup. The run frees it. */
 };

@@ -57,7 +57,8 @@ static int copier_step(struct copier *c, struct error *err)
     int rc = 0;
     if (strcmp(current.name.text, c->copy.backup.text) != 0) {
         c->keys = (struct digest){0};
-        rc = upload_log_resume(c->archive, run->options.store, &current, &c->copy, err);
+        rc = upload_log_resume(c->archive, run->options.store, &current,
+                               run->options.pending_erasure, &c->copy, err);
     }
     if (!rc) rc = copier_copy(c, err);
     if (rc != E_GONE) return rc ? error_wrap(err, rc, "cannot copy the log") : 0;

@@ -93,7 +93,7 @@ static void take_backup(struct archive_test *a, bool has_history)
     options.info.time_ms = options.now_ms;
     options.info.state = state_at(t, a->revision, false);
     assert_ok(t, upload_backup(&a->archive, &options, &t->err));
-    assert_ok(t, upload_log_resume(&a->archive, t->store, newest(a), &a->copy, &t->err));
+    assert_ok(t, upload_log_resume(&a->archive, t->store, newest(a), 0, &a->copy, &t->err));
 }
 
 static int accept_keys(struct mp bundles, struct world *state, struct error *err)
@@ -132,7 +132,7 @@ static void play_step(struct archive_test *a, unsigned *random)
     write_entries(a, 1);
     copy_log(a, &deposed);
     if (choice == 5)
-        assert_ok(t, upload_log_resume(&a->archive, t->store, newest(a), &a->copy, &t->err));
+        assert_ok(t, upload_log_resume(&a->archive, t->store, newest(a), 0, &a->copy, &t->err));
 }
 
 static void every_revision_and_time_can_be_fetched(void **state)
@@ -278,11 +278,26 @@ static void a_backup_of_another_history_is_not_continued(void **state)
     take_backup(&a, true);
     struct archived_backup *b = newest(&a);
     b->manifest.info.chain.lane[0]++;
-    assert_int_equal(upload_log_resume(&a.archive, a.t->store, b, &a.copy, &a.t->err), E_GONE);
+    assert_int_equal(upload_log_resume(&a.archive, a.t->store, b, 0, &a.copy, &a.t->err), E_GONE);
     assert_int_equal(verify(&a, b), E_CORRUPT);
     b = newest(&a);
     b->manifest.info.state.lane[0]++;
     assert_int_equal(verify(&a, b), E_CORRUPT);
+    archive_test_close(&a);
+}
+
+static void a_master_that_is_behind_with_an_erasure_does_not_continue_a_backup(void **state)
+{
+    struct archive_test a;
+    archive_test_open(&a, *state);
+    take_backup(&a, true);
+    struct archived_backup *b = newest(&a);
+    struct store *s = a.t->store;
+    const uint64_t later = a.revision + 1;
+    assert_ok(a.t, upload_log_resume(&a.archive, s, b, a.revision, &a.copy, &a.t->err));
+    assert_int_equal(upload_log_resume(&a.archive, s, b, later, &a.copy, &a.t->err), E_GONE);
+    assert_ok(a.t, store_erased_set(s, later, &a.t->err));
+    assert_ok(a.t, upload_log_resume(&a.archive, s, b, later, &a.copy, &a.t->err));
     archive_test_close(&a);
 }
 
@@ -398,6 +413,7 @@ int main(void)
         story(a_backup_that_an_older_version_only_read_is_unverified),
         story(damage_to_any_file_is_found),
         story(a_backup_of_another_history_is_not_continued),
+        story(a_master_that_is_behind_with_an_erasure_does_not_continue_a_backup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -195,7 +195,7 @@ static void any_missing_file_is_noticed(void **state)
     struct presence p = {0};
     struct log_copy copy;
     glob_t files;
-    assert_ok(t, upload_log_resume(&s.archive, t->store, &b, &copy, &t->err));
+    assert_ok(t, upload_log_resume(&s.archive, t->store, &b, 0, &copy, &t->err));
     for (unsigned i = 0; i < 2; i++) {
         write_entries(&s, 1);
         assert_ok(t, upload_log(&s.archive, t->store, &copy, copy.end.index + 1, &t->err));
