@@ -71,7 +71,7 @@ struct sim {
     const struct scenario *scenario; /* NULL: random faults */
     struct site_sim *sites;          /* It is NULL if the cluster has only one site. */
     struct counts counts;
-    uint64_t marks[SIM_MARKS_MAX];
+    uint64_t marks[SIM_MARKS_MAX], delta_marks[DELTA_MARK_COUNT];
     uint64_t keyframe_entries, trailing_entries, next_value;
     uint64_t scrub_bytes_s; /* 0: no scrubbing */
     unsigned scrub_round_ms;

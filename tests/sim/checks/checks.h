@@ -20,6 +20,7 @@ struct fact {
     enum event_type type;
     int64_t time_ms; /* as recorded in the log */
     uint64_t folded_us;
+    struct digest body;             /* The digest of the object's body after the event. */
     struct object_history *history; /* the object that the event belongs to */
     bool begins, ends;              /* the event creates the object, or removes it */
 };
@@ -125,6 +126,20 @@ void outage_of_node_play(struct sim *s);
 void disks_check(struct sim *s);
 void disk_check(struct sim_master *m); /* no process may have it open */
 const char *bounds_exceeded(struct sim *s);
+
+/* --- deltas.c: single events that are read from a log have the documents that the fold had --- */
+/* clang-format off */
+#define DELTA_MARKS(X) \
+    X(delta_earlier) X(delta_same_entry) X(delta_of_pod) X(delta_of_custom) X(delta_base_dropped) \
+    X(delta_in_sites)
+/* clang-format on */
+enum delta_mark {
+#define X(name) DELTA_MARK_##name,
+    DELTA_MARKS(X)
+#undef X
+        DELTA_MARK_COUNT
+};
+void deltas_check(struct sim_master *m, struct store *store);
 
 /* --- retention.c: --keep-past --- */
 void retention_check_drop(struct master_process *proc); /* when its last one is first applied */

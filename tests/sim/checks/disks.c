@@ -54,6 +54,7 @@ static void disk_verify(struct sim_master *m, bool scrubbed)
     int rc = store_open(&store, &options, &err);
     if (!rc) {
         rc = store_verify(store, disk_verify_line, &check, &err);
+        if (!rc && !m->tainted && !m->copy_damaged) deltas_check(m, store);
         store_close(store);
     }
     if (rc && !m->tainted && !m->copy_damaged)

@@ -5,6 +5,7 @@
  * the indexes in src/raft/quorum/leadership.c. */
 #include "sim.h"
 
+#include "proto/log/erased_entry.h"
 #include "raft/state/quorum_state.h"
 
 #include <xxhash.h>
@@ -75,6 +76,15 @@ static uint64_t raft_first_value(struct map *map, uint64_t a, uint64_t b, uint64
     return k->value;
 }
 
+/* The hash chain, which checks/disks.c verifies, vouches for an entry that an erasure has rewritten. */
+static bool raft_is_rewritten(const struct raft_entry *e)
+{
+    struct digest chain;
+    return e->type == RAFT_COMMAND &&
+           erased_entry_chain(
+               (struct str){(char *)e->buf.base + ENTRY_HEADER, e->buf.len - ENTRY_HEADER}, &chain);
+}
+
 /* Log matching: two entries with the same index and term are equal, and so are the terms of the
  * entries before them. */
 static void raft_check_logs(struct master_process *proc, struct seen *seen)
@@ -91,7 +101,7 @@ static void raft_check_logs(struct master_process *proc, struct seen *seen)
     for (uint64_t i = from; i <= last; i++) {
         const struct raft_entry *e = libraft_entry(q->raft, i);
         uint64_t before = libraft_term(q->raft, i - 1);
-        if (!e || !e->buf.base || (i > 1 && !before)) continue;
+        if (!e || !e->buf.base || (i > 1 && !before) || raft_is_rewritten(e)) continue;
         uint64_t content = XXH3_64bits(&before, sizeof before) + e->type;
         if (e->type == RAFT_COMMAND) content += XXH3_64bits(e->buf.base, e->buf.len);
         if (lie_now(s, LIE_LOG_OTHER)) content++;

@@ -93,7 +93,10 @@ static int check_kept(struct sim_master *m, struct kept_past *kept, bool any_dam
                  (unsigned long long)kept->revision);
     for (uint64_t revision = 1; revision <= kept->revision; revision++) {
         if (!is_kept(s, revision, since_ms)) continue;
-        int rc = kept_past_next(kept, &c, err);
+        int rc;
+        do { /* The erasures of a ConfigMap are kept along with its changes. */
+            rc = kept_past_next(kept, &c, err);
+        } while (!rc && truth_record(s, c.revision)->type == EVENT_ERASED);
         if (rc && rc != E_NOTFOUND) return rc;
         if (rc || c.revision != revision || lie_now(s, LIE_KEPT_LOST))
             sim_fail(s, "%s has lost the kept change of revision %llu", m->name,

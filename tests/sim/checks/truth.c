@@ -104,6 +104,7 @@ static void truth_changed(struct subscriber *sub, const struct change *c)
         s->truth.revision = c->revision;
         /* Not the real index, but unique for the entry that is being applied. */
         f.index = s->truth.index + 1;
+        if (c->after) f.body = *doc_digest(c->after->body);
         object_history_add(s, c, &f);
         *known = f;
         truth_request_seen(s, known);

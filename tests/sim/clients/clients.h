@@ -49,6 +49,14 @@ struct client {
 void clients_start(struct sim *s);
 void clients_disconnect(struct sim *s, struct master_process *proc);
 struct doc *sim_doc(const char *json_single_quotes);
+/* Returns text that makes a document large enough for deltas, or "" in half of the seeds. */
+const char *sim_padding(struct sim *s);
+
+/* --- eraser.c: a ConfigMap whose old versions are erased --- */
+void eraser_start(struct sim *s);
+/* Sends the next version to this master. `bytes` of it differ from the previous one. */
+void eraser_write(struct master_process *proc, const char *name, size_t bytes);
+void eraser_erase(struct master_process *proc, const char *name);
 
 /* --- api_client.c: clients of the HTTP API --- */
 void api_clients_start(struct sim *s);

@@ -18,6 +18,13 @@ struct doc *sim_doc(const char *text)
     return doc_from_buf(&b);
 }
 
+const char *sim_padding(struct sim *s)
+{
+    static char text[600];
+    for (size_t i = strlen(text); i + 1 < sizeof text; i++) text[i] = (char)('a' + i * i / 7 % 26);
+    return sim_seed_hash(s, "deltas") % 2 ? text : "";
+}
+
 struct attempt {
     struct gate_query query;
     struct client *client;
@@ -101,18 +108,18 @@ static void client_read_done(struct gate_query *query, int status)
     mem_free(a);
 }
 
-static struct doc *client_body(const struct op *op)
+static struct doc *client_body(struct sim *s, const struct op *op)
 {
     if (op->kind != OP_SCALE) {
-        mem_auto char *text =
-            mem_printf("{'metadata':{},'data':{'v':'%llu'}}", (unsigned long long)op->value);
+        mem_auto char *text = mem_printf("{'metadata':{},'data':{'text':'%s','v':'%llu'}}",
+                                         sim_padding(s), (unsigned long long)op->value);
         return sim_doc(text);
     }
     mem_auto char *text = mem_printf(
         "{'metadata':{},'spec':{'replicas':%llu,'selector':{'matchLabels':{'app':'a%d'}},"
         "'template':{'metadata':{'labels':{'app':'a%d'}},'spec':{'containers':[{'name':'c',"
-        "'image':'i','resources':{'requests':{'cpu':'500m'}}}]}}}}",
-        (unsigned long long)op->value, op->key, op->key);
+        "'image':'i','args':['%s'],'resources':{'requests':{'cpu':'500m'}}}]}}}}",
+        (unsigned long long)op->value, op->key, op->key, sim_padding(s));
     return sim_doc(text);
 }
 
@@ -130,11 +137,10 @@ static void client_send(struct client *c, struct op *op, struct attempt *a)
                                       istr_of("default"), str_of(name), istr_of("tester"));
     cmd->request = op->request;
     cmd->grace_s = -1;
-    if (op->kind != OP_DELETE) cmd->body = client_body(op);
+    if (op->kind != OP_DELETE) cmd->body = client_body(s, op);
     if (op->kind != OP_SCALE) cmd->revision = op->precondition;
     cmd->done = client_answered;
     cmd->data = a;
-    (void)s;
     gate_command(&c->at->core.gate.gate, cmd, &c->at->home);
 }
 

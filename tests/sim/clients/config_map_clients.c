@@ -87,7 +87,8 @@ static void key_put(struct config_map_client *c, const struct op *op, const char
     buf_auto struct buf b = BUF_INIT;
     buf_printf(&b, "{\"metadata\":{\"name\":\"k%d\"", op->key);
     key_version(&b, op);
-    buf_printf(&b, "},\"data\":{\"v\":\"%llu\"}}", (unsigned long long)op->value);
+    buf_printf(&b, "},\"data\":{\"text\":\"%s\",\"v\":\"%llu\"}}", sim_padding(c->client.sim),
+               (unsigned long long)op->value);
     api_client_call(&c->client, create ? "POST" : "PUT", create ? KEYS_PATH : target,
                     "application/json", b.data, key_answered, c);
 }

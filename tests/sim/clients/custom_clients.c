@@ -123,9 +123,9 @@ static void create_widget(struct custom_client *c)
     c->against = random_chance(s, 150);
     mem_auto char *body = mem_printf(
         "{\"apiVersion\":\"sim.example/v1\",\"kind\":\"Widget\",\"metadata\":{\"name\":\"w%u\"%s},"
-        "\"spec\":{\"v\":\"%llu\",\"other\":1%s}}",
+        "\"spec\":{\"v\":\"%s%llu\",\"other\":1%s}}",
         any_object(c), random_chance(s, 250) ? ",\"finalizers\":[\"sim.example/hold\"]" : "",
-        (unsigned long long)random_below(s, 1000),
+        sim_padding(s), (unsigned long long)random_below(s, 1000),
         c->against              ? ",\"size\":-1"
         : random_chance(s, 500) ? ",\"size\":3"
                                 : "");
@@ -139,8 +139,8 @@ static void put_widget(struct custom_client *c)
     bool put = random_chance(c->client.sim, 300);
     mem_auto char *body = mem_printf(
         "{\"apiVersion\":\"sim.example/v1\",\"kind\":\"Widget\",\"metadata\":{\"name\":\"w%u\"},"
-        "\"spec\":{\"v\":\"%llu\"}}",
-        which, (unsigned long long)random_below(c->client.sim, 1000));
+        "\"spec\":{\"v\":\"%s%llu\"}}",
+        which, sim_padding(c->client.sim), (unsigned long long)random_below(c->client.sim, 1000));
     custom_client_request(c, put ? "PUT" : "PATCH", put ? json : merge, body, "%s/w%u", c->widgets,
                           which);
 }

@@ -61,6 +61,7 @@ void sim_behavior(struct sim *s)
     sim_form_cluster(s);
     kubelets_start(s);
     clients_start(s);
+    eraser_start(s);
     if (s->workloads) workload_rules_start(s);
     if (s->admission) admission_rules_start(s);
     if (!s->raft_only) api_clients_start(s);

@@ -40,7 +40,7 @@ static const char *profile_mixed(uint64_t seed)
     static const char *const others[] = {"swarm", "swarm", "swarm", "harass",    "harass",
                                          "disk",  "disk",  "disk",  "keyframes", "keyframes"};
     /* The scenarios that came later are left out, so that each seed keeps its profile. */
-    enum { OTHERS = sizeof others / sizeof *others, LATER = 6 };
+    enum { OTHERS = sizeof others / sizeof *others, LATER = 7 };
     uint64_t at = seed % (OTHERS + scenario_count - LATER);
     return at < OTHERS ? others[at] : scenarios[at - OTHERS].name;
 }

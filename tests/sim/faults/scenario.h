@@ -96,6 +96,9 @@ struct scenario {
 void slow_steps_play(struct sim *s);
 void stalls_play(struct sim *s);
 
+/* --- erasure_scenario.c --- */
+void erased_base_play(struct sim *s);
+
 extern const struct scenario scenarios[];
 extern const unsigned scenario_count;
 const struct scenario *scenario_find(const char *name);

@@ -354,6 +354,13 @@ const struct scenario scenarios[] = {
      .steps = {{WHEN_READY, 'A', 0, 100, {{DO_ASSIGN, 'B', 0}, {DO_STALL_LINK, 'A', 'B'}}}}},
     {.name = "slow-steps", .masters = 3, .clients = 2, .seconds = 1, .play = slow_steps_play},
     {.name = "stalls", .masters = 3, .clients = 2, .seconds = 1, .play = stalls_play},
+    {.name = "erased-base",
+     .masters = 3,
+     .clients = 1,
+     .seconds = 1,
+     .keyframe_entries = 8,
+     .trailing_entries = 2,
+     .play = erased_base_play},
 };
 const unsigned scenario_count = sizeof scenarios / sizeof *scenarios;
 

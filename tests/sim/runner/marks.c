@@ -10,12 +10,12 @@
 
 typedef unsigned long long ull;
 
-enum { MARKS_ALL = MARK_COUNT + STORE_MARK_COUNT }; /* those of src/raft first */
+enum { MARKS_ALL = MARK_COUNT + STORE_MARK_COUNT + DELTA_MARK_COUNT }; /* those of src/raft first */
 static_assert((int)MARKS_ALL <= (int)SIM_MARKS_MAX, "they fit");
 
 static const char *const names[] = {
 #define X(name) #name,
-    MARKS(X) STORE_MARKS(X)
+    MARKS(X) STORE_MARKS(X) DELTA_MARKS(X)
 #undef X
 };
 
@@ -23,6 +23,7 @@ void marks_count(const struct sim *s, uint64_t marks[SIM_MARKS_MAX])
 {
     memcpy(marks, s->marks, sizeof s->marks);
     for (unsigned i = 0; i < STORE_MARK_COUNT; i++) marks[MARK_COUNT + i] = store_marked(i);
+    memcpy(&marks[MARK_COUNT + STORE_MARK_COUNT], s->delta_marks, sizeof s->delta_marks);
 }
 
 void marks_record(struct run *run, uint64_t seed, const struct totals *t)

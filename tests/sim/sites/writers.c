@@ -86,9 +86,11 @@ static struct command *write_command(struct write *w)
 {
     bool is_lease = w->key == KEYS - 1, creates = w->writer->missing >> w->key & 1;
     mem_auto char *name = mem_printf("k%u", w->key);
-    mem_auto char *body = mem_printf(is_lease ? "{'metadata':{},'spec':{'holderIdentity':'%llu'}}"
-                                              : "{'metadata':{},'data':{'v':'%llu'}}",
-                                     (unsigned long long)w->value);
+    mem_auto char *body =
+        is_lease ? mem_printf("{'metadata':{},'spec':{'holderIdentity':'%llu'}}",
+                              (unsigned long long)w->value)
+                 : mem_printf("{'metadata':{},'data':{'text':'%s','v':'%llu'}}",
+                              sim_padding(w->writer->sim), (unsigned long long)w->value);
     struct command *c = command_new(creates ? COMMAND_CREATE : COMMAND_UPDATE,
                                     is_lease ? kind_lease : kind_configmap, istr_of("default"),
                                     str_of(name), istr_of("tester"));
