@@ -17,6 +17,7 @@ option(LOGSHIP_FUZZ "Build the libFuzzer harnesses (needs clang)" OFF)
 option(LOGSHIP_GROUP_SOURCES "Compile the sources of a folder as one, which halves the time; scripts/build sets it" OFF)
 option(LOGSHIP_RELEASE "Report the plain version number instead of a development version; scripts/release sets it" OFF)
 option(LOGSHIP_COVERAGE "Count which lines and branches run (gcc; tests/sim/coverage)" OFF)
+set(LOGSHIP_PROFILE OFF CACHE STRING "Whether to `record` a profile or to `use` it; scripts/build-optimized sets it")
 
 # Contracts (assert) stay on in every build: a broken invariant in the log, the store or an actor
 # must stop the process, not corrupt the cluster.
@@ -60,6 +61,9 @@ if(LOGSHIP_COVERAGE)
   add_compile_options(--coverage -O1 -fno-inline)
   add_link_options(--coverage)
   add_compile_definitions(LOGSHIP_COVERAGE)
+endif()
+if(LOGSHIP_PROFILE)
+  include(packaging/profile.cmake)
 endif()
 
 find_package(PkgConfig REQUIRED)
@@ -148,7 +152,14 @@ add_module(transfer module_client)
 add_module(recorder module_transfer module_master)
 add_module(setup module_recorder)
 add_module(bench module_setup)
+target_compile_definitions(module_bench PRIVATE $<$<STREQUAL:${LOGSHIP_PROFILE},record>:LOGSHIP_RECORDS_PROFILE>)
 add_module(cli module_bench)
+
+# These modules make most of the calls into the C library, for a few bytes each, so a jump less per call shows.
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  target_compile_options(module_base PRIVATE -fno-plt)
+  target_compile_options(module_proto PRIVATE -fno-plt)
+endif()
 
 # Every configuration has this target, so that compile_commands.json lists its source file.
 add_library(visible_close OBJECT EXCLUDE_FROM_ALL tests/support/visible_close.c)

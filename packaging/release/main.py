@@ -53,10 +53,12 @@ class Build:
 
     @property
     def code_options(self) -> list[str]:
-        """Returns the options that chose how the program's code was generated, which include its defenses."""
+        """Returns the options that chose how the program's code was generated, which include its defenses. Those
+        for profile-guided and link-time optimization are left out."""
         commands = json.loads((self.directory / "compile_commands.json").read_text())
         command, = (entry["command"] for entry in commands if entry["file"].endswith("/src/cli/main.c"))
-        return [word for word in shlex.split(command) if re.match(r"-f|-m|-[DU]_FORTIFY|-Wformat|-Werror=", word)]
+        wanted = r"-f(?!profile|lto|no-fat-lto)|-m|-[DU]_FORTIFY|-Wformat|-Werror="
+        return [word for word in shlex.split(command) if re.match(wanted, word)]
 
     def stage(self, installed_as: str, prefix: pathlib.Path) -> Contents:
         """Writes to `prefix` the files that belong in the directory `installed_as`."""
@@ -108,7 +110,7 @@ def empty_directory(path: pathlib.Path) -> pathlib.Path:
     return path
 
 
-def compile_for(sysroot: Sysroot, is_release: bool) -> Build:
+def compile_for(sysroot: Sysroot, is_release: bool, with_profile: bool) -> Build:
     architecture = sysroot.architecture
     directory = WORK / architecture.name / "objects"
     # Ninja would miss an updated header, because Debian's files keep the time at which they were packaged.
@@ -116,14 +118,18 @@ def compile_for(sysroot: Sysroot, is_release: bool) -> Build:
     if not stamp.exists() or stamp.read_text() != sysroot.stamp.read_text():
         empty_directory(directory)
         shutil.copyfile(sysroot.stamp, stamp)
-    run(TOP / "scripts/build", directory, "-DBUILD_TESTING=OFF", "-DCMAKE_SKIP_RPATH=ON",
+    # The training runs clusters, which would be too slow in an emulator.
+    trains = with_profile and architecture.is_native
+    script, options = ("build-optimized", []) if trains else ("build", ["-DLOGSHIP_PROFILE=OFF"])
+    run(TOP / "scripts" / script, directory, *options, "-DBUILD_TESTING=OFF", "-DCMAKE_SKIP_RPATH=ON",
         f"-DLOGSHIP_RELEASE={'ON' if is_release else 'OFF'}", f"-DCMAKE_TOOLCHAIN_FILE={TOP}/packaging/cross.cmake",
         f"-DCMAKE_SYSROOT={sysroot.path}", f"-DLOGSHIP_PROCESSOR={architecture.processor}",
-        TARGET="manual", LOGSHIP_PAGE="required")
+        TARGET="manual", LOGSHIP_PAGE="required",
+        RUN_WITH=f"env LD_PRELOAD={sysroot.path}/usr/lib/{architecture.triplet}/libllhttp.so")
     return Build(directory, sysroot)
 
 
-def release(architectures: list[Architecture], with_sources: bool) -> None:
+def release(architectures: list[Architecture], with_sources: bool, with_profile: bool) -> None:
     check_versions(TOP)
     objection = why_not_a_release(TOP)
     os.environ["LOGSHIP_BUILD_TIME"] = time.strftime("%Y%m%d.%H%M%S", time.gmtime())
@@ -135,7 +141,7 @@ def release(architectures: list[Architecture], with_sources: bool) -> None:
         print(f"== {architecture.name}: downloading libraries, building and packing", flush=True)
         sysroot = Sysroot(WORK / architecture.name / "sysroot", architecture)
         sysroot.update()
-        build = compile_for(sysroot, is_release=not objection)
+        build = compile_for(sysroot, is_release=not objection, with_profile=with_profile)
         work = empty_directory(WORK / architecture.name / "stage")
         contents = build.pack_portable(work, dist)
         check_http_parser(contents.library_names)
@@ -164,13 +170,16 @@ def parse_arguments() -> argparse.Namespace:
     what.add_argument("--architecture", action="append", choices=ARCHITECTURES, help="build only this one")
     what.add_argument("--sign-only", action="store_true", help="build nothing, and sign the existing build/dist")
     parser.add_argument("--with-sources", action="store_true", help="also download and pack the libraries' sources")
+    parser.add_argument("--no-profile", action="store_true",
+                        help="skip profile-guided and link-time optimization, whose result differs from run to run")
     parser.add_argument("--key", type=pathlib.Path, metavar="FILE",
                         help="sign the checksums with this private SSH key, or with this public key through ssh-agent")
     arguments = parser.parse_args()
     if arguments.sign_only and not arguments.key:
         parser.error("--sign-only requires --key")
-    if arguments.sign_only and arguments.with_sources:
-        parser.error("--with-sources is an option of the build, so it does not go with --sign-only")
+    for option, is_given in ("--with-sources", arguments.with_sources), ("--no-profile", arguments.no_profile):
+        if arguments.sign_only and is_given:
+            parser.error(f"{option} is an option of the build, so it does not go with --sign-only")
     return arguments
 
 
@@ -181,7 +190,7 @@ def main() -> None:
         key = Key(arguments.key) if arguments.key else None
         if not arguments.sign_only:
             names = dict.fromkeys(arguments.architecture or ARCHITECTURES)
-            release([ARCHITECTURES[name] for name in names], arguments.with_sources)
+            release([ARCHITECTURES[name] for name in names], arguments.with_sources, not arguments.no_profile)
         if key:
             key.sign(DIST)
             if arguments.sign_only:

@@ -142,6 +142,13 @@ int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, boo
                                                  : start_kubernetes(c, controllers, err);
 }
 
+/* A build that records a profile writes it only when it stops cleanly. */
+#ifdef LOGSHIP_RECORDS_PROFILE
+enum { STOP_SIGNAL = SIGTERM };
+#else
+enum { STOP_SIGNAL = SIGKILL };
+#endif
+
 /* The data is thrown away, so the masters are killed. `logship down` finds them if the cluster has not come up. */
 static bool stop_logship(struct test_cluster *c)
 {
@@ -151,7 +158,7 @@ static bool stop_logship(struct test_cluster *c)
     struct error err = {0};
     struct processes running = {0};
     if (c->logship.path) running = processes_read(&c->logship);
-    for (size_t i = 0; i < running.count; i++) kill(running.items[i].pid, SIGKILL);
+    for (size_t i = 0; i < running.count; i++) kill(running.items[i].pid, STOP_SIGNAL);
     processes_free(&running);
     if (!files_exists(pids) || !child_run(cluster_choice_program(c->choice), argv, log, &err))
         return true;
