@@ -274,7 +274,11 @@ static const struct cel_rules *compile_node(struct compiler *c, struct mp schema
     if (!out.rule_count && !out.field_count && !out.items && !out.additional) return NULL;
     out.uses_old =
         (out.items && out.items->uses_old) || (out.additional && out.additional->uses_old);
-    for (uint32_t i = 0; i < out.rule_count; i++) out.uses_old |= out.rules[i].uses_old;
+    for (uint32_t i = 0; i < out.rule_count; i++) {
+        const struct cel_program *message = out.rules[i].message_expression;
+        out.uses_old |=
+            out.rules[i].uses_old || (message && cel_program_uses(message, RULE_OLD_SELF));
+    }
     for (uint32_t i = 0; i < out.field_count; i++) out.uses_old |= out.fields[i].rules->uses_old;
     struct cel_rules *copy = arena_new_of(c->memory, struct cel_rules);
     *copy = out;

@@ -33,5 +33,5 @@ struct cel_rules {
     uint32_t rule_count, field_count;
     const struct cel_rules_field *fields; /* The entries of `properties` that contain rules. */
     const struct cel_rules *additional, *items;
-    bool uses_old; /* A rule of this node or of a nested one uses oldSelf. */
+    bool uses_old; /* A rule or message of this node or of a nested one uses oldSelf. */
 };

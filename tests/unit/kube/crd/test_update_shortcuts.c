@@ -1,6 +1,7 @@
 /* The shortcuts of an update give the same results as the long way, for random schemas and random pairs of similar
  * documents. */
 #include "kube/apply/managed.h"
+#include "kube/cel/rules/rules.h"
 #include "kube/crd/definition_type.h"
 #include "kube/structural/structural_helper.h"
 #include "kube/validation/structural_internal.h"
@@ -314,6 +315,27 @@ static void plain_steps_are_canonical(void **state)
     arena_free(a);
 }
 
+static void a_message_sees_the_previous_value_of_an_unchanged_field(void **state)
+{
+    (void)state;
+    buf_auto struct buf schema =
+        doc_of(OF_A("'type':'string','maxLength':9,'x-kubernetes-validations':[{'rule':'size(self) "
+                    "> 5','messageExpression':'oldSelf + self'}]"));
+    buf_auto struct buf doc = doc_of("{'a':'xy'}");
+    struct arena *a = arena_new();
+    const struct structural *s;
+    struct causes errors = {0}, warnings = {0};
+    assert_int_equal(structural_compile(a, doc_mp(&schema), &s, NULL), 0);
+    const struct cel_rules_options options = {CEL_VERSION_ALL, true, NULL};
+    cel_rules_check(cel_rules_compile(a, doc_mp(&schema), s, &options, "", &errors), doc_mp(&doc),
+                    doc_mp(&doc), &errors, &warnings);
+    assert_int_equal(errors.count, 0);
+    assert_true(warnings.count == 1 && strstr(warnings.items[0].message, "xyxy"));
+    causes_free(&errors);
+    causes_free(&warnings);
+    arena_free(a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -321,6 +343,7 @@ int main(void)
         cmocka_unit_test(validation_skips_only_what_ratcheting_excuses),
         cmocka_unit_test(untouched_owners_need_no_parsing),
         cmocka_unit_test(a_memo_does_not_change_where_values_end),
+        cmocka_unit_test(a_message_sees_the_previous_value_of_an_unchanged_field),
         cmocka_unit_test(plain_steps_are_canonical),
     };
     schema_init();
