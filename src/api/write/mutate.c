@@ -85,7 +85,8 @@ static void mutate_answer(struct request *r, const struct result *result)
     bool lost_race = result->http == 409 && !result_is_denial(result) && !m->has_version &&
                      ++m->tries < MUTATE_TRIES;
     served_note_change(m->attempt.old, result->object, r->route.served);
-    bool was_stale = m->is_optimistic && (result->http == 409 || result->http == 404) &&
+    bool was_stale = m->is_optimistic &&
+                     (result->http == 409 || result->http == 404 || result->http == 413) &&
                      !result_is_denial(result);
     if (lost_race || was_stale)
         mutate_start(r);
@@ -379,6 +380,7 @@ static bool mutate_may_be_optimistic(struct request *r)
 {
     const struct mutation *m = r->state;
     const struct kind *kind = r->route.kind;
+    if (kind->custom && m->how == MUTATE_APPLY && write_pipeline(r).is_legacy) return false;
     bool is_self_contained = m->target == TARGET_STATUS ? kind != kind_csr && kind != kind_job
                                                         : m->target == TARGET_OBJECT &&
                                                               (kind->custom || kind == kind_lease ||

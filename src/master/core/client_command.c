@@ -336,7 +336,8 @@ static void client_command_receive_reviewed(struct core_gate *g, uint64_t sequen
         x->deadline_ms = core_now_ms(g->core) + COMMAND_TIMEOUT_MS;
 }
 
-/* The leader lacks the base of a delta, so it gets the whole command. */
+/* The leader lacks the base of a delta, so it gets the whole command. The delta still counts as undecided, because this
+ * would also be the answer to a duplicate of it after it had been executed. */
 static void client_command_receive_no_base(struct core_gate *g, uint64_t sequence, uint64_t term)
 {
     struct client_command *x = map_get(&g->by_sequence, &sequence, sizeof sequence);
