@@ -120,6 +120,47 @@ static void an_urgent_subscriber_leads_before_the_others_get_any_pod(void **stat
     fixture_close(s);
 }
 
+struct endless_worker {
+    struct subscriber subscriber;
+    struct system *system;
+    unsigned steps; /* The steps in the last turn. */
+};
+
+static void endless_worker_changed(struct subscriber *sub, const struct change *c)
+{
+    (void)sub, (void)c;
+}
+
+static void endless_worker_turn(struct subscriber *sub, uint64_t now_ms)
+{
+    (void)now_ms;
+    struct endless_worker *w = container_of(sub, struct endless_worker, subscriber);
+    for (w->steps = 0; !system_turn_is_over(w->system); w->steps++) work_add(WORK_PER_US);
+}
+
+static void the_others_do_little_while_an_urgent_subscriber_is_behind(void **state)
+{
+    (void)state;
+    struct fixture *s = begin("'replicas':5");
+    struct pod_counter urgent = {
+        .subscriber = {.changed = pod_counter_changed, .takes = "pods", .is_urgent = true}};
+    struct endless_worker other = {
+        .subscriber = {.changed = endless_worker_changed, .turn = endless_worker_turn},
+        .system = s->system};
+    world_subscribe(s->world, &other.subscriber);
+    world_subscribe(s->world, &urgent.subscriber);
+    fixture_turn(s);
+    fixture_turn(s);
+    assert_true(urgent.subscriber.behind);
+    unsigned few = other.steps;
+    while (!urgent.subscriber.leads) fixture_turn(s);
+    fixture_turn(s);
+    assert_in_range(few, 1, other.steps / 10);
+    list_remove(&other.subscriber.link);
+    list_remove(&urgent.subscriber.link);
+    fixture_close(s);
+}
+
 static void serve(struct fixture *s, const char *name)
 {
     mem_auto char *text = mem_printf("{'metadata':{'name':'%s','labels':{'app':'db'}},"
@@ -200,6 +241,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_urgent_subscriber_leads_before_the_others_get_any_pod),
+        cmocka_unit_test(the_others_do_little_while_an_urgent_subscriber_is_behind),
         cmocka_unit_test(the_lead_is_lost_and_taken_again_before_all_pods_are_known),
         cmocka_unit_test(recreate_waits_for_old_pods_that_are_not_known_yet),
         cmocka_unit_test(a_follower_counts_quotas_without_their_controller),
