@@ -1,5 +1,6 @@
 /* Pods of clients get their nodes in the events that create them. */
 #include "actors/scheduler_fixture.h"
+#include "proto/log/entry_bases.h"
 
 #define ROOM    "'cpu':'4','memory':'8Gi','pods':'110'"
 #define ONE_CPU "'containers':[{'name':'c','image':'i','resources':{'requests':{'cpu':'1'}}}]"
@@ -34,9 +35,9 @@ static void assert_log(struct sched_fixture *p, const char *wanted)
     uint64_t n;
     for (size_t at = 0; at < log->len; at += sizeof n + n) {
         memcpy(&n, log->data + at, sizeof n);
-        assert_int_equal(
-            entry_read((struct str){log->data + at + sizeof n, n}, print_pod_event, &lines, NULL),
-            0);
+        assert_int_equal(entry_find_with((struct str){log->data + at + sizeof n, n},
+                                         &deltas_as_empty, NULL, print_pod_event, &lines, NULL),
+                         0);
     }
     assert_string_equal(lines.len ? lines.data : "", wanted);
 }
