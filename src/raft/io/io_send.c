@@ -9,7 +9,7 @@
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 
-/* Entries are compressed only for a follower that lacks this many committed ones, so ordinary writes never pay for it. */
+/* Entries are compressed only for a follower that lacks this many committed ones, so ordinary writes pay nothing. */
 enum { FAR_BEHIND_ENTRIES = 64 };
 
 /* An AppendEntries message whose outcome libraft is waiting for. If libraft's request is completed before the socket

@@ -1,7 +1,7 @@
 /* Rearranges a sequence of byte strings, the rows, so that it compresses better. These functions do no I/O.
  *
  * Most of an old log consists of small entries that repeat an earlier one, except for times and counters in a dozen
- * places. zstd spends about three bytes on each such place. Here, rows of equal length that differ in few positions form
+ * places. zstd spends about three bytes on each such place. Here, rows of equal length that differ in few bytes form
  * a group, and only those positions, the columns, are stored for its later rows. Their differences from row to row are
  * small and regular. All numbers are little-endian:
  *

@@ -243,18 +243,21 @@ static int truncate_unlink(struct store *s, uint64_t from, struct error *err)
  * with entry `from` writable again. The later segments are deleted first, which frees space for that. */
 static int truncate_expand(struct store *s, uint64_t from, struct error *err)
 {
+    unsigned attempts = 30;
     pthread_mutex_lock(&s->rewriting);
     pthread_mutex_lock(&s->names);
     int rc = truncate_unlink(s, from + 1, err);
     pthread_mutex_unlock(&s->names);
     if (!rc) rc = store_load_bounds(s, err);
     if (!rc) rc = store_roll(s, err); /* Only a sealed segment can be replaced. */
-    if (!rc) rc = segment_expand(s, from, err);
+    /* Each attempt waits for the segment's readers, and a truncation must not fail because of them. */
+    if (!rc)
+        while ((rc = segment_expand(s, from, err)) == E_BUSY && --attempts) continue;
     pthread_mutex_unlock(&s->rewriting);
     return rc;
 }
 
-/* A compressed segment cannot be written, so the segment after it is kept even if it becomes empty. Returns E_INVALID if
+/* A compressed segment cannot be written, so the segment after it is kept even if it is empty. Returns E_INVALID if
  * `from` is in one. Its entries are committed, although the file `committed` may not say so after a crash. */
 static int truncate_segments(struct store *s, uint64_t from, struct error *err)
 {
@@ -272,7 +275,7 @@ static int truncate_files(struct store *s, uint64_t from, struct error *err)
     int rc = truncate_segments(s, from, err);
     if (rc != E_INVALID) return rc;
     if ((rc = store_backfill_get(s, &raft_last, err))) return rc;
-    if (!raft_last || from <= raft_last) return truncate_refuse(from, err);
+    if (!raft_last) return truncate_refuse(from, err);
     rc = truncate_expand(s, from, err);
     return rc ? rc : truncate_segments(s, from, err);
 }

@@ -150,7 +150,6 @@ static void a_backfill_is_compressed_at_once_and_can_be_taken_back(void **state)
 {
     struct scratch *t = *state;
     begin(t);
-    assert_ok(t, store_backfill_begin(t->store, 1, &t->err));
     for (uint64_t first = 1; first < LAST; first += 50) {
         if (first % 100 == 1) assert_ok(t, store_roll(t->store, &t->err));
         scratch_append(t, first, first + 49, 1, 50);
@@ -158,6 +157,7 @@ static void a_backfill_is_compressed_at_once_and_can_be_taken_back(void **state)
     }
     assert_int_equal(convert_all(t, true).compressed_files, scratch_count(t, "log", ".mdb") - 1);
     assert_int_equal(store_truncate(t->store, 1, &t->err), E_INVALID);
+    assert_ok(t, store_backfill_begin(t->store, 1, &t->err));
     static const uint64_t cuts[] = {801, 730, 501, 300, 2};
     for (size_t i = 0; i < COUNT_OF(cuts); i++) {
         assert_ok(t, store_truncate(t->store, cuts[i], &t->err));
