@@ -287,6 +287,7 @@ static int restore_write(struct restore *r, const struct backup_source *from, st
     if (!rc) rc = restore_choose_ids(r, err);
     if (!rc) rc = restore_check_free(r, err);
     if (!rc) rc = restore_found_quorum(r, err);
+    if (!rc && !r->options.scratch) rc = backup_writer_settle_files(r->first, err);
     if (!rc) rc = backup_writer_close(r->first, err);
     mem_auto char *first = restore_partial(r, 1);
     for (unsigned k = 2; !rc && k <= r->result.masters; k++) {
