@@ -119,7 +119,7 @@ int shared_part_encode(struct store *s, uint64_t first, uint64_t *last, struct b
         size_t begin = out->len;
         uint32_t length = 0;
         buf_append(out, &length, sizeof length);
-        rc = backup_put_records(cursor, &next, *last, SHARED_FRAME_BYTES, out, err);
+        rc = backup_put_records(cursor, &next, *last, SHARED_FRAME_BYTES, 0, out, err);
         length = htole32((uint32_t)(out->len - begin - sizeof length));
         memcpy(out->data + begin, &length, sizeof length);
     }

@@ -1,6 +1,7 @@
 #include "history/backup/backup_reader.h"
 
 #include "base/mem.h"
+#include "proto/log/listed_doc.h"
 #include "raft/wire/compressed_frame.h"
 #include "store/keyframe/keyframe.h"
 
@@ -106,19 +107,21 @@ static int reader_chunk(struct backup_reader *r, size_t n, struct buf *out, stru
 }
 
 int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t last, size_t bytes,
-                       struct buf *out, struct error *err)
+                       size_t expanded_max, struct buf *out, struct error *err)
 {
     buf_auto struct buf records = BUF_INIT;
-    size_t begin = mp_begin(&records);
+    size_t begin = mp_begin(&records), expanded = 0;
     uint64_t first = *next;
     uint32_t count = 0;
-    while (*next <= last && records.len < bytes && count < WIRE_ENTRIES_MAX) {
+    while (*next <= last && records.len < bytes && count < WIRE_ENTRIES_MAX &&
+           expanded <= expanded_max) {
         struct record record;
         int rc = store_cursor_next(cursor, &record, err);
         if (rc == E_NOTFOUND)
             rc = error_set(err, E_CORRUPT, "the log ends before entry %" PRIu64, last);
         if (rc) return rc;
         wire_put_record(&records, &record);
+        if (expanded_max) expanded += entry_expanded_size(record.payload);
         ++*next;
         count++;
     }
@@ -134,7 +137,7 @@ int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t las
 static int reader_piece(struct backup_reader *r, size_t bytes, struct buf *out, struct error *err)
 {
     if (r->keyframe) return reader_chunk(r, bytes, out, err);
-    return backup_put_records(r->cursor, &r->next, r->info.index, bytes, out, err);
+    return backup_put_records(r->cursor, &r->next, r->info.index, bytes, 0, out, err);
 }
 
 static int reader_compressed_piece(struct backup_reader *r, struct buf *out, struct error *err)

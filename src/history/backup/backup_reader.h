@@ -40,6 +40,7 @@ uint64_t backup_reader_next_index(const struct backup_reader *r);
 void backup_reader_close(struct backup_reader *r);
 
 /* Appends one RECORDS frame, without its length, with about `bytes` of the entries from *next to `last`, and advances
- * *next. The cursor must be at *next. */
+ * *next. The cursor must be at *next. Unless `expanded_max` is 0, the frame also ends once the entries would have that
+ * size without deltas. */
 int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t last, size_t bytes,
-                       struct buf *out, struct error *err);
+                       size_t expanded_max, struct buf *out, struct error *err);

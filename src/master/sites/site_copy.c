@@ -5,6 +5,7 @@
 #include "api/server/advice.h"
 #include "base/trace.h"
 #include "history/replay/replay.h"
+#include "proto/log/listed_doc.h"
 #include "raft/wire/compressed_frame.h"
 #include "store/compression/schedule.h"
 #include "store/log/record.h"
@@ -197,29 +198,13 @@ static void records_stored(struct disk_job *job, int status)
         if (r->type == RAFT_COMMAND) s->hooks->fold(s->core, r->index, r->payload);
         keyframe_masters_note(&c->masters, r, NULL);
         c->index = r->index;
-        c->bytes_since_keyframe += r->payload.n;
+        c->bytes_since_keyframe += entry_expanded_size(r->payload);
     }
     if (!status) note_progress(s, &d->report, d->report_ms);
     delivery_free(d);
     serve_readers(s);
     sites_check_founding(s);
     write_keyframe_if_due(s);
-}
-
-/* Checks that the entry can be folded after `revision`, and advances that. A master stops if a fold fails, and a
- * standby master would do so again at every start. */
-static int check_command(const struct record *r, uint64_t *revision, struct error *err)
-{
-    struct entry_head head;
-    int rc = entry_peek(r->payload, &head, err);
-    if (rc) return error_wrap(err, rc, "entry %" PRIu64, r->index);
-    if (head.first_revision != r->first_revision || head.first_revision <= *revision ||
-        (head.event_count && head.first_revision != *revision + 1))
-        return error_set(err, E_CORRUPT,
-                         "entry %" PRIu64 " does not directly follow revision %" PRIu64, r->index,
-                         *revision);
-    *revision = head.first_revision + head.event_count - 1;
-    return 0;
 }
 
 static int records_read(struct site_delivery *d, const struct digest *expected, struct error *err)
@@ -237,13 +222,25 @@ static int records_read(struct site_delivery *d, const struct digest *expected, 
     struct mp_iter it = mp_items(frame.log.records);
     for (size_t i = 0; !rc && i < frame.log.count && wire_record_next(&it, &records[i]); i++) {
         records[i].index = s->copy.index + ++d->job.count;
-        if (records[i].type == RAFT_COMMAND) rc = check_command(&records[i], &revision, err);
+        if (records[i].type == RAFT_COMMAND)
+            rc = site_entry_check(s->core->world, &records[i], &revision, err);
         chain = record_chain(&chain, &records[i]);
     }
     if (!rc && (records[0].term < bounds.last_term ||
                 (!digest_equal(&chain, expected) && sites_guard(s, GUARD_SITE_CHAIN))))
         return error_set(err, E_CORRUPT, "its entries do not continue this log's hash chain");
     return rc;
+}
+
+/* Returns how many entries like these fill a piece. */
+static uint64_t estimate_span(const struct site_delivery *d)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < d->job.count; i++)
+        bytes += entry_expanded_size(d->job.records[i].payload);
+    bytes = bytes / SITE_EXPANSION > d->bytes.len ? bytes / SITE_EXPANSION : d->bytes.len;
+    uint64_t span = (uint64_t)d->job.count * sites_piece_bytes(d->sites) / bytes + 1;
+    return span < WIRE_ENTRIES_MAX ? span : WIRE_ENTRIES_MAX;
 }
 
 static int receive_records(struct sites *s, const struct site_message *m, int64_t report_ms,
@@ -271,8 +268,7 @@ static int receive_records(struct sites *s, const struct site_message *m, int64_
     }
     d->job.type = DISK_APPEND;
     d->job.done = records_stored;
-    uint64_t span = (uint64_t)d->job.count * sites_piece_bytes(s) / d->bytes.len + 1;
-    s->copy.span = span < WIRE_ENTRIES_MAX ? span : WIRE_ENTRIES_MAX;
+    s->copy.span = estimate_span(d);
     s->copy.delivery_end = s->copy.index + d->job.count;
     delivery_submit(s, d);
     compress_if_far_behind(s, &m->report);

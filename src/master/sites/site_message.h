@@ -17,6 +17,8 @@ enum {
     SITE_PIECE_BYTES = 1 << 20, /* The bytes of entries or of a keyframe in one response. */
     /* The size of a range is only estimated, so its response may hold this many pieces. */
     SITE_RANGE_PIECES = 4,
+    /* A response is folded in one turn, so it also ends when its deltas yield this multiple of its limit. */
+    SITE_EXPANSION = 4,
     /* One entry can be much larger than SITE_PIECE_BYTES. */
     SITE_RESPONSE_MAX = 16 << 20,
     SITE_PROBLEMS_MAX = 4096,

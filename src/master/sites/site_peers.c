@@ -353,6 +353,11 @@ static void call_done(void *arg, const struct error *failure, struct str respons
     mem_auto struct site_call *call = arg;
     struct sites *s = call->sites;
     struct error err = *failure;
+    /* The outcome for a discarded range must not disturb the requests that have replaced it. */
+    if (call->range && !site_window_has(&s->copy.window, call->range)) {
+        site_window_answer(&s->copy.window, call->range, 0, response, 0);
+        return;
+    }
     if (call->asks && !call->range) s->copy.is_asking = false;
     int rc = err.code ? err.code : call_read_response(call, response, &err);
     struct site_peer *p = site_peer_find(s, call->api);

@@ -1,6 +1,6 @@
 /* Decides when a standby master asks for ranges (site_window.h), and checks their responses.
  *
- * Responses to ranges arrive in any order, so they carry only entries or parts of a keyframe. For anything else, such as
+ * Responses to ranges arrive in any order, so they carry only entries or parts of a keyframe. For the rest, such as
  * new keys, a diverged log or an error, the standby master goes back to a single request. */
 #include "master/sites/sites_internal.h"
 

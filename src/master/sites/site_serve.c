@@ -124,7 +124,7 @@ static int read_records(struct site_answer *a, struct store *store, struct error
     if (differs || next > last || (until && a->asked.state_size)) return 0;
     rc = store_cursor_open(store, next, &cursor, err);
     if (rc) return rc;
-    rc = backup_put_records(cursor, &next, last, bytes, &a->bytes, err);
+    rc = backup_put_records(cursor, &next, last, bytes, SITE_EXPANSION * bytes, &a->bytes, err);
     store_cursor_close(cursor);
     if (until) m->until = next - 1;
     return rc ? rc : store_chain_at(store, next - 1, &m->chain, err);

@@ -28,12 +28,23 @@ const struct site_range *site_window_plan(struct site_window *w, uint64_t positi
     return &w->ranges[i];
 }
 
+static unsigned window_find(const struct site_window *w, uint64_t id)
+{
+    unsigned i = 0;
+    while (i < w->count && w->ranges[i].id != id) i++;
+    return i;
+}
+
+bool site_window_has(const struct site_window *w, uint64_t id)
+{
+    return window_find(w, id) < w->count;
+}
+
 void site_window_answer(struct site_window *w, uint64_t id, uint64_t until, struct str response,
                         uint64_t now_ms)
 {
-    unsigned i = 0;
+    unsigned i = window_find(w, id);
     w->in_flight--;
-    while (i < w->count && w->ranges[i].id != id) i++;
     if (i == w->count) return;
     struct site_range *r = &w->ranges[i];
     bool is_usable = until > r->after && until <= r->until && response.n;

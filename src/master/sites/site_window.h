@@ -31,6 +31,8 @@ struct site_window {                              /* A zeroed window is empty. *
  * the source has everything up to `end`. Only a gap yields a range that is shorter than `span`. */
 const struct site_range *site_window_plan(struct site_window *w, uint64_t position, uint64_t end,
                                           uint64_t span, uint64_t now_ms);
+/* Returns false if the range has been discarded. */
+bool site_window_has(const struct site_window *w, uint64_t id);
 /* Ends a request, and keeps a copy of its response, which reaches up to `until`. That is 0 after a failure. */
 void site_window_answer(struct site_window *w, uint64_t id, uint64_t until, struct str response,
                         uint64_t now_ms);

@@ -34,7 +34,7 @@ struct site_copy {
     bool is_asking;                  /* A request without a range is in flight. */
     /* The ranges that have been asked for. They are those of the keyframe while one is being received. */
     struct site_window window;
-    /* The length of a range that fills a piece, judging by the last response. If it is 0, the next request has no range. */
+    /* The estimated length of a range that fills a piece. If it is 0, the next request has no range. */
     uint64_t span;
     int64_t
         current_ms; /* The monotonic time up to which the state is known to have every change. */
@@ -168,6 +168,12 @@ int site_copy_receive(struct sites *s, const struct site_message *m, uint64_t se
                       struct error *err);
 /* Discards a partly received keyframe, and its ranges. */
 void site_copy_abandon_state(struct sites *s);
+
+/* --- site_entry.c --- */
+/* Checks that the entry can be folded after `revision`, and advances that. A master stops if a fold fails, and a
+ * standby master would do so again at every start. `w` has folded all earlier responses. */
+int site_entry_check(struct world *w, const struct record *r, uint64_t *revision,
+                     struct error *err);
 
 /* --- site_ranges.c --- */
 /* Asks for the range or, if that is NULL, for whatever follows the copy. */

@@ -85,6 +85,8 @@ void rogue_check_process(struct master_process *proc)
     struct sites *sites = proc->core.sites;
     unsigned waiting = 0;
     list_each(it, &sites->serving.waiting) waiting++;
-    if (waiting > SITE_MASTERS_MAX)
+    /* Only with small pieces do the honest standby masters ask for several ranges each. */
+    if (waiting > (proc->m->sim->piece_bytes ? SITE_WINDOW_DEPTH * proc->m->sim->master_count
+                                             : SITE_MASTERS_MAX))
         sim_fail(proc->m->sim, "%s holds %u requests of followers", proc->m->name, waiting);
 }
