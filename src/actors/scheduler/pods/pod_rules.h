@@ -49,7 +49,7 @@ struct pod_rule {
 };
 
 struct pod_rules {
-    uint32_t refs;
+    _Atomic uint32_t refs; /* Views share their rules, and any thread may free a view. */
     uint32_t count;
     struct pod_rule *rules;
     struct peers *peers;

@@ -95,16 +95,11 @@ void pod_views_sweep(struct pod_views *t, size_t slots)
 {
     for (; slots && t->all.count; slots--) {
         struct shared_view *v = hash_set_at(&t->all, t->sweep_at++ & (t->all.cap - 1));
-        while (v && atomic_load_explicit(&v->refs, memory_order_acquire) == 1) {
-            struct shared_view *original = v->original;
-            hash_set_remove(&t->all, shared_view_hash(v), v);
-            if (!original) hash_set_remove(&t->originals, shared_view_spec_hash(v), v);
-            /* The table still holds the original, so this is not its last reference. */
-            if (original) atomic_fetch_sub_explicit(&original->refs, 1, memory_order_acq_rel);
-            v->original = NULL;
-            shared_view_unref(v);
-            v = original;
-        }
+        if (!v || atomic_load_explicit(&v->refs, memory_order_acquire) > 1) continue;
+        hash_set_remove(&t->all, shared_view_hash(v), v);
+        if (atomic_load_explicit(&v->original->refs, memory_order_acquire) == 1)
+            hash_set_remove(&t->originals, shared_view_spec_hash(v->original), v->original);
+        shared_view_unref(v);
     }
 }
 
@@ -112,7 +107,6 @@ static struct view_key view_key_of(const struct pod_source *from, const struct r
 {
     struct str labels = from->labels.raw, spec = from->spec.raw;
     const uint64_t seed[] = {(uintptr_t)from->ns, from->owner,
-
                              held ? hash_bytes(held, sizeof *held) : 0};
     return (struct view_key){
         .spec = XXH3_128bits_withSeed(spec.n ? spec.p : "", spec.n, hash_bytes(seed, sizeof seed)),
@@ -138,6 +132,23 @@ static void body_add_view(struct doc *body, struct shared_view *v)
     atomic_fetch_add_explicit(&v->refs, 1, memory_order_relaxed);
 }
 
+/* Returns a new reference. The original has no labels, because it can outlive labels that are erased. */
+static struct shared_view *original_get(struct pod_views *t, struct pod_source from,
+                                        const struct view_key *key, const struct resource_row *held)
+{
+    struct shared_view *v =
+        hash_set_find(&t->originals, key->spec.low64, shared_view_has_spec, key);
+    if (!v) {
+        v = mem_new(struct shared_view);
+        v->spec = key->spec;
+        from.labels = (struct mp){0};
+        pod_view_read(&v->pod, &from, held);
+        hash_set_add(&t->originals, key->spec.low64, v);
+    }
+    atomic_fetch_add_explicit(&v->refs, 1, memory_order_relaxed);
+    return v;
+}
+
 /* Finds or creates the view of a body that has none yet. `held` replaces the requests, unless it is NULL. */
 static const struct pod_view *pod_views_add(struct pod_views *t, istr ns, struct doc *body,
                                             const struct resource_row *held)
@@ -155,14 +166,8 @@ static const struct pod_view *pod_views_add(struct pod_views *t, istr ns, struct
         v->table = t;
         v->spec = key.spec;
         v->hash = hash;
-        v->original = hash_set_find(&t->originals, key.spec.low64, shared_view_has_spec, &key);
-        if (v->original) {
-            atomic_fetch_add_explicit(&v->original->refs, 1, memory_order_relaxed);
-            pod_view_relabel(&v->pod, &v->original->pod, from.labels);
-        } else {
-            pod_view_read(&v->pod, &from, held);
-            hash_set_add(&t->originals, key.spec.low64, v);
-        }
+        v->original = original_get(t, from, &key, held);
+        pod_view_relabel(&v->pod, &v->original->pod, from.labels);
         hash_set_add(&t->all, hash, v);
     }
     body_add_view(body, v);

@@ -7,8 +7,8 @@
 
 struct pod_views {
     struct hash_set all;
-    /* The first view of each namespace, owner and spec. Views with other labels are derived from it, which is common
-     * because a binding adds the node's topology labels. */
+    /* For each namespace, owner and spec, a view without labels, from which those in `all` are derived and which they
+     * own. One spec often has several sets of labels, because a binding adds the node's topology labels. */
     struct hash_set originals;
     size_t sweep_at;
 };
