@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct quorum;
@@ -12,3 +13,5 @@ struct quorum;
 MUST_CHECK int quorum_begin_erasures(struct quorum *q, uint64_t index, struct error *err);
 /* Reports that the files reflect all erasures up to the entry `index`. */
 void quorum_set_erased(struct quorum *q, uint64_t index);
+/* Returns whether another master accepts no entries from this one until it has carried out an erasure. */
+bool quorum_erasure_is_awaited(const struct quorum *q);

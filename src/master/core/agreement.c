@@ -5,6 +5,7 @@
 
 #include "actors/admission/admission.h"
 #include "raft/catch_up.h"
+#include "raft/erasures.h"
 
 #include <stdio.h>
 
@@ -123,6 +124,8 @@ void agreement_tick(struct core *core)
     }
     agreement_update_features(core);
     unsigned effects = health_effects(&core->health_problems);
+    if (core->health_problems.of[HEALTH_ERASURE].effects && quorum_erasure_is_awaited(core->quorum))
+        effects |= HEALTH_AVOID_LEADING;
     quorum_stand_back(core->quorum, effects & HEALTH_NEVER_LEADING   ? STAND_BACK_ALWAYS
                                     : effects & HEALTH_AVOID_LEADING ? STAND_BACK_IF_POSSIBLE
                                                                      : STAND_BACK_NOT);

@@ -98,6 +98,7 @@ void membership_forget_master(struct quorum *q, struct peer *p)
     p->admitted = 0;
     p->hello = (struct store_peer){0};
     p->up = false;
+    p->horizon = 0;
     /* Some held messages may be from the previous master. The other peers resend theirs. */
     q->hooks->drop_held(q);
     mark(q, MARK_seat_lost);

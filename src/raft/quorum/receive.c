@@ -173,6 +173,10 @@ static void receive_append(struct quorum *q, struct peer *from, const struct wir
     stale_disk_observe(q, from, w->term, w->append.commit);
     /* Without its entries, the message still serves as a heartbeat. */
     bool has_entries = horizon_admits(q, from, w->term, w);
+    /* The leader may repeat the entries after each acknowledgment, as when a full disk cannot store the horizon. */
+    uint64_t *next_ms = &q->peers[q->self].next_heartbeat_ms;
+    if (!has_entries && now_ms(q) < *next_ms) return;
+    if (!has_entries) *next_ms = now_ms(q) + q->options.heartbeat_ms / 2;
     struct raft_message m = {
         .type = RAFT_APPEND_ENTRIES, .server_id = from->id, .server_address = from->address};
     m.append_entries = (struct raft_append_entries){.term = w->term,

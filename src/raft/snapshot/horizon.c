@@ -46,6 +46,13 @@ void quorum_set_erased(struct quorum *q, uint64_t index)
     q->erased_index = index;
 }
 
+bool quorum_erasure_is_awaited(const struct quorum *q)
+{
+    for (unsigned i = 0; i < q->options.server_count; i++)
+        if (q->peers[i].horizon > q->erased_index) return true;
+    return false;
+}
+
 struct wire_stamp horizon_stamp(const struct quorum *q, uint64_t after, uint64_t erased_index)
 {
     const uint64_t horizon = q->horizon;

@@ -122,8 +122,10 @@ static void catch_up_with_next_leader(struct erasure_scene *s)
     assert_true(store_bounds(s->behind->store).last_index < s->delta);
     assert_int_equal(s->next->q->marks[MARK_became_leader], 1);
     assert_in_range(s->next->q->marks[MARK_piece_cut], 1, 250);
+    assert_true(quorum_erasure_is_awaited(s->next->q));
     erase_files(s, s->next);
     quorum_set_erased(s->next->q, s->erasure);
+    assert_false(quorum_erasure_is_awaited(s->next->q));
     cluster_commit(&s->c, 1, 2000);
     assert_true(is_erased_at(s->behind, s->delta));
     cluster_close(&s->c);
