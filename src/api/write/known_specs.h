@@ -16,7 +16,7 @@ struct known_spec {
 };
 void known_spec_release(struct known_spec *s);
 /* Works like object_split for a complete pod with this spec, but does not parse the spec and its field set again. The
- * body is split if it has the parts of s->body. The result points into `pod`, which is no longer complete afterwards. */
+ * body is split if it has the parts of s->body. The result points into `pod`, which may have lost its spec. */
 int known_spec_split(const struct known_spec *s, struct buf *pod, struct object_parts *out,
                      struct error *err);
 

@@ -23,8 +23,8 @@ struct doc *doc_index_intern_pod(struct doc_index *x, struct docs *table, struct
  * Returns NULL otherwise. `body` need not have been validated, and its parts are compared instead of parsed. */
 struct doc *doc_split_like(const struct doc *body, const struct doc *sibling);
 
-/* Returns a new split document, which is `body` with the spec of `other`. Both must be split, and `other` must be in the
- * table. The result has the table's parts, even if `body` was split by another thread. */
+/* Returns a new split document, which is `body` with the spec of `other`. Both must be split, and `other` must be in
+ * the table. The result has the table's parts, even if `body` was split by another thread. */
 struct doc *doc_split_with_spec(struct docs *table, const struct doc *body,
                                 const struct doc *other);
 /* Works like edit_doc for a field of the metadata other than managedFields. If `body` is split and already has the

@@ -60,7 +60,7 @@ struct pod_source pod_source_of(istr ns, const struct doc *body);
 /* Fills a zeroed view. `requests` replaces the requests in the spec, unless it is NULL. */
 void pod_view_read(struct pod_view *p, const struct pod_source *from,
                    const struct resource_row *requests);
-/* Works like pod_view_read for a pod that differs from that of `original` only in its labels. `original` must outlive the
- * new view. */
+/* Works like pod_view_read for a pod that differs from that of `original` only in its labels. `original` must outlive
+ * the new view. */
 void pod_view_relabel(struct pod_view *p, const struct pod_view *original, struct mp labels);
 void pod_view_free(struct pod_view *p);
