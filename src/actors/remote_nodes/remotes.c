@@ -179,7 +179,7 @@ static void remotes_changed(struct subscriber *s, const struct change *c)
     struct remotes *r = container_of(s, struct remotes, subscriber);
     const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
     if (kind == kind_pod) remotes_pod_changed(r, c);
-    if (c->before && change_gives_up(c, c->before->body)) remotes_forget_body(r, c->before->body);
+    remotes_forget_body(r, c);
     if (kind == kind_node) remotes_node_changed(r, c);
     if (r->connected && (kind == kind_secret || kind == kind_configmap))
         interests_note_change(r, c->after ? c->after : c->before);

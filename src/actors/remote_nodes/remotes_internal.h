@@ -90,9 +90,9 @@ void remotes_flush(struct remotes *r);
 void remotes_disconnected(struct remotes *r, struct remote *remote);
 /* Returns the value of the node's NODE_FORGET_REVISION annotation, or 0 if it has none. */
 uint64_t remotes_forget_revision(const struct object *node);
-/* Drops the cached references of a body. Call it when an object stops using the body, because erased values must not
- * stay in memory. */
-void remotes_forget_body(struct remotes *r, const struct doc *body);
+/* Drops the cached references of a spec that the changed object stops using, because erased values must not stay in
+ * memory. */
+void remotes_forget_body(struct remotes *r, const struct change *c);
 void remotes_forget_bodies(struct remotes *r);
 
 /* Records which ConfigMaps and Secrets were sent with the pod in this message (remotes_interests.c). */

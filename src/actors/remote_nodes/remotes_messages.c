@@ -117,9 +117,11 @@ static struct doc *referring_key(const struct doc *body)
     return body->part_count ? doc_spec_part(body) : (struct doc *)body;
 }
 
-void remotes_forget_body(struct remotes *r, const struct doc *body)
+void remotes_forget_body(struct remotes *r, const struct change *c)
 {
-    const struct doc *key = referring_key(body);
+    if (!c->before || !change_gives_up(c, c->before->body)) return;
+    const struct doc *key = referring_key(c->before->body);
+    if (c->after && referring_key(c->after->body) == key) return;
     referring_free(map_del(&r->referring, &key, sizeof(struct doc *)));
 }
 
