@@ -139,8 +139,8 @@ void retention_job_tick(struct retention_job *job);
 /* Returns the cluster level at which entries are written, given that all masters support the level `known`. The level
  * that introduces history drops is used only if --keep-past is set. */
 uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t known);
-/* Returns whether the log has a drop that this master has not applied to its files yet. */
-bool retention_job_is_behind(const struct retention_job *job);
+/* Returns whether this master has applied neither the drop with this revision nor a later one to its files. */
+bool retention_job_is_behind(const struct retention_job *job, uint64_t drop);
 
 /* Returns the advice on how this master can get intact data again. The other masters can replace it only if they form a
  * majority without it; otherwise a backup must be restored. */

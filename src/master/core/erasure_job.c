@@ -35,6 +35,7 @@ struct erasure_job {
     uint64_t applied;
     /* The revision of the last of those that may remove values rather than only expired content. */
     uint64_t applied_values;
+    uint64_t awaited_drop; /* The revision of the last drop when that erasure was noted. */
     /* Since memory was last cleaned, an erasure has removed actual values rather than only expired content. */
     bool of_values;
     uint64_t sweep_until_ms;
@@ -57,12 +58,18 @@ static bool is_erasure(void *ctx, const struct txn *txn, uint64_t revision, cons
     return e->type == EVENT_ERASED;
 }
 
+static void note_values(struct erasure_job *job, uint64_t revision)
+{
+    job->applied = job->applied_values = revision;
+    job->awaited_drop = job->core->world->drop.revision;
+    job->of_values = true;
+}
+
 /* If the erasure with this revision arrived in a keyframe, any entry in Raft's memory may hold its values. */
 static void note_unseen(struct erasure_job *job, uint64_t revision)
 {
     if (revision <= job->applied || revision <= job->core->members.own.erased) return;
-    job->applied = job->applied_values = revision;
-    job->of_values = true;
+    note_values(job, revision);
     quorum_forget_entries(job->core->quorum, job->core->world->index);
 }
 
@@ -77,8 +84,7 @@ static int forget_entries(void *ctx, const struct entry_head *head, const struct
     note_unseen(job, erasure.after);
     job->applied = revision;
     if (erasure.expired) return 0;
-    job->applied_values = revision;
-    job->of_values = true;
+    note_values(job, revision);
     for (struct mp_iter it = mp_items(erasure.entries); mp_iter_next(&it);)
         if (erasure_entry_read(it.value, &entry))
             quorum_forget_entries(job->core->quorum, entry.index);
@@ -192,7 +198,6 @@ static void erasure_begin(struct erasure_job *job)
     job->count = count - first;
     job->revisions = mem_copy(&all[first], job->count * sizeof *all);
     job->last = all[count - 1];
-    note_unseen(job, job->last);
     core->rewrites_files = true;
     health_work_begin(&core->health_problems, HEALTH_WORK_ERASURE, core_now_ms(core));
     job->err = (struct error){0};
@@ -206,9 +211,22 @@ static void erasure_begin(struct erasure_job *job)
         core->options.disk->submit(core->options.disk, &job->roll);
 }
 
+/* The planner may not have seen the entries of an earlier drop, whose deltas need their bases while they exist. */
+static bool erasure_waits_for_drop(struct erasure_job *job)
+{
+    struct core *core = job->core;
+    if (!erasure_job_pending(job) || !retention_job_is_behind(core->retention, job->awaited_drop))
+        return false;
+    if (core->health_problems.of[HEALTH_KEEP_PAST].effects)
+        health_problem_set(
+            &core->health_problems, HEALTH_ERASURE, HEALTH_NOTICE,
+            ADVICE(core->disk_check.level >= DISK_LOW ? ADVICE_ROOM_FOR_DROP : ADVICE_REPAIR_FILES),
+            "values that were erased are still in its files: it has to drop its old history first");
+    return true;
+}
+
 /* An erasure waits for a keyframe that is being written, because the keyframe may contain the values to erase. It also
- * waits for the local log, because the leader can fold an entry before that entry is on its own disk. Finally, it
- * waits for a drop, because its planner may not have seen the dropped entries, whose deltas still need their bases. */
+ * waits for the local log, because the leader can fold an entry before that entry is on its own disk. */
 void erasure_job_tick(struct erasure_job *job)
 {
     struct core *core = job->core;
@@ -220,7 +238,8 @@ void erasure_job_tick(struct erasure_job *job)
                                             : core->world->index);
     if (core->rewrites_files || core->stopping || core->keyframe_running) return;
     if (world_last_erasure(core->world) <= core->members.own.erased) return;
-    if (core_now_ms(core) < job->due_ms || retention_job_is_behind(core->retention)) return;
+    note_unseen(job, world_last_erasure(core->world));
+    if (core_now_ms(core) < job->due_ms || erasure_waits_for_drop(job)) return;
     if (store_bounds(core->store).last_index < core->world->index) return;
     erasure_begin(job);
 }

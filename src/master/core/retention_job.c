@@ -101,9 +101,9 @@ uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t kno
     return known == feature_level(FEATURE_DROPS) && !job->policy.text[0] ? known - 1 : known;
 }
 
-bool retention_job_is_behind(const struct retention_job *job)
+bool retention_job_is_behind(const struct retention_job *job, uint64_t drop)
 {
-    return job->core->world->drop.revision > job->done;
+    return drop > job->done;
 }
 
 static void job_submit(struct retention_job *job, void (*work)(struct bulk_job *),
@@ -464,7 +464,7 @@ void retention_job_tick(struct retention_job *job)
                    core->health_problems.of[HEALTH_STATE].effects;
     bool plans = agreed && !doubted && system_leads(core->system);
     bool overtakes = plans && job->lacked_room && job->drop.decided == w->drop.revision;
-    if (retention_job_is_behind(job) && !overtakes)
+    if (retention_job_is_behind(job, w->drop.revision) && !overtakes)
         drop_begin(job);
     else if (plans)
         plan_begin(job);
