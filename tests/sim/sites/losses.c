@@ -3,7 +3,7 @@
 #include "sites/site_sim.h"
 
 #include "base/files.h"
-#include "proto/log/entry_bases.h"
+#include "history/replay/log_documents.h"
 
 #include <raft.h>
 
@@ -49,6 +49,7 @@ static void backup_read(struct rewind_record *r, const char *dir)
     const struct store_options options = {.dir = dir, .read_only = true, .no_fork = true};
     struct store *store = NULL;
     struct store_cursor *cursor = NULL;
+    struct log_documents documents = {0};
     struct record record;
     struct error err = {0};
     int rc = store_open(&store, &options, &err);
@@ -56,10 +57,10 @@ static void backup_read(struct rewind_record *r, const char *dir)
     while (!rc && !(rc = store_cursor_next(cursor, &record, &err)) &&
            record.index <= store_committed_get(store))
         if (record.type == RAFT_COMMAND)
-            rc =
-                entry_find_with(record.payload, &deltas_as_empty, NULL, backup_note_event, r, &err);
+            rc = log_documents_read(&documents, store, &record, NULL, backup_note_event, r, &err);
     if (rc && rc != E_NOTFOUND)
         sim_fail(r->m->sim, "the lost changes of %s cannot be read: %s", r->m->name, err.text);
+    log_documents_clear(&documents);
     store_cursor_close(cursor);
     store_close(store);
 }
