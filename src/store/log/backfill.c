@@ -2,7 +2,7 @@
  * entry that Raft knows about, followed by its bitwise complement as a check, and it is synced. If the file is absent,
  * Raft knows the whole log. */
 #include "store/marks.h"
-#include "store/state/state_internal.h"
+#include "store/store_internal.h"
 
 #include <inttypes.h>
 
