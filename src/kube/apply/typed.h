@@ -37,5 +37,5 @@ void typed_remove(const struct type *type, struct mp doc, const struct fieldset 
 /* Reads FieldsV1, but leaves the subtrees unparsed that `touched` does not enter. The result may only be written, or be
  * combined with subsets of `touched`. Returns false unless the input is in canonical form and has nothing for
  * typed_collapse_atomic to do; the caller must then use fieldset_read. */
-bool typed_read_touched(struct arena *a, const struct type *type, struct mp fields,
-                        const struct fieldset *touched, struct fieldset *out);
+MUST_CHECK bool typed_read_touched(struct arena *a, const struct type *type, struct mp fields,
+                                   const struct fieldset *touched, struct fieldset *out);
