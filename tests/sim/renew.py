@@ -19,6 +19,7 @@ FOLDER = pathlib.Path(__file__).parent
 SEEDS = range(1, 401)
 LIE_SEEDS = range(1, 41)
 CHEAP_SECONDS = 1
+LIE_SECONDS_MAX = 8
 
 
 class Outcome(NamedTuple):
@@ -39,7 +40,7 @@ def run(profile: str, seed: int, *options: str, limit: int = 600) -> Outcome:
     kept = sim.with_name("sim-outcomes") / "_".join([str(sim.stat().st_mtime_ns), *arguments])
     if kept.exists():
         outcome = Outcome(*json.loads(kept.read_text()))
-        if outcome.passed or outcome.verdict or limit == CHEAP_SECONDS:
+        if outcome.passed or outcome.verdict or limit <= LIE_SECONDS_MAX:
             return outcome
     before = cpu_seconds()
     done = subprocess.run(["prlimit", f"--cpu={limit}", sim, *arguments], stdout=subprocess.PIPE, text=True,
@@ -86,9 +87,10 @@ def renew_lie(lie: str, options: str, words: str) -> Iterable[list[str]]:
     given = dict(re.findall(r"--(\w+) (\S+)", options))
     profile = given.get("profile", "swarm")
     timed = {n: run(profile, n, limit=CHEAP_SECONDS) for n in LIE_SEEDS if profile == "swarm"}
-    cheap = sorted((n for n in timed if timed[n].passed), key=lambda n: timed[n].seconds)
+    cheap = sorted((n for n in timed if timed[n].passed and timed[n].seconds <= CHEAP_SECONDS),
+                   key=lambda n: timed[n].seconds)
     for n in [*cheap, int(given["seed"]), *LIE_SEEDS]:
-        if words in run(profile, n, "--lie", lie).verdict:
+        if words in run(profile, n, "--lie", lie, limit=LIE_SECONDS_MAX).verdict:
             yield [lie, re.sub(r"--seed \d+", f"--seed {n}", options), words]
 
 
