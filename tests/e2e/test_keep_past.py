@@ -9,8 +9,9 @@ import tempfile
 import threading
 import unittest
 
+import packages
 from advice import advised, until_well
-from cluster import QUICK_ELECTIONS, Cluster, config_map, eventually
+from cluster import LOGSHIP, QUICK_ELECTIONS, Cluster, config_map, eventually
 from s3_server import ACCESS_KEY, SECRET_KEY, S3Server
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -400,7 +401,9 @@ class KeepPast(unittest.TestCase):
 
     def test_the_first_drop_while_a_master_is_down(self):
         policy = "size=3Mi"
-        c = self.start(masters=3)
+        # Only a cluster of an earlier release can have a log format without drops.
+        c = self.start(masters=3, program=packages.earlier_program())
+        c.program = LOGSHIP
         commands = [pathlib.Path(f"/proc/{c.pids()[name]}/cmdline").read_text().split("\0")[1:-1]
                     for name in ("m1", "m2")]
         running = []
