@@ -291,6 +291,9 @@ class Upgrade(OneHost):
         self.assert_works("as-root")
         self.assert_backups_work(self.BACKUPS)
 
+        options = self.host.config / "master"
+        original = options.read_text()
+        options.write_text(original.replace("--id 1", "--id 1 --max-log-format 7"))
         self.host.install(packages.this_build())
         self.restart()
         self.assert_confined()
@@ -308,6 +311,7 @@ class Upgrade(OneHost):
         eventually(lambda: not self.concerns())
 
         self.host.run("dpkg", "--install", "--no-triggers", "--force-depends", "--log=/dev/null", earlier)
+        options.write_text(original)
         self.restart()
         self.assertEqual(self.status_of("logship-master")["Uid"][0], "0")
         self.assert_works("rolled-back")

@@ -354,6 +354,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
     core.peer_status = loop_info(m);
+    core.peer_status.format = o->core.peer_status.format;
     core.peer_status.audit = o->api.audit;
     core.peer_status.backups.state = BACKUPS_NONE;
     core.receive = loop_receive;

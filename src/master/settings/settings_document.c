@@ -33,6 +33,7 @@ static const char *const machine_options[] = {"dir",
                                               "edges",
                                               "keyframe-entries",
                                               "keyframe-mib",
+                                              "max-log-format",
                                               "debug",
                                               "ignore-cluster-settings"};
 

@@ -126,6 +126,10 @@ static const struct option_row rows[] = {
      OPTION_IN(w.keyframe_mib),
      .help = "N  write a keyframe after every N MiB of log, or after the size of a keyframe if "
              "that is larger"},
+    {.name = "max-log-format",
+     OPTION_IN(o.core.peer_status.format),
+     .help = "N  keep the cluster from moving to a later log format, so that it can still be "
+             "rolled back (default: the newest)"},
     {.name = "ignore-cluster-settings",
      OPTION_IN(o.ignores_cluster_settings),
      .help =
@@ -240,6 +244,10 @@ bool master_args_complete(void)
     if (!key_options_are_valid()) return false;
     if (w.audit_log_format && strcmp(w.audit_log_format, "json") != 0)
         return reject_options("--audit-log-format must be json, the only supported format");
+    uint64_t format = o.core.peer_status.format;
+    if (format && (format < feature_level(FEATURE_SITES) || format > LEVEL_NEWEST))
+        return reject_options(
+            "--max-log-format must be 7, or a later format that this version supports");
     o.shared = shared_options();
     o.backed_up = backed_up_args(o.shared);
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;
