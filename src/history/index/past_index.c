@@ -223,8 +223,8 @@ void past_index_follow(struct past_index *x, struct past_log *log)
             write_part(x, log, last, &x->head);
     }
     if (!same || log->last_revision > part_last_revision(last->number)) list_parts(x, log);
-    if (x->parts && x->count &&
-        part_scan(log, &x->parts[x->count - 1], x->head_revision + 1, log->last_revision, &x->head))
+    if (!x->parts || !x->count) return;
+    if (part_scan(log, &x->parts[x->count - 1], x->head_revision + 1, log->last_revision, &x->head))
         x->head_revision = log->last_revision;
     remove_outdated(x, log, &x->head);
 }
