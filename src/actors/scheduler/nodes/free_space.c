@@ -17,10 +17,10 @@ int16_t space_log(int64_t amount)
     return (int16_t)(log < INT16_MAX ? log : INT16_MAX - 1); /* space_enough_for adds 1. */
 }
 
-/* Marks the pod slot as free or needed, and fills the combined lanes. */
-static void space_combine(struct space *s)
+/* Marks the pod slot and the devices as free or needed, and fills the combined lanes. */
+static void space_combine(struct space *s, uint32_t devices)
 {
-    s->lane[SPACE_POD_SLOT] = 1;
+    s->lane[SPACE_POD_SLOT] = (int16_t)(devices < INT16_MAX ? 1 + devices : INT16_MAX);
     for (int i = SPACE_COMBINED; i < SPACE_LANES; i++) {
         int cpu =
             s->lane[RESOURCE_CPU] + ((FIRST_RATIO_BITS + i - SPACE_COMBINED) << FRACTION_BITS);
@@ -39,15 +39,15 @@ struct space space_free_on(const struct node_row *row)
         __int128 left = fit_extended_left(row, row->extended_allocatable.at[i].id);
         if (left > 0) s.lane[RESOURCE_FIXED + i] = space_log((int64_t)left);
     }
-    if (row->pods < row->pods_max) space_combine(&s);
+    if (row->pods < row->pods_max) space_combine(&s, row->devices.available);
     return s;
 }
 
-struct space space_needed_by(const struct pod_view *pod)
+struct space space_needed_by(const struct pod_view *pod, const struct resource_row *amounts)
 {
     struct space s = {0};
-    for (unsigned i = 0; i < RESOURCE_FIXED; i++) s.lane[i] = space_log(pod->requests.amount[i]);
-    space_combine(&s);
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++) s.lane[i] = space_log(amounts->amount[i]);
+    space_combine(&s, pod->local_devices);
     return s;
 }
 

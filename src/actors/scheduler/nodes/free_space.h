@@ -8,9 +8,9 @@
 
 #include "actors/scheduler/nodes/node_table.h"
 
-/* The first lanes are the resources, and the next one stands for a free pod slot. Each remaining lane combines the pod
- * slot, CPU and memory, for one ratio of memory to CPU. Without those lanes, a set in which some nodes lack CPU and all
- * others lack memory would seem to have space.
+/* The first lanes are the resources, and the next one is 0 without a free pod slot, and otherwise 1 plus the number of
+ * devices for ResourceClaims. Each remaining lane combines the pod slot, CPU and memory, for one ratio of memory to CPU.
+ * Without those lanes, a set in which some nodes lack CPU and all others lack memory would seem to have space.
  *
  * A node's first SPACE_EXTENDED extended resources have lanes, in the order of its own list. Summaries can therefore
  * be combined only for nodes that offer the same resources. */
@@ -25,8 +25,8 @@ struct space {
 };
 
 struct space space_free_on(const struct node_row *row);
-/* Returns the summary that a node must cover if the pod is to fit, without extended resources. */
-struct space space_needed_by(const struct pod_view *pod);
+/* Returns the summary that a node must cover if the pod is to fit with these amounts, without extended resources. */
+struct space space_needed_by(const struct pod_view *pod, const struct resource_row *amounts);
 /* Sets the lanes of the pod's extended resources, for nodes that offer the same resources as `row`. Returns false if
  * they do not offer all that the pod requests. */
 bool space_need_extended(struct space *needed, const struct pod_view *pod,

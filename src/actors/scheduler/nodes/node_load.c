@@ -9,10 +9,24 @@ static uint64_t size_round(int64_t amount)
     return ((uint64_t)amount + (1ULL << (dropped - 1))) >> dropped << dropped;
 }
 
+static uint32_t accelerators_round(__int128 count)
+{
+    uint32_t n = count < 0 ? 0 : count < ACCELERATORS_MAX ? (uint32_t)count : ACCELERATORS_MAX;
+    unsigned dropped = 0;
+    while (n >> dropped >> ACCELERATOR_BITS) dropped++;
+    return n >> dropped << dropped;
+}
+
 struct node_size node_size_of(const struct node_row *row)
 {
-    return (struct node_size){.cpu = size_round(row->allocatable.amount[RESOURCE_CPU]),
-                              .memory = size_round(row->allocatable.amount[RESOURCE_MEMORY])};
+    struct node_size size = {.cpu = size_round(row->allocatable.amount[RESOURCE_CPU]),
+                             .memory = size_round(row->allocatable.amount[RESOURCE_MEMORY])};
+    __int128 offered = extended_accelerators(&row->extended_allocatable);
+    if (!offered && !row->devices.accelerators) return size;
+    size.accelerators = accelerators_round(offered + row->devices.accelerators);
+    size.free_accelerators = accelerators_round(
+        offered - extended_accelerators(&row->extended_used) + row->devices.free_accelerators);
+    return size;
 }
 
 /* Returns the fraction of a resource that is in use, in units of 1/SHARE_WHOLE. */

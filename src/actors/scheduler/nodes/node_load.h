@@ -16,7 +16,11 @@ enum { LOAD_BITS = 28 };
  * which leaves more capacity stranded in a full cluster. */
 struct node_size {
     uint64_t cpu, memory;
+    /* These counts cover extended resources and ResourceSlices, and are rounded down to ACCELERATOR_BITS significant
+     * bits. Nodes are grouped by their size, so a node changes its group when its accelerators are taken. */
+    uint32_t accelerators, free_accelerators;
 };
+enum { ACCELERATOR_BITS = 4, ACCELERATORS_MAX = 1023 };
 struct node_size node_size_of(const struct node_row *row);
 /* Returns the part of the load that is the same for every pod. */
 int32_t load_of_node(const struct node_row *row);

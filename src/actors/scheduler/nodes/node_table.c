@@ -124,6 +124,14 @@ void node_table_renew(struct node_table *t, istr name)
     node_table_touch(t, (uint32_t)index);
 }
 
+void node_table_set_devices(struct node_table *t, istr name, struct node_devices devices)
+{
+    int64_t index = node_table_index(t, name);
+    if (index < 0 || !memcmp(&t->rows[index].devices, &devices, sizeof devices)) return;
+    t->rows[index].devices = devices;
+    node_table_touch(t, (uint32_t)index);
+}
+
 /* Frees the row if it has neither a Node object nor any pods. */
 static void node_table_settle(struct node_table *t, uint32_t index)
 {

@@ -18,6 +18,12 @@ struct same_pods { /* The pods on one node that share a pod_view. */
     uint32_t gone;    /* How many of these pods are hypothetically removed (topology_suppose). */
 };
 
+/* The numbers of devices that ResourceSlices publish for one node. */
+struct node_devices {
+    uint32_t available; /* The devices of all drivers that can take another allocation. */
+    uint32_t accelerators, free_accelerators;
+};
+
 struct node_row {
     istr name; /* The node's name, or NULL if the row is free. */
     /* A reference to the Node object. It is NULL if pods are bound to the name but no such Node exists. */
@@ -30,6 +36,7 @@ struct node_row {
     uint32_t zone;    /* The node's zone, as an index into node_table.zones. */
     uint32_t pods, pods_max;
     uint32_t next_free;
+    struct node_devices devices;
     struct resource_row allocatable;
     struct resource_sum used;
     struct extended extended_allocatable, extended_used;
@@ -80,6 +87,8 @@ void node_table_touch(struct node_table *t, uint32_t index);
 /* Logs the node's row as changed and gives it a new version, which also invalidates results that are cached by version.
  * Call it when the node's volumes or CSI drivers have changed. */
 void node_table_renew(struct node_table *t, istr name);
+/* Sets the numbers of a node's devices, unless the node has no row. */
+void node_table_set_devices(struct node_table *t, istr name, struct node_devices devices);
 /* Adds `more` to the number of pods with this view that are being deleted. Such pods still use capacity. */
 void node_table_leave(struct node_table *t, uint32_t index, const struct pod_view *pod, int more);
 /* Returns a copy of the row from which pods can be removed hypothetically. The caller frees its `extended_used`. */

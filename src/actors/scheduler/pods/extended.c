@@ -3,10 +3,12 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/work.h"
+#include "proto/object/accelerator.h"
 
 uint64_t extended_id(struct str name)
 {
-    return digest_of(name.p, name.n).lane[0];
+    uint64_t hash = digest_of(name.p, name.n).lane[0] >> 1;
+    return accelerator_is_named(name) ? hash : hash | EXTENDED_ORDINARY;
 }
 
 int extended_find(const struct extended *list, uint64_t id)

@@ -19,8 +19,18 @@ struct extended {
     uint32_t count;
 };
 
-/* Returns a cryptographic hash of the name, so that a tenant cannot invent an alias for a resource. */
+/* Returns a cryptographic hash of the name, so that a tenant cannot invent an alias for a resource. Only the IDs
+ * of accelerators are below EXTENDED_ORDINARY, so they come first in every list. */
 uint64_t extended_id(struct str name);
+#define EXTENDED_ORDINARY (1ULL << 63)
+/* Returns the number of accelerators of all kinds in the list. */
+static inline __int128 extended_accelerators(const struct extended *list)
+{
+    __int128 sum = 0;
+    for (uint32_t i = 0; i < list->count && list->at[i].id < EXTENDED_ORDINARY; i++)
+        sum += list->at[i].amount;
+    return sum;
+}
 /* Returns the position of the resource in the list, or -1. */
 int extended_find(const struct extended *list, uint64_t id);
 static inline __int128 extended_get(const struct extended *list, uint64_t id)

@@ -24,6 +24,9 @@ struct pod_view {
     struct resource_row requests;
     struct extended
         extended; /* The requests for all other resources, which a resize cannot change. */
+    /* While the pod is being placed, these are the least number of devices that its ResourceClaims still need, and how
+     * many of them must be on the node. */
+    uint32_t claimed_devices, local_devices;
     /* A digest of the requests, node selector, node affinity, tolerations and host ports, which determine where the pod
      * may run. */
     struct digest shape;

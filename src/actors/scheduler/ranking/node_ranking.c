@@ -1,14 +1,13 @@
 #include "actors/scheduler/ranking/node_ranking.h"
 
-#include "actors/scheduler/nodes/node_load.h"
+#include "actors/scheduler/nodes/packing.h"
 #include "base/mem.h"
 
-/* From the highest bits down, a sort key has 16 bits of penalty, 20 bits for the number of pods of the same owner, and
- * 28 bits of load. With MOST_ALLOCATED, the load is inverted. */
+/* From the highest bits down, a sort key has 16 bits of penalty, 20 bits for the packing rank plus the number of pods
+ * of the same owner, and 28 bits of load. With MOST_ALLOCATED, the load is inverted. */
 enum { KEY_SAME_SHIFT = LOAD_BITS, KEY_SAME_MAX = 0xfffff };
 enum { KEY_LOAD_MAX = (1 << KEY_SAME_SHIFT) - 1 };
-/* With a partition, a sort key has 4 bits for the number of taints, 40 bits of cost, and 20 bits for the number of pods
- * of the same owner. */
+/* With a partition, a sort key has 4 bits for the number of taints, 40 bits of cost, and the same 20 bits. */
 enum { KEY_TAINTS_SHIFT = 60, KEY_COST_SHIFT = 20 };
 #define COST_MAX ((1LL << 39) - 1)
 
@@ -84,11 +83,10 @@ static void heap_remove(struct ranking *c, const struct node_table *t, struct no
 }
 
 /* Returns the load part of a sort key, where smaller is better. */
-static uint32_t row_load(const struct node_row *row, const struct pod_view *pod,
-                         enum scoring_strategy strategy)
+static uint32_t row_load(const struct node_row *row, const struct node_size *size,
+                         const struct pod_view *pod, enum scoring_strategy strategy)
 {
-    struct node_size size = node_size_of(row);
-    uint32_t key = (uint32_t)(load_of_node(row) + load_of_requests(&size, pod));
+    uint32_t key = (uint32_t)(load_of_node(row) + load_of_requests(size, pod));
     return strategy == MOST_ALLOCATED ? KEY_LOAD_MAX - key : key;
 }
 
@@ -124,8 +122,9 @@ static struct heap_item ranking_item(const struct ranking *c, const struct nodes
         .key = UNFIT, .tiebreak = (uint32_t)(w->nodes->tiebreak[index] >> 32), .index = index};
     if (node->penalty == UINT16_MAX || !fit_room(row, pod)) return item;
     if (c->partition && partition_forbids(c->partition, index)) return item;
-    uint64_t same = spread_count(w->spread, c->id.owner, index);
-    uint32_t load = row_load(row, pod, w->strategy);
+    struct node_size size = node_size_of(row);
+    uint64_t same = packing_rank(row, &size, pod) + spread_count(w->spread, c->id.owner, index);
+    uint32_t load = row_load(row, &size, pod, w->strategy);
     if (same > KEY_SAME_MAX) same = KEY_SAME_MAX;
     if (c->partition) return partitioned_item(c, index, same, load);
     item.key = (uint64_t)node->penalty << (KEY_SAME_SHIFT + 20) | same << KEY_SAME_SHIFT | load;

@@ -2,9 +2,9 @@
  *
  * Pods with the same shape (requests, selector, affinity, tolerations and ports) share a ranking. An owner with many
  * pods gets a separate ranking, because its pods are also spread over the nodes. A ranking has one heap of nodes for
- * each zone. The heaps are ordered by penalty (taints and preferred affinity), then by the number of pods of the same
- * owner, and then by load (scoring_strategy.h). The best node is at the top of one of the heaps. Placing a pod changes
- * one node, and a ranking applies such changes the next time it is used.
+ * each zone. The heaps are ordered by penalty (taints and preferred affinity), then by accelerators (packing.h), then
+ * by the number of pods of the same owner, and then by load (scoring_strategy.h). The best node is at the top of one of
+ * the heaps. Placing a pod changes one node, and a ranking applies such changes the next time it is used.
  *
  * For pods with affinity or spread constraints about other pods, the heaps are further divided by topology domain
  * (ranking_partition.h), and node_search.h finds the best node. Only the core thread may use a ranking. */

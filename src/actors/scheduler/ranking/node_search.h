@@ -9,7 +9,7 @@ struct worth {
     int64_t index; /* The node's index, or -1 for no node. */
     uint32_t taints;
     int64_t cost; /* The combined cost from node affinity, pod affinity and topology spread. */
-    /* The number of pods of the same owner on the node and in its zone. */
+    /* The number of pods of the same owner on the node plus its packing rank (packing.h), and that in its zone. */
     uint64_t same, same_in_zone;
     int64_t load;
 };

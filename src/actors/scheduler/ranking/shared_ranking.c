@@ -154,6 +154,7 @@ static void bucket_id(const struct shared_ranking *r, const struct node_class *c
                                 row->zone,
                                 size.cpu,
                                 size.memory,
+                                (uint64_t)size.accelerators << 32 | size.free_accelerators,
                                 offered,
                                 row->pods_max > 0,
                                 row->extended_allocatable.count};
@@ -225,6 +226,15 @@ void shared_ranking_free(struct shared_ranking *r)
 
 /* --- nodes --- */
 
+static bool bucket_has_accelerators_of(const struct node_bucket *b, const struct node_row *row)
+{
+    if (!row->extended_allocatable.count && !row->devices.accelerators)
+        return !b->size.accelerators;
+    struct node_size size = node_size_of(row);
+    return size.accelerators == b->size.accelerators &&
+           size.free_accelerators == b->size.free_accelerators;
+}
+
 static void shared_ranking_refresh(struct shared_ranking *r, uint32_t node)
 {
     const struct node_row *row = &r->nodes->rows[node];
@@ -233,11 +243,11 @@ static void shared_ranking_refresh(struct shared_ranking *r, uint32_t node)
     struct node_bucket *before = member->bucket;
     int32_t load = r->strategy == MOST_ALLOCATED ? -load_of_node(row) : load_of_node(row);
     struct space own = space_free_on(row);
-    bool same_node = member->version == row->version;
-    if (same_node && (!before || (item->load == load && !memcmp(&item->own, &own, sizeof own))))
-        return;
+    bool stays =
+        member->version == row->version && (!before || bucket_has_accelerators_of(before, row));
+    if (stays && (!before || (item->load == load && !memcmp(&item->own, &own, sizeof own)))) return;
     if (before) before->root = load_tree_remove(r->items, before->root, node);
-    if (!same_node)
+    if (!stays)
         *member = (struct bucket_member){row->object ? bucket_for(r, row) : NULL, row->version};
     if (member->bucket) {
         item->load = load;

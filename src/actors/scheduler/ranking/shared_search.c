@@ -3,13 +3,15 @@
  * far. Usually this happens at the first or second node. */
 #include "actors/scheduler/ranking/shared_search.h"
 
+#include "actors/scheduler/nodes/packing.h"
 #include "actors/scheduler/pods/volumes.h"
 
 struct bucket_walk {
     const struct shared_ranking *ranking;
     const struct pod_view *pod;
     struct node_search *search;
-    struct space needed;
+    /* The summary of the pod's requests, and the one that the current walk through a tree looks for. */
+    struct space requested, needed;
     uint32_t checks;
     /* The part of the score that all nodes of the current bucket share. Its load is that of the pod's requests. */
     struct worth shared;
@@ -50,7 +52,8 @@ static void walk_examine(void *ctx, uint32_t node)
     struct worth worth = bucket_worth(w, b, penalty);
     worth.index = node;
     worth.cost += s->demands ? demands_cost(s->demands, node) : 0;
-    worth.same = spread_count(s->world->spread, s->owner, node);
+    worth.same =
+        packing_rank(row, &b->size, w->pod) + spread_count(s->world->spread, s->owner, node);
     worth.load += w->ranking->items[node].load;
     if (search_is_improved_by(s, &worth) && fit_room(row, w->pod) &&
         (!w->pod->volumes || volumes_allow(w->pod->volumes, row->object)))
@@ -75,19 +78,37 @@ static bool walk_tree(struct bucket_walk *w, uint32_t node)
     return true;
 }
 
+/* Visits the nodes that reach this packing level. Returns false if the later levels need not be visited. */
+static bool walk_level(struct bucket_walk *w, const struct node_bucket *b, unsigned level)
+{
+    const struct demands *d = w->search->demands;
+    if (b->size.accelerators) w->shared.same = packing_rank_at(&b->size, w->pod, level);
+    /* The load is lowered by one so that a tie, which the node's name decides, does not rule out the bucket. */
+    struct worth bound = w->shared;
+    bound.index = b->root;
+    bound.load += b->first_load - 1;
+    if (!search_is_improved_by(w->search, &bound) || (d && !few_domains_allow(d, b->root)))
+        return false;
+    bool reserves = false;
+    w->needed = w->requested;
+    if (b->size.free_accelerators) {
+        struct resource_row needs = packing_needs(&b->size, w->pod, level);
+        reserves = memcmp(&needs, &w->pod->requests, sizeof needs) != 0;
+        w->needed = space_needed_by(w->pod, &needs);
+    }
+    if (w->pod->extended.count &&
+        !space_need_extended(&w->needed, w->pod, &w->ranking->nodes->rows[b->root]))
+        return false;
+    walk_tree(w, b->root);
+    return reserves;
+}
+
 static void walk_bucket(struct bucket_walk *w, const struct node_bucket *b, uint32_t penalty)
 {
     const struct demands *d = w->search->demands;
     w->shared = bucket_worth(w, b, penalty);
     if (d) w->shared.cost += few_domains_cost(d, b->root);
-    /* The load is lowered by one so that a tie, which the node's name decides, does not rule out the bucket. */
-    struct worth bound = w->shared;
-    bound.index = b->root;
-    bound.load += b->first_load - 1;
-    if (!search_is_improved_by(w->search, &bound) || (d && !few_domains_allow(d, b->root))) return;
-    if (!w->pod->extended.count ||
-        space_need_extended(&w->needed, w->pod, &w->ranking->nodes->rows[b->root]))
-        walk_tree(w, b->root);
+    for (unsigned level = 0; walk_level(w, b, level) && walk_count_check(w);) level++;
 }
 
 static void walk_class(struct bucket_walk *w, struct node_class *class)
@@ -174,7 +195,8 @@ static void walk_classes(struct bucket_walk *w)
 bool shared_search(const struct shared_ranking *r, const struct pod_view *pod,
                    struct node_search *s)
 {
-    struct bucket_walk w = {.ranking = r, .pod = pod, .search = s, .needed = space_needed_by(pod)};
+    struct bucket_walk w = {
+        .ranking = r, .pod = pod, .search = s, .requested = space_needed_by(pod, &pod->requests)};
     if (pod->volumes && pod->volumes->problem) return true;
     if (!s->demands || !search_near_peers(s, walk_examine, &w)) walk_classes(&w);
     return walk_may_continue(&w);

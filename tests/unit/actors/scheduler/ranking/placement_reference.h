@@ -2,6 +2,7 @@
  * choices with it. */
 #pragma once
 
+#include "actors/scheduler/nodes/packing.h"
 #include "actors/scheduler/ranking/shared_search.h"
 #include "actors/scheduler_fixture.h"
 
@@ -25,7 +26,7 @@ static inline uint64_t ref_owner(const struct placer *p, const struct pod_view *
 
 /* All criteria for a node, the most important first. Smaller is better. */
 struct ref_rank {
-    int64_t of[6];
+    int64_t of[7];
 };
 
 static inline struct ref_rank ref_rank(const struct placer *p, const struct pod_view *pod,
@@ -41,7 +42,8 @@ static inline struct ref_rank ref_rank(const struct placer *p, const struct pod_
         if (pod->requests.amount[i])
             load += ref_share(pod->requests.amount[i], ref_rounded(r->allocatable.amount[i]));
     }
-    return (struct ref_rank){{penalty / 4096, penalty % 4096 + cost,
+    struct node_size size = node_size_of(r);
+    return (struct ref_rank){{penalty / 4096, penalty % 4096 + cost, packing_rank(r, &size, pod),
                               spread_count(&p->spread, owner, row),
                               spread_in_zone(&p->spread, owner, r->zone), packs ? -load : load,
                               packs ? -(int64_t)r->pods : r->pods}};
@@ -50,7 +52,7 @@ static inline struct ref_rank ref_rank(const struct placer *p, const struct pod_
 static inline bool ref_ranks_before(const struct placer *p, const struct ref_rank *a, uint32_t x,
                                     const struct ref_rank *b, uint32_t other)
 {
-    for (int i = 0; i < 6; i++)
+    for (int i = 0; i < 7; i++)
         if (a->of[i] != b->of[i]) return a->of[i] < b->of[i];
     return node_table_before(&p->nodes, x, other);
 }

@@ -98,8 +98,9 @@ static void random_node(struct test_cluster *c, unsigned n)
                pick(c, 12) ? "True" : ONE_OF(c, "False", "Unknown"));
     buf_printf(&status, "%s,", ONE_OF(c, "'cpu':'2'", "'cpu':'2'", "'cpu':'1998m'", "'cpu':'5'"));
     buf_printf(&status, "'memory':'%uKi',", 4000000 + pick(c, 3));
-    buf_puts(&status, ONE_OF(c, "", "", "", "'example.com/gpu':'1',", "'example.com/gpu':'4',"));
-    /* Other resources move the GPUs to another lane, or leave them without one. */
+    buf_puts(&status, ONE_OF(c, "", "", "", "'example.com/gpu':'1',", "'example.com/gpu':'4',",
+                             "'example.com/gpu':'35',"));
+    /* The other resources move r1 to another lane, or leave it without one. */
     for (unsigned i = pick(c, 3) ? 0 : pick(c, 2) ? 5 : 100; i > 0; i--)
         buf_printf(&status, "'example.com/r%u':'1',", i);
     buf_printf(&status, "'pods':'%s'}}", ONE_OF(c, "0", "2", "9", "9", "9", "9", "9", "9"));
@@ -179,7 +180,9 @@ static struct doc *random_pod(struct test_cluster *c)
                     "'tolerations':[{'key':'node.kubernetes.io/unreachable','operator':'Exists'}],",
                     "'tolerations':[{'operator':'Exists'}],"));
     buf_printf(&b, "'containers':[{'ports':[%s],", pick(c, 12) ? "" : "{'hostPort':80}");
-    buf_printf(&b, "'resources':{'requests':{%s", ONE_OF(c, "", "", "", "'example.com/gpu':'1',"));
+    buf_printf(&b, "'resources':{'requests':{%s",
+               ONE_OF(c, "", "", "", "", "'example.com/gpu':'1',", "'example.com/gpu':'2',",
+                      "'example.com/r1':'1',"));
     buf_printf(&b, "'cpu':'%um',", pick(c, 2) ? pick(c, 1200) : 1000 * pick(c, 3));
     buf_printf(&b, "'memory':'%uKi'}}}]}}", pick(c, 2) ? pick(c, 2000000) : 2000001 * pick(c, 3));
     return fixture_doc(b.data);
@@ -223,12 +226,16 @@ static bool place_and_compare(struct test_cluster *c, struct doc *body)
 
 static void random_change(struct test_cluster *c)
 {
-    unsigned what = pick(c, 6), node = pick(c, NODES);
+    unsigned what = pick(c, 7), node = pick(c, NODES);
     mem_auto char *name = mem_printf("node-%u", node);
     if (what < 3) {
         random_node(c, node);
     } else if (what == 3) {
         placer_drop_node(&c->placer, istr_of(name));
+    } else if (what == 4) {
+        unsigned total = 4 * pick(c, 3), free = pick(c, total + 1);
+        node_table_set_devices(&c->placer.nodes, istr_of(name),
+                               (struct node_devices){free, total, free});
     } else if (c->pod_count) {
         struct placed_pod *pod = &c->pods[pick(c, c->pod_count)];
         preemption_remove(&c->preemption, pod->node, &pod->resident);
@@ -315,6 +322,32 @@ static void pods_that_all_differ_cost_no_pass_over_the_nodes(void **state)
     }
 }
 
+static void packing_gpus_costs_no_pass_over_the_nodes(void **state)
+{
+    (void)state;
+    enum { CLUSTER = 900, PODS = 3000, WORK_PER_POD = CLUSTER / 20 };
+    struct test_cluster *c = test_cluster_open(LEAST_ALLOCATED, 1);
+    for (unsigned i = 0; i < CLUSTER; i++) {
+        mem_auto char *status =
+            mem_printf("{'conditions':[{'type':'Ready','status':'True'}],'allocatable':{"
+                       "'cpu':'64','memory':'256Gi','pods':'110','a.io/gpu':'%u'}}",
+                       i % 9 ? 4 + i % 2 * 4 : 0);
+        test_cluster_put_node(c, i, "{}", status);
+    }
+    for (unsigned i = 0; i < PODS; i++) {
+        unsigned millicores = pick(c, 28000), mib = pick(c, 100000), gpus = pick(c, 4);
+        mem_auto char *text = mem_printf("{'spec':{'containers':[{'resources':{'requests':{"
+                                         "'cpu':'%um','memory':'%uMi','a.io/gpu':'%u'}}}]}}",
+                                         millicores, mib, gpus);
+        struct doc *body = fixture_doc(text);
+        int64_t best = placer_best(&c->placer, placer_view(&c->placer, istr_of("a"), body));
+        assert_true(best >= 0);
+        test_cluster_bind(c, body, best);
+    }
+    assert_in_range(c->placer.work, PODS, PODS * WORK_PER_POD);
+    test_cluster_close(c);
+}
+
 static void rankings_that_are_built_between_changes_choose_the_same_nodes(void **state)
 {
     (void)state;
@@ -341,6 +374,7 @@ int main(void)
         cmocka_unit_test(rankings_that_are_built_between_changes_choose_the_same_nodes),
         cmocka_unit_test(choices_and_explanations_equal_those_of_a_search_through_all_nodes),
         cmocka_unit_test(pods_that_all_differ_cost_no_pass_over_the_nodes),
+        cmocka_unit_test(packing_gpus_costs_no_pass_over_the_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
