@@ -39,6 +39,8 @@ struct cel_environment {
     /* The expression may construct mutations, such as Object{spec: Object.spec{replicas: 3}} or JSONPatch{op:
      * 'add'}. */
     bool makes_changes;
+    /* The expression selects devices. It may use cel.bind, and `map.key` has the declared size of the map's values. */
+    bool selects_devices;
 };
 
 enum {

@@ -74,9 +74,32 @@ static bool is_known(const struct checker *c, const struct cel_overload *all, ui
     return false;
 }
 
+static bool is_bind(const struct checker *c, const struct cel_node *n)
+{
+    return c->env->selects_devices && n->has_receiver && n->count == 4 && str_is(n->name, "bind") &&
+           n->args[0]->op == CEL_OP_NAME && str_is(n->args[0]->name, "cel");
+}
+
+/* Turns cel.bind(name, value, body) into a macro whose receiver is the value. */
+static const struct cel_type *check_bind(struct checker *c, struct cel_node *n)
+{
+    static const struct cel_macro macro = {
+        .name = "bind", .kind = CEL_MACRO_BIND, .variables = 1, .bodies = 1};
+    const struct cel_node *name = n->args[1];
+    if (name->op != CEL_OP_NAME)
+        return checker_fail(c, name->at, "cel.bind() variable names must be simple identifiers");
+    n->op = CEL_OP_MACRO;
+    n->macro = &macro;
+    n->variables[0] = name->name;
+    n->args += 2;
+    n->count = 2;
+    return checker_macro(c, n);
+}
+
 const struct cel_type *checker_call(struct checker *c, struct cel_node *n)
 {
     uint32_t count;
+    if (is_bind(c, n)) return check_bind(c, n);
     join_namespace(c, n);
     const struct cel_overload *all = cel_overloads(n->name, &count);
     const struct cel_type **types = arena_array(c->memory, const struct cel_type *, n->count);
@@ -105,7 +128,9 @@ static void range_types(struct checker *c, struct cel_node *n, const struct cel_
 {
     bool two = n->macro->variables == 2;
     out[0] = out[1] = cel_type_of(CEL_DYN);
-    if (n->macro->kind == CEL_MACRO_OPTIONAL || n->macro->kind == CEL_MACRO_FLAT) {
+    if (n->macro->kind == CEL_MACRO_BIND) {
+        out[0] = of;
+    } else if (n->macro->kind == CEL_MACRO_OPTIONAL || n->macro->kind == CEL_MACRO_FLAT) {
         if (of->kind == CEL_OPTIONAL) out[0] = cel_unify_resolve(&c->unifier, of->item);
         if (of->kind != CEL_OPTIONAL && of->kind != CEL_DYN)
             (void)checker_no_overload(c, n->at, n->name, &of, 1, true);
@@ -154,6 +179,8 @@ static const struct cel_type *macro_result(struct checker *c, struct cel_node *n
         return cel_type_map(c->memory, key, body);
     case CEL_MACRO_ENTRIES:
         return expect(c, last, CEL_MAP, body);
+    case CEL_MACRO_BIND:
+        return body;
     case CEL_MACRO_SORT:
         return of;
     case CEL_MACRO_OPTIONAL:

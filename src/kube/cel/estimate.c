@@ -66,6 +66,7 @@ static struct guess guess_select(struct estimator *e, const struct cel_node *n)
         const struct cel_field *f = cel_type_field(of.place, n->name);
         place = f ? f->type : NULL;
     }
+    if (of.place && of.place->kind == CEL_MAP && e->env->selects_devices) place = of.place->item;
     struct guess g = guess_place(place, n->type);
     g.cost = cel_sum(of.cost, kind == CEL_MAP || kind == CEL_OBJECT || n->optional);
     return g;
@@ -159,6 +160,16 @@ static void set_locals(struct estimator *e, const struct cel_node *n, struct gue
     if (n->macro->variables == 2) e->locals[n->slot + 1] = value;
 }
 
+/* Kubernetes expands cel.bind into a loop over an empty list, which costs 10 to create. */
+static struct guess guess_bind(struct estimator *e, const struct cel_node *n)
+{
+    struct guess value = guess_node(e, n->args[0]);
+    e->locals[n->slot] = value;
+    struct guess body = guess_node(e, n->args[1]);
+    body.cost = cel_sum(cel_sum(value.cost, 10), body.cost);
+    return body;
+}
+
 static struct guess guess_macro(struct estimator *e, const struct cel_node *n)
 {
     const struct cel_macro *m = n->macro;
@@ -207,7 +218,7 @@ static struct guess guess_node(struct estimator *e, const struct cel_node *n)
     case CEL_OP_CALL:
         return guess_call(e, n);
     case CEL_OP_MACRO:
-        return guess_macro(e, n);
+        return n->macro->kind == CEL_MACRO_BIND ? guess_bind(e, n) : guess_macro(e, n);
     case CEL_OP_CONDITION:
         return guess_condition(e, n);
     default:

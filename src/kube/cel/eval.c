@@ -51,8 +51,8 @@ static bool look_up(struct cel_run *run, struct cel_value of, struct cel_value k
     int64_t i;
     if (cel_is_mapping(of)) {
         if (cel_find(run, of, key, out)) return true;
-        *out = no_key(run, key);
-        return false;
+        *out = of.has_default ? (struct cel_value){.kind = CEL_MAP} : no_key(run, key);
+        return of.has_default;
     }
     if (of.kind != CEL_LIST) {
         *out = cel_fail(run, "no such overload");

@@ -147,6 +147,11 @@ struct cel_value cel_eval_macro(struct cel_run *run, const struct cel_node *n)
 {
     struct cel_value of = cel_eval(run, n->args[0]);
     bool optional = n->macro->kind == CEL_MACRO_OPTIONAL || n->macro->kind == CEL_MACRO_FLAT;
+    if (n->macro->kind == CEL_MACRO_BIND && !run->stopped) {
+        /* An error in the value matters only if the body reads it. */
+        run->locals[n->slot] = of;
+        return cel_eval(run, n->args[1]);
+    }
     if (cel_is_error(of)) return of;
     if (optional && of.kind == CEL_OPTIONAL) return eval_optional(run, n, of);
     if (optional || (of.kind != CEL_LIST && !cel_is_mapping(of)))

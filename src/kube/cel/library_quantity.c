@@ -114,6 +114,12 @@ static struct cel_value string_to_quantity(CEL_CALL)
     return wrong ? cel_fail(run, "%s", wrong) : make(run, q);
 }
 
+struct cel_value cel_quantity_of(struct cel_run *run, struct str text)
+{
+    const struct cel_value argument = cel_string(text);
+    return string_to_quantity(run, &argument, 1);
+}
+
 static struct cel_value is_quantity(CEL_CALL)
 {
     struct cel_quantity q;

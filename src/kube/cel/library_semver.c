@@ -117,6 +117,12 @@ static struct cel_value string_to_semver(CEL_CALL)
     return (struct cel_value){.kind = CEL_SEMVER, .semver = copy};
 }
 
+struct cel_value cel_semver_of(struct cel_run *run, struct str text)
+{
+    const struct cel_value argument = cel_string(text);
+    return string_to_semver(run, &argument, 1);
+}
+
 static struct cel_value is_semver(CEL_CALL)
 {
     struct cel_semver v;

@@ -17,6 +17,7 @@ enum cel_macro_kind {
     CEL_MACRO_SORT,      /* The sortBy macro. */
     CEL_MACRO_OPTIONAL,  /* The optMap macro. */
     CEL_MACRO_FLAT,      /* The optFlatMap macro. */
+    CEL_MACRO_BIND,      /* cel.bind(name, value, body), which the checker recognizes. */
 };
 
 struct cel_macro {

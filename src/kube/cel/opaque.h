@@ -12,3 +12,7 @@ bool cel_url_equal(const struct cel_url *a, const struct cel_url *b);
 /* Returns whether the text is a valid version by the strict rules of semver.org. */
 bool cel_is_semver(struct str text);
 bool cel_semver_equal(const struct cel_semver *a, const struct cel_semver *b);
+
+/* These functions return the value that the text spells, or an error. A version points into the text. */
+struct cel_value cel_quantity_of(struct cel_run *run, struct str text);
+struct cel_value cel_semver_of(struct cel_run *run, struct str text);

@@ -17,6 +17,8 @@ struct cel_decision;
 struct cel_value {
     uint8_t kind;  /* The value's enum cel_kind. */
     bool in_place; /* The value is a list, map or object that is read in place from `doc`. */
+    /* Reading a key that this map lacks gives an empty map, although `in` does not find the key. */
+    bool has_default;
     /* The number of items in a list, entries in a map, or fields in an object. */
     uint32_t count;
     union {
