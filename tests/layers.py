@@ -53,6 +53,7 @@ FOLDERS = {
         "structural",
         "cel",
         "cel/rules",
+        "devices",
         "admission/policy",
         "crd",
         "defaults",
