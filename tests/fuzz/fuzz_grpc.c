@@ -11,9 +11,16 @@ struct fuzz_result {
     struct buf answer;
 };
 
-static struct fuzz_result fuzz_receive(struct str bytes, size_t piece)
+static bool fuzz_on_message(void *ctx, struct str message)
 {
-    const struct grpc_request request = {.address = "/fuzz", .path = "/a.B/C"};
+    (void)ctx;
+    return !message.n || message.p[message.n - 1] != '!';
+}
+
+static struct fuzz_result fuzz_receive(struct str bytes, size_t piece, bool stream)
+{
+    const struct grpc_request request = {
+        .address = "/fuzz", .path = "/a.B/C", .on_message = stream ? fuzz_on_message : NULL};
     struct grpc_session *s = grpc_session_new(&request);
     struct fuzz_result r = {0};
     while (grpc_session_output(s).n) {
@@ -59,8 +66,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     if (n < 3 || n > 16 * 1024) return 0;
     struct str bytes = {(const char *)data + 2, n - 2};
-    struct fuzz_result whole = fuzz_receive(bytes, bytes.n);
-    struct fuzz_result cut = fuzz_receive(bytes, 1 + data[0] % 64);
+    struct fuzz_result whole = fuzz_receive(bytes, bytes.n, data[0] >= 192);
+    struct fuzz_result cut = fuzz_receive(bytes, 1 + data[0] % 64, data[0] >= 192);
     assert(whole.rc == cut.rc && whole.answer.len == cut.answer.len);
     assert(!cut.answer.len || memcmp(whole.answer.data, cut.answer.data, cut.answer.len) == 0);
     fuzz_unpack(data[1], &whole.answer);

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/metric_text.h"
-#include "node/cri/grpc.h"
+#include "node/cri/grpc_message.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -74,41 +74,18 @@ static unsigned call_timeout_ms(enum cri_method method, const void *request)
     return more_s > 0 ? ms + (unsigned)more_s * 1000 : ms;
 }
 
-static void request_pack(const ProtobufCMessage *message, struct buf *out)
-{
-    size_t n = protobuf_c_message_get_packed_size(message);
-    protobuf_c_message_pack(message, (uint8_t *)buf_reserve(out, n));
-    out->len += n;
-}
-
-static bool answer_unpack(const ProtobufCMessageDescriptor *type, const struct buf *received,
-                          void *answer)
-{
-    void *unpacked = protobuf_c_message_unpack(
-        type, NULL, received->len, (const uint8_t *)(received->len ? received->data : ""));
-    /* `answer` points to a pointer of the specific response type. */
-    if (unpacked) memcpy(answer, &unpacked, sizeof unpacked);
-    return unpacked != NULL;
-}
-
 static int call_method(const struct cri *c, enum cri_method method, const void *request,
                        const struct cri_options *options, void *answer, struct error *err)
 {
     const struct cri_method_info *m = &methods[method];
-    struct buf buf_auto sent = BUF_INIT, received = BUF_INIT;
-    request_pack(request, &sent);
     struct grpc_request call = {
         .address = c->socket,
         .path = m->path,
-        .message = {sent.data, sent.len},
         .timeout_ms =
             options && options->timeout_ms ? options->timeout_ms : call_timeout_ms(method, request),
         .cancel = options ? options->cancel : 0,
     };
-    int rc = grpc_call(&call, answer ? &received : NULL, err);
-    if (rc < 0 || !answer) return rc;
-    if (answer_unpack(m->answer, &received, answer)) return 0;
-    return error_set(err, E_IO, "the runtime's response to %s is not valid", m->name);
+    return grpc_call_message(&call, request, m->answer, answer, err);
 }
 
 int cri_call_containerd(const struct cri *c, const char *path, const void *request,
@@ -116,16 +93,11 @@ int cri_call_containerd(const struct cri *c, const char *path, const void *reque
                         struct error *err)
 {
     enum { TIMEOUT_MS = 120000 };
-    struct buf buf_auto sent = BUF_INIT, received = BUF_INIT;
-    request_pack(request, &sent);
     const struct grpc_request call = {.address = c->socket,
                                       .path = path,
-                                      .message = {sent.data, sent.len},
                                       .containerd_namespace = "k8s.io",
                                       .timeout_ms = TIMEOUT_MS};
-    int rc = grpc_call(&call, &received, err);
-    if (rc < 0 || answer_unpack(answer_type, &received, answer)) return rc;
-    return error_set(err, E_IO, "containerd's response to %s is not valid", path);
+    return grpc_call_message(&call, request, answer_type, answer, err);
 }
 
 int cri_call(const struct cri *c, enum cri_method method, const void *request,
@@ -185,5 +157,5 @@ void cri_put_metrics(struct buf *out)
 
 void cri_answer_free(void *answer)
 {
-    if (answer) protobuf_c_message_free_unpacked(answer, NULL);
+    grpc_message_free(answer);
 }

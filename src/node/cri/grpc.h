@@ -1,5 +1,5 @@
-/* A client for unary gRPC calls (one request and one response) over HTTP/2 without TLS. It is used for container
- * runtimes, CSI drivers and gRPC health probes.
+/* A client for gRPC calls with one request, over HTTP/2 without TLS. It is used for container runtimes, CSI drivers,
+ * device plugins and gRPC health probes.
  *
  * Each call opens its own connection, which costs a fraction of a millisecond. A call blocks its thread, and any number
  * of calls may run concurrently. Closing the connection tells the server to abandon the work. */
@@ -25,6 +25,10 @@ struct grpc_request {
     /* A descriptor that cancels the call when it becomes readable, or 0 for none. */
     int cancel;
     int *status; /* Receives the gRPC status if the server sent one. It may be NULL. */
+    /* If this is set, the response is a stream, and each of its messages is passed here instead of to `answer`. The
+     * function returns false for a message that is not valid, which fails the call. */
+    bool (*on_message)(void *ctx, struct str message);
+    void *ctx;
 };
 
 /* Performs the call, and appends the response message to `answer`, which may be NULL.

@@ -1,11 +1,11 @@
 #include "node/cri/grpc_session.h"
 
 #include "base/mem.h"
+#include "node/cri/grpc_wire.h"
 
-#include <nghttp2/nghttp2.h>
 #include <stdio.h>
 
-enum { PREFIX = 5, WINDOW = 1024 * 1024, OK = 200 };
+enum { WINDOW = 1024 * 1024, OK = 200 };
 
 struct grpc_session {
     nghttp2_session *http;
@@ -17,6 +17,8 @@ struct grpc_session {
     int status;        /* The gRPC status, or -1 if there is none yet. */
     struct buf text;   /* The decoded grpc-message header. */
     bool done;
+    bool (*on_message)(void *ctx, struct str message);
+    void *ctx;
     struct error broken; /* The peer's protocol violation, if there was one. */
 };
 
@@ -71,10 +73,22 @@ static int on_header(nghttp2_session *http, const nghttp2_frame *frame, const ui
     return 0;
 }
 
-static size_t message_length(const struct buf *b)
+/* Checks the first message that has been received. Returns true if it belongs to a stream and has been passed on. */
+static bool session_take_message(struct grpc_session *s)
 {
-    const unsigned char *p = (const unsigned char *)b->data;
-    return (size_t)p[1] << 24 | (size_t)p[2] << 16 | (size_t)p[3] << 8 | p[4];
+    if (s->done || s->answer.len < GRPC_PREFIX) return false;
+    size_t length = grpc_wire_length(&s->answer);
+    if (s->answer.data[0])
+        session_break(s, E_UNSUPPORTED, "the response is compressed");
+    else if (length > GRPC_MESSAGE_MAX)
+        session_break(s, E_TOOBIG, "the response is larger than 16 MiB");
+    else if (!s->on_message && s->answer.len > GRPC_PREFIX + length)
+        session_break(s, E_IO, "the response has more than one message");
+    if (s->done || !s->on_message || s->answer.len < GRPC_PREFIX + length) return false;
+    if (!s->on_message(s->ctx, (struct str){s->answer.data + GRPC_PREFIX, length}))
+        session_break(s, E_IO, "a message of the response is not valid");
+    buf_consume(&s->answer, GRPC_PREFIX + length);
+    return true;
 }
 
 static int on_data(nghttp2_session *http, uint8_t flags, int32_t stream, const uint8_t *bytes,
@@ -84,13 +98,7 @@ static int on_data(nghttp2_session *http, uint8_t flags, int32_t stream, const u
     struct grpc_session *s = user;
     if (s->done || s->http_status != OK) return 0;
     buf_append(&s->answer, bytes, n);
-    if (s->answer.len < PREFIX) return 0;
-    size_t length = message_length(&s->answer);
-    if (s->answer.data[0]) return session_break(s, E_UNSUPPORTED, "the response is compressed"), 0;
-    if (length > GRPC_MESSAGE_MAX)
-        return session_break(s, E_TOOBIG, "the response is larger than 16 MiB"), 0;
-    if (s->answer.len > PREFIX + length)
-        session_break(s, E_IO, "the response has more than one message");
+    while (session_take_message(s)) continue;
     return 0;
 }
 
@@ -148,11 +156,6 @@ static nghttp2_session *http_new(struct grpc_session *s)
     return http;
 }
 
-static nghttp2_nv header(const char *name, const char *value)
-{
-    return (nghttp2_nv){(uint8_t *)name, (uint8_t *)value, strlen(name), strlen(value), 0};
-}
-
 /* Formats the grpc-timeout header, which allows at most eight digits followed by a unit. */
 static void timeout_text(unsigned ms, char out[16])
 {
@@ -167,18 +170,18 @@ static void request_submit(struct grpc_session *s, const struct grpc_request *r)
     char timeout[16];
     size_t n = 0;
     nghttp2_nv headers[10];
-    headers[n++] = header(":method", "POST");
-    headers[n++] = header(":scheme", "http");
-    headers[n++] = header(":path", r->path);
-    headers[n++] = header(":authority", r->address[0] == '/' ? "localhost" : r->address);
-    headers[n++] = header("content-type", "application/grpc");
-    headers[n++] = header("te", "trailers");
-    if (r->user_agent) headers[n++] = header("user-agent", r->user_agent);
+    headers[n++] = grpc_wire_header(":method", "POST");
+    headers[n++] = grpc_wire_header(":scheme", "http");
+    headers[n++] = grpc_wire_header(":path", r->path);
+    headers[n++] = grpc_wire_header(":authority", r->address[0] == '/' ? "localhost" : r->address);
+    headers[n++] = grpc_wire_header("content-type", "application/grpc");
+    headers[n++] = grpc_wire_header("te", "trailers");
+    if (r->user_agent) headers[n++] = grpc_wire_header("user-agent", r->user_agent);
     if (r->containerd_namespace)
-        headers[n++] = header("containerd-namespace", r->containerd_namespace);
+        headers[n++] = grpc_wire_header("containerd-namespace", r->containerd_namespace);
     if (r->timeout_ms) {
         timeout_text(r->timeout_ms, timeout);
-        headers[n++] = header("grpc-timeout", timeout);
+        headers[n++] = grpc_wire_header("grpc-timeout", timeout);
     }
     nghttp2_data_provider body = {.read_callback = give_request};
     if (nghttp2_submit_request(s->http, NULL, headers, n, &body, NULL) < 0) abort();
@@ -187,11 +190,9 @@ static void request_submit(struct grpc_session *s, const struct grpc_request *r)
 struct grpc_session *grpc_session_new(const struct grpc_request *r)
 {
     struct grpc_session *s = mem_new(struct grpc_session);
-    uint32_t length = (uint32_t)r->message.n;
-    const char prefix[PREFIX] = {0, (char)(length >> 24), (char)(length >> 16), (char)(length >> 8),
-                                 (char)length};
-    buf_append(&s->request, prefix, PREFIX);
-    buf_append(&s->request, r->message.p, r->message.n);
+    grpc_wire_put(r->message, &s->request);
+    s->on_message = r->on_message;
+    s->ctx = r->ctx;
     s->status = -1;
     s->http = http_new(s);
     /* Enlarge the flow control windows, so that a response of several megabytes does not stall after every 64 KiB. */
@@ -269,8 +270,9 @@ int grpc_session_result(const struct grpc_session *s, struct buf *answer, struct
         return error_set(err, code, "the server answered with HTTP status %d", s->http_status);
     }
     if (s->status < 0) return error_set(err, E_CLOSED, "the server disconnected during the call");
-    if (s->answer.len < PREFIX || s->answer.len != PREFIX + message_length(&s->answer))
+    if (s->on_message && !s->answer.len) return 0;
+    if (s->answer.len < GRPC_PREFIX || s->answer.len != GRPC_PREFIX + grpc_wire_length(&s->answer))
         return error_set(err, E_IO, "the response is incomplete");
-    if (answer) buf_append(answer, s->answer.data + PREFIX, s->answer.len - PREFIX);
+    if (answer) buf_append(answer, s->answer.data + GRPC_PREFIX, s->answer.len - GRPC_PREFIX);
     return 0;
 }

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -101,7 +102,7 @@ static int socket_connect(int fd, const union dial_address *to, socklen_t len,
     return failure ? error_set(err, E_CLOSED, "%s", strerror(failure)) : 0;
 }
 
-int dial(const char *address, const struct patience *p, int *out, struct error *err)
+static int dial_directly(const char *address, const struct patience *p, int *out, struct error *err)
 {
     union dial_address to;
     socklen_t len = 0;
@@ -118,4 +119,17 @@ int dial(const char *address, const struct patience *p, int *out, struct error *
     }
     *out = fd;
     return 0;
+}
+
+/* A plugin creates its socket in a container, where the path may be much shorter than on the host. */
+int dial(const char *address, const struct patience *p, int *out, struct error *err)
+{
+    char alias[sizeof((struct sockaddr_un *)0)->sun_path];
+    bool too_long = address[0] == '/' && strlen(address) >= sizeof alias;
+    int file = too_long ? open(address, O_PATH | O_CLOEXEC) : -1;
+    if (file < 0) return dial_directly(address, p, out, err);
+    snprintf(alias, sizeof alias, "/proc/self/fd/%d", file);
+    int rc = dial_directly(alias, p, out, err);
+    close(file);
+    return rc;
 }

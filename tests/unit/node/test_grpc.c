@@ -3,6 +3,8 @@
 
 #include "node/cri/cri.h"
 #include "node/cri/grpc.h"
+#include "node/cri/grpc_responder.h"
+#include "node/cri/grpc_session.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -272,6 +274,71 @@ static void cri_answers_are_unpacked(void **state)
     grpc_server_end(&s);
 }
 
+static bool collect_message(void *all, struct str message)
+{
+    buf_printf(all, "[%.*s]", STR_ARGS(message));
+    return true;
+}
+
+static void a_stream_delivers_each_whole_message(void **state)
+{
+    (void)state;
+    const struct str body = STR("\0\0\0\0\1a\0\0\0\0\0\0\0\0\0\2bc");
+    for (size_t cut = 0; cut < 2; cut++) {
+        struct grpc_server s = {.status = "0", .piece = cut};
+        buf_auto struct buf all = BUF_INIT;
+        buf_append(&s.body, body.p, body.n - cut);
+        grpc_server_start(&s, false);
+        const struct grpc_request request = {
+            .address = s.address, .path = "/a.B/C", .on_message = collect_message, .ctx = &all};
+        assert_int_equal(grpc_call(&request, NULL, NULL), cut ? E_IO : 0);
+        assert_string_equal(all.data, cut ? "[a][]" : "[a][][bc]");
+        grpc_server_end(&s);
+    }
+}
+
+static int repeat_request(void *ctx, struct str path, struct str request, struct buf *response,
+                          struct error *err)
+{
+    (void)ctx;
+    if (!request.n) return error_set(err, E_NOTFOUND, "%.*s: 100%% ü\n", STR_ARGS(path));
+    for (int i = 0; i < 50; i++) buf_append(response, request.p, request.n);
+    return 0;
+}
+
+static int call_responder(size_t size, struct buf *answer, struct error *err)
+{
+    mem_auto char *message = mem_zalloc(size + 1);
+    const struct grpc_request request = {
+        .address = "/a", .path = "/a.B/C", .message = {message, size}};
+    struct grpc_session *client = grpc_session_new(&request);
+    struct grpc_responder *server =
+        grpc_responder_new((struct grpc_service){.handle = repeat_request});
+    while (!grpc_session_is_done(client)) {
+        buf_auto struct buf back = BUF_INIT;
+        for (struct str sent; (sent = grpc_session_output(client)).n;)
+            assert_true(grpc_responder_input(server, sent, &back));
+        assert_true(back.len);
+        grpc_session_input(client, buf_str(&back));
+    }
+    int rc = grpc_session_result(client, answer, err);
+    grpc_session_free(client);
+    grpc_responder_free(server);
+    return rc;
+}
+
+static void our_server_sends_large_responses_and_errors(void **state)
+{
+    (void)state;
+    buf_auto struct buf answer = BUF_INIT;
+    struct error err = {0};
+    assert_int_equal(call_responder(60000, &answer, &err), 0);
+    assert_int_equal(answer.len, 50 * 60000);
+    assert_int_equal(call_responder(200000, NULL, &err), E_TOOBIG);
+    assert_int_equal(call_responder(0, NULL, &err), E_NOTFOUND);
+    assert_string_equal(err.text, "/a.B/C: 100% ü\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -285,6 +352,8 @@ int main(void)
         cmocka_unit_test(a_deadline_ends_the_call),
         cmocka_unit_test(a_call_can_be_cancelled),
         cmocka_unit_test(nobody_listens),
+        cmocka_unit_test(a_stream_delivers_each_whole_message),
+        cmocka_unit_test(our_server_sends_large_responses_and_errors),
         cmocka_unit_test(cri_calls_have_their_own_names_and_deadlines),
         cmocka_unit_test(cri_answers_are_unpacked),
     };
