@@ -1,9 +1,11 @@
 /* Decides commands for Nodes. A new node that does not report Ready gets the not-ready taint, so that no pods are
  * scheduled on it.
  *
- * Node agents do not report extended resources such as "example.com/gpu". Clients add them to status.capacity, where
- * they survive the agent's reports, and their full amount is allocatable. */
+ * An extended resource such as "example.com/gpu" comes from a device plugin or from a client. The node reports the former,
+ * and clients cannot change them. Clients add the latter to status.capacity, where they survive the node's reports, and
+ * their full amount is allocatable. */
 #include "actors/objects/kinds/kinds_internal.h"
+#include "proto/node/plugin_resources.h"
 #include "proto/object/object_fields.h"
 
 static struct doc *initial_status(const struct command *c, const struct doc *body)
@@ -26,21 +28,50 @@ static bool any_extended(struct mp resources)
     return false;
 }
 
-static void add_some(struct record_list *all, struct mp resources, bool extended)
+static struct mp amount_of(struct mp status, const char *map, struct str name)
 {
-    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);)
-        if (resource_is_extended(it.key) == extended)
-            record_list_add_pair(all, it.key, FIELD_VALUE(NULL, it.value));
+    return mp_get_str(mp_get(status, map), name);
 }
 
-/* Returns the status with the extended resources in `map` ("capacity" or "allocatable") replaced by those in
- * `extended`. Takes over the reference to `status`. */
-static struct doc *with_extended(struct doc *status, const char *map, struct mp extended)
+/* A change of a Node's status, as it concerns one of the maps "capacity" and "allocatable". */
+struct amounts_change {
+    struct mp before, given;
+    const char *map;
+    bool by_agent;
+};
+
+/* Returns the new amount of an extended resource, or no field if it is removed. */
+static struct record_field extended_amount(const struct amounts_change *c, struct str name)
+{
+    struct mp capacity = amount_of(c->given, "capacity", name), amount = capacity;
+    struct mp old_capacity = amount_of(c->before, "capacity", name);
+    bool given = capacity.type != MP_END, of_plugin = plugin_resources_include(c->before, name);
+    /* The name stays, so that the node does not take it for a resource that needs no devices. */
+    if (c->by_agent && !given && of_plugin) return FIELD_TEXT(NULL, "0");
+    if (c->by_agent && given) {
+        amount = amount_of(c->given, c->map, name);
+    } else if (c->by_agent || of_plugin || mp_same(capacity, old_capacity)) {
+        capacity = old_capacity;
+        amount = amount_of(c->before, c->map, name);
+    }
+    if (amount.type == MP_END) amount = capacity;
+    return FIELD_IF(amount.type != MP_END, FIELD_VALUE(NULL, amount));
+}
+
+/* Returns the status with the new contents of the map. Takes over the reference to `status`. */
+static struct doc *with_extended(struct doc *status, const struct amounts_change *c)
 {
     record_list_auto struct record_list all = {0};
-    add_some(&all, doc_path(status, map), false);
-    add_some(&all, extended, true);
-    return replace_field(status, FIELD_MAP(map, FIELD_PAIRS(&all)));
+    for (struct mp_iter it = mp_items(mp_get(c->given, c->map)); mp_iter_next(&it);)
+        if (!resource_is_extended(it.key))
+            record_list_add_pair(&all, it.key, FIELD_VALUE(NULL, it.value));
+    for (struct mp_iter it = mp_items(mp_get(c->before, "capacity")); mp_iter_next(&it);)
+        if (resource_is_extended(it.key))
+            record_list_add_pair(&all, it.key, extended_amount(c, it.key));
+    for (struct mp_iter it = mp_items(mp_get(c->given, "capacity")); mp_iter_next(&it);)
+        if (resource_is_extended(it.key) && amount_of(c->before, "capacity", it.key).type == MP_END)
+            record_list_add_pair(&all, it.key, extended_amount(c, it.key));
+    return replace_field(status, FIELD_MAP(c->map, FIELD_PAIRS(&all)));
 }
 
 /* An agent reports the whole status but knows nothing about volumesAttached, which the masters maintain, so that list
@@ -58,11 +89,18 @@ static struct doc *status_complete(const struct actor *a, const struct command *
     bool by_agent = str_starts(istr_str(c->who), "system:node:");
     struct doc *status =
         by_agent ? with_attached_volumes(a->object, c->status) : doc_ref(c->status);
-    struct mp extended =
-        by_agent ? status_path(a->object->status, "capacity") : doc_path(c->status, "capacity");
-    if (extended.type != MP_MAP) return status;
-    if (!any_extended(extended) && !any_extended(doc_path(status, "allocatable"))) return status;
-    return with_extended(with_extended(status, "capacity", extended), "allocatable", extended);
+    struct amounts_change change = {.before = doc_root(status_doc(a->object->status)),
+                                    .given = doc_root(c->status),
+                                    .map = "capacity",
+                                    .by_agent = by_agent};
+    if (mp_get(by_agent ? change.before : change.given, "capacity").type != MP_MAP) return status;
+    if (!any_extended(mp_get(change.before, "capacity")) &&
+        !any_extended(mp_get(change.given, "capacity")) &&
+        !any_extended(mp_get(change.given, "allocatable")))
+        return status;
+    status = with_extended(status, &change);
+    change.map = "allocatable";
+    return with_extended(status, &change);
 }
 
 void node_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,

@@ -43,11 +43,49 @@ static void an_agents_report_keeps_extended_resources(void **state)
     fixture_close(s);
 }
 
+#define GPUS(count) ",'example.com/gpu':'" #count "'"
+#define KEYS        ",'example.com/key':'1'"
+#define PAGES       ",'hugepages-2Mi':'4Mi'"
+#define WITH_PLUGIN(capacity, allocatable)                                                         \
+    "{'conditions':[{'type':'DevicePluginsRegistered','message':'these: example.com/gpu'}],"       \
+    "'capacity':{'cpu':'4'" capacity "},'allocatable':{'cpu':'3'" allocatable "}}"
+
+static void a_kubelet_reports_the_amounts_of_its_devices(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    set_status(s, "admin", RESOURCES(KEYS, ""));
+    set_status(s, "system:node:n1", RESOURCES(GPUS(4) PAGES, GPUS(3) PAGES));
+    assert_resources(s, RESOURCES(GPUS(4) PAGES KEYS, GPUS(3) PAGES KEYS));
+    set_status(s, "admin", RESOURCES(GPUS(4), GPUS(3)));
+    assert_resources(s, RESOURCES(GPUS(4), GPUS(3)));
+    fixture_close(s);
+}
+
+static void the_resource_of_a_plugin_belongs_to_the_agent(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    set_status(s, "system:node:n1", WITH_PLUGIN(GPUS(4), GPUS(3)));
+    set_status(s, "admin", WITH_PLUGIN(GPUS(9), GPUS(9)));
+    set_status(s, "admin", WITH_PLUGIN(KEYS, ""));
+    assert_resources(s, RESOURCES(GPUS(4) KEYS, GPUS(3) KEYS));
+    set_status(s, "system:node:n1", RESOURCES("", ""));
+    assert_resources(s, RESOURCES(GPUS(0) KEYS, GPUS(0) KEYS));
+    set_status(s, "admin", RESOURCES("", GPUS(0)));
+    assert_resources(s, RESOURCES("", ""));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pods_get_the_extended_resources_of_the_capacity),
         cmocka_unit_test(an_agents_report_keeps_extended_resources),
+        cmocka_unit_test(a_kubelet_reports_the_amounts_of_its_devices),
+        cmocka_unit_test(the_resource_of_a_plugin_belongs_to_the_agent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,29 @@
+#include "proto/node/plugin_resources.h"
+
+#include "proto/scalar/names.h"
+
+bool plugin_resource_is_valid(struct str name)
+{
+    const struct str reserved = STR("kubernetes.io/");
+    return name.n && memchr(name.p, '/', name.n) &&
+           !memmem(name.p, name.n, reserved.p, reserved.n) && !str_starts(name, "requests.") &&
+           !name_check_qualified(name);
+}
+
+void plugin_resources_put_message(struct mp capacity, struct buf *out)
+{
+    buf_puts(out, "device plugins manage these resources:");
+    for (struct mp_iter it = mp_items(capacity); mp_iter_next(&it);)
+        buf_printf(out, " %.*s", STR_ARGS(it.key));
+}
+
+bool plugin_resources_include(struct mp status, struct str name)
+{
+    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);) {
+        if (!mp_is(mp_get(it.value, "type"), PLUGIN_RESOURCES_CONDITION)) continue;
+        struct str rest = mp_str(mp_get(it.value, "message")), word;
+        while (str_split(&rest, ' ', &word))
+            if (str_eq(word, name)) return true;
+    }
+    return false;
+}
