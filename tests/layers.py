@@ -310,6 +310,7 @@ FOLDERS = {
         "network",
         "csi",
         "volumes",
+        "devices",
         "probes",
         "runtime",
         "sim",

@@ -208,7 +208,7 @@ class NodeFiles(unittest.TestCase):
 
     def make_way_for_a_kubelet(self, host):
         socket, scratch = "/var/lib/kubelet/device-plugins/kubelet.sock", f"{self.uid('app', host)}/volumes"
-        shell(host, f"mkdir $(dirname {socket}); touch {socket}; systemctl restart logship-node")
+        shell(host, f"rm {socket}; touch {socket}; systemctl restart logship-node")
         eventually(lambda: shell(host, f"ls {KUBELET_PODS}").split(), equals=[OTHER_UID])
         self.assertEqual(shell(host, f"find {NODE_DIR}/pods/{scratch} -name runs -exec cat {{}} +"), "run\n" * 4)
         self.create("pods", pod("later", host, SLEEP, {"scratch": {"emptyDir": {}}}))

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/trace.h"
+#include "node/agent/agent_devices.h"
 #include "node/api/node_api.h"
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
@@ -156,6 +157,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     struct agent *a = timer->data;
     agent_poll(a);
     agent_csi_poll(a);
+    agent_devices_poll(a);
     agent_network_repair(a);
     agent_network_update_conditions(a);
     bool due = agent_now_ms(a) - a->tidied_ms >= HOUSEKEEPING_MS;
@@ -185,6 +187,7 @@ void agent_stop(struct agent *a)
     uv_close((uv_handle_t *)&a->shutdown_timer, NULL);
     agent_masters_save(a);
     master_link_stop(&a->link);
+    agent_devices_stop(a);
     uv_timer_start(&a->slow, agent_on_stop_timeout, STOP_MS, 0);
     uv_unref((uv_handle_t *)&a->slow);
     for (unsigned i = 0; i < 3; i++) uv_close((uv_handle_t *)&a->signals[i], NULL);
@@ -219,6 +222,7 @@ static void agent_start(struct agent *a)
     agent_network_start(a);
     agent_load(a);
     agent_static_scan(a);
+    agent_devices_listen(a);
     master_link_start(&a->link, &a->masters, a->options.name, &agent_link_events);
 }
 
@@ -272,6 +276,7 @@ static int agent_prepare(struct agent *a, struct error *err)
     if (rc < 0) return rc;
     agent_info(a);
     rc = agent_csi_open(a, err);
+    if (rc == 0) agent_devices_open(a);
     return rc < 0 ? rc : agent_server_start(a, err);
 }
 
@@ -280,6 +285,7 @@ static void agent_free(struct agent *a)
     struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) agent_pod_free(p);
     agent_csi_close(a);
+    agent_devices_close(a);
     if (a->stopping) uv_close((uv_handle_t *)&a->slow, NULL);
     uv_run(&a->loop, UV_RUN_DEFAULT);
     agent_events_close(a);

@@ -9,6 +9,7 @@
  *   agent_resize.c        allocates resources to pods that are resized
  *   agent_job.c           runs a pod's steps and probes on worker threads
  *   agent_csi.c           reports the CSI volumes in use, and resumes pods that wait for them
+ *   agent_devices.c       reports devices, and resumes pods that wait for them
  *   agent_orphans.c       removes the leftovers of unknown pods
  *   agent_policies.c      makes pods wait for their network policies
  *   agent_poll.c          detects containers that have exited, and checks the health of the runtime
@@ -138,6 +139,7 @@ struct agent_pod {
     /* CSI volumes of the cleaned-up pod are still mounted, so the agent does not yet report that the pod has
      * stopped. */
     bool unmounting;
+    bool devices_changed; /* Devices have changed during the step in progress. */
     /* The pod's volumes must be updated, because ConfigMaps, Secrets, labels or annotations have changed, its tokens
      * must be renewed, it was resized, or its sandbox was just set up. */
     bool refresh;
@@ -206,6 +208,7 @@ struct agent {
     struct buf volumes_in_use;     /* The storage for info.volumes_in_use. */
     struct buf images, huge_pages; /* The storage for these fields of `info`. */
     struct node_server *server;
+    struct agent_devices *devices;
     struct agent_network network;
     char *dir, *pods_dir, *logs_dir;
     /* The descriptor of the file that locks the node's directory, or -1 if it is not open yet. */

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/trace.h"
 #include "kube/references/references.h"
+#include "node/agent/agent_devices.h"
 #include "node/csi/csi.h"
 #include "node/probes/probe_run.h"
 
@@ -275,6 +276,7 @@ static void setup_done(struct agent_job *j, struct agent_pod *p)
         agent_event(p->agent, &p->brief, NULL, true, j->reason, j->err.text);
     }
     pod_worker_setup_failed(&p->worker, j->reason, j->err.text, agent_now_ms(p->agent));
+    if (j->sandbox.lacks_devices) agent_devices_missing(p);
     if (!strcmp(j->reason, "NodeAffinity")) agent_pod_fail(p, j->reason, j->err.text, 0);
     if (j->rc == E_TOOBIG && strstr(j->err.text, CSI_LIMIT_EXCEEDED))
         agent_pod_fail(p, CSI_LIMIT_EXCEEDED, j->err.text, 0);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/trace.h"
+#include "node/agent/agent_devices.h"
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
 #include "node/host/seconds.h"
@@ -72,10 +73,11 @@ static void pod_report(struct agent_pod *p)
     if (p->is_static && uid_equal(&p->mirror, &none)) return;
     /* A static pod runs again after a reboot, so its mirror pod must not reach a terminal phase. */
     if (p->is_static && p->worker.failed_reason[0] && p->info.shutting_down) return;
+    p->info.holds_devices = agent_devices_held(p);
     if (p->cleaned_up && p->deletion_requested) {
         if (last_phase_is_due(p)) pod_send_status(p);
         /* Keep the Pod object until its volumes are unmounted, because it protects its PersistentVolumeClaims. */
-        if (p->unmounting) return;
+        if (p->unmounting || p->info.holds_devices) return;
         struct node_message m = pod_message(p, NODE_MESSAGE_POD_STOPPED);
         master_link_send(&p->agent->link, &m);
     } else if (!p->ended_elsewhere) {
@@ -237,6 +239,7 @@ struct agent_pod *agent_pod_add(struct agent *a, const struct uid *uid, struct s
         .runtime = runtime_name(a->runtime),
         .full_name = mem_printf("%s_%s(%s)", p->brief.name, p->brief.ns, p->brief.uid),
         .started_s = clock_wall_s(),
+        .put_devices = agent_devices_put_status,
     };
     uv_timer_init(&a->loop, &p->wake);
     p->wake.data = p;

@@ -3,6 +3,7 @@
 #include "node/csi/csi_internal.h"
 
 #include "base/files.h"
+#include "node/host/kubelet_socket.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
 #include "node/host/tree_walk.h"
@@ -142,23 +143,30 @@ static int prune_entry(void *data, int parent, const char *name, const struct st
     return 0;
 }
 
+static void root_prune(const char *root, const char *part)
+{
+    struct error ignored;
+    mem_auto char *path = mem_printf("%s/%s", root, part);
+    int fd =
+        mount_points_has(path) ? -1 : open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0) return;
+    (void)tree_walk(fd, prune_entry, NULL, &ignored);
+    close(fd);
+    (void)rmdir(path);
+}
+
 void csi_root_remove(const char *dir)
 {
     char root[PATH_MAX];
     struct buf buf_auto owner = BUF_INIT;
-    struct error ignored;
     mem_auto char *own = mem_printf("%s/kubelet", dir), *file = mem_printf("%s/" OWNER_FILE, own);
     if (!realpath(own, root) || path_read(file, &owner, NULL) < 0 || !path_is_same(owner.data, dir))
         return;
-    for (size_t i = 0; i < COUNT_OF(root_parts); i++) {
-        mem_auto char *path = mem_printf("%s/%s", root, root_parts[i]);
-        int fd = mount_points_has(path)
-                     ? -1
-                     : open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-        if (fd < 0) continue;
-        (void)tree_walk(fd, prune_entry, NULL, &ignored);
-        close(fd);
-        (void)rmdir(path);
+    for (size_t i = 0; i < COUNT_OF(root_parts); i++) root_prune(root, root_parts[i]);
+    mem_auto char *plugins = mem_printf("%s/device-plugins", root);
+    if (!kubelet_socket_is_foreign(plugins)) {
+        root_prune(root, "device-plugins");
+        root_prune(root, "pod-resources");
     }
     mem_auto char *records = mem_printf("%s/csi-mounts", root);
     path_remove_tree(records);

@@ -1,5 +1,6 @@
 #include "node/link/node_doc.h"
 
+#include "proto/node/plugin_resources.h"
 #include "proto/node/tunnel.h"
 #include "proto/object/pod_resize.h"
 #include "proto/record/record.h"
@@ -79,6 +80,12 @@ static void list_conditions(const struct node_info *f, struct record_list *list)
     if (f->unmeasured)
         add_condition(list, "DiskUsageNotMeasured", "True", "RuntimeStatsFailed", f->unmeasured,
                       f->ready_since_s);
+    if (mp_items(mp_get(f->devices, "capacity")).left) {
+        buf_auto struct buf message = BUF_INIT;
+        plugin_resources_put_message(mp_get(f->devices, "capacity"), &message);
+        add_condition(list, PLUGIN_RESOURCES_CONDITION, "True", "PluginsRegistered", message.data,
+                      f->ready_since_s);
+    }
     if (f->fingerprint[0]) {
         mem_auto char *message = mem_printf(TUNNEL_MESSAGE "%s", f->fingerprint);
         add_condition(list, TUNNEL_CONDITION, "True", "AgentOpensTunnels", message,
@@ -102,12 +109,12 @@ void node_put_status(const struct node_info *f, struct buf *out)
     struct record_field resources =
         FIELD_GROUP(FIELD_TEXT("cpu", f->cpu), FIELD_TEXT("ephemeral-storage", f->storage),
                     FIELD_ITEMS_OF(f->huge_pages), FIELD_TEXT("memory", f->memory),
-                    FIELD_DIGITS("pods", f->pods));
+                    FIELD_DIGITS("pods", f->pods), FIELD_ITEMS_OF(mp_get(f->devices, "capacity")));
     struct record_field allocatable = FIELD_GROUP(
         FIELD_TEXT("cpu", node_allocatable(f, RESERVED_CPU)),
         FIELD_TEXT("ephemeral-storage", node_allocatable(f, RESERVED_STORAGE)),
         FIELD_ITEMS_OF(f->huge_pages), FIELD_TEXT("memory", node_allocatable(f, RESERVED_MEMORY)),
-        FIELD_DIGITS("pods", f->pods));
+        FIELD_DIGITS("pods", f->pods), FIELD_ITEMS_OF(mp_get(f->devices, "allocatable")));
     struct record_field machine = FIELD_MAP(
         "nodeInfo", FIELD_TEXT("architecture", f->architecture), FIELD_TEXT("bootID", f->boot_id),
         FIELD_TEXT("containerRuntimeVersion", f->runtime), FIELD_TEXT("kernelVersion", f->kernel),

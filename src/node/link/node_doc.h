@@ -46,6 +46,8 @@ struct node_info {
     char *unpublished, *unmeasured;
     /* The array for status.volumesInUse, or MP_END if there is none. */
     struct mp volumes_in_use;
+    /* A map with the `capacity` and the `allocatable` amounts of device plugins, or MP_END. */
+    struct mp devices;
     struct mp images; /* The array for status.images, or MP_END if there is none. */
     bool brief;       /* If set, the status omits the pressure conditions and declaredFeatures. */
 };

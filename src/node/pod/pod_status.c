@@ -264,10 +264,12 @@ static void put_waiting(const struct pod_info *f, const struct worker_container 
                         struct buf *state)
 {
     bool names_pod = f->full_name && !strcmp(c->reason, "CrashLoopBackOff");
+    const char *message =
+        f->worker->awaits_devices && !c->reason[0] ? f->worker->message : c->message;
     mem_auto char *text =
         !strcmp(c->reason, "ImagePullBackOff")
             ? mem_printf("Back-off pulling image \"%s\": ErrImagePull: %s", c->wanted, c->message)
-            : mem_printf("%s%s%s", c->message, names_pod ? " pod=" : "",
+            : mem_printf("%s%s%s", message, names_pod ? " pod=" : "",
                          names_pod ? f->full_name : "");
     record_write(state, RECORD(FIELD_MAP("waiting", OMIT_EMPTY(FIELD_TEXT("message", text)),
                                          FIELD_TEXT("reason", waiting_reason(f->worker, c)))));
@@ -324,13 +326,17 @@ static void add_container(const struct pod_info *f, const struct worker_containe
     put_actual_resources(spec, &c->sizes.allocated, runs ? &c->sizes.actual : &c->sizes.allocated,
                          &resources);
     if (c->last.known && !shows_last_end(f->worker, c)) put_terminated(f, &c->last, &last);
+    buf_auto struct buf devices = BUF_INIT;
+    if (f->put_devices) f->put_devices(f, spec, &devices);
     put_state(f, c, &state);
     put_user(c, &user);
     list_mounts(spec, &mounts);
     /* `restarts` already counts the next run; the status counts it only once it has started. */
     unsigned restarts = c->restarts - (c->state == CONTAINER_WAITING && c->last.known ? 1 : 0);
     record_list_add(
-        list, RECORD(FIELD_IF(created, allocated_resources(spec)), container_id(f, c->id, &id),
+        list, RECORD(FIELD_IF(created, allocated_resources(spec)),
+                     OMIT_EMPTY(FIELD_VALUE("allocatedResourcesStatus", &devices)),
+                     container_id(f, c->id, &id),
                      FIELD_TEXT("image", c->image[0] ? str_of(c->image) : image),
                      FIELD_TEXT("imageID", c->image_id),
                      FIELD_MAP("lastState", FIELD_ITEMS_OF(&last)), FIELD_TEXT("name", c->name),
@@ -366,6 +372,16 @@ static const char *list_addresses(const struct pod_info *f, struct mp spec, stru
     return ip;
 }
 
+static const char *reported_phase(const struct pod_info *f)
+{
+    const struct pod_worker *w = f->worker;
+    if (!f->holds_devices || !pod_worker_is_over(w)) return pod_worker_phase(w);
+    for (unsigned i = w->init_count; i < w->init_count + w->main_count; i++)
+        if (w->containers[i].state == CONTAINER_WAITING && !w->containers[i].last.known)
+            return "Pending";
+    return "Running";
+}
+
 void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t now_s,
                     struct buf *out)
 {
@@ -379,7 +395,7 @@ void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t 
     list_containers(f, mp_get(spec, "containers"), main, extra, &mains);
     list_containers(f, mp_get(spec, "ephemeralContainers"), extra, w->count, &ephemerals);
     const char *ip = list_addresses(f, spec, &ips);
-    bool over = pod_worker_is_over(w);
+    bool over = pod_worker_is_over(w) && !f->holds_devices;
     buf_auto struct buf resources = BUF_INIT;
     if (mp_get(spec, "resources").type == MP_MAP)
         put_actual_resources(spec, &w->sizes.allocated, &w->sizes.actual, &resources);
@@ -395,7 +411,7 @@ void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t 
                OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
                FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("message", w->failed_message))),
                OMIT_EMPTY(FIELD_INT("observedGeneration", f->generation)),
-               FIELD_TEXT("phase", pod_worker_phase(w)),
+               FIELD_TEXT("phase", reported_phase(f)),
                FIELD_TEXT("qosClass", qos.type == MP_STR ? qos.s : str_of(pod_qos_class(spec))),
                FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("reason", w->failed_reason))),
                OMIT_EMPTY(FIELD_VALUE("resources", &resources)),

@@ -23,6 +23,10 @@ struct pod_info {
     uint64_t generation;
     /* The pod's creation time, deletion time and grace period, as in struct node_message. */
     int64_t created_s, deleted_s, grace_s;
+    /* The pod's devices have not been released. A terminal phase is withheld, because it frees them for others. */
+    bool holds_devices;
+    /* Appends a container's allocatedResourcesStatus if it has devices. The function may be NULL. */
+    void (*put_devices)(const struct pod_info *f, struct mp container, struct buf *out);
     struct resize_pending resize_pending;
     /* The generation of the pod whose resources were allocated last. */
     uint64_t resize_generation;

@@ -120,6 +120,7 @@ struct pod_worker {
     char ip[64], more_ips[160];
     /* The reason and message of the last failure to set up the sandbox. */
     char reason[40], message[512];
+    bool awaits_devices; /* That failure concerns the pod's devices. */
     unsigned sandbox_backoff_ms;
     uint64_t sandbox_retry_ms;
     /* All init containers have completed (or started, for sidecars) in the current sandbox. */

@@ -27,6 +27,7 @@ void pod_worker_setup_done(struct pod_worker *w, const char *ip, const char *mor
     w->sandbox = SANDBOX_READY;
     w->sandboxes++;
     w->reason[0] = w->message[0] = '\0';
+    w->awaits_devices = false;
     w->sandbox_backoff_ms = 0;
     TEXT(w->ip, ip);
     TEXT(w->more_ips, more_ips);
@@ -39,6 +40,7 @@ void pod_worker_setup_failed(struct pod_worker *w, const char *reason, const cha
     w->sandboxes++; /* The runtime may still reserve the name of the failed sandbox. */
     TEXT(w->reason, reason);
     TEXT(w->message, message);
+    w->awaits_devices = false;
     w->sandbox_backoff_ms = w->sandbox_backoff_ms ? 2 * w->sandbox_backoff_ms : 1000;
     if (w->sandbox_backoff_ms > SANDBOX_BACKOFF_MAX_MS)
         w->sandbox_backoff_ms = SANDBOX_BACKOFF_MAX_MS;

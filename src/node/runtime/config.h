@@ -7,6 +7,7 @@
 #include "base/arena.h"
 #include "node/cri/cri.h"
 #include "node/host/cgroup.h"
+#include "node/pod/device_source.h"
 #include "node/pod/pod_env.h"
 
 /* The properties of the node that affect how its pods are configured. */
@@ -68,6 +69,8 @@ struct container_plan {
     /* The block devices for the container's volumeDevices. */
     const struct container_device *devices;
     size_t device_count;
+    /* What device plugins and DRA drivers add. Their variables are already in `env`. */
+    const struct device_edit *device_edits;
     /* The ID of the container that targetContainerName refers to, or NULL. */
     const char *target_id;
     const char *seccomp_dir; /* The directory of the seccomp profiles of type Localhost. */

@@ -146,6 +146,41 @@ static void add_mounts(const struct container_plan *plan, struct arena *arena,
     }
 }
 
+static bool plan_mounts_at(const struct container_plan *plan, const char *path)
+{
+    for (size_t i = 0; i < plan->mount_count; i++)
+        if (str_is(plan->mounts[i].path, path)) return true;
+    return false;
+}
+
+/* The container's own mounts and the node's annotations take precedence. */
+static void add_device_edit(const struct container_plan *plan, const struct device_edit *e,
+                            struct arena *arena, Cri__ContainerConfig *config)
+{
+    struct str key = str_of(e->key), value = str_of(e->value);
+    if (e->kind == DEVICE_EDIT_ANNOTATION) {
+        for (size_t i = 0; i < config->n_annotations; i++)
+            if (str_is(key, config->annotations[i]->key)) return;
+        CONFIG_ADD(arena, config, annotations, config_entry(arena, key, value));
+    } else if (e->kind == DEVICE_EDIT_MOUNT && !plan_mounts_at(plan, e->key)) {
+        Cri__Mount *mount = CONFIG_NEW(arena, Cri__Mount, CRI__MOUNT__INIT);
+        mount->container_path = absolute(arena, key);
+        mount->host_path = arena_text(arena, value);
+        mount->readonly = e->readonly;
+        CONFIG_ADD(arena, config, mounts, mount);
+    } else if (e->kind == DEVICE_EDIT_NODE) {
+        Cri__Device *device = CONFIG_NEW(arena, Cri__Device, CRI__DEVICE__INIT);
+        device->container_path = arena_text(arena, key);
+        device->host_path = arena_text(arena, value);
+        device->permissions = arena_text(arena, str_of(e->permissions));
+        CONFIG_ADD(arena, config, devices, device);
+    } else if (e->kind == DEVICE_EDIT_CDI) {
+        Cri__CdiDevice *device = CONFIG_NEW(arena, Cri__CdiDevice, CRI__CDI_DEVICE__INIT);
+        device->name = arena_text(arena, key);
+        CONFIG_ADD(arena, config, cdi_devices, device);
+    }
+}
+
 /* --- the container --- */
 
 /* Converts a signal name to its CRI number, since the CRI has its own numbering. 0 selects the image's stop signal,
@@ -246,6 +281,8 @@ int container_config_make(const struct container_plan *plan, struct arena *arena
     add_mounts(plan, arena, config);
     add_labels(plan, arena, config);
     add_annotations(plan, arena, config);
+    for (const struct device_edit *e = plan->device_edits; e; e = e->next)
+        add_device_edit(plan, e, arena, config);
     *out = config;
     return 0;
 }

@@ -254,6 +254,8 @@ static int launch_config(struct launch *l, Cri__ContainerConfig **out, const cha
         launch_event(l, true, "InvalidEnvironmentVariableNames", "%s", l->env.warning);
     if (rc == 0) rc = launch_mounts(l, err);
     if (rc == 0) rc = launch_devices(l, err);
+    struct device_edits edits = {.arena = l->arena};
+    if (rc == 0) rc = runtime_devices_edit(l->p, l->spec, &edits, &l->env, err);
     if (rc < 0) return rc;
     mem_auto char *profiles = mem_printf("%s/seccomp", l->p->runtime->dir);
     const struct container_plan plan = {
@@ -270,6 +272,7 @@ static int launch_config(struct launch *l, Cri__ContainerConfig **out, const cha
         .mount_count = l->mount_count,
         .devices = l->devices,
         .device_count = l->device_count,
+        .device_edits = edits.first,
         .target_id = l->target[0] ? l->target : NULL,
         .seccomp_dir = arena_text(l->arena, str_of(profiles)),
     };

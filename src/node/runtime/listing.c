@@ -2,6 +2,7 @@
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -52,17 +53,42 @@ static int list_sandboxes(struct runtime *r, const struct label_filter *labels,
     return 0;
 }
 
-static int list_containers(struct runtime *r, const struct label_filter *labels,
-                           struct runtime_list *out, struct error *err)
+static int containers_request(struct runtime *r, const struct label_filter *labels,
+                              Cri__ListContainersResponse **answer, struct error *err)
 {
     static const struct cri_options options = {.timeout_ms = LIST_MS};
     Cri__ContainerFilter filter = CRI__CONTAINER_FILTER__INIT;
     Cri__ListContainersRequest request = CRI__LIST_CONTAINERS_REQUEST__INIT;
-    Cri__ListContainersResponse *answer = NULL;
     filter.label_selector = (Cri__Entry **)labels->entries;
     filter.n_label_selector = labels->count;
     request.filter = &filter;
-    int rc = cri_call(r->cri, CRI_LIST_CONTAINERS, &request, &options, &answer, err);
+    return cri_call(r->cri, CRI_LIST_CONTAINERS, &request, &options, answer, err);
+}
+
+int runtime_list_annotations(struct runtime *r, const char *key, struct buf *out, struct error *err)
+{
+    record_list_auto struct record_list values = {0};
+    struct label_filter labels;
+    Cri__ListContainersResponse *answer = NULL;
+    label_filter_make(r, NULL, &labels);
+    int rc = containers_request(r, &labels, &answer, err);
+    if (rc < 0) return rc;
+    for (size_t i = 0; i < answer->n_containers; i++) {
+        const Cri__ContainerListItem *item = answer->containers[i];
+        const char *value = label_get(item->annotations, item->n_annotations, key);
+        if (item->state != CRI__CONTAINER_STATE__CONTAINER_STATE_EXITED)
+            record_list_add(&values, OMIT_EMPTY(FIELD_TEXT(NULL, value)));
+    }
+    record_write(out, FIELD_LIST(NULL, &values));
+    cri_answer_free(answer);
+    return 0;
+}
+
+static int list_containers(struct runtime *r, const struct label_filter *labels,
+                           struct runtime_list *out, struct error *err)
+{
+    Cri__ListContainersResponse *answer = NULL;
+    int rc = containers_request(r, labels, &answer, err);
     if (rc < 0) return rc;
     out->containers = mem_zalloc((answer->n_containers + 1) * sizeof *out->containers);
     for (size_t i = 0; i < answer->n_containers; i++) {

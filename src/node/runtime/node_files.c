@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/host/kubelet_socket.h"
 #include "node/host/paths.h"
 #include "node/host/relocate.h"
 #include "node/runtime/pod_logs.h"
@@ -18,7 +19,8 @@
 #define LOG_LINKS "/var/log/containers"
 #define KUBELET   "/var/lib/kubelet"
 /* Every kubelet creates this socket, even if it has another root directory. */
-#define KUBELET_SOCKET KUBELET "/device-plugins/kubelet.sock"
+#define KUBELET_PLUGINS KUBELET "/device-plugins"
+#define KUBELET_SOCKET  KUBELET_PLUGINS "/kubelet.sock"
 
 enum { RETRY_BUSY_S = 5, RETRY_S = 60 };
 
@@ -53,7 +55,7 @@ int node_files_open(struct runtime *r, const struct node_files_options *options,
 {
     /* A kubelet deletes the logs and volumes of pods that it does not know. Its socket counts even if nothing listens
      * on it, because the kubelet may start after this agent. */
-    bool beside_kubelet = path_exists(KUBELET_SOCKET);
+    bool beside_kubelet = kubelet_socket_is_foreign(KUBELET_PLUGINS);
     r->files.root = mem_strdup(options->root);
     r->files.volumes = !beside_kubelet || !path_is_same(options->root, KUBELET);
     if (!r->files.volumes || (beside_kubelet && r->installed && !options->pod_logs_dir))
@@ -309,7 +311,7 @@ void node_files_wipe(const char *dir)
 
 void node_files_remove_log_dirs(void)
 {
-    if (path_exists(KUBELET_SOCKET)) return;
+    if (kubelet_socket_is_foreign(KUBELET_PLUGINS)) return;
     (void)rmdir(POD_LOGS);
     (void)rmdir(LOG_LINKS);
 }

@@ -36,7 +36,7 @@ static void entry_add(void *arg, const char *name, const char *uid)
     uid_add(arg, uid);
 }
 
-static void volume_user_add(void *uids, struct str uid)
+static void holder_add(void *uids, struct str uid)
 {
     mem_auto char *text = mem_strndup(uid.p, uid.n);
     uid_add(uids, text);
@@ -52,7 +52,8 @@ void runtime_find_pods(struct runtime *r, struct map *uids)
     each_entry(pods, entry_add, uids);
     each_entry(logs, entry_add, uids);
     each_entry(memory, entry_add, uids);
-    if (r->csi) csi_each_pod(r->csi, volume_user_add, uids);
+    if (r->csi) csi_each_pod(r->csi, holder_add, uids);
+    device_sources_each_pod(&r->devices, holder_add, uids);
     if (!r->own || runtime_list(r, &list, NULL) < 0) return;
     for (size_t i = 0; i < list.sandbox_count; i++) uid_add(uids, list.sandboxes[i].uid);
     runtime_list_free(&list);
@@ -101,5 +102,5 @@ int runtime_remove_pod(struct runtime *r, const char *uid, struct error *err)
     mem_auto char *logs = mem_printf("%s/logs", r->dir);
     struct log_search search = {logs, uid};
     each_entry(logs, logs_remove, &search);
-    return 0;
+    return device_sources_release(&r->devices, uid, err);
 }

@@ -91,6 +91,7 @@ struct runtime_pod {
  * network. */
 struct pod_sandbox_made {
     char id[WORKER_ID], ip[64], more_ips[160];
+    bool lacks_devices; /* The setup has failed because the pod's devices are not ready. */
 };
 int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sandbox_made *out,
                   const char **reason, struct error *err);

@@ -9,6 +9,7 @@
 #include "node/runtime/images.h"
 #include "node/runtime/node_files.h"
 #include "node/runtime/runtime.h"
+#include "node/runtime/runtime_devices.h"
 #include "node/volumes/volumes.h"
 
 #include <pthread.h>
@@ -32,6 +33,7 @@ struct runtime {
     struct images *images;
     struct node_api *api;
     struct csi *csi; /* The node's CSI drivers, or NULL. */
+    struct device_sources devices;
     struct node_offer offer;
     struct node_amounts allocatable;
     int64_t pods_memory; /* This is as in struct runtime_options. */

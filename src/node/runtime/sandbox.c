@@ -55,7 +55,7 @@ int runtime_release(const struct runtime_pod *p, struct error *err)
     runtime_pod_cgroup(p->runtime, &v.context, &cgroup);
     rc = cgroup_remove(&p->runtime->cgroups, cgroup.data, err);
     pod_environment_close(&v);
-    return rc;
+    return rc < 0 ? rc : device_sources_release(&p->runtime->devices, p->brief->uid, err);
 }
 
 int runtime_teardown(const struct runtime_pod *p, struct error *err)
@@ -216,6 +216,11 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
     strays_remove(p, &v);
     rc = path_make_dir(v.dir, 0755, err);
     if (rc == 0) rc = runtime_make_cgroup(p->runtime, &v.context, err);
+    if (rc == 0) {
+        const struct device_pod pod = runtime_device_pod(p->brief, p->cancel);
+        rc = device_sources_prepare(&p->runtime->devices, &pod, reason, err);
+        out->lacks_devices = rc < 0;
+    }
     if (rc == 0) {
         *reason = "FailedMount";
         rc = volumes_make(&v.volumes, err);
