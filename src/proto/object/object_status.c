@@ -26,8 +26,10 @@ static const struct {
     {.name = STR("terminated"), .field = FIELD_ABOVE},
     {.name = STR("containerID"), .field = FIELD_OWN},
     {.name = STR("containerStatuses"), .field = FIELD_ABOVE},
+    {.name = STR("resourceClaimName"), .field = FIELD_OWN},
     {.name = STR("lastTransitionTime"), .field = FIELD_OWN},
     {.name = STR("initContainerStatuses"), .field = FIELD_ABOVE},
+    {.name = STR("resourceClaimStatuses"), .field = FIELD_ABOVE},
     {.name = STR("ephemeralContainerStatuses"), .field = FIELD_ABOVE},
 };
 enum { FIELDS = COUNT_OF(fields) };

@@ -2,6 +2,7 @@
 
 #include "proto/object/condition.h"
 #include "proto/object/doc_split.h"
+#include "proto/object/pod_claims.h"
 #include "proto/object/pod_resources.h"
 #include "proto/object/pod_traits.h"
 #include "proto/scalar/quantity.h"
@@ -12,8 +13,8 @@ enum phase { PHASE_OTHER, PHASE_PENDING, PHASE_RUNNING, PHASE_SUCCEEDED, PHASE_F
 static const struct str phases[PHASES] = {
     {0}, STR("Pending"), STR("Running"), STR("Succeeded"), STR("Failed")};
 enum { FLAG_PHASE = 7, FLAG_READY = 8, FLAGS_KNOWN = 16 };
-/* A spec uses the other bits of doc.pod_flags. */
-enum { TRAIT_CLAIMS = 32, TRAIT_GATED = 64, TRAITS_KNOWN = 128 };
+/* In a spec, doc.pod_flags holds these bits instead. Neither set may use the KNOWN bit of the other. */
+enum { TRAIT_RESOURCE_CLAIMS = 1, TRAIT_CLAIMS = 32, TRAIT_GATED = 64, TRAITS_KNOWN = 128 };
 
 /* Reading only the form is enough, because the phase and readiness are always in the shared part of a status
  * (object_status.h). */
@@ -68,6 +69,7 @@ static unsigned traits_of(const struct doc *body)
     if (traits & TRAITS_KNOWN) return traits;
     struct mp spec = doc_path(body, "spec");
     traits = TRAITS_KNOWN | (pod_is_gated(spec) ? TRAIT_GATED : 0);
+    if (mp_at(mp_get(spec, "resourceClaims"), 0).type == MP_MAP) traits |= TRAIT_RESOURCE_CLAIMS;
     for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
         if (mp_get(it.value, "persistentVolumeClaim").type == MP_MAP ||
             mp_get(it.value, "ephemeral").type == MP_MAP)
@@ -79,6 +81,11 @@ static unsigned traits_of(const struct doc *body)
 bool pod_body_has_claims(const struct doc *body)
 {
     return traits_of(body) & TRAIT_CLAIMS;
+}
+
+bool pod_body_has_resource_claims(const struct doc *body)
+{
+    return traits_of(body) & TRAIT_RESOURCE_CLAIMS;
 }
 
 bool pod_body_is_gated(const struct doc *body)

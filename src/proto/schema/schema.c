@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "proto/schema/address_kinds.h"
+#include "proto/schema/device_kinds.h"
 #include "proto/schema/schema_custom.h"
 #include "proto/schema/schema_tables.h"
 
@@ -19,6 +20,8 @@ const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicaset, *kin
     *kind_deployment, *kind_statefulset, *kind_cronjob, *kind_controllerrevision, *kind_nodemetrics,
     *kind_podmetrics, *kind_csr, *kind_networkpolicy;
 const struct kind *kind_ipaddress, *kind_servicecidr;
+const struct kind *kind_resourceclaim, *kind_resourceclaimtemplate, *kind_resourceslice,
+    *kind_deviceclass;
 
 unsigned kind_builtin_count(void)
 {
@@ -192,6 +195,10 @@ static void schema_init_once(void)
         {.slot = &kind_networkpolicy, .key = "networkpolicies.networking.k8s.io"},
         {.slot = &kind_ipaddress, .key = "ipaddresses.networking.k8s.io"},
         {.slot = &kind_servicecidr, .key = "servicecidrs.networking.k8s.io"},
+        {.slot = &kind_resourceclaim, .key = "resourceclaims.resource.k8s.io"},
+        {.slot = &kind_resourceclaimtemplate, .key = "resourceclaimtemplates.resource.k8s.io"},
+        {.slot = &kind_resourceslice, .key = "resourceslices.resource.k8s.io"},
+        {.slot = &kind_deviceclass, .key = "deviceclasses.resource.k8s.io"},
         {.slot = &kind_flowschema, .key = "flowschemas.flowcontrol.apiserver.k8s.io"},
         {.slot = &kind_flowlevel,
          .key = "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io"},

@@ -1,0 +1,62 @@
+/* Relates pods to their ResourceClaims, for dynamic resource allocation. These functions do no I/O, and any thread may
+ * call them. */
+#pragma once
+
+#include "proto/object/object.h"
+#include "proto/schema/device_kinds.h"
+
+/* A claim has this finalizer from its allocation by a scheduler until its deallocation. */
+#define RESOURCE_CLAIM_FINALIZER "resource.kubernetes.io/delete-protection"
+/* On a claim that was generated from a template, this annotation names the entry of spec.resourceClaims. */
+#define POD_CLAIM_ANNOTATION "resource.kubernetes.io/pod-claim-name"
+enum { RESERVED_FOR_MAX = 256 }; /* The maximum length of a claim's status.reservedFor. */
+
+/* Returns whether spec.resourceClaims has an entry. The answer is cached, like those of pod_traits.h. */
+bool pod_body_has_resource_claims(const struct doc *body);
+
+/* An iterator over a pod's spec.resourceClaims. Its strings point into the pod. Usage:
+ *
+ *     for (struct pod_claim c = pod_claims(pod); pod_claim_next(&c);) ... */
+struct pod_claim {
+    struct str name; /* The name of the entry, by which containers refer to it. */
+    /* The name of the ResourceClaim. It is empty until the claim has been generated from the template. */
+    struct str claim;
+    /* The name of the ResourceClaimTemplate, or empty. If there is one, the pod may use the claim only if it owns
+     * it. */
+    struct str template;
+
+    struct mp_iter entries;
+    struct object_status status;
+    struct mp statuses;
+};
+struct pod_claim pod_claims(const struct object *pod);
+/* Works like pod_claims for a pod's spec and its whole status. */
+struct pod_claim pod_claims_in(struct mp spec, struct mp status);
+/* Advances to the next entry. It skips an entry whose status has no claim name, which means that it needs no claim. */
+bool pod_claim_next(struct pod_claim *c);
+bool pod_uses_resource_claim(const struct object *pod, struct str claim);
+/* Returns whether the pod's containers will never run again, so that its devices can go to others. */
+bool pod_is_done_with_claims(const struct object *pod);
+
+/* `owners` is a claim's metadata.ownerReferences. Returns whether its controller has this UID. */
+bool claim_owners_name_pod(struct mp owners, const struct uid *pod);
+/* Returns whether a claim's status.reservedFor has a consumer with this UID. */
+bool claim_consumers_name_pod(struct mp reserved_for, const struct uid *pod);
+/* Returns whether an entry of status.reservedFor is a pod, rather than an object of another kind. */
+bool claim_consumer_is_pod(struct mp consumer);
+
+static inline bool resource_claim_is_owned_by(const struct object *claim, const struct object *pod)
+{
+    return claim_owners_name_pod(doc_path(claim->body, "metadata.ownerReferences"), &pod->id->uid);
+}
+static inline bool resource_claim_is_reserved_for(const struct object *claim,
+                                                  const struct object *pod)
+{
+    return claim_consumers_name_pod(status_path(claim->status, "reservedFor"), &pod->id->uid);
+}
+static inline bool resource_claim_is_allocated(const struct object *claim)
+{
+    return status_path(claim->status, "allocation").type == MP_MAP;
+}
+/* Takes over the reference to a claim's status, and returns it with the pod appended to reservedFor. */
+struct doc *claim_status_with_consumer(struct doc *status, const struct ident *pod);
