@@ -103,6 +103,7 @@ FOLDERS = {
         "controllers/attach",
         "controllers/autoscaler",
         "controllers/daemonset",
+        "controllers/devices",
         "controllers/disruption",
         "controllers/endpoints",
         "controllers/gateway",

@@ -42,6 +42,8 @@ static const struct controller *const all_controllers[] = {
     &namespace_controller,
     &serviceaccount_controller,
     &replicaset_controller,
+    /* It removes the claim of a deleted pod with one write, where the garbage collector would only mark it. */
+    &resource_claims_controller,
     &garbage_collector,
     &node_lifecycle_controller,
     &endpoints_controller,
@@ -80,6 +82,7 @@ static const struct controller *const all_controllers[] = {
     &node_dns_controller,
     &kubelet_usage_controller,
     &multicluster_controller,
+    &device_taints_controller,
     &pod_gc_controller,
 };
 /* The controllers whose work kube-apiserver does itself, except for their duties. */

@@ -53,6 +53,8 @@ static const struct named_component by_kind[] = {
 static const struct named_component by_disruption[] = {
     {.key = "PreemptionByScheduler", .component = SCHEDULER},
     {.key = "DeletionByTaintManager", .component = CONTROLLER("node-controller")},
+    {.key = "DeletionByDeviceTaintManager",
+     .component = CONTROLLER("device-taint-eviction-controller")},
     {.key = "DeletionByPodGC", .component = CONTROLLER("pod-garbage-collector")},
     {0},
 };

@@ -3,6 +3,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/recorder.h"
 #include "base/mem.h"
+#include "proto/schema/device_kinds.h"
 
 struct refusal_events {
     struct refusal_watcher watcher;
@@ -12,13 +13,13 @@ struct refusal_events {
 
 /* Returns the object that the Event should be about, or NULL to record nothing. A failed creation is reported on the
  * owner, or on the namespace if there is no owner. Failed creations of pods, ReplicaSets, Jobs and
- * PersistentVolumeClaims are skipped, because the workload controllers report those themselves. */
+ * claims are skipped, because their controllers report those themselves. */
 static const struct object *event_subject(struct world *w, const struct command *c)
 {
     struct uid uid;
     if (c->op != COMMAND_CREATE) return world_get(w, c->kind, c->ns, str_of(c->name));
     if (c->kind == kind_pod || c->kind == kind_replicaset || c->kind == kind_job ||
-        c->kind == kind_pvc)
+        c->kind == kind_pvc || c->kind == kind_resourceclaim)
         return NULL;
     const struct actor *owner = body_controller_uid(c->body, &uid) ? world_by_uid(w, &uid) : NULL;
     if (owner && owner->object) return owner->object;

@@ -13,6 +13,7 @@ static const struct {
     {.name = "pvc-protection", .renamed = "persistentvolumeclaim-protection-controller"},
     {.name = "pv-protection", .renamed = "persistentvolume-protection-controller"},
     {.name = "podgc", .renamed = "pod-garbage-collector-controller"},
+    {.name = "resource-claim", .renamed = "resourceclaim-controller"},
     {.name = "nodeipam", .renamed = "node-ipam-controller"},
     {.name = "csrapproving", .renamed = "certificatesigningrequest-approving-controller"},
     {.name = "csrsigning", .renamed = "certificatesigningrequest-signing-controller"},

@@ -9,6 +9,7 @@
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/pod_claims.h"
 #include "proto/object/pod_traits.h"
 #include "proto/object/unschedulable.h"
 
@@ -107,6 +108,18 @@ static struct doc *with_qos_class(const struct object *pod, struct doc *status)
     return more;
 }
 
+/* The resource claim controller writes this field, and nodes do not report it. */
+static struct doc *with_claim_statuses(const struct object *pod, struct doc *status)
+{
+    static const char field[] = "resourceClaimStatuses";
+    if (!pod_body_has_resource_claims(pod->body)) return status;
+    struct mp kept = status_path(pod->status, field);
+    if (kept.type == MP_END || doc_path(status, field).type != MP_END) return status;
+    buf_auto struct buf whole = BUF_INIT;
+    status_fill(pod->status, kept, &whole);
+    return replace_field(status, FIELD_VALUE(field, &whole));
+}
+
 static void decide_delete(const struct actor *a, const struct command *c, int64_t now_ms,
                           struct decision *out)
 {
@@ -151,7 +164,7 @@ static struct doc *with_kept_status(const struct object *pod, struct doc *status
 {
     status = with_condition_of(pod, "PodScheduled", status);
     status = with_condition_of(pod, "DisruptionTarget", status);
-    return with_qos_class(pod, status);
+    return with_claim_statuses(pod, with_qos_class(pod, status));
 }
 
 void pod_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,

@@ -135,8 +135,6 @@ check_fn check_used_claims;
 void check_used_claims(struct checker *c, const struct check_scope *at)
 {
     struct map of_pod = {0};
-    /* A Pod with claims is already rejected as unsupported, with an explanation. */
-    if (check_is_in(at, "core.v1.Pod")) return;
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&of_pod, name.p, name.n, &of_pod);

@@ -96,6 +96,29 @@ static void status_condition_types(struct checker *c, struct mp conditions)
     }
 }
 
+static void status_resource_claims(struct checker *c, const struct check_scope *at, struct mp spec)
+{
+    struct mp list = check_get(at, "resourceClaimStatuses"), claims = mp_get(spec, "resourceClaims");
+    struct map of_pod = {0}, seen = {0};
+    unsigned i = 0;
+    /* Earlier versions stored this field without checking it. */
+    if (mp_same(list, mp_get(at->old, "resourceClaimStatuses"))) return;
+    status_index(claims, &of_pod);
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        struct mp claim = mp_get(it.value, "resourceClaimName");
+        const char *wrong = claim.type == MP_STR ? name_check_dns_subdomain(claim.s) : NULL;
+        mem_auto char *sub = mem_printf("resourceClaimStatuses[%u].name", i);
+        if (status_find(claims, &of_pod, name).type == MP_END)
+            check_invalid_str(c, sub, name,
+                              "must match the name of an entry in `spec.resourceClaims`");
+        if (name.n && map_put(&seen, name.p, name.n, &seen)) check_duplicate(c, sub, name);
+        if (wrong) check_invalid(c, sub, claim, wrong);
+    }
+    map_free(&of_pod);
+    map_free(&seen);
+}
+
 check_fn check_pod_status;
 void check_pod_status(struct checker *c, const struct check_scope *at)
 {
@@ -111,6 +134,7 @@ void check_pod_status(struct checker *c, const struct check_scope *at)
     status_transitions(c, at, "containerStatuses", mp_get(spec, "containers"), policy);
     status_transitions(c, at, "initContainerStatuses", mp_get(spec, "initContainers"), policy);
     status_transitions(c, at, "ephemeralContainerStatuses", (struct mp){0}, (struct mp){0});
+    status_resource_claims(c, at, spec);
     status_addresses(c, at, "podIPs");
     if (hosts.count && !str_eq(first_host, mp_str(check_get(at, "hostIP"))))
         check_invalid_str(c, "hostIPs[0].ip", first_host, "must be equal to `hostIP`");

@@ -31,7 +31,6 @@ static void each_refusal_names_the_field(void **state)
     } rows[] = {
         {POD(GOOD ",'hostUsers':false"), "spec.hostUsers|FieldValueForbidden|Forbidden: pods have"},
         {POD(GOOD ",'os':{'name':'windows'}"), "spec.os.name|"},
-        {POD(GOOD ",'resourceClaims':[{'name':'a'}]"), "spec.resourceClaims|"},
         {POD(GOOD ",'schedulingGroup':{'podGroupName':'a'}"), "spec.schedulingGroup|"},
         {POD(GOOD ",'securityContext':{'supplementalGroupsPolicy':'Strict'}"),
          "spec.securityContext.supplementalGroupsPolicy|"},
@@ -39,7 +38,6 @@ static void each_refusal_names_the_field(void **state)
          "spec.securityContext.windowsOptions|"},
         {POD_C("'securityContext':{'procMount':'Unmasked'}"),
          "spec.containers[0].securityContext.procMount|"},
-        {POD_C("'resources':{'claims':[{'name':'a'}]}"), "spec.containers[0].resources.claims|"},
         {POD_C("'volumeMounts':[{'name':'v','mountPath':'/m','recursiveReadOnly':'Enabled'}]"),
          "spec.containers[0].volumeMounts[0].recursiveReadOnly|"},
         {POD_C("'lifecycle':{'stopSignal':'SIGINT'}"), "spec.containers[0].lifecycle.stopSignal|"},

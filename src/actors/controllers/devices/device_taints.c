@@ -1,0 +1,229 @@
+/* Evicts the pods that use a device with a NoExecute taint, once their claim no longer tolerates it. The work items are
+ * claims. */
+#include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/recorder.h"
+#include "actors/controllers/common/sorted_index.h"
+#include "actors/controllers/devices/claim_release.h"
+#include "kube/selector/taints.h"
+#include "proto/object/pod_claims.h"
+#include "proto/scalar/timefmt.h"
+
+#define NEVER_S INT64_MAX
+/* No change of a claim announces a binding, a jump of the clock, or that an outdated slice is the newest again. */
+enum { TAINT_RECHECK_S = 10 };
+
+struct device_taints {
+    struct reconciler reconciler;
+    struct recorder *recorder;
+    struct sorted_index pools;   /* All slices, by their pool. */
+    struct sorted_index tainted; /* The slices, by each of their devices that has a NoExecute taint. */
+    struct sorted_index holders; /* The claims, by each of their devices. */
+    struct buf key;
+};
+
+static struct device_taints *device_taints_of(struct reconciler *r)
+{
+    return container_of(r, struct device_taints, reconciler);
+}
+
+/* A key is valid until the next one is built. Without a device, it stands for the pool. */
+static struct str taint_key(struct device_taints *t, struct mp driver, struct mp pool,
+                            struct mp device)
+{
+    buf_clear(&t->key);
+    mp_put_str(&t->key, mp_str(driver));
+    mp_put_str(&t->key, mp_str(pool));
+    mp_put_str(&t->key, mp_str(device));
+    return buf_str(&t->key);
+}
+
+static struct str key_in_slice(struct device_taints *t, const struct object *slice,
+                               struct mp device)
+{
+    return taint_key(t, doc_path(slice->body, "spec.driver"),
+                     doc_path(slice->body, "spec.pool.name"), mp_get(device, "name"));
+}
+
+static struct str key_of_result(struct device_taints *t, struct mp result)
+{
+    return taint_key(t, mp_get(result, "driver"), mp_get(result, "pool"), mp_get(result, "device"));
+}
+
+static struct mp allocation_results(const struct object *claim)
+{
+    return claim ? status_path(claim->status, "allocation.devices.results") : (struct mp){0};
+}
+
+/* --- when to evict --- */
+
+/* The shortest of the matching tolerations counts, unless one of them has no limit. */
+static int64_t taint_deadline_s(const struct object *slice, struct mp taint, struct mp tolerations)
+{
+    int64_t shortest_s = -1, added_s = time_parse_s(mp_str(mp_get(taint, "timeAdded")));
+    if (!mp_is(mp_get(taint, "effect"), "NoExecute")) return NEVER_S;
+    for (struct mp_iter it = mp_items(tolerations); mp_iter_next(&it);) {
+        if (!toleration_matches(it.value, taint)) continue;
+        int64_t seconds = mp_i64(mp_get(it.value, "tolerationSeconds"), NEVER_S);
+        if (seconds > NEVER_S / 2) return NEVER_S;
+        if (shortest_s < 0 || seconds < shortest_s) shortest_s = seconds < 0 ? 0 : seconds;
+    }
+    /* Earlier versions stored taints without a time. */
+    return (added_s ? added_s : slice->id->created_s) + (shortest_s < 0 ? 0 : shortest_s);
+}
+
+static int64_t device_deadline_s(const struct object *slice, struct mp device,
+                                 struct mp tolerations)
+{
+    int64_t first_s = NEVER_S;
+    for (struct mp_iter it = mp_items(mp_get(device, "taints")); mp_iter_next(&it);) {
+        int64_t at_s = taint_deadline_s(slice, it.value, tolerations);
+        if (at_s < first_s) first_s = at_s;
+    }
+    return first_s;
+}
+
+static int64_t result_deadline_s(const struct object *slice, struct mp result)
+{
+    struct str name = mp_str(mp_get(result, "device"));
+    for (struct mp_iter it = mp_items(doc_path(slice->body, "spec.devices")); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_get(it.value, "name")), name))
+            return device_deadline_s(slice, it.value, mp_get(result, "tolerations"));
+    return NEVER_S;
+}
+
+static bool slice_is_outdated(struct device_taints *t, const struct object *slice)
+{
+    int64_t own = mp_i64(doc_path(slice->body, "spec.pool.generation"), 0);
+    const struct sorted_entry *e =
+        sorted_index_first(&t->pools, key_in_slice(t, slice, (struct mp){0}), NULL);
+    for (; e; e = sorted_index_next(e))
+        if (mp_i64(doc_path(e->actor->object->body, "spec.pool.generation"), 0) > own) return true;
+    return false;
+}
+
+/* Returns the slice whose taint evicts the claim's pods now. If one may do so later, the item is queued again. */
+static const struct object *evicting_slice(struct device_taints *t, struct work_item *item,
+                                           const struct object *claim)
+{
+    int64_t now_s = controller_wall_s(t->reconciler.system);
+    for (struct mp_iter it = mp_items(allocation_results(claim)); mp_iter_next(&it);) {
+        const struct sorted_entry *e =
+            sorted_index_first(&t->tainted, key_of_result(t, it.value), NULL);
+        for (; e; e = sorted_index_next(e)) {
+            int64_t at_s = result_deadline_s(e->actor->object, it.value);
+            if (at_s == NEVER_S) continue;
+            int64_t left_s = at_s - now_s;
+            if (left_s <= 0 && !slice_is_outdated(t, e->actor->object)) return e->actor->object;
+            if (left_s <= 0 || left_s > TAINT_RECHECK_S) left_s = TAINT_RECHECK_S;
+            work_item_requeue_at(item, item->queue->now_ms + (uint64_t)left_s * 1000);
+        }
+    }
+    return NULL;
+}
+
+static void device_taints_reconcile(struct reconciler *r, struct work_item *item)
+{
+    struct device_taints *t = device_taints_of(r);
+    const struct object *claim = world_get(r->world, item->kind, item->ns, work_item_name(item));
+    const struct object *slice = claim ? evicting_slice(t, item, claim) : NULL;
+    if (!slice) return;
+    for (struct mp_iter it = mp_items(status_path(claim->status, "reservedFor"));
+         mp_iter_next(&it);) {
+        const struct object *pod = claim_live_pod(r->world, item->ns, it.value);
+        if (!pod || !pod->node || pod->deleted_s ||
+            !pod_uses_resource_claim(pod, object_name(claim)))
+            continue;
+        recorder_event(t->recorder, pod, "Normal", "DeviceTaintManagerEviction",
+                       "Marking for deletion");
+        struct command *c = command_condition(
+            pod, r->queue.user, slice->revision, "DisruptionTarget", "True",
+            "DeletionByDeviceTaintManager", "Device Taint manager: deleting due to NoExecute taint");
+        c->op = COMMAND_DELETE;
+        work_item_send(item, c);
+    }
+    work_item_poll_at(item, r->queue.now_ms + (uint64_t)TAINT_RECHECK_S * 1000);
+}
+
+/* --- the indexes --- */
+
+static void index_slice(struct device_taints *t, const struct object *slice, int sign)
+{
+    struct reconciler *r = &t->reconciler;
+    if (!slice) return;
+    sorted_index_update(&t->pools, r->world, key_in_slice(t, slice, (struct mp){0}), slice, sign);
+    for (struct mp_iter it = mp_items(doc_path(slice->body, "spec.devices")); mp_iter_next(&it);) {
+        if (device_deadline_s(slice, it.value, (struct mp){0}) == NEVER_S) continue;
+        struct str key = key_in_slice(t, slice, it.value);
+        sorted_index_update(&t->tainted, r->world, key, slice, sign);
+        if (sign > 0) sorted_index_queue(&t->holders, key, &r->queue, slice->revision);
+    }
+}
+
+static void index_holder(struct device_taints *t, const struct object *claim, int sign)
+{
+    for (struct mp_iter it = mp_items(allocation_results(claim)); mp_iter_next(&it);)
+        sorted_index_update(&t->holders, t->reconciler.world, key_of_result(t, it.value), claim,
+                            sign);
+}
+
+static void device_taints_changed(struct reconciler *r, const struct change *change)
+{
+    struct device_taints *t = device_taints_of(r);
+    const struct object *o = change_object(change);
+    if (o->id->kind == kind_resourceslice) {
+        index_slice(t, change->before, -1);
+        index_slice(t, change->after, 1);
+    }
+    if (o->id->kind != kind_resourceclaim) return;
+    struct mp results = allocation_results(change->after);
+    if (!str_eq(allocation_results(change->before).raw, results.raw)) {
+        index_holder(t, change->before, -1);
+        index_holder(t, change->after, 1);
+    }
+    if (results.count && t->tainted.entries.count)
+        work_queue_add(&r->queue, kind_resourceclaim, o->id->ns, object_name(o), change->revision);
+}
+
+static void device_taints_add_all(struct reconciler *r)
+{
+    if (device_taints_of(r)->tainted.entries.count)
+        work_queue_add_all(&r->queue, kind_resourceclaim);
+}
+
+static void device_taints_restored(struct reconciler *r)
+{
+    struct device_taints *t = device_taints_of(r);
+    sorted_index_clear(&t->pools);
+    sorted_index_clear(&t->tainted);
+    sorted_index_clear(&t->holders);
+}
+
+static void device_taints_init(struct reconciler *r, const struct controller_times *times)
+{
+    (void)times;
+    device_taints_of(r)->recorder =
+        recorder_new(r->system, "device-taint-eviction-controller", r->queue.user);
+}
+
+static void device_taints_free(struct reconciler *r)
+{
+    device_taints_restored(r);
+    buf_free(&device_taints_of(r)->key);
+    recorder_free(device_taints_of(r)->recorder);
+}
+
+static const struct reconciler_type device_taints_type = {
+    .name = "device-taint-eviction",
+    .user = "system:serviceaccount:kube-system:device-taint-eviction-controller",
+    .size = sizeof(struct device_taints),
+    .takes = "resourceslices.resource.k8s.io resourceclaims.resource.k8s.io",
+    .respects_budget = true,
+    .init = device_taints_init,
+    .free = device_taints_free,
+    .changed = device_taints_changed,
+    .restored = device_taints_restored,
+    .add_all = device_taints_add_all,
+    .reconcile = device_taints_reconcile};
+const struct controller device_taints_controller = {.duties = {"device-taint-eviction"},
+                                                    .reconciler = &device_taints_type};
