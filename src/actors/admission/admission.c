@@ -6,6 +6,7 @@
 #include "actors/admission/admission_cache.h"
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/admission/plugins/account_volume.h"
+#include "actors/admission/plugins/device_admin.h"
 #include "actors/admission/plugins/node_taint.h"
 #include "actors/admission/plugins/plugin.h"
 #include "actors/admission/plugins/switches.h"
@@ -21,6 +22,7 @@
 #include "proto/object/namespace_labels.h"
 #include "proto/object/pod_resize.h"
 #include "proto/schema/address_kinds.h"
+#include "proto/schema/device_kinds.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -111,6 +113,8 @@ static const struct {
      .bit = ADMIT_LIMIT_RANGER},
     {.kind = &kind_pod, .on = ON_CREATE | ON_UPDATE, .admit = admit_pod_security},
     {.kind = &kind_service, .on = ON_CREATE | ON_UPDATE, .admit = admit_service_allocation},
+    {.kind = &kind_resourceclaim, .on = ON_CREATE, .admit = admit_device_admin},
+    {.kind = &kind_resourceclaimtemplate, .on = ON_CREATE, .admit = admit_device_admin},
     {.kind = &kind_ipaddress, .on = ON_CREATE, .admit = admit_ip_address},
     {.kind = &kind_node, .on = ON_CREATE | ON_UPDATE, .admit = admit_node_ranges},
 };

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
+#include "proto/schema/device_kinds.h"
 
 enum { ONE = 1000 }; /* One unit, expressed in thousandths. */
 
@@ -75,7 +76,7 @@ bool measure_applies_to(const struct measure *m, const struct kind *kind)
     case MEASURE_STORAGE:
         return kind == kind_pvc;
     case MEASURE_DEVICES:
-        return !strcmp(kind->key, "resourceclaims.resource.k8s.io");
+        return kind == kind_resourceclaim;
     default:
         return kind == kind_pod;
     }

@@ -4,6 +4,7 @@
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/codec/mp_memo.h"
 #include "proto/log/erasure.h"
+#include "proto/schema/device_kinds.h"
 
 static decide_fn *decide_fn_of(const struct kind *kind)
 {
@@ -15,6 +16,8 @@ static decide_fn *decide_fn_of(const struct kind *kind)
     if (kind == kind_secret || kind == kind_configmap) return secret_decide;
     if (kind == kind_service) return service_decide;
     if (kind == kind_job) return job_decide;
+    if (kind == kind_resourceclaim) return resource_claim_decide;
+    if (kind == kind_resourceslice) return resource_slice_decide;
     if (kind->custom) return custom_decide;
     if (kind == kind_crd) return crd_decide;
     return object_decide;

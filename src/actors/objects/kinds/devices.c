@@ -1,0 +1,62 @@
+/* Decides commands for ResourceClaims and ResourceSlices. */
+#include "actors/admission/plugins/device_admin.h"
+#include "actors/objects/kinds/kinds_internal.h"
+#include "proto/object/object_fields.h"
+
+void resource_claim_decide(struct world *w, const struct actor *a, const struct command *c,
+                           int64_t now_ms, struct decision *out)
+{
+    if (c->op == COMMAND_STATUS && a->object && !device_admin_allows_status(w, a, c->status, out))
+        return;
+    object_decide(w, a, c, now_ms, out);
+}
+
+static bool same_text_at(struct mp a, struct mp b, const char *key)
+{
+    return str_eq(mp_str(mp_get(a, key)), mp_str(mp_get(b, key)));
+}
+
+/* Returns the time at which the stored slice, which may be NULL, got this taint on this device, or MP_END. */
+static struct mp stored_taint_time(const struct object *slice, struct mp device, struct mp taint)
+{
+    struct mp devices = doc_path(slice ? slice->body : NULL, "spec.devices");
+    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it);) {
+        if (!same_text_at(it.value, device, "name")) continue;
+        for (struct mp_iter old = mp_items(mp_get(it.value, "taints")); mp_iter_next(&old);)
+            if (same_text_at(old.value, taint, "key") && same_text_at(old.value, taint, "value") &&
+                same_text_at(old.value, taint, "effect"))
+                return mp_get(old.value, "timeAdded");
+    }
+    return (struct mp){0};
+}
+
+/* Returns a new reference to the body in which every taint has a timeAdded, from which tolerations count. */
+static struct doc *slice_with_taint_times(const struct object *old, struct doc *body, int64_t now_s)
+{
+    record_list_auto struct record_list devices = {0};
+    bool changes = false;
+    for (struct mp_iter it = mp_items(doc_path(body, "spec.devices")); mp_iter_next(&it);) {
+        record_list_auto struct record_list taints = {0};
+        for (struct mp_iter taint = mp_items(mp_get(it.value, "taints")); mp_iter_next(&taint);) {
+            struct mp added = mp_get(taint.value, "timeAdded");
+            changes |= added.type != MP_STR;
+            if (added.type != MP_STR) added = stored_taint_time(old, it.value, taint.value);
+            record_list_add(&taints,
+                            FIELD_EDIT(NULL, taint.value,
+                                       added.type == MP_STR ? FIELD_VALUE("timeAdded", added)
+                                                            : FIELD_TIME("timeAdded", now_s)));
+        }
+        record_list_add(&devices,
+                        FIELD_EDIT(NULL, it.value, OMIT_EMPTY(FIELD_LIST("taints", &taints))));
+    }
+    return changes ? edit_field(body, FIELD_LIST("spec.devices", &devices)) : doc_ref(body);
+}
+
+void resource_slice_decide(struct world *w, const struct actor *a, const struct command *c,
+                           int64_t now_ms, struct decision *out)
+{
+    struct command complete = *c;
+    complete.body = slice_with_taint_times(a->object, c->body, now_ms / 1000);
+    object_decide(w, a, &complete, now_ms, out);
+    doc_unref(complete.body);
+}
