@@ -11,6 +11,7 @@
 #include "kube/selector/field_selector.h"
 #include "proto/node/local_path.h"
 #include "proto/record/record.h"
+#include "proto/schema/device_kinds.h"
 
 #include <ctype.h>
 
@@ -178,8 +179,7 @@ struct str authorize_node(struct request *r)
 const char *authorize_node_field(const struct kind *kind)
 {
     if (kind == kind_pv) return LOCAL_PATH_NODE;
-    bool is_slice = kind && strcmp(kind->key, "resourceslices.resource.k8s.io") == 0;
-    return kind == kind_pod || is_slice ? "spec.nodeName" : NULL;
+    return kind == kind_pod || kind == kind_resourceslice ? "spec.nodeName" : NULL;
 }
 
 /* Returns the node to which a field selector restricts pods, volumes or resource slices. */

@@ -8,6 +8,7 @@
 #include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "kube/gateway/gateway.h"
+#include "proto/schema/device_kinds.h"
 
 struct authorizer {
     struct api *api;
@@ -66,6 +67,7 @@ static void rbac_on_core(struct gate_query *a, struct system *s)
                                         driver_kinds().attachment,
                                         kind_pod,
                                         kind_pv,
+                                        kind_resourceslice,
                                         kind_node,
                                         kind_ingress,
                                         gateway_kind(GATEWAY_GATEWAY),

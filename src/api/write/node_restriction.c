@@ -7,6 +7,7 @@
 #include "net/tls/csr.h"
 #include "proto/codec/base64.h"
 #include "proto/object/pod.h"
+#include "proto/schema/device_kinds.h"
 
 /* Returns whether `domain` is `top` or one of its subdomains. */
 static bool is_below(struct str domain, const char *top)
@@ -114,6 +115,8 @@ static void check_mirror(struct str node, struct mp pod, struct buf *why)
         buf_puts(why, "can only create pods with spec.nodeName set to itself");
     else if (is_owned_by_others(node, pod))
         buf_puts(why, "can only create pods with an owner reference set to itself");
+    else if (mp_path(pod, "spec.resourceClaims").count)
+        buf_puts(why, "can not create pods that reference resourceclaims");
     else
         references_each_config(mp_get(pod, "spec"), put_reference, why);
     for (struct mp_iter it = mp_items(mp_path(pod, "spec.volumes")); mp_iter_next(&it);) {
@@ -192,6 +195,10 @@ bool node_restriction_check(struct request *r, struct mp old, struct mp next)
         check_mirror(node, next, &why);
     else if (kind == kind_pod && !same_list(old, next, "metadata.labels"))
         buf_puts(&why, "cannot update labels through pod status");
+    else if (kind == kind_pod && !same_list(old, next, "status.resourceClaimStatuses"))
+        buf_puts(&why, "cannot update resource claim statuses");
+    if (kind == kind_resourceslice && !str_eq(mp_str(mp_path(next, "spec.nodeName")), node))
+        buf_puts(&why, "can only write ResourceSlices with spec.nodeName set to itself");
     if (!why.len) return true;
     buf_printf(&text, "node \"%.*s\" %s", STR_ARGS(node), why.data);
     authorize_refuse(r, name, text.data);

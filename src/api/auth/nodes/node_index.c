@@ -5,6 +5,7 @@
 #include "kube/network/network_record.h"
 #include "kube/references/references.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_claims.h"
 
 struct node_pods {
     istr node;
@@ -17,6 +18,7 @@ struct node_index {
     /* Maps "namespace/claim" to a struct claimed_volume, for bound CSI volumes. */
     struct map claims;
     struct map attachments; /* Maps each VolumeAttachment's name to its latest version. */
+    struct map slices;      /* Maps each ResourceSlice's name to its latest version. */
     struct map proxies;     /* The Nodes that are proxies for Ingresses, by name. */
     /* The latest versions of all Gateways and of the Ingresses that have certificates, by UID. */
     struct map ingresses;
@@ -62,6 +64,7 @@ void node_index_clear(struct node_index *x)
     map_free(&x->nodes);
     objects_clear(&x->volumes);
     objects_clear(&x->attachments);
+    objects_clear(&x->slices);
     struct claimed_volume *claimed;
     for (size_t i = 0; (claimed = map_next(&x->claims, &i));) mem_free(claimed);
     map_free(&x->claims);
@@ -90,7 +93,8 @@ bool node_index_holds(const struct object *o)
     const struct kind *k = o->id->kind;
     enum gateway_kind gateway = gateway_kind_of(k);
     return (k == kind_pod && o->node) || k == kind_pv || k == kind_node || k == kind_ingress ||
-           gateway == GATEWAY_GATEWAY || gateway == GATEWAY_GRANT || is_attachment(o);
+           gateway == GATEWAY_GATEWAY || gateway == GATEWAY_GRANT || is_attachment(o) ||
+           k == kind_resourceslice;
 }
 
 static struct node_pods *pods_of(const struct node_index *x, struct str node)
@@ -286,6 +290,10 @@ void node_index_put(struct node_index *x, struct object *o)
         objects_put(&x->attachments, o->id->name, o->id->name_len, o);
         return;
     }
+    if (o->id->kind == kind_resourceslice) {
+        objects_put(&x->slices, o->id->name, o->id->name_len, o);
+        return;
+    }
     if (o->id->kind != kind_pod) {
         volume_put(x, o);
         return;
@@ -316,6 +324,10 @@ void node_index_remove(struct node_index *x, const struct object *o)
     }
     if (is_attachment(o)) {
         object_unref(map_del(&x->attachments, o->id->name, o->id->name_len));
+        return;
+    }
+    if (o->id->kind == kind_resourceslice) {
+        object_unref(map_del(&x->slices, o->id->name, o->id->name_len));
         return;
     }
     if (o->id->kind != kind_pod) {
@@ -354,7 +366,7 @@ static void search_reference(void *ctx, const struct kind *kind, struct str name
     if (kind == s->kind && str_eq(name, s->name)) s->found = true;
 }
 
-static bool pod_claims(const struct object *pod, struct mp spec, struct str claim)
+static bool pod_mounts_claim(const struct object *pod, struct mp spec, struct str claim)
 {
     char name[CLAIM_NAME];
     for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
@@ -367,7 +379,8 @@ static bool pod_uses(const struct object *pod, const struct kind *kind, struct s
     struct mp spec = doc_path(pod->body, "spec");
     if (kind == kind_serviceaccount)
         return str_eq(mp_str(mp_get(spec, "serviceAccountName")), name);
-    if (kind == kind_pvc) return pod_claims(pod, spec, name);
+    if (kind == kind_pvc) return pod_mounts_claim(pod, spec, name);
+    if (kind == kind_resourceclaim) return pod_uses_resource_claim(pod, name);
     struct reference_search s = {kind, name, false};
     references_each_config(doc_path(pod->body, "spec"), search_reference, &s);
     return s.found;
@@ -389,6 +402,12 @@ bool node_index_uses(const struct node_index *x, struct str node, const struct k
 bool node_index_is_attached(const struct node_index *x, struct str node, struct str attachment)
 {
     const struct object *o = map_get(&x->attachments, attachment.p, attachment.n);
+    return o && str_eq(mp_str(doc_path(o->body, "spec.nodeName")), node);
+}
+
+bool node_index_has_slice(const struct node_index *x, struct str node, struct str slice)
+{
+    const struct object *o = map_get(&x->slices, slice.p, slice.n);
     return o && str_eq(mp_str(doc_path(o->body, "spec.nodeName")), node);
 }
 

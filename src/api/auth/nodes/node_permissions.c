@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/node/local_path.h"
+#include "proto/schema/device_kinds.h"
 
 /* The objects that a permission covers. */
 enum scope {
@@ -12,6 +13,8 @@ enum scope {
     VOLUME,      /* The volumes that one of the node's pods uses, or whose data is on the node. */
     OVER_VOLUME, /* The volumes whose data is on the node and is no longer needed. */
     ATTACHMENT,  /* The attachments of volumes to the node. */
+    SLICE,       /* The ResourceSlices of the node's devices. */
+    CLAIM,       /* The ResourceClaims of the node's pods. */
     SELECTED,    /* The objects that a field selector restricts to the node. */
 };
 
@@ -79,6 +82,12 @@ static const struct node_right {
      .resource = "resourceslices",
      .verbs = "list,watch,deletecollection",
      .scope = SELECTED},
+    {.group = "resource.k8s.io", .resource = "resourceslices", .verbs = "create", .scope = ALL},
+    {.group = "resource.k8s.io",
+     .resource = "resourceslices",
+     .verbs = "get,delete," WRITE,
+     .scope = SLICE},
+    {.group = "resource.k8s.io", .resource = "resourceclaims", .verbs = "get", .scope = CLAIM},
     {.group = "", .resource = "serviceaccounts", .verbs = READ, .scope = USED},
     {.group = "", .resource = "serviceaccounts/token", .verbs = "create", .scope = USED},
     {.group = "", .resource = "persistentvolumes", .verbs = READ, .scope = VOLUME},
@@ -156,6 +165,8 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
         return (r->scope == BOUND_POD || r->scope == VOLUME) && str_eq(a->of_node, node);
     if (r->scope == BOUND_POD) return node_index_pod(x, node, a->ns, a->name) != NULL;
     if (r->scope == ATTACHMENT) return node_index_is_attached(x, node, a->name);
+    if (r->scope == SLICE) return node_index_has_slice(x, node, a->name);
+    if (r->scope == CLAIM) return node_index_uses(x, node, kind_resourceclaim, a->ns, a->name);
     if (r->scope != USED) return allows_volume(x, node, a, r->scope == OVER_VOLUME);
     return node_index_uses(x, node, kind_by_key(a->resource), a->ns, a->name);
 }
