@@ -1,6 +1,7 @@
 #include "kube/recreate/recreate.h"
 
 #include "base/mem.h"
+#include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
 
 /* ---- Fields that a recreated object does not inherit */
@@ -103,10 +104,23 @@ static bool has_own_status(const struct api_type *t)
     return !strchr(t->group, '.') || str_ends(str_of(t->group), ".k8s.io");
 }
 
+/* A recreated ResourceClaim has no allocation for this finalizer to protect. */
+static void drop_allocation_finalizer(struct buf *out)
+{
+    record_list_auto struct record_list others = {0};
+    struct mp all = mp_path(mp_read_buf(out), "metadata.finalizers");
+    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
+        if (!mp_is(it.value, RESOURCE_CLAIM_FINALIZER))
+            record_list_add(&others, FIELD_VALUE(NULL, it.value));
+    manifest_set(out, "metadata.finalizers",
+                 others.count ? record_list_end(&others) : (struct mp){0});
+}
+
 static void untie(const struct api_type *t, struct buf *out)
 {
     keep_ties(out, (struct mp){0}, "metadata.labels");
     keep_ties(out, (struct mp){0}, "metadata.annotations");
+    if (strcmp(t->key, "resourceclaims.resource.k8s.io") == 0) drop_allocation_finalizer(out);
     if (strcmp(t->key, "jobs.batch") != 0) return;
     if (mp_bool(mp_path(mp_read_buf(out), "spec.manualSelector"), false)) return;
     manifest_remove(out, "spec.selector");

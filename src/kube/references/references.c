@@ -5,6 +5,7 @@
 #define RBAC      ".rbac.authorization.k8s.io"
 #define ADMISSION ".admissionregistration.k8s.io"
 #define GATEWAY   ".gateway.networking.k8s.io"
+#define DEVICES   ".resource.k8s.io"
 #define CLASSES   "storageclasses.storage.k8s.io"
 
 /* A rule applies to the value at `path`, or to each element if that is a list. Without a path, it applies to the
@@ -60,12 +61,22 @@ static const struct reference_rule claim_rules[] = {
     {0},
 };
 
+static const struct reference_rule device_request_rules[] = {
+    {.path = "exactly", .field = "deviceClassName", .to = "deviceclasses" DEVICES},
+    {.path = "firstAvailable", .field = "deviceClassName", .to = "deviceclasses" DEVICES},
+    {0},
+};
+
 static const struct reference_rule pod_spec_rules[] = {
     {.inner = config_rules},
     {.path = "volumes",
      .inner = RULES(
          {.path = "persistentVolumeClaim", .field = "claimName", .to = "persistentvolumeclaims"},
          {.path = "ephemeral.volumeClaimTemplate", .inner = claim_rules})},
+    {.path = "resourceClaims",
+     .inner =
+         RULES({.field = "resourceClaimName", .to = "resourceclaims" DEVICES},
+               {.field = "resourceClaimTemplateName", .to = "resourceclaimtemplates" DEVICES})},
     {.field = "serviceAccountName", .to = "serviceaccounts"},
     {.field = "priorityClassName", .to = "priorityclasses.scheduling.k8s.io"},
     {.field = "runtimeClassName", .to = "runtimeclasses.node.k8s.io"},
@@ -108,6 +119,10 @@ static const struct referring_type {
     {.resource = "cronjobs.batch", .pod = "spec.jobTemplate.spec.template"},
     {.resource = "rollouts.argoproj.io", .pod = "spec.template"},
     {.resource = "persistentvolumeclaims", .rules = claim_rules},
+    {.resource = "resourceclaims" DEVICES,
+     .rules = RULES({.path = "spec.devices.requests", .inner = device_request_rules})},
+    {.resource = "resourceclaimtemplates" DEVICES,
+     .rules = RULES({.path = "spec.spec.devices.requests", .inner = device_request_rules})},
     {.resource = "serviceaccounts", .rules = RULES({.path = "imagePullSecrets", .to = "secrets"})},
     {.resource = "rolebindings" RBAC, .rules = binding_rules},
     {.resource = "clusterrolebindings" RBAC, .rules = binding_rules},

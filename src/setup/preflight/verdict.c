@@ -12,6 +12,7 @@
 #include "proto/object/legacy_behavior.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
+#include "proto/schema/device_kinds.h"
 
 struct stored_object {
     const struct kind_version *listed;
@@ -34,6 +35,7 @@ static const struct {
     {.kind = &kind_job, .controller = &kind_cronjob},
     {.kind = &kind_pvc, .controller = &kind_pod},
     {.kind = &kind_pvc, .controller = &kind_statefulset},
+    {.kind = &kind_resourceclaim, .controller = &kind_pod},
 };
 
 /* Returns whether the cluster itself creates the object, which is then exempt from the rules for a client's writes. If

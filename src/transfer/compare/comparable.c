@@ -132,6 +132,7 @@ static const struct omitted_field {
     {.resource = "persistentvolumeclaims", .path = "spec volumeName", .when = OMIT_IF_ALLOCATED},
     {.resource = "persistentvolumes", .path = "spec claimRef uid"},
     {.resource = "persistentvolumes", .path = "spec claimRef resourceVersion"},
+    {.resource = "resourceclaims.resource.k8s.io", .path = "metadata finalizers"},
     {.resource = "jobs.batch", .path = "metadata labels *controller-uid"},
     {.resource = "jobs.batch", .path = "spec selector matchLabels *controller-uid"},
     {.resource = "jobs.batch", .path = "spec template metadata labels *controller-uid"},

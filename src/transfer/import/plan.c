@@ -22,6 +22,7 @@ static const struct {
     {.key = "nodes", .traits = IMPORT_INFRASTRUCTURE | IMPORT_DROPS_FINALIZERS},
     {.key = "priorityclasses.scheduling.k8s.io"},
     {.key = "runtimeclasses.node.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
+    {.key = "deviceclasses.resource.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
     {.key = TYPE_DRIVERS, .traits = IMPORT_INFRASTRUCTURE},
     {.key = TYPE_STORAGE_CLASSES, .traits = IMPORT_INFRASTRUCTURE},
     {.key = TYPE_INGRESS_CLASSES, .traits = IMPORT_INFRASTRUCTURE},

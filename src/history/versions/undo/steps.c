@@ -8,6 +8,7 @@
 #include "kube/manifest/noise.h"
 #include "kube/manifest/release_marks.h"
 #include "kube/recreate/recreate.h"
+#include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
 
 #include <stdlib.h>
@@ -75,6 +76,9 @@ static bool may_be_replaced(const struct undo_step *step)
         "jobs.batch",        "customresourcedefinitions.apiextensions.k8s.io"};
     for (size_t i = 0; i < COUNT_OF(kept); i++)
         if (undo_step_is_of(step, kept[i])) return false;
+    /* A ResourceClaim that is in use would stay until its pods have ended. */
+    if (mp_list_has(mp_path(step->now, "metadata.finalizers"), STR(RESOURCE_CLAIM_FINALIZER)))
+        return false;
     return !undo_step_is_of(step, "pods") ||
            mp_is(mp_path(step->wanted, "spec.restartPolicy"), "Always");
 }
