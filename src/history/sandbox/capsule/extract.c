@@ -51,6 +51,8 @@ static const char *const needed_kinds[] = {
     "storageclasses.storage.k8s.io",
     "csidrivers.storage.k8s.io",
     "csinodes.storage.k8s.io",
+    "deviceclasses.resource.k8s.io",
+    "resourceslices.resource.k8s.io",
     "mutatingadmissionpolicies.admissionregistration.k8s.io",
     "mutatingadmissionpolicybindings.admissionregistration.k8s.io",
     "validatingadmissionpolicies.admissionregistration.k8s.io",

@@ -19,7 +19,7 @@ static const char name_fields[] =
     "scope scopes searches selector server serviceAccount sessionAffinity status stopSignal "
     "strategy subPathExpr subdomain subresource timeZone trafficDistribution type uid "
     "validationActions values verbs version volumesInUse whenDeleted whenScaled whenUnsatisfiable "
-    "workingDir zone mountPropagation procMount topology deprecatedTopology";
+    "workingDir zone mountPropagation procMount topology deprecatedTopology counterSet";
 static const char label_fields[] = "labels matchLabels selector nodeSelector";
 /* The prefixes of the annotations that the control plane or a deployment tool writes, and that hold no free text. */
 static const char kept_annotations[] =
@@ -28,7 +28,7 @@ static const char kept_annotations[] =
     "volume.beta.kubernetes.io/ volumes.kubernetes.io/ csi.volume.kubernetes.io/ "
     "storageclass.kubernetes.io/ storageclass.beta.kubernetes.io/ ingressclass.kubernetes.io/ "
     "kubernetes.io/ingress.class kubernetes.io/config.source "
-    "kubernetes.io/enforce-mountable-secrets "
+    "kubernetes.io/enforce-mountable-secrets resource.kubernetes.io/pod-claim-name "
     "service.kubernetes.io/ service.alpha.kubernetes.io/ autoscaling.alpha.kubernetes.io/ "
     "container.apparmor.security.beta.kubernetes.io/ scheduler.alpha.kubernetes.io/ "
     "rbac.authorization.kubernetes.io/ kubectl.kubernetes.io/restartedAt "
@@ -72,13 +72,15 @@ static enum mask_rule rule_of_string(struct mask_place at, struct mp map, struct
     if (str_is(key, "name") && mp_is(mp_get(map, "kind"), "Group")) return MASK_GROUP;
     /* Selectors and tolerations must be masked like the labels and taints that they match. */
     if (str_is(key, "values") ||
-        (str_is(key, "value") && word_list_ends(".Toleration .Taint", type)))
+        (str_is(key, "value") && word_list_ends("Toleration Taint", type)))
         return mask_names_person(mp_str(mp_get(map, "key"))) ? MASK_PERSON : MASK_NAME;
     if (str_is(key, "value") && word_list_ends(".Sysctl .PodDNSConfigOption", type))
         return MASK_NAME;
+    if (str_is(key, "source") && str_ends(type, ".DeviceAllocationConfiguration")) return MASK_NAME;
     if (str_is(key, "path") && str_ends(type, ".HTTPGetAction")) return MASK_URL_PATH;
     if (word_list_has("message note error warning holderIdentity", key)) return MASK_MESSAGE;
     if (word_list_ends("expression Expression", key)) return MASK_EXPRESSION;
+    if (str_is(key, "string") && str_ends(type, ".DeviceAttribute")) return MASK_LITERAL;
     if (word_list_has("schedule osImage", key)) return MASK_TEXT;
     return word_list_has(name_fields, key) || word_list_ends(name_endings, key) ? MASK_NAME
                                                                                 : MASK_VALUE;

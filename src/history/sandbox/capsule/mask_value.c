@@ -64,6 +64,7 @@ static enum mask_rule rule_of_text(const struct masker *m, struct mask_place at,
     case MASK_URL_PATH:
     case MASK_MESSAGE:
     case MASK_EXPRESSION:
+    case MASK_LITERAL:
         return at.kept ? MASK_TEXT : at.rule;
     case MASK_PERSON:
     case MASK_GROUP:
@@ -99,6 +100,9 @@ static void mask_string(struct masker *m, struct mask_place at, struct str text,
         break;
     case MASK_EXPRESSION:
         masker_put_expression(m, text, out);
+        break;
+    case MASK_LITERAL:
+        masker_put_literal(m, text, out);
         break;
     case MASK_MANIFEST:
         mask_json(m, (struct mask_place){.type = at.object, .kept = at.kept, .levels = at.levels},

@@ -206,6 +206,16 @@ void masker_put_message(struct masker *m, struct str text, struct buf *out)
     if (!m->learning && text.n) put_tokens(m, text, out);
 }
 
+void masker_put_literal(struct masker *m, struct str text, struct buf *out)
+{
+    buf_auto struct buf known = BUF_INIT;
+    if (m->learning) return;
+    if (put_tokens(m, text, &known))
+        buf_append(out, known.data, known.len);
+    else
+        masker_put_value(m, text, out);
+}
+
 void masker_put_expression(struct masker *m, struct str text, struct buf *out)
 {
     for (size_t i = 0, end; !m->learning && i < text.n; i = end) {
@@ -224,12 +234,7 @@ void masker_put_expression(struct masker *m, struct str text, struct buf *out)
         while (end < text.n &&
                (text.n - end < quotes || memcmp(text.p + end, text.p + i, quotes) != 0))
             end += text.p[end] == '\\' && end + 1 < text.n ? 2 : 1;
-        buf_auto struct buf known = BUF_INIT;
-        struct str literal = {text.p + i + quotes, end - i - quotes};
-        if (put_tokens(m, literal, &known))
-            buf_append(out, known.data, known.len);
-        else
-            masker_put_value(m, literal, out);
+        masker_put_literal(m, (struct str){text.p + i + quotes, end - i - quotes}, out);
         if (end == text.n) break;
         buf_append(out, text.p + i, quotes);
         end += quotes;

@@ -38,6 +38,8 @@ void masker_put_message(struct masker *m, struct str text, struct buf *out);
 /* Appends a CEL expression without its comments, and with the string literals that a message could not keep
  * replaced. */
 void masker_put_expression(struct masker *m, struct str text, struct buf *out);
+/* Appends the content of one string literal of such an expression. */
+void masker_put_literal(struct masker *m, struct str text, struct buf *out);
 
 static inline bool masker_set_has(const struct map *set, struct str text)
 {
