@@ -200,13 +200,6 @@
   logship: Accepted
   reason: A wrong type is handled by `failurePolicy`
 
-- what: Amounts in the `requestPolicy` of ResourceSlices and ResourceClaims
-  group: deliberate
-  logship: Not compared
-  reason: "[Devices are not allocated](unsupported.md#kinds-without-effect)"
-  seen:
-    - {scenario: quota-updates, step: create ResourceClaim many, path: "warnings[0]", recorded: <absent>}
-
 - what: Protobuf responses
   group: deliberate
   logship: Sent only to clients that accept nothing else; [large lists](limits.md#api-requests) need `limit`
@@ -376,7 +369,6 @@
   reason: Users would otherwise rely on them
   seen:
     - {scenario: every-kind, step: "flowcontrol.*", path: "warnings[0]", recorded: <absent>}
-    - {scenario: every-kind, step: "resource.k8s.io/*", path: "warnings[0]", recorded: <absent>}
     - {scenario: every-kind, step: "* servicecidrs: *", path: "warnings[0]", recorded: <absent>}
 
 - what: A claim without `storageClassName` in a new cluster

@@ -12,12 +12,11 @@
  * message. */
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
-static find_fn find_always, find_built_in_api, find_volume_type, find_foreign_annotations,
+static find_fn find_built_in_api, find_volume_type, find_foreign_annotations,
     find_class_parameters, find_selinux_mount, find_managed_address, find_service_cidr;
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
-#define NO_DEVICES  "devices are not allocated yet: pods that use claims are refused"
 
 /* Each row either names a field or has a `find` function for a more complex condition. */
 static const struct part {
@@ -114,17 +113,10 @@ static const struct part {
      .message =
          "{}: the masters' option --service-cluster-ip-range says which addresses Services get"},
     {.kind = "deviceclasses.resource.k8s.io",
-     .find = find_always,
-     .message = "the class is kept, but " NO_DEVICES},
-    {.kind = "resourceclaims.resource.k8s.io",
-     .find = find_always,
-     .message = "the claim is kept, but " NO_DEVICES},
-    {.kind = "resourceclaimtemplates.resource.k8s.io",
-     .find = find_always,
-     .message = "the template is kept, but " NO_DEVICES},
-    {.kind = "resourceslices.resource.k8s.io",
-     .find = find_always,
-     .message = "the devices are kept, but " NO_DEVICES},
+     .object = "spec",
+     .field = "extendedResourceName",
+     .message = "spec.extendedResourceName is kept, but pods that request {} get no devices of "
+                "this class: give them a ResourceClaimTemplate, or run a device plugin"},
     {.kind = "nodes",
      .object = "spec",
      .field = "configSource",
@@ -133,12 +125,6 @@ static const struct part {
 };
 
 /* --- find functions for the table --- */
-
-static bool find_always(struct mp doc, struct buf *shown)
-{
-    (void)doc, (void)shown;
-    return true;
-}
 
 static bool find_built_in_api(struct mp doc, struct buf *shown)
 {

@@ -107,21 +107,16 @@ static void every_other_part_without_effect_is_found(void **state)
     }
 }
 
-/* A class without selectors has all devices, so there is no field to look for. */
-static void devices_always_have_a_warning(void **state)
+static void only_some_fields_of_devices_have_a_warning(void **state)
 {
     (void)state;
-    static const char *const kinds[][2] = {{"deviceclasses.resource.k8s.io", "class"},
-                                           {"resourceclaims.resource.k8s.io", "claim"},
-                                           {"resourceclaimtemplates.resource.k8s.io", "template"}};
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        char want[160];
-        snprintf(want, sizeof want,
-                 "the %s is kept, but devices are not allocated yet: pods that use claims are "
-                 "refused\n",
-                 kinds[i][1]);
-        assert_told(kinds[i][0], "{'spec':{}}", want);
-    }
+    static const char classes[] = "deviceclasses.resource.k8s.io",
+                      slices[] = "resourceslices.resource.k8s.io";
+    assert_told(classes, "{'spec':{}}", "");
+    assert_told(classes, "{'spec':{'extendedResourceName':'a.io/gpu'}}",
+                "spec.extendedResourceName is kept, but pods that request a.io/gpu get no devices "
+                "of this class: give them a ResourceClaimTemplate, or run a device plugin\n");
+    assert_told(slices, "{'spec':{'devices':[{'name':'a'}]}}", "");
 }
 
 static int setup(void **state)
@@ -139,7 +134,7 @@ int main(void)
         cmocka_unit_test(annotations_of_an_ingress_count_for_its_own_controller),
         cmocka_unit_test(volumes_that_nodes_cannot_mount_are_named),
         cmocka_unit_test(every_other_part_without_effect_is_found),
-        cmocka_unit_test(devices_always_have_a_warning),
+        cmocka_unit_test(only_some_fields_of_devices_have_a_warning),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
