@@ -113,9 +113,18 @@ void check_resource_claim(struct checker *c, const struct check_scope *at)
                       "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`");
 }
 
+/* A container may use a whole claim or some of its requests, but not both. Equal entries are left to rules.tsv. */
+static bool claim_use_overlaps(struct map *whole, struct map *parts, struct str name, struct mp use)
+{
+    bool is_part = mp_str(mp_get(use, "request")).n;
+    map_put(is_part ? parts : whole, name.p, name.n, whole);
+    return map_get(is_part ? whole : parts, name.p, name.n);
+}
+
 static void container_claims(struct checker *c, const char *where, struct mp container, void *ctx)
 {
     const struct map *of_pod = ctx;
+    struct map whole = {0}, parts = {0};
     unsigned i = 0;
     for (struct mp_iter it = mp_items(mp_path(container, "resources.claims")); mp_iter_next(&it);
          i++) {
@@ -127,7 +136,11 @@ static void container_claims(struct checker *c, const char *where, struct mp con
             check_add(c, "FieldValueNotFound", sub,
                       "Not found: %s: must be one of the names in pod.spec.resourceClaims",
                       check_quote(c, name));
+        else if (claim_use_overlaps(&whole, &parts, name, it.value))
+            check_duplicate(c, sub, name);
     }
+    map_free(&whole);
+    map_free(&parts);
 }
 
 /* A container may refer only to claims that are listed in the pod's spec.resourceClaims. */
