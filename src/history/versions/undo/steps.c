@@ -66,6 +66,11 @@ static void read_step(struct undo_steps *s, struct mp item, struct undo_step *st
 
 /* ---- Deciding which steps to skip */
 
+static bool protects_allocation(struct mp claim)
+{
+    return mp_list_has(mp_path(claim, "metadata.finalizers"), STR(RESOURCE_CLAIM_FINALIZER));
+}
+
 /* Returns whether the object may be deleted and created again. That is unsafe for objects that hold more than their
  * manifest, and for those that would repeat their work. */
 static bool may_be_replaced(const struct undo_step *step)
@@ -77,8 +82,7 @@ static bool may_be_replaced(const struct undo_step *step)
     for (size_t i = 0; i < COUNT_OF(kept); i++)
         if (undo_step_is_of(step, kept[i])) return false;
     /* A ResourceClaim that is in use would stay until its pods have ended. */
-    if (mp_list_has(mp_path(step->now, "metadata.finalizers"), STR(RESOURCE_CLAIM_FINALIZER)))
-        return false;
+    if (protects_allocation(step->now)) return false;
     return !undo_step_is_of(step, "pods") ||
            mp_is(mp_path(step->wanted, "spec.restartPolicy"), "Always");
 }
@@ -115,6 +119,10 @@ static void fit_change(struct undo_steps *s, struct undo_step *step)
     struct mp wanted = step->wanted, metadata = mp_get(wanted, "metadata");
     if (!values_same(mp_get(metadata, "uid"), mp_get(step->planned, "uid"))) {
         fit_to_successor(s, step);
+        return;
+    }
+    if (protects_allocation(step->now) && !protects_allocation(wanted)) {
+        undo_step_skip(step, "its devices are allocated: delete its pods to free them", false);
         return;
     }
     record_write(&body,
