@@ -89,7 +89,8 @@ static bool claim_devices_check(struct request *r, const char *verb, bool is_on_
         struct mp_iter there = mp_items(mp_get(other, "devices"));
         bool is_kept = false;
         while (!is_kept && mp_iter_next(&there)) is_kept = mp_same(it.value, there.value);
-        if (!is_kept && !claim_driver_check(r, verb, is_on_node, mp_str(mp_get(it.value, "driver"))))
+        if (!is_kept &&
+            !claim_driver_check(r, verb, is_on_node, mp_str(mp_get(it.value, "driver"))))
             return false;
     }
     return true;

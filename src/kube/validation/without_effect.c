@@ -12,8 +12,8 @@
  * message. */
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
-static find_fn find_built_in_api, find_volume_type, find_foreign_annotations,
-    find_class_parameters, find_selinux_mount, find_managed_address, find_service_cidr;
+static find_fn find_built_in_api, find_volume_type, find_foreign_annotations, find_class_parameters,
+    find_selinux_mount, find_managed_address, find_service_cidr;
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "

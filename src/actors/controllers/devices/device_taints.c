@@ -16,8 +16,9 @@ enum { TAINT_RECHECK_S = 10 };
 struct device_taints {
     struct reconciler reconciler;
     struct recorder *recorder;
-    struct sorted_index pools;   /* All slices, by their pool. */
-    struct sorted_index tainted; /* The slices, by each of their devices that has a NoExecute taint. */
+    struct sorted_index pools; /* All slices, by their pool. */
+    struct sorted_index
+        tainted; /* The slices, by each of their devices that has a NoExecute taint. */
     struct sorted_index holders; /* The claims, by each of their devices. */
     struct buf key;
 };
@@ -136,9 +137,10 @@ static void device_taints_reconcile(struct reconciler *r, struct work_item *item
             continue;
         recorder_event(t->recorder, pod, "Normal", "DeviceTaintManagerEviction",
                        "Marking for deletion");
-        struct command *c = command_condition(
-            pod, r->queue.user, slice->revision, "DisruptionTarget", "True",
-            "DeletionByDeviceTaintManager", "Device Taint manager: deleting due to NoExecute taint");
+        struct command *c =
+            command_condition(pod, r->queue.user, slice->revision, "DisruptionTarget", "True",
+                              "DeletionByDeviceTaintManager",
+                              "Device Taint manager: deleting due to NoExecute taint");
         c->op = COMMAND_DELETE;
         work_item_send(item, c);
     }

@@ -58,8 +58,9 @@ static bool create_from_template(struct resource_claims *c, struct work_item *it
         pod_wait_for(c, pod, entry->template);
         return false;
     }
-    struct command *create = work_item_create(item, kind_resourceclaim, item->ns, str_of(name),
-                                              generated_claim_body(pod, entry->name, name, template));
+    struct command *create =
+        work_item_create(item, kind_resourceclaim, item->ns, str_of(name),
+                         generated_claim_body(pod, entry->name, name, template));
     create->status = doc_empty();
     work_item_send(item, create);
     const struct actor *a = world_actor(w, kind_resourceclaim, item->ns, str_of(name));
@@ -96,13 +97,14 @@ static bool generate_claims(struct resource_claims *c, struct work_item *item,
         char name[GENERATED_CLAIM_NAME];
         if (!entry.template.n) continue;
         const struct object *claim =
-            entry.claim.n ? world_get(c->reconciler.world, kind_resourceclaim, item->ns, entry.claim)
-                          : NULL;
+            entry.claim.n
+                ? world_get(c->reconciler.world, kind_resourceclaim, item->ns, entry.claim)
+                : NULL;
         if (claim && resource_claim_is_owned_by(claim, pod)) continue;
         is_complete = false;
         if (generate_claim(c, item, pod, &entry, name) && !str_is(entry.claim, name))
-            status =
-                pod_status_with_claim(status ? status : status_whole(pod->status), entry.name, name);
+            status = pod_status_with_claim(status ? status : status_whole(pod->status), entry.name,
+                                           name);
     }
     if (!status) return is_complete;
     struct command *command = command_on_version(COMMAND_STATUS, pod, item->queue->user, 0);

@@ -71,8 +71,7 @@ static enum mask_rule rule_of_string(struct mask_place at, struct mp map, struct
     if (str_is(key, "name") && mp_is(mp_get(map, "kind"), "User")) return MASK_USER;
     if (str_is(key, "name") && mp_is(mp_get(map, "kind"), "Group")) return MASK_GROUP;
     /* Selectors and tolerations must be masked like the labels and taints that they match. */
-    if (str_is(key, "values") ||
-        (str_is(key, "value") && word_list_ends("Toleration Taint", type)))
+    if (str_is(key, "values") || (str_is(key, "value") && word_list_ends("Toleration Taint", type)))
         return mask_names_person(mp_str(mp_get(map, "key"))) ? MASK_PERSON : MASK_NAME;
     if (str_is(key, "value") && word_list_ends(".Sysctl .PodDNSConfigOption", type))
         return MASK_NAME;

@@ -16,7 +16,7 @@ enum mask_rule {
     /* These stay in part. */
     MASK_MESSAGE,
     MASK_EXPRESSION,
-    MASK_LITERAL,  /* A string that expressions compare with their own, so it is masked like those. */
+    MASK_LITERAL, /* A string that expressions compare with their own, so it is masked like those. */
     MASK_MANIFEST, /* A copy of the object as JSON. */
     /* These stay, except for the people and addresses in them. */
     MASK_NAME, /* A name or enum value. If it has white space, it is masked as a message. */

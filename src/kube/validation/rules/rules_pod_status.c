@@ -98,7 +98,8 @@ static void status_condition_types(struct checker *c, struct mp conditions)
 
 static void status_resource_claims(struct checker *c, const struct check_scope *at, struct mp spec)
 {
-    struct mp list = check_get(at, "resourceClaimStatuses"), claims = mp_get(spec, "resourceClaims");
+    struct mp list = check_get(at, "resourceClaimStatuses"),
+              claims = mp_get(spec, "resourceClaims");
     struct map of_pod = {0}, seen = {0};
     unsigned i = 0;
     /* Earlier versions stored this field without checking it. */
