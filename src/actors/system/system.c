@@ -125,20 +125,20 @@ uint64_t system_level(const struct system *s)
 }
 
 /* Rejects a command whose documents are too large. It would make the whole entry too large, and all other commands in
- * that entry would fail with it. */
-static void decision_check_size(struct decision *d)
+ * that entry would fail with it. Returns `bytes` plus the size of the documents. */
+static size_t decision_check_size(struct decision *d, size_t bytes)
 {
     /* The limit leaves space for the commands that are already in the batch. */
     enum { MIB = 1024 * 1024, DOCUMENTS_MAX = 6 * MIB };
-    size_t bytes = 0;
     for (unsigned i = 0; i < d->count; i++) {
         const struct event *e = &d->events[i];
         bytes += (e->body ? e->body->len : 0) + (e->status ? e->status->len : 0);
     }
-    if (bytes <= DOCUMENTS_MAX) return;
+    if (bytes <= DOCUMENTS_MAX) return bytes;
     d->result = (struct result){.http = 413, .reason = "RequestEntityTooLarge"};
     snprintf(d->result.message, sizeof d->result.message, "the object would be larger than %d MiB",
              DOCUMENTS_MAX / MIB);
+    return bytes;
 }
 
 /* A split document is a pod's body, which comes from the API or from a stored template. The document that the open
@@ -225,6 +225,23 @@ static void system_queue(struct system *s, struct list *list, uint32_t *count, s
     ++*count;
 }
 
+size_t command_decide(struct system *s, const struct command *c, size_t bytes, struct decision *d)
+{
+    decide_command(s->world, c->actor, command_as_admitted(c), batch_time(s), d);
+    bytes = decision_check_size(d, bytes);
+    decision_check_documents(s, c, d);
+    return bytes;
+}
+
+void command_persist(struct system *s, struct command *c, struct decision *d)
+{
+    c->held = object_ref(c->actor->object);
+    c->actor->persisting = c;
+    admission_hold(s->admission, c, d);
+    system_place(s, c, &d->events[0]);
+    batch_add(s, c, d);
+}
+
 static void system_decide(struct system *s, struct actor *a, struct command *c)
 {
     if (command_answer_repeated(s, c)) return;
@@ -236,17 +253,15 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
     struct decision d = {.result.http = c->op == COMMAND_CREATE ? 201 : 200, .result.reason = ""};
     c->actor = a;
     if (!command_admit(s, c)) return;
-    decide_command(s->world, a, command_as_admitted(c), batch_time(s), &d);
-    decision_check_size(&d);
-    decision_check_documents(s, c, &d);
+    if (command_is_joint(c)) {
+        joint_command_admitted(s, c);
+        return;
+    }
+    command_decide(s, c, 0, &d);
     if (c->review && !command_stays_admitted(s, c, &d)) {
         /* The command's admission has been restarted, so this decision is discarded. */
     } else if (d.result.http < 400 && d.count && !c->dry_run) {
-        c->held = object_ref(a->object);
-        a->persisting = c;
-        admission_hold(s->admission, c, &d);
-        system_place(s, c, &d.events[0]);
-        batch_add(s, c, &d);
+        command_persist(s, c, &d);
     } else if (d.result.http < 400 && d.count) {
         command_answer_dry_run(s, c, &d);
     } else {

@@ -80,6 +80,15 @@ void subscribers_tell_lead(struct system *s);
 /* Continues with a command that system_send has already accepted. The command is decided immediately, or as soon as the
  * batch has space. */
 void system_continue(struct system *s, struct command *c);
+/* Decides an admitted command without any effect. `bytes` is the size of the documents that must share its entry. The
+ * result is that size with the command's own documents added. */
+size_t command_decide(struct system *s, const struct command *c, size_t bytes, struct decision *d);
+/* Adds the events of a decision to the batch. The actor decides no other command until they are committed. */
+void command_persist(struct system *s, struct command *c, struct decision *d);
+
+/* A command from system_send_jointly is passed to joint.c once it is admitted, instead of being decided. */
+bool command_is_joint(const struct command *c);
+void joint_command_admitted(struct system *s, struct command *c);
 
 /* The functions that answer or reject a command (system_answers.c) deliver its result and then free it. */
 void command_answer(struct command *c, const struct result *r);
