@@ -149,6 +149,7 @@ unsigned claiming_turn(struct scheduler *s, uint64_t now_ms)
         enum claims_state state = each_claim(s, p, p->assumed, claim_check);
         if (state == CLAIMS_WAIT) list_push(&s->queue.claiming, &p->claiming);
         if (state == CLAIMS_FAIL) claims_fail(s, p, now_ms);
+        if (state == CLAIMS_BOUND && p->devices) pending_find_devices(s, p);
         if (state == CLAIMS_BOUND) pod_send_binding(s, p);
         sent += state == CLAIMS_BOUND;
         if (system_turn_is_over(s->system)) break;

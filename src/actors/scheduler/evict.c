@@ -146,6 +146,7 @@ unsigned evict_for(struct scheduler *s, struct pending *p)
         pod_bind(s, p, node);
     } else {
         if (!p->group->blocked) queue_block(&s->queue, p->group);
+        devices_hold(s, p, node);
         pending_tell(s, p, node, why);
     }
     return sent + 1;
@@ -189,6 +190,11 @@ unsigned evict_holder(struct scheduler *s, struct pending *p)
 
 unsigned evict_again(struct scheduler *s, struct pending *p)
 {
+    if (p->devices) pending_find_devices(s, p);
+    if (p->devices && p->devices->delay == DELAY_WRITE) {
+        queue_block(&s->queue, p->group);
+        return 0;
+    }
     const struct pod_view *pod = pending_view(s, p);
     uint32_t index = (uint32_t)node_table_index(&s->placer.nodes, p->nominated);
     int64_t other = -1;
@@ -204,6 +210,7 @@ unsigned evict_again(struct scheduler *s, struct pending *p)
     }
     if (fit_allowed(&s->placer.nodes.rows[index], pod) &&
         preemption_is_in_progress(&s->preemption, index, pod->priority)) {
+        devices_hold(s, p, p->nominated);
         queue_block(&s->queue, p->group);
         return 0;
     }

@@ -17,9 +17,16 @@ static struct resident pending_resident(struct scheduler *s, const struct pendin
                              .state = (uint8_t)state};
 }
 
+struct object *pending_object(struct scheduler *s, const struct pending *p)
+{
+    struct actor *a = world_by_uid(system_world(s->system), &p->uid);
+    assert(a && a->object); /* A removed pod leaves the queue immediately. */
+    return a->object;
+}
+
 const struct pod_view *pending_view(struct scheduler *s, const struct pending *p)
 {
-    return p->with_claims ? &p->with_claims->view : placer_view(&s->placer, p->ns, p->body);
+    return p->devices ? &p->devices->view : pending_view_without_devices(s, p);
 }
 
 static struct pod_group_id pending_group_id(struct scheduler *s, const struct pending *p)
@@ -53,9 +60,7 @@ static void pending_find_volumes(struct scheduler *s, struct pending *p)
     p->with_claims = NULL;
     if (!view->claims) return;
     struct volume_source from = pending_volume_source(s);
-    struct actor *pod = world_by_uid(from.world, &p->uid);
-    assert(pod && pod->object);
-    p->with_claims = pod_with_claims_new(&from, pod->object, view);
+    p->with_claims = pod_with_claims_new(&from, pending_object(s, p), view);
 }
 
 void pod_count_volumes(struct scheduler *s, istr node, istr ns, struct str name, struct doc *body,
@@ -78,6 +83,7 @@ void pending_assume(struct scheduler *s, struct pending *p, istr node)
 void pending_unassume(struct scheduler *s, struct pending *p)
 {
     if (!p->assumed) return;
+    devices_release(p);
     struct resident like = pending_resident(s, p, RESIDENT_UNEVICTABLE);
     preemption_remove(&s->preemption, p->assumed, &like);
     if (p->with_claims)
@@ -99,6 +105,7 @@ void pending_unnominate(struct scheduler *s, struct pending *p)
 {
     if (!p->nominated) return;
     assert(!p->group);
+    devices_release(p);
     struct resident like = pending_resident(s, p, RESIDENT_NOMINATED);
     preemption_remove(&s->preemption, p->nominated, &like);
     p->nominated = NULL;
@@ -118,8 +125,11 @@ static void pending_enter_for(struct scheduler *s, struct pending *p, const stru
     p->body = doc_ref(pod->body);
     doc_unref(before);
     pending_find_volumes(s, p);
+    pending_find_devices(s, p);
     if (node) pending_nominate(s, p, node);
-    pending_regroup(s, p);
+    if (node) devices_hold(s, p, node);
+    /* The pod must not join a blocked group, where it would be reported at once. */
+    if (node || !pending_awaits_claim(s, p)) pending_regroup(s, p);
 }
 
 void pending_enter(struct scheduler *s, struct pending *p, const struct object *pod)
@@ -132,7 +142,11 @@ void pending_follow(struct scheduler *s, struct pending *p, const struct object 
     /* An assumed pod remains counted with the body that it had when its node was chosen. */
     if (p->assumed) return;
     istr node = p->nominations_sent ? p->nominated : nominated_node(pod);
-    if (p->body == pod->body && p->nominated == node) return;
+    if (p->body == pod->body && p->nominated == node) {
+        /* The status has the names of the claims that are generated from templates. */
+        if (p->devices && !node) pending_devices_changed(s, p);
+        return;
+    }
     if (p->body != pod->body) p->rewrites = 0;
     queue_leave(&s->queue, p);
     pending_unnominate(s, p);
@@ -144,6 +158,8 @@ bool pending_reevaluate(struct scheduler *s, struct pending *p)
 {
     if (p->nominated) return false;
     if (p->with_claims) pending_find_volumes(s, p);
+    if (p->devices) pending_find_devices(s, p);
+    if (pending_awaits_claim(s, p)) return true;
     struct pod_group_id id = pending_group_id(s, p);
     if (digest_equal(&id.shape, &p->group->id.shape)) return false;
     pending_regroup(s, p);

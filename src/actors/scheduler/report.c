@@ -59,9 +59,11 @@ static bool pod_group_explain(struct scheduler *s, struct pod_group *group, uint
     const struct pod_view *pod = pending_view(s, pod_group_first(group));
     if (work_end != UINT64_MAX && !placer_prepare(&s->placer, pod)) return group->message.len > 0;
     placer_explain(&s->placer, pod, &why);
-    group->first_half = why.len;
+    size_t first_half = why.len;
     if (system_has_feature(s->system, FEATURE_NOMINATION))
         preemption_explain(&s->preemption, pod, &why);
+    if (devices_resume(s) && work_end != UINT64_MAX) return group->message.len > 0;
+    group->first_half = first_half;
     group->message_sequence = nodes->sequence;
     group->message_ms = now_ms;
     if (group->message.len && strcmp(group->message.data, why.data) == 0) return true;

@@ -5,8 +5,6 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 
-#include <assert.h>
-
 /* Blocked groups are retried when a change may have freed capacity, but at most once every WAIT_MS, and in any case
  * every RETRY_MS. A pod whose binding was rejected is retried after WAIT_MS. If admission keeps rejecting it, that
  * delay doubles up to WAIT_DOUBLINGS times. */
@@ -30,14 +28,8 @@ void pod_report_bound(struct scheduler *s, const struct result *r)
                        pod->id->ns, pod->id->name, pod->node);
 }
 
-static void bind_answered(struct command *c, const struct result *r)
+void pod_binding_refused(struct scheduler *s, struct pending *p, const struct result *r)
 {
-    struct scheduler *s = c->data;
-    if (r->http < 400) {
-        pod_report_bound(s, r);
-        return;
-    }
-    struct pending *p = queue_find(&s->queue, &c->uid);
     s->counts.refused++;
     if (!p || !p->assumed) return;
     histogram_add(&s->counts.attempts[ATTEMPT_ERROR],
@@ -47,26 +39,44 @@ static void bind_answered(struct command *c, const struct result *r)
     if (result_calls_for_backoff(r) && p->refusals < WAIT_DOUBLINGS) p->refusals++;
 }
 
+static void bind_answered(struct command *c, const struct result *r)
+{
+    struct scheduler *s = c->data;
+    if (r->http < 400)
+        pod_report_bound(s, r);
+    else
+        pod_binding_refused(s, queue_find(&s->queue, &c->uid), r);
+}
+
 void pod_bind(struct scheduler *s, struct pending *p, istr node)
 {
     queue_leave(&s->queue, p);
     pending_unnominate(s, p);
     pending_assume(s, p, node);
     p->attempt_began_ms = s->counts.attempt_began_ms;
-    if (!p->with_claims || !pod_claims_volumes(s, p)) pod_send_binding(s, p);
+    if (!p->with_claims || !pod_claims_volumes(s, p))
+        pod_send_binding(s, p);
+    else if (p->assumed)
+        devices_hold(s, p, node);
+}
+
+struct command *pod_binding_command(struct scheduler *s, const struct pending *p)
+{
+    struct command *c = command_on(COMMAND_BIND, pending_object(s, p), s->who, p->order);
+    c->node = p->assumed;
+    return c;
 }
 
 void pod_send_binding(struct scheduler *s, struct pending *p)
 {
-    struct actor *a = world_by_uid(system_world(s->system), &p->uid);
-    assert(a && a->object); /* A removed pod leaves the queue immediately. */
-    struct object *pod = object_ref(a->object);
-    struct command *c = command_on(COMMAND_BIND, pod, s->who, p->order);
-    c->node = p->assumed;
+    if (p->devices) {
+        devices_bind(s, p);
+        return;
+    }
+    struct command *c = pod_binding_command(s, p);
     c->done = bind_answered;
     c->data = s;
     system_send(s->system, c);
-    object_unref(pod);
 }
 
 /* Schedules the first pod of a group. It binds the pod to a node, preempts other pods for it, or blocks the group.
@@ -76,6 +86,7 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     struct scheduler_counts *counts = &s->counts;
     if (!counts->is_searching) counts->attempt_began_ms = controller_now_ms(s->system);
     counts->is_searching = false;
+    if (p->devices) devices_resume(s);
     if (p->nominated) return evict_again(s, p);
     /* The pod moved to another group, which may not be next in line. */
     if (pending_reevaluate(s, p)) return 0;
@@ -86,12 +97,12 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     int64_t index = -1;
     if (!tried || placer_may_fit_now(&s->placer, pod, since))
         index = placer_try_best(&s->placer, pod);
-    counts->is_searching = index == PLACER_UNFINISHED;
+    counts->is_searching = devices_need_another_search(s, pod, index) || index == PLACER_UNFINISHED;
     if (counts->is_searching) return 0;
     histogram_add(&counts->searches, controller_now_ms(s->system) - counts->attempt_began_ms);
-    bool may = index < 0 && system_has_feature(s->system, FEATURE_NOMINATION) &&
-               preemption_possible(&s->preemption, pod) &&
-               (!tried || preemption_may_help_now(&s->preemption, pod, since));
+    bool preempts = index < 0 && system_has_feature(s->system, FEATURE_NOMINATION) &&
+                    preemption_possible(&s->preemption, pod) && !devices_problem(pod);
+    bool may = preempts && (!tried || preemption_may_help_now(&s->preemption, pod, since));
     if (may && coverage_is_stale(s)) return 0;
     group->tried = index < 0;
     group->tried_at = s->placer.nodes.sequence;
@@ -99,23 +110,23 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
         pod_bind(s, p, s->placer.nodes.rows[index].name);
         return 1;
     }
-    unsigned sent = may ? evict_for(s, p) : 0;
-    if (sent) return sent;
+    unsigned moved = devices_abandon(s, p) + devices_move(s, p, false);
+    unsigned sent = may && !moved ? evict_for(s, p) : 0;
+    if (sent || devices_resume(s)) return sent;
+    if (preempts && !moved) moved = devices_move(s, p, true);
     counts->unschedulable++;
     histogram_add(&counts->attempts[ATTEMPT_UNSCHEDULABLE],
                   controller_now_ms(s->system) - counts->attempt_began_ms);
     queue_block(&s->queue, group);
     report_queue_group(s, group);
-    return evict_holder(s, p);
+    return moved + evict_holder(s, p);
 }
 
 static void schedule_retry(struct scheduler *s, uint64_t now_ms)
 {
     for (struct pending *p; (p = queue_due(&s->queue, now_ms));) {
-        struct actor *a = world_by_uid(system_world(s->system), &p->uid);
-        assert(a && a->object);
         /* The pod may have changed while its binding was in flight. */
-        pending_enter(s, p, a->object);
+        pending_enter(s, p, pending_object(s, p));
         if (system_turn_is_over(s->system)) break;
     }
     s->helped |= s->placer.helped;

@@ -143,6 +143,7 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
             s->helped |= placer_put_node(&s->placer, c->after);
         else
             placer_drop_node(&s->placer, istr_get(object_name(c->before)));
+        if (!c->before) devices_count(s, istr_get(object_name(c->after)));
     } else if (kind == kind_namespace) {
         placer_put_namespace(&s->placer, istr_get(object_name(c->after ? c->after : c->before)),
                              c->after);
@@ -160,6 +161,8 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
         s->helped = true;
     } else if (kind == s->kind_budget) {
         coverage_budget_changed(s, c->before, c->after);
+    } else {
+        devices_changed(s, c);
     }
 }
 
@@ -168,6 +171,8 @@ static void scheduler_forget(struct scheduler *s)
     at_once_forget(s);
     coverage_forget(s);
     pod_start_forget(s);
+    struct pending *p;
+    for (size_t i = 0; (p = map_next(&s->queue.by_uid, &i));) devices_release(p);
     queue_clear(&s->queue);
     pod_uids_clear(&s->uids);
     pod_finder_clear(&s->finder);
@@ -181,6 +186,7 @@ static void scheduler_restored(struct subscriber *sub)
     struct world *w = system_world(s->system);
     scheduler_forget(s);
     volume_index_free(&s->volumes);
+    devices_restart(s);
     driver_index_restored(&s->drivers, w);
     size_t nodes = world_count(w, kind_node), average = world_count(w, kind_pod) / (nodes + 1);
     node_table_reserve(&s->placer.nodes, nodes);
@@ -226,6 +232,8 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
                             .turn = schedule_turn,
                             .takes = "namespaces persistentvolumes csinodes.storage.k8s.io "
                                      "csistoragecapacities.storage.k8s.io "
+                                     "deviceclasses.resource.k8s.io resourceslices.resource.k8s.io "
+                                     "resourceclaims.resource.k8s.io "
                                      "poddisruptionbudgets.policy nodes pods",
                             .is_urgent = true};
     world_subscribe(system_world(system), &s->subscriber);
@@ -241,6 +249,7 @@ void scheduler_free(struct scheduler *s)
     scheduler_forget(s);
     volume_index_free(&s->volumes);
     driver_index_free(&s->drivers);
+    devices_free(s);
     placer_free(&s->placer);
     recorder_free(s->recorder);
     mem_free(s);
@@ -254,4 +263,5 @@ size_t scheduler_pending(const struct scheduler *s)
 void scheduler_sweep(struct scheduler *s, size_t slots)
 {
     pod_views_sweep(&s->placer.views, slots);
+    device_inventory_sweep(s->devices.index.inventory);
 }

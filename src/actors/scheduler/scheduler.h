@@ -7,7 +7,7 @@
  * The cost of a turn is bounded, however many pods are waiting.
  *
  * A pod that a client creates gets its node in the creation event itself, provided that no other pod is waiting and the
- * pod needs neither volumes nor preemption.
+ * pod needs no volumes, ResourceClaims or preemption.
  *
  * scheduler.c tracks changes to the world, schedule.c and at_once.c place pods, and report.c reports unschedulable
  * pods. ranking/placer.h chooses nodes, and pods/queue.h holds the waiting pods. */
@@ -23,7 +23,8 @@ struct scheduler *scheduler_start(struct system *s, enum scoring_strategy strate
 void scheduler_free(struct scheduler *s);
 size_t scheduler_pending(const struct scheduler *s);
 /* Checks the next `slots` slots of the table of pod views, and frees those of pods that are gone. The scheduler does
- * that slowly by itself, but a view may hold values that have been erased. */
+ * that slowly by itself, but a view may hold values that have been erased. So may the cached selectors
+ * of devices, which are dropped too. */
 void scheduler_sweep(struct scheduler *s, size_t slots);
 /* Appends the scheduler's metrics, using the same names as Kubernetes (base/metric_text.h). */
 void scheduler_put_metrics(const struct scheduler *s, struct buf *out);

@@ -5,6 +5,7 @@
  *   schedule.c        places pods from the queue
  *   at_once.c         places pods while they are being created
  *   claim_volumes.c   obtains volumes for their claims
+ *   device_*.c        allocate devices for them (devices.h)
  *   evict.c           preempts other pods for them
  *   coverage.c        tracks which pods the PodDisruptionBudgets cover
  *   report.c          reports pods that fit on no node */
@@ -12,6 +13,7 @@
 
 #include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/recorder.h"
+#include "actors/scheduler/devices.h"
 #include "actors/scheduler/pods/pod_uids.h"
 #include "actors/scheduler/pods/queue.h"
 #include "actors/scheduler/pods/volumes.h"
@@ -86,6 +88,7 @@ struct scheduler {
     struct rate_limit commands; /* Limits the rate at which unschedulable pods are reported. */
     struct volume_index volumes;
     struct driver_index drivers;
+    struct scheduler_devices devices;
     bool claim_freed; /* A pod with claims was preempted and has left its node. */
     struct recorder *recorder;
     istr who; /* The user name under which the scheduler sends commands. */
@@ -100,12 +103,14 @@ void pending_assume(struct scheduler *s, struct pending *p, istr node);
 void pending_unassume(struct scheduler *s, struct pending *p);
 void pending_nominate(struct scheduler *s, struct pending *p, istr node);
 void pending_unnominate(struct scheduler *s, struct pending *p);
+/* Returns the current version of the pod. */
+struct object *pending_object(struct scheduler *s, const struct pending *p);
 /* Returns the scheduler's view of the pod. The view can change when the pod enters a group. */
 const struct pod_view *pending_view(struct scheduler *s, const struct pending *p);
 /* Moves the pod into the group of pods that are equivalent to it. */
 void pending_regroup(struct scheduler *s, struct pending *p);
-/* Re-evaluates the pod's claims and the constraints that other pods place on it. Returns true if the pod moved to
- * another group as a result. */
+/* Re-evaluates the pod's claims and the constraints that other pods place on it. Returns true if the pod left
+ * its group as a result. */
 bool pending_reevaluate(struct scheduler *s, struct pending *p);
 /* Reevaluates the pods that a problem with this claim may hold up. Only the first pod of a blocked group is retried,
  * and that one may be waiting for another claim. */
@@ -146,6 +151,9 @@ extern const struct rate_limit schedule_rate;
 /* Binds the pod to this node, either immediately or once its claims have volumes there. */
 void pod_bind(struct scheduler *s, struct pending *p, istr node);
 void pod_send_binding(struct scheduler *s, struct pending *p);
+struct command *pod_binding_command(struct scheduler *s, const struct pending *p);
+/* Counts a rejected binding, and retries the pod later. `p` is NULL if the pod is no longer pending. */
+void pod_binding_refused(struct scheduler *s, struct pending *p, const struct result *r);
 /* Counts a successful binding and records a Scheduled event. */
 void pod_report_bound(struct scheduler *s, const struct result *r);
 void schedule_turn(struct subscriber *sub, uint64_t now_ms);

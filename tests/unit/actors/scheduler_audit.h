@@ -15,6 +15,14 @@ static inline void audit_fill(struct placer *fresh, struct scheduler *s, struct 
         placer_put_namespace(fresh, istr_get(actor_name(a)), a->object);
     for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL))
         placer_put_node(fresh, a->object);
+    for (uint32_t i = 0; i < s->placer.nodes.count; i++) {
+        const struct node_row *row = &s->placer.nodes.rows[i];
+        if (!row->object) continue;
+        assert_int_equal(
+            row->devices.available,
+            device_inventory_count(s->devices.index.inventory, row->name, NULL).available);
+        node_table_set_devices(&fresh->nodes, row->name, row->devices);
+    }
     for (struct actor *a = world_first(w, kind_pod, NULL); a; a = world_next(a, NULL)) {
         const struct object *o = a->object;
         if (!o->node || pod_is_finished(o)) continue;

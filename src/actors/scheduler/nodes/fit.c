@@ -32,9 +32,24 @@ bool fit_selects(const struct node_row *row, const struct pod_view *p)
     return taints_first_untolerated(taints, p->tolerations).type == MP_END;
 }
 
-bool fit_allowed(const struct node_row *row, const struct pod_view *p)
+static bool fit_allowed_without_devices(const struct node_row *row, const struct pod_view *p)
 {
     return fit_selects(row, p) && (!p->volumes || volumes_allow(p->volumes, row->object));
+}
+
+bool fit_allowed(const struct node_row *row, const struct pod_view *p)
+{
+    return fit_allowed_without_devices(row, p) && fit_devices(row, p, NULL) != DEVICES_REJECT;
+}
+
+uint16_t fit_rank(const struct node_row *row, const struct pod_view *p)
+{
+    int cost = fit_allowed_without_devices(row, p) ? fit_devices(row, p, NULL) : DEVICES_REJECT;
+    if (cost == DEVICES_REJECT) return UINT16_MAX;
+    /* The cost becomes a bonus, because adding it would spill into the count of taints. */
+    uint32_t penalty = fit_penalty(row, p), most = penalty % FIT_PENALTY_TAINT;
+    uint32_t bonus = p->devices ? (uint32_t)(DEVICES_COST_MAX - cost) : 0;
+    return (uint16_t)(penalty - (bonus < most ? bonus : most));
 }
 
 /* A single taint outweighs any amount of preferred affinity. */

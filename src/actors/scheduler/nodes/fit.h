@@ -5,14 +5,24 @@
 #pragma once
 
 #include "actors/scheduler/nodes/node_table.h"
+#include "actors/scheduler/pods/pod_devices.h"
 
 /* Returns whether the node is ready or the pod tolerates an unready node, as pods that set up a node's network do. */
 bool fit_ready(const struct node_row *row, const struct pod_view *p);
 /* Returns whether the node exists, is ready and schedulable, and is selected and tolerated by the pod. The result
  * changes only when the row's version does. */
 bool fit_selects(const struct node_row *row, const struct pod_view *p);
-/* Works like fit_selects, and also checks that the node can use the pod's volumes. */
+/* Works like fit_selects, and also checks that the node can use the pod's volumes and ResourceClaims. */
 bool fit_allowed(const struct node_row *row, const struct pod_view *p);
+/* Returns the result of devices_cost, or 0 for a pod without ResourceClaims. The node must exist. */
+static inline int fit_devices(const struct node_row *row, const struct pod_view *p, struct buf *why)
+{
+    if (!p->devices) return 0;
+    return devices_cost(p->devices, (struct device_node){row->name, row->object, row->version},
+                        why);
+}
+/* Combines fit_allowed, fit_penalty and fit_devices. Returns UINT16_MAX if the pod is not allowed on the node. */
+uint16_t fit_rank(const struct node_row *row, const struct pod_view *p);
 /* fit_penalty scores a node by preferred node affinity and PreferNoSchedule taints, from 0 (best) to FIT_PENALTY_MAX
  * (worst). The score changes only when the row's version does. */
 enum { FIT_PENALTY_MAX = 0xfffe, FIT_PENALTY_TAINT = 0x1000 /* The penalty per taint. */ };

@@ -95,12 +95,19 @@ struct pod_source pod_source_of(istr ns, const struct doc *body)
 /* --- the relevant fields of a spec --- */
 
 static const char *const container_fields[] = {"resources", "ports", "restartPolicy", NULL};
-static const char *const spec_fields[] = {"affinity",        "topologySpreadConstraints",
-                                          "nodeSelector",    "tolerations",
-                                          "resources",       "overhead",
-                                          "hostNetwork",     "priority",
-                                          "schedulerName",   "preemptionPolicy",
-                                          "schedulingGates", NULL};
+static const char *const spec_fields[] = {"affinity",
+                                          "topologySpreadConstraints",
+                                          "nodeSelector",
+                                          "tolerations",
+                                          "resources",
+                                          "overhead",
+                                          "hostNetwork",
+                                          "priority",
+                                          "schedulerName",
+                                          "preemptionPolicy",
+                                          "schedulingGates",
+                                          "resourceClaims",
+                                          NULL};
 
 /* Appends the iterator's current field if it is one of `fields`, and returns whether it was. */
 static bool field_copy(const struct mp_iter *it, const char *const *fields, struct buf *out)
@@ -179,6 +186,7 @@ void pod_view_read(struct pod_view *p, const struct pod_source *from,
     p->priority = priority_of(spec);
     struct str scheduler = mp_str(mp_get(spec, "schedulerName"));
     p->ours = !scheduler.n || str_is(scheduler, "default-scheduler");
+    p->resource_claims = mp_get(spec, "resourceClaims").count > 0;
     p->gated = pod_is_gated(spec);
     p->preempts = !mp_is(mp_get(spec, "preemptionPolicy"), "Never");
     p->spreads = mp_get(spec, "topologySpreadConstraints").count > 0;

@@ -8,6 +8,7 @@
 #include "actors/scheduler/pods/pod_rules.h"
 #include "actors/scheduler/pods/resources.h"
 
+struct pod_devices;
 struct pod_volumes;
 
 struct pod_view {
@@ -51,6 +52,9 @@ struct pod_view {
     /* The constraints that the pod's volumes place on its node. It is NULL if there are none, or if they have not been
      * looked up yet, because they depend on other objects in the pod's namespace. */
     const struct pod_volumes *volumes;
+    bool resource_claims; /* The pod has spec.resourceClaims. */
+    /* The constraints of those claims. Like `volumes`, they are set only in a pending pod's own copy of the view. */
+    const struct pod_devices *devices;
 };
 
 /* The parts of a pod on which its view depends. The slices point into the pod's body. */

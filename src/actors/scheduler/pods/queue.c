@@ -1,5 +1,6 @@
 #include "actors/scheduler/pods/queue.h"
 
+#include "actors/scheduler/pods/pod_devices.h"
 #include "actors/scheduler/pods/volumes.h"
 #include "base/mem.h"
 
@@ -197,6 +198,7 @@ void queue_remove(struct queue *q, struct pending *p)
     queue_leave(q, p);
     map_del(&q->by_uid, &p->uid, sizeof p->uid);
     doc_unref(p->body);
+    pod_devices_free(p->devices);
     pod_with_claims_free(p->with_claims);
     mem_free(p);
 }

@@ -3,7 +3,7 @@
  * Pods with the same priority and scheduling requirements (`shape` in pod_view.h) form a group. A node that does not
  * fit the first pod of a group fits none of them, so a group is tried, blocked and woken as a whole. A hundred thousand
  * unschedulable pods therefore cost a single pass over the nodes. Pods with a nominated node are grouped separately. At
- * any time, a pending pod is in its group, waits in `claiming` for its volumes, has a binding in flight, or waits in
+ * any time, a pending pod is in its group, waits in `claiming` for volumes or devices, has a binding in flight, or waits in
  * `later` for a retry. This code does no I/O and runs on the core thread. */
 #pragma once
 
@@ -57,6 +57,11 @@ struct pending {
     struct doc *body;
     /* The pod's view including its volumes, or NULL if it has no claims or CSI volumes. */
     struct pod_with_claims *with_claims;
+    /* The pod's view including its volumes and ResourceClaims, or NULL if it has no ResourceClaims. */
+    struct pod_devices *devices;
+    /* The devices that are kept for the pod while it waits for victims or volumes, or NULL. */
+    struct device_hold *hold;
+    bool awaits_claim; /* The pod is in queue.later only until a ResourceClaim changes. */
     /* The node that was chosen for the pod, while the binding is in flight or the pod's claims are getting their
      * volumes there. It is NULL otherwise. */
     istr assumed;

@@ -1,5 +1,6 @@
 #include "actors/scheduler/pods/reason_history.h"
 
+#include "actors/scheduler/pods/pod_devices.h"
 #include "base/mem.h"
 
 #include <ctype.h>
@@ -23,6 +24,18 @@ struct str reason_first_half(struct str message)
     return text_before(message, " preemption: ");
 }
 
+/* The details after a colon do not make a new reason. For devices they are the actual reason, so only their numbers are
+ * ignored. */
+static uint64_t reason_id(struct str text)
+{
+    struct str head = text_before(text, ":");
+    uint64_t id = XXH3_64bits(head.p, head.n);
+    if (!str_is(head, CLAIMS_UNALLOCATABLE)) return id;
+    for (size_t i = head.n; i < text.n; i++)
+        if (!isdigit((unsigned char)text.p[i])) id = id * 31 + (unsigned char)text.p[i];
+    return id;
+}
+
 /* Reads a message such as "0/5 nodes are available: 2 node(s) were unschedulable, 3 Insufficient cpu." */
 static struct reason_ids reason_ids_read(struct str message)
 {
@@ -36,8 +49,7 @@ static struct reason_ids reason_ids_read(struct str message)
             number++;
         /* A part without a number continues the previous reason. */
         if (ids.count && number < 2) continue;
-        part = text_before((struct str){part.p + number, part.n - number}, ":");
-        ids.at[ids.count++] = XXH3_64bits(part.p, part.n);
+        ids.at[ids.count++] = reason_id((struct str){part.p + number, part.n - number});
     }
     return ids;
 }

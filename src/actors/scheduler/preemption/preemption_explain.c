@@ -93,7 +93,8 @@ static bool bucket_is_uniform(const struct node_bucket *b, const struct victim_q
             return true;
         all_large &= lane >= 0 && wanted->amount <= b->smallest[lane];
     }
-    return all_large && !q->pod->volumes && !(q->demands && demands_need_peers(q->demands));
+    return all_large && !q->pod->volumes && !q->pod->devices &&
+           !(q->demands && demands_need_peers(q->demands));
 }
 
 static void reasons_of_class(const struct victim_question *q, const struct shared_ranking *ranking,
@@ -143,8 +144,9 @@ void preemption_explain(struct preemption *e, const struct pod_view *pod, struct
     int64_t only = pod->only_node ? node_table_index(t, pod->only_node) : -1;
     bool exists = only >= 0 && t->rows[only].object;
     if (exists) reasons_of_node(&q, (uint32_t)only);
-    if (pod->only_node && t->present > exists) reasons_add_nodes(r, t->present - exists, NO_HELP);
-    if (!pod->only_node) reasons_of_all_nodes(&q);
+    bool skips_others = pod->only_node || devices_problem(pod);
+    if (skips_others && t->present > exists) reasons_add_nodes(r, t->present - exists, NO_HELP);
+    if (!skips_others) reasons_of_all_nodes(&q);
     buf_puts(out, " preemption: ");
     reasons_put(r, t->present, out);
     mem_free(r);

@@ -70,10 +70,17 @@ static bool reasons_of_ports_and_volumes(struct reasons *r, const struct node_ro
     return true;
 }
 
+/* Applies the last two filters, which are the rules about other pods and the ResourceClaims. */
 static void reasons_of_demands(void *ctx, uint32_t node)
 {
     struct question *q = ctx;
-    if (q->demands) q->obstacles[demands_obstacle(q->demands, node)]++;
+    enum obstacle obstacle = q->demands ? demands_obstacle(q->demands, node) : OBSTACLE_NONE;
+    q->obstacles[obstacle]++;
+    if (obstacle || !q->pod->devices) return;
+    buf_auto struct buf why = BUF_INIT;
+    q->work++;
+    if (fit_devices(&q->nodes->rows[node], q->pod, &why) == DEVICES_REJECT)
+        reasons_add(q->reasons, "%s", why.data);
 }
 
 /* Adds the reason of the first filter that rejects a node with enough space, checking the filters in the same order as
@@ -163,14 +170,16 @@ static void reasons_add_counted(struct question *q)
         reasons_add_nodes(q->reasons, q->obstacles[o], obstacle_text(o));
 }
 
-/* Handles a pod whose node affinity names a single node. The other nodes are not examined. */
+/* Handles a pod whose node affinity or allocated claim names a single node. The other nodes are not examined. */
 static void reasons_of_only_node(struct question *q)
 {
     int64_t index = node_table_index(q->nodes, q->pod->only_node);
     bool exists = index >= 0 && q->nodes->rows[index].object;
     if (exists) reasons_of_node(q, (uint32_t)index);
     reasons_add_nodes(q->reasons, q->nodes->present - exists,
-                      "node(s) didn't satisfy plugin(s) [NodeAffinity]");
+                      q->pod->devices && q->pod->devices->only_node
+                          ? CLAIM_UNAVAILABLE
+                          : "node(s) didn't satisfy plugin(s) [NodeAffinity]");
 }
 
 void placer_explain(struct placer *placer, const struct pod_view *pod, struct buf *out)
@@ -180,8 +189,10 @@ void placer_explain(struct placer *placer, const struct pod_view *pod, struct bu
         buf_puts(out, "no nodes available to schedule pods");
         return;
     }
-    if (pod->volumes && pod->volumes->problem) {
-        buf_printf(out, "0/%u nodes are available: %s.", t->present, pod->volumes->problem);
+    const char *problem =
+        pod->volumes && pod->volumes->problem ? pod->volumes->problem : devices_problem(pod);
+    if (problem) {
+        buf_printf(out, "0/%u nodes are available: %s.", t->present, problem);
         return;
     }
     struct question q = {.nodes = t,

@@ -138,8 +138,7 @@ static struct heap_item ranked_node_refresh(struct ranking *c, const struct node
     struct ranked_node *node = &c->ranked[index];
     if (node->version != row->version) {
         node->version = row->version;
-        node->penalty =
-            fit_allowed(row, pod) ? (uint16_t)fit_penalty(row, pod) : (uint16_t)UINT16_MAX;
+        node->penalty = fit_rank(row, pod);
     }
     return ranking_item(c, w, index, pod);
 }

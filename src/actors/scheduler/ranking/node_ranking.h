@@ -23,7 +23,7 @@ struct ranking_id {
 
 struct ranked_node {
     uint64_t version : 48; /* The version of the node's row when `penalty` was computed. */
-    /* The result of fit_penalty, or UINT16_MAX if the pod is not allowed on the node. */
+    /* The result of fit_rank, which is UINT16_MAX if the pod is not allowed on the node. */
     uint64_t penalty : 16;
     /* The heap that contains the node. Without a partition, it is the index of the node's zone. */
     uint32_t heap;

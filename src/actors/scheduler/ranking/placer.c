@@ -195,6 +195,7 @@ static bool placer_search_shared(struct placer *p, const struct pod_view *pod,
 
 int64_t placer_try_best(struct placer *p, const struct pod_view *pod)
 {
+    if (devices_problem(pod)) return -1;
     struct demands *d = topology_demands(&p->topology, pod);
     if (pod->only_node) return placer_only(p, pod, d);
     if (d) partition_mark_demands(&p->topology, d);
@@ -229,6 +230,7 @@ int64_t placer_best_again(struct placer *p, const struct pod_view *pod, istr nod
 
 bool placer_may_fit_now(struct placer *p, const struct pod_view *pod, uint64_t since)
 {
+    if (devices_problem(pod)) return false;
     const struct node_table *t = &p->nodes;
     uint64_t behind = t->sequence - since;
     struct demands *d = topology_demands(&p->topology, pod);

@@ -1,6 +1,7 @@
 #include "actors/scheduler/ranking/reasons.h"
 
 #include "base/mem.h"
+#include "base/utf8_cut.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -42,6 +43,7 @@ void reasons_add(struct reasons *r, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
+    utf8_mend_end(text);
     reasons_add_nodes(r, 1, text);
 }
 

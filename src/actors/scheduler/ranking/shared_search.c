@@ -55,9 +55,12 @@ static void walk_examine(void *ctx, uint32_t node)
     worth.same =
         packing_rank(row, &b->size, w->pod) + spread_count(s->world->spread, s->owner, node);
     worth.load += w->ranking->items[node].load;
-    if (search_is_improved_by(s, &worth) && fit_room(row, w->pod) &&
-        (!w->pod->volumes || volumes_allow(w->pod->volumes, row->object)))
-        s->best = worth;
+    if (!search_is_improved_by(s, &worth) || !fit_room(row, w->pod) ||
+        (w->pod->volumes && !volumes_allow(w->pod->volumes, row->object)))
+        return;
+    int cost = fit_devices(row, w->pod, NULL);
+    worth.cost += cost;
+    if (!cost || (cost != DEVICES_REJECT && search_is_improved_by(s, &worth))) s->best = worth;
 }
 
 /* Visits the nodes of a subtree in order. Returns false if the rest of the bucket need not be visited. */

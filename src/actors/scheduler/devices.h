@@ -1,0 +1,70 @@
+/* The parts of the scheduler that deal with ResourceClaims (docs/internals/devices.md). The functions that take a
+ * pending pod do nothing if it has no such claims. */
+#pragma once
+
+#include "actors/scheduler/pods/pod_devices.h"
+#include "actors/scheduler/pods/queue.h"
+
+struct scheduler;
+
+struct scheduler_devices {
+    struct device_index index;
+    /* Counts the inventories, because a binding in flight can outlive the one in which it occupies devices. */
+    uint64_t generation;
+    /* A class or a device of several nodes has changed, so rankings may have wrong verdicts for any node. */
+    bool is_stale;
+    struct buf uncounted; /* The indexes of the nodes whose device counts are out of date. */
+};
+
+/* --- device_changes.c follows slices, classes and claims --- */
+
+/* Starts with an empty inventory. The queue must be empty. */
+void devices_restart(struct scheduler *s);
+void devices_free(struct scheduler *s);
+/* Handles a change if it concerns a slice, a class or a claim. */
+void devices_changed(struct scheduler *s, const struct change *c);
+/* Copies the numbers of the node's devices into the node table. */
+void devices_count(struct scheduler *s, istr node);
+/* Occupies the devices of an allocation if `sign` is 1, or releases them if it is -1. */
+void devices_occupy(struct scheduler *s, struct mp allocation, int sign);
+/* Makes the rankings check the nodes that a slow search has skipped. Returns whether there were any. */
+bool devices_resume(struct scheduler *s);
+/* Call this after a search has found the node with this index, or none if it is -1. Returns true if the search must be
+ * repeated, because it has skipped nodes or relied on outdated verdicts. */
+bool devices_need_another_search(struct scheduler *s, const struct pod_view *pod, int64_t index);
+struct device_source devices_source(struct scheduler *s);
+/* Returns the pod's view with its volumes, but without its ResourceClaims. */
+const struct pod_view *pending_view_without_devices(struct scheduler *s, const struct pending *p);
+/* Returns the current version of a claim of the pod, or NULL. */
+struct object *pending_claim(struct scheduler *s, const struct pending *p,
+                             const struct claim_use *use);
+/* Releases the devices that the pod holds, and reads its claims again. */
+void pending_find_devices(struct scheduler *s, struct pending *p);
+/* Handles a change to a claim of the pod, or to the names of its claims. */
+void pending_devices_changed(struct scheduler *s, struct pending *p);
+/* If a claim of the pod is about to be created or written, sets the pod aside without a report and returns true. */
+bool pending_awaits_claim(struct scheduler *s, struct pending *p);
+/* Lets the next pod that waits for a write to this claim continue. */
+void wanted_claim_wake_next(struct scheduler *s, const struct wanted_claim *claim);
+
+/* --- device_binding.c allocates devices --- */
+
+/* Keeps other pods from taking the devices that the pod would get on this node, while it waits for victims or
+ * volumes. */
+void devices_hold(struct scheduler *s, struct pending *p, istr node);
+void devices_release(struct pending *p);
+/* Allocates and reserves the claims of an assumed pod, and binds it in the same log entry. If devices have binding
+ * conditions, the pod waits in queue.claiming instead of being bound. */
+void devices_bind(struct scheduler *s, struct pending *p);
+
+/* --- device_moves.c takes allocations back --- */
+
+/* Handles a pod that fits on no node, by deallocating its unused claims if it would fit without their allocations. With
+ * `may_preempt`, it is enough that it could preempt other pods. Returns the number of commands sent. */
+unsigned devices_move(struct scheduler *s, struct pending *p, bool may_preempt);
+/* Gives up the pod's claims whose binding conditions have failed. Returns the number of commands sent. */
+unsigned devices_abandon(struct scheduler *s, struct pending *p);
+/* Returns the pod as it would be if its movable claims were deallocated. Their devices count as free until the result
+ * is passed to devices_suppose_end. */
+struct pod_devices *devices_suppose_moved(struct scheduler *s, const struct pending *p);
+void devices_suppose_end(struct scheduler *s, const struct pending *p, struct pod_devices *moved);
