@@ -6,6 +6,7 @@
 #include "actors/admission/admission_cache.h"
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/admission/plugins/account_volume.h"
+#include "actors/admission/plugins/cluster_level.h"
 #include "actors/admission/plugins/device_admin.h"
 #include "actors/admission/plugins/node_taint.h"
 #include "actors/admission/plugins/plugin.h"
@@ -17,6 +18,7 @@
 #include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
+#include "proto/log/features.h"
 #include "proto/object/doc_split.h"
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
@@ -33,6 +35,7 @@ struct admission {
     const struct token_issuer *issuer;
     size_t older_nodes; /* The number of nodes for which node_needs_token_secrets is true. */
     unsigned disabled_plugins;
+    uint64_t supported_level;
     bool lacks_controllers;
     bool security_waits;
     bool has_legacy_behavior;
@@ -360,6 +363,18 @@ void admission_set_security(struct admission *a, bool enforced)
     admission_cache_clear(&a->cache);
 }
 
+uint64_t admission_level(const struct admission *a)
+{
+    return a->world->format > a->supported_level ? a->world->format : a->supported_level;
+}
+
+void admission_set_supported_level(struct admission *a, uint64_t level)
+{
+    uint64_t before = admission_level(a);
+    a->supported_level = level;
+    if (admission_level(a) < before) admission_cache_clear(&a->cache);
+}
+
 static void node_changed(struct admission *a, const struct change *change)
 {
     size_t before = a->older_nodes;
@@ -436,6 +451,7 @@ struct admission *admission_new(const struct admission_options *options)
                                         .restored = admission_restored,
                                         .entry_done = admission_count_quotas};
     a->world = w;
+    a->supported_level = LEVEL_NEWEST;
     a->issuer = options->issuer;
     a->disabled_plugins = options->disabled_plugins;
     a->lacks_controllers = options->lacks_controllers;

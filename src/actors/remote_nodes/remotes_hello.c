@@ -1,6 +1,7 @@
 /* Handles the hello message of a connecting agent. The agent is redirected to the leader, rejected, or welcomed and
  * sent its pods. */
 #include "actors/remote_nodes/remotes_internal.h"
+#include "proto/node/node_features.h"
 
 enum {
     REBOOTED_RETRY_MS = 1000,
@@ -134,6 +135,7 @@ static void hello_welcome(struct remotes *r, struct remote *remote, struct remot
     remote->link = report->link;
     remote->agent = report->agent;
     remote->left = false;
+    remote->ignores_features = node_features_are_unknown_to(doc_root(report->status));
     report->agent = NULL;
     r->connected++;
     list_push(&r->sessions, &remote->session);

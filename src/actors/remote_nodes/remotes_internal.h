@@ -31,7 +31,9 @@ struct remote {
     uint64_t link, heard_ms;
     /* The connected agent, or NULL if there is none or it did not identify itself. */
     struct node_agent *agent;
-    bool left; /* This leader has seen the node's last connection close. */
+    bool left;             /* This leader has seen the node's last connection close. */
+    bool ignores_features; /* The agent is too old to reject pods for their features. */
+    bool owes_rejections;  /* A rejection on its behalf could not be written. */
     /* Until this time, a new agent cannot displace a live connection without a check that the owner is gone. */
     uint64_t contested_ms;
     struct rival *rival; /* The rival agent, or NULL if there is none. This struct owns it. */
@@ -121,6 +123,11 @@ void rival_forget(struct remote *remote);
 /* Returns the owner's status, with an AgentConflict condition added if the node has a proven rival. It also records the
  * status as the owner's sign of life (rival.answered). Takes over the reference to `status`. */
 struct doc *rival_mark_status(struct remote *remote, struct doc *status);
+
+/* Returns whether the pod must not be sent, because the agent would ignore one of its fields. The pod is then marked as
+ * failed, as a newer agent would do itself (remotes_features.c). */
+bool remotes_reject_pod(struct remotes *r, struct remote *remote, const struct object *pod);
+void remotes_retry_rejections(struct remotes *r, struct remote *remote);
 
 /* Handles the hello message of a connecting agent (remotes_hello.c). */
 void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_report *report,

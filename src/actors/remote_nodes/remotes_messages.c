@@ -147,6 +147,7 @@ static const struct referring *referring_of(struct remotes *r, struct doc *body)
 
 void remotes_queue_pod(struct remotes *r, struct remote *remote, struct object *pod)
 {
+    if (remotes_reject_pod(r, remote, pod)) return;
     struct remote_message *m = remotes_queue(remote->edge, remote->link, NODE_MESSAGE_POD);
     m->pod = object_ref(pod);
     const struct referring *known = referring_of(r, pod->body);

@@ -99,6 +99,7 @@ static void report_take(struct remotes *r, struct remote_edge *e, struct remote_
     case NODE_MESSAGE_HEARTBEAT:
         report_usage(r, remote, report, now_ms);
         rival_expire(r, remote, now_ms);
+        if (remote->owes_rejections) remotes_retry_rejections(r, remote);
         if (r->options.beat) r->options.beat(r->options.beats, remote->name, now_ms);
         break;
     case NODE_MESSAGE_NODE_STATUS:

@@ -1,5 +1,6 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
+#include "actors/admission/plugins/cluster_level.h"
 #include "actors/admission/quotas/quota.h"
 #include "actors/objects/world/world_bases.h"
 #include "actors/system/reserved_secrets.h"
@@ -118,6 +119,7 @@ void system_set_space(struct system *s, enum system_space space)
 void system_set_supported_level(struct system *s, uint64_t supported)
 {
     s->supported_level = supported;
+    admission_set_supported_level(s->world->admission, supported);
 }
 uint64_t system_level(const struct system *s)
 {

@@ -1,8 +1,11 @@
 /* Rejects a pod that uses features which no node supports, so that no part of a pod's spec is silently ignored.
  * rules.tsv lists those features. Pods from clients are checked before they reach admission, so this plugin covers pods
- * from controllers and ephemeral containers. */
+ * from controllers and ephemeral containers. It also rejects fields that older masters would not honor. */
+#include "actors/admission/plugins/cluster_level.h"
 #include "actors/admission/plugins/plugin.h"
+#include "base/mem.h"
 #include "kube/validation/validate.h"
+#include "proto/node/node_features.h"
 
 #include <stdio.h>
 
@@ -24,6 +27,33 @@ static unsigned put_causes(const struct causes *causes, const char *prefix, stru
     return found;
 }
 
+static bool masters_know_features(struct admission_request *r)
+{
+    uint64_t level = admission_level(r->world->admission);
+    if (level >= LEVEL_NEWEST) return true;
+    uint32_t early =
+        node_features_above_level(node_features_needed(mp_get(r->body, "spec")), level);
+    if (!early) return true;
+    const struct node_feature_row *row = node_features_first(early);
+    return admission_forbid(
+        r, "%s needs cluster level %u, but the cluster has level %u; upgrade all masters first",
+        row->field, (unsigned)feature_level(row->masters), (unsigned)level);
+}
+
+/* An ephemeral container joins a pod that has already passed the scheduler and the agent's admission. */
+static bool node_has_added_features(struct admission_request *r)
+{
+    istr name = r->actor->object->node;
+    const struct object *node = name ? world_get(r->world, kind_node, NULL, istr_str(name)) : NULL;
+    if (!node) return true;
+    uint32_t missing = node_features_needed(mp_get(r->body, "spec")) &
+                       ~node_features_needed(mp_get(r->old, "spec")) &
+                       node_features_lacking(doc_root(status_doc(node->status)));
+    if (!missing) return true;
+    mem_auto char *why = node_features_explain(missing);
+    return admission_forbid(r, "%s", why);
+}
+
 bool admit_supported(struct admission_request *r)
 {
     static const char added[] = "spec.ephemeralContainers";
@@ -35,7 +65,7 @@ bool admit_supported(struct admission_request *r)
     validate_support(kind_pod, r->body, &causes);
     unsigned found = causes.count ? put_causes(&causes, updates ? added : "", &text) : 0;
     causes_free(&causes);
-    if (!found) return true;
+    if (!found) return masters_know_features(r) && (!updates || node_has_added_features(r));
     decision_invalid(r->out, r->actor, "%s", text.data);
     struct result_cause *cause = &r->out->result.cause;
     *cause = (struct result_cause){.reason = "FieldValueForbidden", .field = "spec"};

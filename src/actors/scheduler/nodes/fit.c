@@ -21,7 +21,7 @@ bool fit_ready(const struct node_row *row, const struct pod_view *p)
 
 bool fit_selects(const struct node_row *row, const struct pod_view *p)
 {
-    if (!row->object || !fit_ready(row, p)) return false;
+    if (!row->object || !fit_ready(row, p) || p->features & row->lacking) return false;
     if (row->unschedulable && !taints_tolerate_cordon(p->tolerations)) return false;
     /* Reading the labels of every node would cost several cache misses for each. */
     if (p->selector.type != MP_END && !affinity_matches_node_selector(p->selector, row->object))

@@ -9,8 +9,8 @@
 
 /* Returns whether the node is ready or the pod tolerates an unready node, as pods that set up a node's network do. */
 bool fit_ready(const struct node_row *row, const struct pod_view *p);
-/* Returns whether the node exists, is ready and schedulable, and is selected and tolerated by the pod. The result
- * changes only when the row's version does. */
+/* Returns whether the node exists, is ready and schedulable, has the pod's features, and is selected and tolerated by
+ * the pod. The result changes only when the row's version does. */
 bool fit_selects(const struct node_row *row, const struct pod_view *p);
 /* Works like fit_selects, and also checks that the node can use the pod's volumes and ResourceClaims. */
 bool fit_allowed(const struct node_row *row, const struct pod_view *p);

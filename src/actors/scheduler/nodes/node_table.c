@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/work.h"
+#include "proto/node/node_features.h"
 #include "proto/object/condition.h"
 
 #include <assert.h>
@@ -168,7 +169,7 @@ static void row_set_zone(struct node_table *t, struct node_row *row, uint32_t zo
     row->zone = zone;
 }
 
-/* Reads the node's readiness and allocatable resources. Returns whether they changed. */
+/* Reads the node's readiness, features and allocatable resources. Returns whether they changed. */
 static bool row_read_status(struct node_row *row, struct mp status)
 {
     struct mp allocatable = mp_get(status, "allocatable");
@@ -185,6 +186,9 @@ static bool row_read_status(struct node_row *row, struct mp status)
                    pods_max != row->pods_max ||
                    !extended_equal(&extended, &row->extended_allocatable) ||
                    memcmp(&amounts, &row->allocatable, sizeof amounts) != 0;
+    uint32_t lacking = node_features_lacking(status);
+    changed |= lacking != row->lacking;
+    row->lacking = lacking;
     row->ready = ready;
     row->unreachable = unreachable;
     row->pods_max = pods_max;

@@ -37,6 +37,7 @@ struct node_row {
     uint32_t pods, pods_max;
     uint32_t next_free;
     struct node_devices devices;
+    uint32_t lacking; /* The features that the node lacks (proto/node/node_features.h). */
     struct resource_row allocatable;
     struct resource_sum used;
     struct extended extended_allocatable, extended_used;

@@ -4,6 +4,7 @@
 #include "base/intern.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
+#include "proto/node/node_features.h"
 #include "proto/object/pod.h"
 
 void pod_view_free(struct pod_view *p)
@@ -53,8 +54,11 @@ static struct digest digest_of_strings(const struct str *part, unsigned count)
 
 static struct digest filter_of(const struct pod_view *p)
 {
-    const struct str part[] = {p->selector.raw, p->affinity.raw, p->tolerations.raw};
-    return digest_of_strings(part, COUNT_OF(part));
+    const struct str part[] = {p->selector.raw,
+                               p->affinity.raw,
+                               p->tolerations.raw,
+                               {(const char *)&p->features, sizeof p->features}};
+    return digest_of_strings(part, COUNT_OF(part) - !p->features);
 }
 
 static struct digest shape_of(const struct pod_view *p, const struct digest *filter)
@@ -179,6 +183,7 @@ void pod_view_read(struct pod_view *p, const struct pod_source *from,
     p->selector = filled_or_nothing(mp_get(spec, "nodeSelector"));
     p->affinity = filled_or_nothing(mp_path(spec, "affinity.nodeAffinity"));
     p->tolerations = filled_or_nothing(mp_get(spec, "tolerations"));
+    p->features = node_features_needed(from->spec);
     p->node_keys = node_keys_read(p->selector, p->affinity);
     struct str only = affinity_only_node(p->affinity);
     p->only_node = only.n ? istr_hold(only) : NULL;

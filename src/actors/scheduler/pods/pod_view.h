@@ -34,7 +34,8 @@ struct pod_view {
     struct mp selector;    /* spec.nodeSelector. */
     struct mp affinity;    /* spec.affinity.nodeAffinity. */
     struct mp tolerations; /* spec.tolerations. */
-    /* A hash of `selector`, `affinity` and `tolerations`. It is never 0, which marks an empty cache slot. */
+    uint32_t features;     /* The node features that the pod needs. */
+    /* A hash of the four fields above. It is never 0, which marks an empty cache slot. */
     uint64_t filter;
     struct node_keys node_keys;
     /* The only node that the node affinity can match, or NULL if the affinity does not name one. */

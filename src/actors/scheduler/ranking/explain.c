@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
+#include "proto/node/node_features.h"
 
 #include <stdio.h>
 
@@ -28,6 +29,14 @@ static void reason_taint(struct reasons *r, uint32_t nodes, struct str key, stru
     char text[REASON_TEXT];
     snprintf(text, sizeof text, "node(s) had taint {%.*s: %.*s}, that the pod didn't tolerate",
              STR_ARGS(key), STR_ARGS(value));
+    reasons_add_nodes(r, nodes, text);
+}
+
+static void reason_feature(struct reasons *r, uint32_t nodes, uint32_t missing)
+{
+    char text[REASON_TEXT];
+    snprintf(text, sizeof text, "node(s) didn't match Pod's required features (%s)",
+             node_features_first(missing)->name);
     reasons_add_nodes(r, nodes, text);
 }
 
@@ -104,6 +113,8 @@ static void reasons_with_space(struct question *q, uint32_t node, uint32_t nodes
         reason_taint(r, nodes, mp_str(mp_get(taint, "key")), mp_str(mp_get(taint, "value")));
     else if (!fit_ready(row, p)) /* An unready node will get this taint shortly. */
         reason_taint(r, nodes, STR("node.kubernetes.io/not-ready"), STR(""));
+    else if (p->features & row->lacking)
+        reason_feature(r, nodes, p->features & row->lacking);
     else
         reasons_of_demands(q, node);
 }

@@ -86,6 +86,7 @@ static void class_id(const struct shared_ranking *r, const struct node_row *row,
 {
     const bool state[] = {row->ready, row->unreachable, row->unschedulable};
     buf_append(id, state, sizeof state);
+    buf_append(id, &row->lacking, sizeof row->lacking);
     for (uint32_t i = 0; i < r->selected; i++)
         id_add_value(id, node_value(row->object, r->keys[i]));
     if (!row->tainted) return;

@@ -347,6 +347,70 @@ static void each_node_gives_its_first_reason_and_equal_reasons_are_counted(void 
     yard_close(p);
 }
 
+#define AGENT "'kubeletVersion':'v1.36.0+logship.0.2.0'"
+
+static void declaring_node(struct placer *p, const char *name, const char *info,
+                           const char *declaration)
+{
+    mem_auto char *status = mem_printf(
+        "{%s'nodeInfo':{%s},'conditions':[{'type':'Ready','status':'True'}],'allocatable':{" ROOM
+        "}}",
+        declaration, info);
+    struct object *node = object_new(ident_new(kind_node, NULL, str_of(name)), fixture_doc("{}"),
+                                     fixture_doc(status));
+    placer_put_node(p, node);
+    object_unref(node);
+}
+
+static void pods_go_only_to_nodes_with_their_features(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *spec, *container, *feature, *declaration;
+    } rows[] = {
+        {"'hostUsers':false,", "", "UserNamespacesSupport",
+         "'runtimeHandlers':[{'name':'','features':{'userNamespaces':true}}],"},
+        {"'hostUsers':false,'runtimeClassName':'c',", "", "UserNamespacesSupport",
+         "'runtimeHandlers':[{'name':'h','features':{'userNamespaces':true}}],"},
+        {"", "'volumeMounts':[{'recursiveReadOnly':'Enabled'}]", "RecursiveReadOnlyMounts",
+         "'runtimeHandlers':[{'features':{'recursiveReadOnlyMounts':true}}],"},
+        {"'securityContext':{'supplementalGroupsPolicy':'Strict'},", "", "SupplementalGroupsPolicy",
+         "'features':{'supplementalGroupsPolicy':true},"},
+        {"", "'restartPolicy':'Never'", "ContainerRestartRules",
+         "'declaredFeatures':['ContainerRestartRules'],"},
+        {"", "'env':[{'valueFrom':{'fileKeyRef':{}}}]", "EnvFiles",
+         "'declaredFeatures':['EnvFiles'],"},
+        {"'volumes':[{'emptyDir':{'medium':'HugePages'}}],", "", "HugePageStorageMediumSize",
+         "'declaredFeatures':['HugePageStorageMediumSize'],"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct placer *p = yard_open();
+        mem_auto char *why = mem_printf(
+            "0/2 nodes are available: 2 node(s) didn't match Pod's required features (%s).",
+            rows[i].feature);
+        declaring_node(
+            p, "n1", AGENT,
+            "'runtimeHandlers':[{'name':'h','features':{'recursiveReadOnlyMounts':true}}],");
+        goes_to(p,
+                "'hostUsers':true,'initContainers':[{'restartPolicy':'Always'},{'restartPolicy':'"
+                "OnFailure'}],",
+                "'restartPolicy':'Always','env':[{'name':'fileKeyRef'}],'volumeMounts':[{'"
+                "recursiveReadOnly':'IfPossible'}]",
+                "n1");
+        declaring_node(p, "n2", AGENT, "");
+        goes_to(p, rows[i].spec, rows[i].container, why);
+        declaring_node(p, "n2", AGENT, rows[i].declaration);
+        goes_to(p, rows[i].spec, rows[i].container, "n2");
+        const char *const others[] = {"", "'kubeletVersion':'v1.34.3'",
+                                      (AGENT ",'containerRuntimeVersion':'sim://0.1.0'")};
+        for (size_t k = 0; k < COUNT_OF(others); k++) {
+            declaring_node(p, "n2", others[k], "");
+            goes_to(p, rows[i].spec, rows[i].container, "n2");
+        }
+        yard_close(p);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,6 +426,7 @@ int main(void)
         cmocka_unit_test(a_cordon_repels_pods_that_do_not_tolerate_it),
         cmocka_unit_test(some_pods_run_on_a_node_that_is_not_ready),
         cmocka_unit_test(each_node_gives_its_first_reason_and_equal_reasons_are_counted),
+        cmocka_unit_test(pods_go_only_to_nodes_with_their_features),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
