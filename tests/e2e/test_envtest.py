@@ -108,7 +108,7 @@ class Envtest(unittest.TestCase):
         self.create(f"{DEFAULT}/replicationcontrollers", "rc",
                     spec={"template": {"metadata": {"labels": {"a": "b"}}, "spec": POD_SPEC}})
         quota = self.create(f"{DEFAULT}/resourcequotas", "q", spec={"hard": {"pods": "0"}})
-        pod = self.create(f"{DEFAULT}/pods", "p", spec={**POD_SPEC, "hostUsers": False})
+        pod = self.create(f"{DEFAULT}/pods", "p", spec={**POD_SPEC, "os": {"name": "windows"}})
         self.assertFalse({"serviceAccountName", "volumes", "nodeName"} & {*pod["spec"]})
         self.call("PUT", f"{DEFAULT}/resourcequotas/q/status", {**quota, "status": quota["spec"]})
         self.create(f"{DEFAULT}/pods", "second", 403, spec=POD_SPEC)

@@ -43,16 +43,16 @@ class Fields(KubectlMixin):
         self.assertIn("service", self.k("explain", "pod.spec.initContainers.startupProbe.grpc").stdout)
 
     def test_what_nodes_cannot_do_is_refused(self):
-        done = self.apply({**POD, "spec": {**POD["spec"], "hostUsers": False}}, check=False)
+        done = self.apply({**POD, "spec": {**POD["spec"], "schedulingGroup": {"podGroupName": "g"}}}, check=False)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("spec.hostUsers: Forbidden: pods have no user namespaces here; leave it out", done.stderr)
+        self.assertIn("spec.schedulingGroup: Forbidden: pods are placed one by one; hold them back", done.stderr)
 
     def test_writers_of_templates_are_warned(self):
         self.assertNotIn("Warning", self.apply(deployment({})).stderr)
-        told = self.apply(deployment({"hostUsers": False})).stderr
-        self.assertIn("Warning: its pods will be refused: spec.template.spec.hostUsers: Forbidden: pods have no", told)
+        told = self.apply(deployment({"schedulingGroup": {"podGroupName": "g"}})).stderr
+        self.assertIn("Warning: its pods will be refused: spec.template.spec.schedulingGroup: Forbidden: pods", told)
         eventually(lambda: [event for event in self.cluster.get(f"/api/v1/namespaces/{self.ns}/events")["items"]
-                            if "pods have no user namespaces here" in event["message"]])
+                            if "pods are placed one by one" in event["message"]])
 
 
 class Kubectl120(Fields, ClusterTest):

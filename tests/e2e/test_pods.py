@@ -75,6 +75,41 @@ class Pods(unittest.TestCase):
         output = eventually(lambda: (t := self.logs("shares", "-c", "client")).count("\n") >= 4 and t)
         self.assertEqual(output.split("\n")[:4], ["served", "served", "tmpfs /fast", "shares"])
 
+    def test_a_job_restarts_all_containers_and_reads_its_env_file_again(self) -> None:
+        mounts = [{"name": "disk", "mountPath": "/disk"}]
+        env = [{"name": key, "valueFrom": {"fileKeyRef": {
+            "volumeName": "disk", "path": "env", "key": key, "optional": key == "ABSENT"}}}
+            for key in ("RUN", "ABSENT")]
+        rule = {"action": "RestartAllContainers", "exitCodes": {"operator": "In", "values": [88]}}
+        spec = pod("", box("test $RUN = 2 || exec sleep 1000", "other", env=env),
+                   box("test $RUN = 2 || exit 88; echo ${ABSENT-unset}", env=env, restartPolicy="Never",
+                       restartPolicyRules=[rule]),
+                   initContainers=[box("cd /disk; echo >>runs; echo \"RUN='`wc -l <runs`'\" >env", "count",
+                                       volumeMounts=mounts)],
+                   volumes=[{"name": "disk", "emptyDir": {}}], restartPolicy="Never")["spec"]
+        self.cluster.create({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "gang"},
+                             "spec": {"backoffLimit": 0, "template": {"spec": spec}}})
+        self.addCleanup(self.cluster.kubectl, "delete", "job", "gang")
+        eventually(lambda: self.cluster.get("/apis/batch/v1/namespaces/default/jobs/gang")["status"]["succeeded"])
+        only, = self.cluster.get("/api/v1/pods?labelSelector=job-name%3Dgang")["items"]
+        self.assertEqual([(c["restartCount"], c["lastState"]["terminated"]["reason"])
+                          for c in only["status"]["containerStatuses"]], [(1, "RestartingAllContainers"), (1, "Error")])
+        self.assertIn(("AllContainersRestarting", "False"),
+                      [(c["type"], c["status"]) for c in only["status"]["conditions"]])
+        self.assertEqual(self.logs(only["metadata"]["name"], "-c", "main"), "unset\n")
+
+    def test_a_pod_runs_only_if_the_runtime_has_its_feature(self) -> None:
+        node = self.cluster.get("/api/v1/nodes")["items"][0]
+        strict = {"securityContext": {"supplementalGroupsPolicy": "Strict"}, "restartPolicy": "Never"}
+        self.create(pod("placed", box("true"), **strict))
+        if node["status"].get("features", {}).get("supplementalGroupsPolicy"):
+            self.wait_for_phase("placed", "Succeeded")
+            return
+        eventually(lambda: "2 node(s) didn't match Pod's required features (SupplementalGroupsPolicy)"
+                   in self.read("placed")["status"]["conditions"][0]["message"])
+        self.create(pod("named", box("true"), nodeName=node["metadata"]["name"], **strict))
+        self.assertEqual(self.wait_for_phase("named", "Failed")["status"]["reason"], "PodFeatureUnsupported")
+
     def test_pods_have_their_own_addresses(self):
         for name in ("one", "two"):
             self.create(pod(name, box(f"echo {name} >/index.html; httpd -f -p 80 -h /")))

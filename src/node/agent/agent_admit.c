@@ -7,7 +7,10 @@
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
 #include "node/api/node_api.h"
+#include "node/host/huge_pages.h"
+#include "node/pod/pod_huge_pages.h"
 #include "node/runtime/config.h"
+#include "proto/node/node_features.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
@@ -77,10 +80,32 @@ static void node_offers(const struct node_info *f, struct resource_row *out)
                          &out->amount[RESOURCE_EPHEMERAL]);
 }
 
+static bool refuse_shortage(struct pod_refusal *why, struct str resource, int64_t wanted,
+                            int64_t used, int64_t offered)
+{
+    mem_auto char *reason = mem_printf("OutOf%.*s", STR_ARGS(resource));
+    return refuse(why, reason,
+                  "Pod was rejected: Node didn't have enough resource: %.*s, requested: %lld, "
+                  "used: %lld, capacity: %lld",
+                  STR_ARGS(resource), (long long)wanted, (long long)used, (long long)offered);
+}
+
+static bool huge_pages_refuse(struct agent *a, struct mp spec, struct pod_refusal *why)
+{
+    for (struct mp_iter it = mp_items(a->info.huge_pages); mp_iter_next(&it);) {
+        int64_t page = huge_page_size(it.key), wanted = pod_huge_pages(spec, page), used = 0,
+                offered = 0;
+        struct agent_pod *p;
+        if (!wanted || !quantity_value(mp_str(it.value), &offered)) continue;
+        for (size_t i = 0; (p = map_next(&a->pods, &i));)
+            if (pod_counts(p)) used += pod_huge_pages(doc_path(p->brief.body, "spec"), page);
+        if (wanted > offered - used) return refuse_shortage(why, it.key, wanted, used, offered);
+    }
+    return false;
+}
+
 static bool resources_refuse(struct agent *a, struct mp spec, struct pod_refusal *why)
 {
-    static const char text[] = "Pod was rejected: Node didn't have enough resource: %s, requested: "
-                               "%lld, used: %lld, capacity: %lld";
     struct resource_row wanted = resource_row_of_pod(spec, NULL), offer = {0};
     struct resource_sum used = {0};
     struct agent_pod *p;
@@ -92,16 +117,13 @@ static bool resources_refuse(struct agent *a, struct mp spec, struct pod_refusal
         for (unsigned k = 0; k < RESOURCE_FIXED; k++) used.amount[k] += one.amount[k];
         pods++;
     }
-    if (pods >= a->info.pods)
-        return refuse(why, "OutOfpods", text, "pods", 1LL, (long long)pods,
-                      (long long)a->info.pods);
+    if (pods >= a->info.pods) return refuse_shortage(why, STR("pods"), 1, pods, a->info.pods);
     for (unsigned k = 0; k < RESOURCE_FIXED; k++) {
         if (!wanted.amount[k] || wanted.amount[k] + used.amount[k] <= offer.amount[k]) continue;
-        mem_auto char *reason = mem_printf("OutOf%s", resource_fixed_names[k]);
-        return refuse(why, reason, text, resource_fixed_names[k], (long long)wanted.amount[k],
-                      (long long)used.amount[k], (long long)offer.amount[k]);
+        return refuse_shortage(why, str_of(resource_fixed_names[k]), wanted.amount[k],
+                               (int64_t)used.amount[k], offer.amount[k]);
     }
-    return false;
+    return huge_pages_refuse(a, spec, why);
 }
 
 static bool ports_refuse(struct agent *a, struct mp spec, struct pod_refusal *why)
@@ -129,6 +151,20 @@ static bool sysctls_refuse(struct mp spec, struct pod_refusal *why)
            refuse(why, "SysctlForbidden", "Pod was rejected: %s", err.text);
 }
 
+/* The node judges itself by the status that the scheduler reads, so the two always agree. While the runtime has not
+ * answered, the pod is accepted, and cannot start without its features. */
+static bool features_refuse(const struct agent *a, struct mp spec, struct pod_refusal *why)
+{
+    struct buf buf_auto status = BUF_INIT;
+    uint32_t needed = node_features_needed(spec);
+    if (!needed || a->info.runtime_features.type == MP_END) return false;
+    node_put_status(&a->info, &status);
+    uint32_t missing = needed & node_features_lacking(mp_read_buf(&status));
+    if (!missing) return false;
+    mem_auto char *text = node_features_explain(missing);
+    return refuse(why, POD_FEATURE_UNSUPPORTED, "Pod was rejected: %s", text);
+}
+
 bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_refusal *why)
 {
     struct mp phase = mp_get(mp_read(m->status.p, m->status.n), "phase");
@@ -138,6 +174,7 @@ bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_ref
         return refuse(why, "NodeShutdown", "Pod was rejected as the node is shutting down.");
     /* The pod was already running here before the agent lost its state files. */
     if (mp_is(phase, "Running")) return false;
+    if (features_refuse(a, spec, why)) return true;
     return pressure_refuses(a, spec, why) || sysctls_refuse(spec, why) ||
            resources_refuse(a, spec, why) || ports_refuse(a, spec, why);
 }

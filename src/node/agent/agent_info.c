@@ -6,6 +6,7 @@
 #include "node/host/paths.h"
 #include "node/host/pids.h"
 #include "node/runtime/housekeeping.h"
+#include "node/runtime/runtime_features.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,7 +63,12 @@ int agent_info_resources(struct agent *a, struct error *err)
     const char *const capacity[RESERVED_RESOURCES] = {f->cpu, f->memory, f->storage};
     int rc = reservation_parse(o->system_reserved, o->kube_reserved, &reservation, err);
     if (!rc) rc = read_pid_policy(a, reservation.amount[RESERVED_PIDS], err);
-    return rc ? rc : reservation_subtract(&reservation, &a->limits, capacity, &f->reserved, err);
+    if (!rc) rc = reservation_subtract(&reservation, &a->limits, capacity, &f->reserved, err);
+    huge_pages_put(HUGE_PAGES_DIR, &a->huge_pages);
+    if (!rc && !o->memory)
+        reservation_subtract_huge_pages(f->memory, huge_pages_total(mp_read_buf(&a->huge_pages)),
+                                        &f->reserved);
+    return rc;
 }
 
 void agent_info(struct agent *a)
@@ -79,7 +85,6 @@ void agent_info(struct agent *a)
     }
     line_value("/etc/os-release", "PRETTY_NAME", a->os_image, sizeof a->os_image);
     line_value("/etc/machine-id", "", a->machine_id, sizeof a->machine_id);
-    huge_pages_put(HUGE_PAGES_DIR, &a->huge_pages);
     runtime_put_images(a->runtime, &a->images);
     a->info = (struct node_info){
         .huge_pages = mp_read_buf(&a->huge_pages),
@@ -101,6 +106,7 @@ void agent_info(struct agent *a)
         .kernel = a->kernel,
         .os_image = a->os_image,
         .runtime = runtime_version(a->runtime),
+        .runtime_features = runtime_features(a->runtime),
         .architecture = a->arch,
         .not_ready = a->problem[0] ? a->problem : NULL,
         .ready_since_s = clock_wall_s(),

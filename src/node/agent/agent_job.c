@@ -50,21 +50,6 @@ struct agent_job {
     struct buf text;
 };
 
-void pod_brief_copy(const struct pod_brief *from, struct pod_brief *to)
-{
-    *to = *from;
-    to->ns = mem_strdup(from->ns);
-    to->name = mem_strdup(from->name);
-    to->body = doc_ref(from->body);
-    to->needs = doc_ref(from->needs);
-}
-
-void pod_brief_free(struct pod_brief *b)
-{
-    mem_free(b->ns), mem_free(b->name);
-    doc_unref(b->body), doc_unref(b->needs);
-}
-
 static void job_event(void *ctx, const char *container, bool warning, const char *reason,
                       const char *text)
 {
@@ -290,6 +275,7 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
     if (j->rc == 0) {
         snprintf(c->image, sizeof c->image, "%s", j->made.image);
         snprintf(c->user, sizeof c->user, "%s", j->made.user);
+        c->recursive_read_only = j->made.recursive_read_only;
         p->containers[i].since_ms = now_ms;
         pod_worker_started(&p->worker, i, j->made.id, j->made.image_id, clock_wall_s(), now_ms);
         agent_time_pod_start(p, now_ms);

@@ -24,6 +24,21 @@ char *agent_log_dir(const struct agent_pod *p, const char *container)
                       p->brief.uid, container ? "/" : "", container ? container : "");
 }
 
+void pod_brief_copy(const struct pod_brief *from, struct pod_brief *to)
+{
+    *to = *from;
+    to->ns = mem_strdup(from->ns);
+    to->name = mem_strdup(from->name);
+    to->body = doc_ref(from->body);
+    to->needs = doc_ref(from->needs);
+}
+
+void pod_brief_free(struct pod_brief *b)
+{
+    mem_free(b->ns), mem_free(b->name);
+    doc_unref(b->body), doc_unref(b->needs);
+}
+
 /* --- reports to the masters --- */
 
 static struct node_message pod_message(const struct agent_pod *p, enum node_message_type type)

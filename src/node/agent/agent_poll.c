@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/trace.h"
+#include "node/runtime/runtime_features.h"
 
 #include <stdio.h>
 
@@ -103,6 +104,15 @@ static void poll_note_advice(struct agent *a, const struct poll *l)
         trace_warn("node", "the container runtime is running, but reports: %s", l->advice.data);
 }
 
+/* The runtime may be upgraded or reconfigured while the agent runs. */
+static void poll_note_features(struct agent *a)
+{
+    struct mp now = runtime_features(a->runtime);
+    if (str_eq(now.raw, a->info.runtime_features.raw)) return;
+    a->info.runtime_features = now;
+    agent_send_node_status(a);
+}
+
 static void poll_done(uv_work_t *work, int status)
 {
     (void)status;
@@ -113,6 +123,7 @@ static void poll_done(uv_work_t *work, int status)
     a->jobs--;
     if (!a->stopping) {
         if (l->check) {
+            poll_note_features(a);
             poll_note_problem(a, l);
             poll_note_advice(a, l);
         }

@@ -26,13 +26,13 @@ static const struct record_layout resources_layout = LAYOUT_MAP(
     RESOURCE(pod_limit[RESIZABLE_MEMORY], "pod memory limit"));
 
 #define CONTAINER(member, name) MEMBER(worker_container, member, name)
-static const struct record_layout container_layout =
-    LAYOUT_MAP(worker_container, CONTAINER(name, "name"), CONTAINER(state, "state"),
-               CONTAINER(restarts, "restarts"), CONTAINER(id, "id"), CONTAINER(image_id, "image"),
-               CONTAINER(image, "image name"), CONTAINER(started_s, "started"),
-               CONTAINER(reason, "reason"), CONTAINER(wanted, "wanted image"),
-               CONTAINER(again, "again"), CONTAINER(backoff_ms, "backoff"), CONTAINER(user, "user"),
-               MEMBER_STRUCT(worker_container, sizes.actual, &resources_layout, "resources"));
+static const struct record_layout container_layout = LAYOUT_MAP(
+    worker_container, CONTAINER(name, "name"), CONTAINER(state, "state"),
+    CONTAINER(restarts, "restarts"), CONTAINER(id, "id"), CONTAINER(image_id, "image"),
+    CONTAINER(image, "image name"), CONTAINER(started_s, "started"), CONTAINER(reason, "reason"),
+    CONTAINER(wanted, "wanted image"), CONTAINER(again, "again"), CONTAINER(backoff_ms, "backoff"),
+    CONTAINER(user, "user"), CONTAINER(recursive_read_only, "recursive read-only"),
+    MEMBER_STRUCT(worker_container, sizes.actual, &resources_layout, "resources"));
 
 static const struct record_layout condition_layout = LAYOUT_MAP(
     pod_condition_state, MEMBER(pod_condition_state, set, "set"),
@@ -53,6 +53,7 @@ static const struct record_layout pod_layout = LAYOUT_MAP(
     POD(worker.resize.due, "resizing"), POD(info.resize_generation, "resize generation"),
     POD(info.resize_since_s, "resize since"), POD(info.created_s, "created"),
     POD(info.deleted_s, "deleted at"), POD(info.grace_s, "deletion grace"),
+    POD(worker.restarting_all, "restarting all"), POD_CONDITION(restarting_all, "all restarting"),
     MEMBER_STRUCT(agent_pod, worker.sizes.actual, &resources_layout, "resources"));
 
 #define FIELD_END_OF_RUN(name, end)                                                                \

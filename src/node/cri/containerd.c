@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -63,6 +64,20 @@ void containerd_close(struct containerd *c)
     mem_free(c->node), mem_free(c->dir), mem_free(c->run), mem_free(c->config);
     mem_free(c->log), mem_free(c->pid_file), mem_free(c->socket);
     cri_free(c->cri);
+}
+
+int containerd_allow_user_namespaces(const char *node_dir, struct error *err)
+{
+    struct containerd c;
+    int rc = containerd_open(node_dir, false, &c, err);
+    if (rc < 0) return rc;
+    /* Some versions leave the directory with the shared memory of pods open to everyone. */
+    mem_auto char *sandboxes = mem_printf("%s/state/io.containerd.grpc.v1.cri", c.run);
+    rc = path_make_dir(sandboxes, 0700, err);
+    if (rc == 0 && (chmod(sandboxes, 0700) < 0 || chmod(c.run, 0711) < 0))
+        rc = error_set(err, E_IO, "%s: %s", c.run, strerror(errno));
+    containerd_close(&c);
+    return rc;
 }
 
 static bool pause_image_is_there(const struct containerd *c)

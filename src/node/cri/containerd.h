@@ -40,3 +40,6 @@ int containerd_set_network(const struct containerd_options *options, struct erro
 void containerd_trim_log(const char *dir);
 /* Stops the node's containerd with all of its containers, and removes its mounts. The images are kept. */
 int containerd_stop(const char *dir, struct error *err);
+/* Lets other users than root pass through containerd's state directory, as they can through the usual /run/containerd.
+ * A pod with a user namespace could not reach its root file system otherwise. */
+int containerd_allow_user_namespaces(const char *node_dir, struct error *err);

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 /* The version of the generated config.toml. Incrementing it makes agents restart their running containerd. */
-enum { FORMAT = 1 };
+enum { FORMAT = 2 };
 
 /* --- probing the machine --- */
 
@@ -103,6 +103,7 @@ static void toml_write(struct buf *b, const struct containerd *c, const char *cn
     toml_path(b, "path", c->dir, "opt");
     buf_puts(b, "[plugins.\"io.containerd.grpc.v1.cri\"]\n");
     toml_text(b, "sandbox_image", pause_image_name);
+    buf_puts(b, "disable_hugetlb_controller = false\ntolerate_missing_hugetlb_controller = true\n");
     buf_printf(b, "restrict_oom_score_adj = %s\nnetns_mounts_under_state_dir = true\n",
                lowers ? "false" : "true");
     buf_puts(b, "[plugins.\"io.containerd.grpc.v1.cri\".cni]\nmax_conf_num = 1\n");

@@ -1,8 +1,8 @@
 #include "node/link/node_doc.h"
 
+#include "proto/node/node_features.h"
 #include "proto/node/plugin_resources.h"
 #include "proto/node/tunnel.h"
-#include "proto/object/pod_resize.h"
 #include "proto/record/record.h"
 #include "proto/schema/kubernetes_version.h"
 #include "version.h"
@@ -100,7 +100,10 @@ static void list_conditions(const struct node_info *f, struct record_list *list)
 
 void node_put_status(const struct node_info *f, struct buf *out)
 {
-    record_list_auto struct record_list conditions = {0};
+    record_list_auto struct record_list conditions = {0}, declared = {0};
+    if (!f->brief)
+        node_features_declare(f->huge_pages.count ? UINT32_MAX : ~(uint32_t)NODE_HUGE_PAGE_VOLUMES,
+                              &declared);
     list_conditions(f, &conditions);
     struct record_field addresses =
         FIELD_ARRAY("addresses", ADDRESS("InternalIP", f->address),
@@ -129,9 +132,8 @@ void node_put_status(const struct node_info *f, struct buf *out)
             addresses, FIELD_MAP("allocatable", allocatable), FIELD_MAP("capacity", resources),
             FIELD_LIST("conditions", &conditions),
             FIELD_MAP("daemonEndpoints", FIELD_MAP("kubeletEndpoint", FIELD_INT("Port", f->port))),
-            FIELD_IF(!f->brief,
-                     FIELD_ARRAY("declaredFeatures", FIELD_TEXT(NULL, FEATURE_RESIZE_POD_LEVEL),
-                                 FIELD_TEXT(NULL, FEATURE_RESIZE_INIT_CONTAINERS))),
+            OMIT_EMPTY(FIELD_LIST("declaredFeatures", &declared)),
+            FIELD_ITEMS_OF(f->runtime_features),
             FIELD_IF(f->images.count, FIELD_VALUE("images", f->images)), machine,
             FIELD_IF(f->volumes_in_use.count, FIELD_VALUE("volumesInUse", f->volumes_in_use))));
 }

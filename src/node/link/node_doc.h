@@ -24,6 +24,8 @@ struct node_info {
     /* The ID that is stored in the agent's directory, or NULL if the agent has none. */
     const char *agent_id;
     const char *boot_id, *machine_id, *kernel, *os_image, *runtime, *architecture;
+    /* A map with the fields `features` and `runtimeHandlers` of the status, or MP_END while they are unknown. */
+    struct mp runtime_features;
     /* The pod ranges that the node requests, at most one for each IP family. */
     const struct ip_range *ranges;
     unsigned range_count;

@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "kube/validation/checker.h"
+#include "node/pod/env_file.h"
 #include "node/pod/pod_services.h"
 
 /* An environment that is being built. Services can add tens of thousands of variables, so `places` maps each name to
@@ -197,6 +198,18 @@ static int env_of_field(struct draft *d, struct str name, struct mp ref, struct 
     return error_set(err, E_INVALID, "field label not supported: %.*s", STR_ARGS(path));
 }
 
+static int env_of_file(struct draft *d, struct str name, struct mp ref, struct error *err)
+{
+    struct buf buf_auto text = BUF_INIT, value = BUF_INIT;
+    struct str volume = mp_str(mp_get(ref, "volumeName")), path = mp_str(mp_get(ref, "path"));
+    int rc = d->pod->read_file(d->pod->volumes, volume, path, &text, err);
+    if (rc == 0) rc = env_file_find(buf_str(&text), mp_str(mp_get(ref, "key")), &value, err);
+    if (rc == 0) return draft_set_value(d, name, &value, err);
+    if (rc == E_NOTFOUND && mp_bool(mp_get(ref, "optional"), false)) return 0;
+    return error_wrap(err, rc, "file \"%.*s\" in volume \"%.*s\"", STR_ARGS(path),
+                      STR_ARGS(volume));
+}
+
 static int env_add(struct draft *d, struct mp container, struct mp item, struct error *err)
 {
     struct str name = mp_str(mp_get(item, "name")), literal = mp_str(mp_get(item, "value"));
@@ -211,6 +224,8 @@ static int env_add(struct draft *d, struct mp container, struct mp item, struct 
     if ((ref = mp_get(from, "secretKeyRef")).type == MP_MAP)
         return env_of_key(d, name, &secrets, ref, err);
     if ((ref = mp_get(from, "fieldRef")).type == MP_MAP) return env_of_field(d, name, ref, err);
+    if ((ref = mp_get(from, "fileKeyRef")).type == MP_MAP && d->pod->read_file)
+        return env_of_file(d, name, ref, err);
     if ((ref = mp_get(from, "resourceFieldRef")).type == MP_MAP) {
         int rc = pod_resource(d->pod, container, ref, &value, err);
         return rc < 0 ? rc : draft_set_value(d, name, &value, err);

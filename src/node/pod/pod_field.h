@@ -5,6 +5,8 @@
 #include "base/error.h"
 #include "proto/codec/mp.h"
 
+struct volumes;
+
 struct node_amounts {
     int64_t cpu_milli, memory, storage;
 };
@@ -25,6 +27,10 @@ struct pod_context {
     /* The node's allocatable resources. A reference such as limits.cpu resolves to these if the container has no
      * limit. */
     struct node_amounts allocatable;
+    /* Appends a file of one of the pod's `volumes`, or returns E_NOTFOUND if it is missing. It may be NULL. */
+    int (*read_file)(const struct volumes *v, struct str volume, struct str path, struct buf *out,
+                     struct error *err);
+    const struct volumes *volumes;
 };
 
 /* Returns the data of a ConfigMap (kind "configmaps") or a Secret (kind "secrets"), or MP_END if the object does not

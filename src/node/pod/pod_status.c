@@ -14,16 +14,18 @@ struct condition {
     /* The reason and message are reported while the condition is false. */
     const char *type, *reason, *message;
     struct pod_condition_state *state;
-    const char *good_reason; /* The reason to report while the condition is true, or NULL. */
+    const char *good_reason,
+        *good_message; /* These are reported while it is true, and may be NULL. */
 };
 
 static void add_condition(struct record_list *list, const struct condition *c, uint64_t generation)
 {
     bool good = c->state->value;
     const char *reason = good ? c->good_reason : c->reason;
+    const char *message = good ? c->good_message : c->message;
     record_list_add(list, RECORD(FIELD_NULL("lastProbeTime"),
                                  FIELD_TIME("lastTransitionTime", c->state->since_s),
-                                 FIELD_IF(!good && c->message, FIELD_TEXT("message", c->message)),
+                                 FIELD_IF(message, FIELD_TEXT("message", message)),
                                  OMIT_EMPTY(FIELD_INT("observedGeneration", generation)),
                                  OMIT_EMPTY(FIELD_TEXT("reason", reason)),
                                  FIELD_TEXT("status", good ? "True" : "False"),
@@ -131,7 +133,11 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
     bool completed = !strcmp(pod_worker_phase(w), "Succeeded");
     bool over = pod_worker_is_over(w), ready = pod_worker_ready(w) && !over;
     condition_update(&f->sandbox, w->sandbox == SANDBOX_READY && !over, now_s);
-    condition_update(&f->initialized, pod_worker_initialized(w), now_s);
+    if (restart_all_is_possible(spec))
+        condition_update(&f->restarting_all, w->restarting_all && !over, now_s);
+    /* A pod stays initialized while RestartAllContainers runs its init containers again. */
+    bool stays = f->restarting_all.set && f->initialized.value;
+    condition_update(&f->initialized, stays || pod_worker_initialized(w), now_s);
     condition_update(&f->containers_ready, ready, now_s);
     condition_update(&f->ready, ready && !gate && !f->shutting_down, now_s);
     if (!strcmp(w->failed_reason, "Evicted") || !strcmp(w->failed_reason, SHUTDOWN_POD_REASON))
@@ -155,6 +161,11 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
          .state = &f->ready},
         {.type = "ContainersReady", .reason = why, .message = text, .state = &f->containers_ready},
         {.type = "DisruptionTarget", .state = &f->disrupted, .good_reason = "TerminationByKubelet"},
+        {.type = "AllContainersRestarting",
+         .reason = over ? why : NULL,
+         .state = &f->restarting_all,
+         .good_reason = "RestartAllContainersStarted",
+         .good_message = "container exited with restart policy rule"},
     };
     add_conditions(conditions, list, COUNT_OF(list), told, f);
     add_resize_conditions(f, conditions);
@@ -301,15 +312,19 @@ static void put_user(const struct worker_container *c, struct buf *out)
                                        FIELD_INT("uid", ids[0]))));
 }
 
-/* No mount is recursively read-only, because the node does not support that. */
-static void list_mounts(struct mp container, struct record_list *list)
+static void list_mounts(const struct worker_container *c, struct mp container,
+                        struct record_list *list)
 {
     for (struct mp_iter it = mp_items(mp_get(container, "volumeMounts")); mp_iter_next(&it);) {
         bool readonly = mp_bool(mp_get(it.value, "readOnly"), false);
+        struct mp mode = mp_get(it.value, "recursiveReadOnly");
+        bool recursive =
+            mp_is(mode, "Enabled") || (mp_is(mode, "IfPossible") && c->recursive_read_only);
         record_list_add(list,
                         RECORD(FIELD_COPY("mountPath", it.value), FIELD_COPY("name", it.value),
                                FIELD_IF(readonly, FIELD_BOOL("readOnly", true)),
-                               FIELD_IF(readonly, FIELD_TEXT("recursiveReadOnly", "Disabled"))));
+                               FIELD_IF(readonly, FIELD_TEXT("recursiveReadOnly",
+                                                             recursive ? "Enabled" : "Disabled"))));
     }
 }
 
@@ -330,7 +345,7 @@ static void add_container(const struct pod_info *f, const struct worker_containe
     if (f->put_devices) f->put_devices(f, spec, &devices);
     put_state(f, c, &state);
     put_user(c, &user);
-    list_mounts(spec, &mounts);
+    list_mounts(c, spec, &mounts);
     /* `restarts` already counts the next run; the status counts it only once it has started. */
     unsigned restarts = c->restarts - (c->state == CONTAINER_WAITING && c->last.known ? 1 : 0);
     record_list_add(

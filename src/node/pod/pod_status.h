@@ -34,7 +34,8 @@ struct pod_info {
     /* The states of the pod's conditions, which pod_status_put updates. */
     /* The node is shutting down, so the pod is not ready even while its containers are. */
     bool shutting_down;
-    struct pod_condition_state sandbox, initialized, containers_ready, ready, disrupted;
+    struct pod_condition_state sandbox, initialized, containers_ready, ready, disrupted,
+        restarting_all;
 };
 
 /* Appends the pod's status. `body` is the pod with the resources that the node has allocated, and `told` is the status

@@ -14,11 +14,14 @@ static void name_copy(char *to, size_t n, struct str from)
     snprintf(to, n, "%.*s", STR_ARGS(from));
 }
 
-static void worker_add_container(struct pod_worker *w, struct mp spec, enum container_kind kind)
+static void worker_add_container(struct pod_worker *w, struct mp pod, struct mp spec,
+                                 enum container_kind kind)
 {
     w->containers = mem_resize(w->containers, (w->count + 1) * sizeof *w->containers);
     struct worker_container *c = &w->containers[w->count++];
-    *c = (struct worker_container){.kind = kind};
+    *c = (struct worker_container){.kind = kind, .policy = restart_policy_of(spec, pod)};
+    struct str rules = mp_get(spec, "restartPolicyRules").raw;
+    if (rules.n) c->rules = mp_whole(mem_copy(rules.p, rules.n), rules.n);
     name_copy(c->name, sizeof c->name, mp_str(mp_get(spec, "name")));
     container_probes_init(&c->probes, spec);
 }
@@ -26,19 +29,15 @@ static void worker_add_container(struct pod_worker *w, struct mp spec, enum cont
 void pod_worker_init(struct pod_worker *w, struct mp spec)
 {
     *w = (struct pod_worker){0};
-    struct mp policy = mp_get(spec, "restartPolicy");
-    w->policy = mp_is(policy, "Never")       ? RESTART_NEVER
-                : mp_is(policy, "OnFailure") ? RESTART_ON_FAILURE
-                                             : RESTART_ALWAYS;
     int64_t grace_s = mp_i64(mp_get(spec, "terminationGracePeriodSeconds"), 30);
     w->spec_grace_ms = seconds_to_ms(grace_s);
     for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);) {
         bool stays = mp_is(mp_get(it.value, "restartPolicy"), "Always");
-        worker_add_container(w, it.value, stays ? CONTAINER_SIDECAR : CONTAINER_INIT);
+        worker_add_container(w, spec, it.value, stays ? CONTAINER_SIDECAR : CONTAINER_INIT);
     }
     w->init_count = w->count;
     for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);) {
-        worker_add_container(w, it.value, CONTAINER_MAIN);
+        worker_add_container(w, spec, it.value, CONTAINER_MAIN);
     }
     w->main_count = w->count - w->init_count;
     (void)pod_worker_allocate(w, spec);
@@ -50,6 +49,7 @@ void pod_worker_init(struct pod_worker *w, struct mp spec)
 
 void pod_worker_free(struct pod_worker *w)
 {
+    for (unsigned i = 0; i < w->count; i++) mem_free((char *)w->containers[i].rules.raw.p);
     mem_free(w->containers);
     *w = (struct pod_worker){0};
 }
@@ -90,7 +90,7 @@ void pod_worker_update(struct pod_worker *w, struct mp spec)
     pod_worker_resize(w, spec);
     for (struct mp_iter it = mp_items(mp_get(spec, "ephemeralContainers")); mp_iter_next(&it);) {
         if (!worker_find(w, mp_str(mp_get(it.value, "name"))))
-            worker_add_container(w, it.value, CONTAINER_EPHEMERAL);
+            worker_add_container(w, spec, it.value, CONTAINER_EPHEMERAL);
     }
 }
 
@@ -99,16 +99,10 @@ void pod_worker_update(struct pod_worker *w, struct mp spec)
 bool worker_container_restarts(const struct pod_worker *w, const struct worker_container *c)
 {
     if (c->again) return true;
-    switch (c->kind) {
-    case CONTAINER_SIDECAR:
-        return true;
-    case CONTAINER_EPHEMERAL:
-        return false;
-    case CONTAINER_INIT:
-        return c->end.code != 0 && w->policy != RESTART_NEVER;
-    default:
-        return w->policy == RESTART_ALWAYS || (w->policy == RESTART_ON_FAILURE && c->end.code != 0);
-    }
+    if (c->kind == CONTAINER_EPHEMERAL) return false;
+    if (w->restarting_all) return true;
+    if (c->kind == CONTAINER_INIT && c->end.code == 0) return false;
+    return restart_action(c->policy, c->rules, c->end.code) != ON_EXIT_STAY;
 }
 
 bool worker_container_started(const struct worker_container *c)
@@ -182,8 +176,7 @@ static struct main_counts worker_count(const struct pod_worker *w)
     return n;
 }
 
-/* Returns whether no container of the pod will start again. Sidecars may still be running. */
-static bool worker_has_finished(const struct pod_worker *w)
+bool pod_worker_has_finished(const struct pod_worker *w)
 {
     if (w->failed_reason[0] || init_has_failed(w)) return true;
     return w->main_count > 0 && worker_count(w).over == w->main_count;
@@ -193,7 +186,7 @@ const char *pod_worker_phase(const struct pod_worker *w)
 {
     struct main_counts n = worker_count(w);
     bool initialized = pod_worker_initialized(w);
-    if (worker_has_finished(w) && !worker_any_running(w)) {
+    if (pod_worker_has_finished(w) && !worker_any_running(w)) {
         bool failed = w->failed_reason[0] || init_has_failed(w) || n.failed;
         return failed ? "Failed" : "Succeeded";
     }
@@ -202,7 +195,7 @@ const char *pod_worker_phase(const struct pod_worker *w)
 
 bool pod_worker_is_over(const struct pod_worker *w)
 {
-    return worker_has_finished(w) && !worker_any_running(w);
+    return pod_worker_has_finished(w) && !worker_any_running(w);
 }
 
 /* --- terminating a pod --- */
@@ -314,9 +307,38 @@ static void worker_requeue_init(struct pod_worker *w)
     }
 }
 
+/* Marks the containers that RestartAllContainers still has to kill. Returns false if there are none. */
+static bool worker_mark_restarting(struct pod_worker *w)
+{
+    bool any = false;
+    for (unsigned i = 0; i < w->init_count + w->main_count; i++) {
+        struct worker_container *c = &w->containers[i];
+        c->ending = c->state == CONTAINER_RUNNING;
+        any = any || c->ending;
+    }
+    return any;
+}
+
+/* Lets the pod start from its first init container again, in the same sandbox and with the same volumes. */
+static void worker_requeue_all(struct pod_worker *w, uint64_t now_ms)
+{
+    w->restarting_all = w->initialized = false;
+    for (unsigned i = 0; i < w->init_count + w->main_count; i++) {
+        struct worker_container *c = &w->containers[i];
+        if (c->state == CONTAINER_ENDED) {
+            if (restart_action(c->policy, c->rules, c->end.code) != ON_EXIT_RESTART_ALL) {
+                c->retry_ms = 0;
+                if (c->end.code == 0) c->backoff_ms = 0;
+            }
+            container_requeue(c, now_ms);
+            if (!c->reason[0]) snprintf(c->reason, sizeof c->reason, REASON_RESTARTING_ALL);
+        }
+        c->retry_ms = w->restart_all_ms;
+    }
+}
+
 static struct pod_step worker_setup_step(struct pod_worker *w, uint64_t now_ms)
 {
-    if (now_ms < w->stop_retry_ms) return step(STEP_NONE, 0, w->stop_retry_ms);
     if (worker_any_running(w)) { /* These containers still run in the lost sandbox. */
         struct pod_step end = step(STEP_STOP, 0, 0);
         for (unsigned i = 0; i < w->count; i++)
@@ -332,7 +354,6 @@ static struct pod_step worker_setup_step(struct pod_worker *w, uint64_t now_ms)
 static struct pod_step worker_run_step(struct pod_worker *w, uint64_t now_ms)
 {
     struct pod_step wait = {.kind = STEP_NONE}, end;
-    if (now_ms < w->stop_retry_ms) return step(STEP_NONE, 0, w->stop_retry_ms);
     pod_worker_mark_resize_restarts(w);
     if (worker_mark_wanted_end(w, &end)) return end;
     /* A resize takes precedence over starting containers, because they may need the pod's enlarged cgroup. */
@@ -352,17 +373,22 @@ static struct pod_step worker_run_step(struct pod_worker *w, uint64_t now_ms)
     return wait;
 }
 
+static struct pod_step worker_live_step(struct pod_worker *w, uint64_t now_ms)
+{
+    if (now_ms < w->stop_retry_ms) return step(STEP_NONE, 0, w->stop_retry_ms);
+    if (w->restarting_all) {
+        /* As in Kubernetes, the containers get neither a grace period nor their preStop hooks. */
+        if (worker_mark_restarting(w)) return step(STEP_STOP, 0, 0);
+        worker_requeue_all(w, now_ms);
+    }
+    return w->sandbox == SANDBOX_READY ? worker_run_step(w, now_ms) : worker_setup_step(w, now_ms);
+}
+
 struct pod_step pod_worker_next(struct pod_worker *w, uint64_t now_ms)
 {
     if (w->busy) return step(STEP_NONE, 0, 0);
-    struct pod_step next;
-    if (w->stopping || worker_has_finished(w)) {
-        next = worker_end_step(w, now_ms);
-    } else if (w->sandbox != SANDBOX_READY) {
-        next = worker_setup_step(w, now_ms);
-    } else {
-        next = worker_run_step(w, now_ms);
-    }
+    bool ends = w->stopping || pod_worker_has_finished(w);
+    struct pod_step next = ends ? worker_end_step(w, now_ms) : worker_live_step(w, now_ms);
     if (next.kind == STEP_RESIZE) w->resize.outdated = false;
     if (next.kind == STEP_START) {
         struct worker_sizes *sizes = &w->containers[next.container].sizes;

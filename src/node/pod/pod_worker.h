@@ -4,11 +4,12 @@
  * The node agent calls pod_worker_next, executes the step through the container runtime (one step at a time for each
  * pod), and reports the result with one of the functions below. The caller passes in the time: now_ms is monotonic,
  * while names that end in _s are Unix seconds for the pod's status. The worker does no I/O and allocates only its array
- * of containers. */
+ * of containers and their restart rules. */
 #pragma once
 
 #include "node/pod/pod_probe.h"
 #include "proto/object/pod_resize.h"
+#include "proto/object/restart_rules.h"
 
 enum {
     BACKOFF_FIRST_MS = 10 * 1000,
@@ -20,6 +21,8 @@ enum {
     WORKER_ID = 96, /* The size of a buffer for a container or sandbox ID. */
     WORKER_USER = 512,
 };
+
+#define REASON_RESTARTING_ALL "RestartingAllContainers"
 
 enum container_state { CONTAINER_WAITING, CONTAINER_RUNNING, CONTAINER_ENDED };
 
@@ -67,6 +70,8 @@ struct worker_container {
     char name[64];
     enum container_kind kind;
     enum container_state state;
+    enum restart_policy policy;
+    struct mp rules; /* A copy of restartPolicyRules, or MP_END. */
     /* The restart count, which is also the number in the name of the log file. */
     unsigned restarts;
     char id[WORKER_ID], image_id[256];
@@ -75,7 +80,9 @@ struct worker_container {
     /* The UID, GID and supplemental groups of the last run, separated by spaces. It is empty if the runtime does not
      * report them. */
     char user[WORKER_USER];
-    char wanted[256]; /* The image that the spec currently names. */
+    bool
+        recursive_read_only; /* The runtime of the last run could make mounts recursively read-only. */
+    char wanted[256];        /* The image that the spec currently names. */
     int64_t started_s;
     /* The termination of the current run (valid in CONTAINER_ENDED) and of the previous run. */
     struct container_end end, last;
@@ -106,10 +113,8 @@ enum pod_sandbox {
     /* The pod has finished. Its network and volumes are gone, but its logs remain. */
     SANDBOX_RELEASED
 };
-enum restart_policy { RESTART_ALWAYS, RESTART_ON_FAILURE, RESTART_NEVER };
 
 struct pod_worker {
-    enum restart_policy policy;
     /* The init containers come first, then the regular ones, then the ephemeral ones. */
     struct worker_container *containers;
     unsigned count, init_count, main_count;
@@ -125,6 +130,10 @@ struct pod_worker {
     uint64_t sandbox_retry_ms;
     /* All init containers have completed (or started, for sidecars) in the current sandbox. */
     bool initialized;
+    /* A RestartAllContainers rule has matched, and the other containers are being killed. They start again at
+     * restart_all_ms, after the backoff of the container that matched. */
+    bool restarting_all;
+    uint64_t restart_all_ms;
     bool busy; /* A step is in progress. */
     bool cut;  /* The step in progress has been canceled. */
     /* The pod must be stopped and torn down, because it was deleted or removed (pod_worker_stop). */
@@ -237,6 +246,9 @@ bool worker_container_started(const struct worker_container *c);
 bool worker_container_ready(const struct worker_container *c);
 /* Returns whether a container that has terminated will be started again. */
 bool worker_container_restarts(const struct pod_worker *w, const struct worker_container *c);
+
+/* Returns whether no container of the pod will start again. Sidecars may still be running. */
+bool pod_worker_has_finished(const struct pod_worker *w);
 
 /* Records the spec's resources as allocated, and returns whether they changed. Only the pod_worker*.c files call it. */
 bool pod_worker_allocate(struct pod_worker *w, struct mp spec);

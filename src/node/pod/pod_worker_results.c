@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { STOP_RETRY_MS = 2000, SANDBOX_BACKOFF_MAX_MS = 60 * 1000 };
+enum { STOP_RETRY_MS = 2000, SANDBOX_BACKOFF_MAX_MS = 60 * 1000, EXIT_KILLED = 137 };
 
 static void text_set(char *to, size_t n, const char *from)
 {
@@ -83,6 +83,23 @@ static void container_back_off(struct worker_container *c, uint64_t now_ms)
     c->backoff_ms = backoff_next(c->backoff_ms);
 }
 
+/* Moves a container whose `end` has been filled in to the terminated state, and applies its backoff and its rules. */
+static void container_end_run(struct pod_worker *w, struct worker_container *c, uint64_t now_ms)
+{
+    /* The exit of a sidecar that is stopped at the end of the pod must not revive the pod. */
+    bool pod_ends = w->stopping || pod_worker_has_finished(w);
+    c->state = CONTAINER_ENDED;
+    if (w->restarting_all && !pod_ends && c->kind != CONTAINER_EPHEMERAL) {
+        if (c->ending && c->end.code == EXIT_KILLED) TEXT(c->end.reason, REASON_RESTARTING_ALL);
+        return;
+    }
+    /* A container that stopped because the sandbox was lost gets no backoff. */
+    if (w->sandbox == SANDBOX_READY) container_back_off(c, now_ms);
+    if (pod_ends || restart_action(c->policy, c->rules, c->end.code) != ON_EXIT_RESTART_ALL) return;
+    w->restarting_all = true;
+    w->restart_all_ms = c->retry_ms;
+}
+
 /* The ways in which a failed start is handled. */
 enum start_failure {
     FAILURE_RUN,   /* The failure counts as a run that has terminated. */
@@ -132,13 +149,12 @@ void pod_worker_start_failed(struct pod_worker *w, unsigned i, const char *reaso
         c->retry_ms = now_ms + CONFIG_RETRY_MS;
         break;
     case FAILURE_RUN:
-        c->state = CONTAINER_ENDED;
         c->again = false;
         c->end = (struct container_end){.known = true, .code = 128, .finished_s = now_s};
         TEXT(c->end.reason, reason);
         TEXT(c->end.message, message);
         TEXT(c->end.id, c->id);
-        container_back_off(c, now_ms);
+        container_end_run(w, c, now_ms);
         break;
     }
 }
@@ -177,7 +193,6 @@ void pod_worker_exited(struct pod_worker *w, unsigned i, const struct exit_repor
 {
     struct worker_container *c = &w->containers[i];
     if (c->state != CONTAINER_RUNNING) return;
-    c->state = CONTAINER_ENDED;
     c->must_end = false;
     c->end = (struct container_end){.known = true,
                                     .code = e->code,
@@ -187,10 +202,8 @@ void pod_worker_exited(struct pod_worker *w, unsigned i, const struct exit_repor
     TEXT(c->end.reason, e->reason && e->reason[0] ? e->reason : reason);
     TEXT(c->end.message, e->message);
     TEXT(c->end.id, c->id);
-    /* The container stopped because the sandbox was lost, so it gets no backoff. */
-    if (w->sandbox != SANDBOX_READY) return;
     if (c->end.finished_s - c->end.started_s >= BACKOFF_FORGET_S) c->backoff_ms = 0;
-    container_back_off(c, now_ms);
+    container_end_run(w, c, now_ms);
 }
 
 void pod_worker_sandbox_lost(struct pod_worker *w)
@@ -202,7 +215,7 @@ void pod_worker_sandbox_lost(struct pod_worker *w)
     for (unsigned i = 0; i < w->count; i++) {
         struct worker_container *c = &w->containers[i];
         if (c->state == CONTAINER_RUNNING)
-            c->again = w->policy != RESTART_NEVER && c->kind != CONTAINER_EPHEMERAL;
+            c->again = c->policy != RESTART_NEVER && c->kind != CONTAINER_EPHEMERAL;
         /* The container probably terminated along with the sandbox. */
         if (c->state == CONTAINER_ENDED) c->retry_ms = 0;
     }
@@ -215,11 +228,11 @@ bool pod_worker_probed(struct pod_worker *w, unsigned i, enum probe_kind kind,
     bool fails = container_probes_done(&c->probes, kind, result, now_ms);
     if (!fails || c->state != CONTAINER_RUNNING || w->stopping) return false;
     c->must_end = true;
-    c->again = w->policy != RESTART_NEVER;
+    c->again = c->policy != RESTART_NEVER;
     c->end_grace_s = c->probes.probes[kind].grace_s;
     snprintf(c->end_why, sizeof c->end_why, "Container %s failed %s probe%s", c->name,
              kind == PROBE_LIVENESS ? "liveness" : "startup",
-             worker_container_restarts(w, c) ? ", will be restarted" : "");
+             c->again ? ", will be restarted" : "");
     return true;
 }
 

@@ -94,3 +94,13 @@ int reservation_subtract(const struct reservation *reserved, const struct evicti
     }
     return 0;
 }
+
+void reservation_subtract_huge_pages(const char *memory, int64_t bytes,
+                                     struct reservation_result *result)
+{
+    istr *allocatable = &result->allocatable[RESERVED_MEMORY];
+    int64_t left = 0;
+    if (!bytes || !quantity_value(str_of(*allocatable ? *allocatable : memory), &left)) return;
+    *allocatable = canonical_quantity(RESERVED_MEMORY, left > bytes ? left - bytes : 0);
+    if (result->pods_memory > bytes) result->pods_memory -= bytes;
+}

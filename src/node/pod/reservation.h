@@ -33,3 +33,7 @@ struct reservation_result {
 int reservation_subtract(const struct reservation *reserved, const struct eviction_limits *limits,
                          const char *const capacity[RESERVED_RESOURCES],
                          struct reservation_result *out, struct error *err);
+/* Takes the bytes of the machine's huge pages out of the allocatable memory, because only pods that ask for such pages
+ * can use them. `memory` is the capacity. */
+void reservation_subtract_huge_pages(const char *memory, int64_t bytes,
+                                     struct reservation_result *result);

@@ -21,11 +21,20 @@ struct node_offer {
     /* Whether cgroup limits are unavailable, and whether the machine uses cgroup v2 (see struct cgroups). */
     bool no_limits, unified;
     bool swap_accounting; /* Cgroups can limit swap. */
+    struct mp huge_pages; /* A map with the capacity for each size of huge pages, or MP_END. */
+};
+
+/* What the node provides to one pod's sandbox. */
+struct sandbox_offer {
+    uint32_t features; /* The node features of its runtime handler (proto/node/node_features.h). */
+    /* The user and group ID that the pod's root has on the machine, or 0 without a user namespace. */
+    uint32_t first_id;
 };
 
 struct sandbox_plan {
     const struct pod_context *pod;
     const struct node_offer *node;
+    struct sandbox_offer sandbox;
     unsigned attempt;
     const char *log_directory, *cgroup_parent;
 };
@@ -41,6 +50,8 @@ struct container_mount {
     struct str path; /* The mount's path inside the container. */
     const char *host_path;
     bool readonly;
+    bool recursive; /* Mounts inside it become read-only too, if the runtime can do that. */
+    bool is_image;
     bool relabel; /* SELinux may relabel the files, because only this pod uses them. */
     Cri__Propagation propagation;
 };
@@ -54,6 +65,7 @@ struct container_device {
 struct container_plan {
     const struct pod_context *pod;
     const struct node_offer *node;
+    struct sandbox_offer sandbox;
     /* An element of containers, initContainers or ephemeralContainers in the pod's spec. */
     struct mp container;
     unsigned attempt;

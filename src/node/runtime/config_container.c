@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/codec/json.h"
+#include "proto/node/node_features.h"
 
 /* --- labels and annotations --- */
 
@@ -134,6 +135,14 @@ static void add_mounts(const struct container_plan *plan, struct arena *arena,
         mount->readonly = from->readonly;
         mount->selinux_relabel = from->relabel && plan->node->selinux;
         mount->propagation = from->propagation;
+        mount->recursive_read_only =
+            from->recursive && plan->sandbox.features & NODE_RECURSIVE_READ_ONLY;
+        /* An image volume is an overlay, whose IDs the kernel cannot map. */
+        if (plan->sandbox.first_id && !from->is_image) {
+            Cri__IdMapping *ids = config_id_mapping(plan->sandbox.first_id, arena);
+            CONFIG_ADD(arena, mount, uid_mappings, ids);
+            CONFIG_ADD(arena, mount, gid_mappings, ids);
+        }
         CONFIG_ADD(arena, config, mounts, mount);
     }
     for (size_t i = 0; i < plan->device_count; i++) {
@@ -217,7 +226,7 @@ static bool has_nul(struct mp value)
     return false;
 }
 
-/* Rejects settings of the container that this version of the CRI cannot express. */
+/* Rejects settings of the container that the runtime would ignore. */
 static int check_support(const struct container_plan *plan, struct error *err)
 {
     struct mp security = mp_path(plan->pod->body, "spec.securityContext");
@@ -229,11 +238,13 @@ static int check_support(const struct container_plan *plan, struct error *err)
             err, E_UNSUPPORTED,
             "volumeDevices: this node cannot pass volumes as block devices; mount them "
             "with volumeMounts");
-    if (mp_is(mp_get(security, "supplementalGroupsPolicy"), "Strict"))
+    if (mp_is(mp_get(security, "supplementalGroupsPolicy"), "Strict") &&
+        !(plan->sandbox.features & NODE_STRICT_GROUPS))
         return error_set(err, E_UNSUPPORTED,
                          "SupplementalGroupsPolicy=Strict is not supported in this node");
     for (struct mp_iter it = mp_items(mp_get(plan->container, "volumeMounts")); mp_iter_next(&it);)
-        if (mp_is(mp_get(it.value, "recursiveReadOnly"), "Enabled")) {
+        if (mp_is(mp_get(it.value, "recursiveReadOnly"), "Enabled") &&
+            !(plan->sandbox.features & NODE_RECURSIVE_READ_ONLY)) {
             struct str name = mp_str(mp_get(it.value, "name"));
             return error_set(
                 err, E_UNSUPPORTED,

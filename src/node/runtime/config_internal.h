@@ -21,8 +21,10 @@ Cri__Entry *config_entry(struct arena *arena, struct str key, struct str value);
 /* Wraps an integer in a CRI message in the arena. Returns NULL if the value is not an integer. */
 Cri__Int64 *config_int(struct arena *arena, struct mp value);
 
-/* Returns which network, IPC and PID namespaces the pod's containers use: the node's, the pod's or their own. */
-Cri__NamespaceOption *config_namespaces(struct mp spec, struct arena *arena);
+/* Returns which network, IPC, PID and user namespaces the pod's containers use: the node's, the pod's or their own. */
+Cri__NamespaceOption *config_namespaces(struct mp spec, uint32_t first_id, struct arena *arena);
+Cri__IdMapping *config_id_mapping(uint32_t first_id, struct arena *arena);
+Cri__GroupsPolicy config_groups_policy(struct mp spec);
 /* Returns the pod's fsGroup and supplementalGroups as an array in the arena. */
 int64_t *config_groups(struct mp spec, struct arena *arena, size_t *count);
 Cri__SELinuxOption *config_selinux(struct mp options, struct arena *arena);

@@ -2,6 +2,9 @@
  * containers are killed first when memory runs out. */
 #include "node/runtime/config_internal.h"
 
+#include "base/mem.h"
+#include "node/host/huge_pages.h"
+#include "node/pod/pod_huge_pages.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
@@ -137,34 +140,34 @@ static int64_t oom_score(const struct container_plan *plan)
                                         : score;
 }
 
-/* Converts a page size to the kernel's notation, for example "2Mi" to "2MB". */
-static char *page_size(struct arena *arena, struct str quantity)
+static void add_page_limit(struct arena *arena, Cri__Resources *r, int64_t page, struct mp quantity)
 {
-    static const char units[] = "\0KMGTP";
-    char text[32];
-    int64_t size = 0;
-    unsigned unit = 0;
-    if (!quantity_value(quantity, &size) || size <= 0) return NULL;
-    for (; size % 1024 == 0 && unit + 2 < sizeof units; unit++) size /= 1024;
-    snprintf(text, sizeof text, "%lld%.1sB", (long long)size, units + unit);
-    return arena_text(arena, str_of(text));
+    int64_t amount = 0;
+    mem_auto char *label = huge_page_label(page);
+    Cri__HugepageLimit *limit = CONFIG_NEW(arena, Cri__HugepageLimit, CRI__HUGEPAGE_LIMIT__INIT);
+    (void)quantity_value(mp_str(quantity), &amount);
+    limit->page_size = arena_text(arena, str_of(label));
+    limit->limit = (uint64_t)amount;
+    CONFIG_ADD(arena, r, hugepage_limits, limit);
 }
 
+/* A container without a limit shares the pod-level pages, but gets none of another container's. */
 static void add_huge_pages(const struct container_plan *plan, struct arena *arena,
                            Cri__Resources *r)
 {
-    static const struct str prefix = {"hugepages-", 10};
+    struct mp spec = mp_get(plan->pod->body, "spec");
     struct mp limits = mp_path(plan->container, "resources.limits");
     for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
-        int64_t amount = 0;
-        if (!str_starts(it.key, prefix.p) || !quantity_value(mp_str(it.value), &amount)) continue;
-        char *size = page_size(arena, (struct str){it.key.p + prefix.n, it.key.n - prefix.n});
-        if (!size) continue;
-        Cri__HugepageLimit *limit =
-            CONFIG_NEW(arena, Cri__HugepageLimit, CRI__HUGEPAGE_LIMIT__INIT);
-        limit->page_size = size;
-        limit->limit = (uint64_t)amount;
-        CONFIG_ADD(arena, r, hugepage_limits, limit);
+        int64_t page = huge_page_size(it.key);
+        /* Charts often set 0 for a size that the kernel lacks, for which the runtime would find no cgroup file. */
+        bool is_absent =
+            mp_is(it.value, "0") && mp_get_str(plan->node->huge_pages, it.key).type == MP_END;
+        if (page && !is_absent) add_page_limit(arena, r, page, it.value);
+    }
+    for (struct mp_iter it = mp_items(plan->node->huge_pages); mp_iter_next(&it);) {
+        int64_t page = huge_page_size(it.key);
+        if (mp_get_str(limits, it.key).type == MP_END && pod_huge_pages(spec, page))
+            add_page_limit(arena, r, page, mp_get_str(mp_path(spec, "resources.limits"), it.key));
     }
 }
 

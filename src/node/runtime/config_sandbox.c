@@ -1,6 +1,7 @@
 #include "node/runtime/config_internal.h"
 
 #include "base/mem.h"
+#include "proto/node/node_features.h"
 #include "proto/object/pod.h"
 
 void *config_copy(struct arena *arena, const void *from, size_t size)
@@ -144,7 +145,7 @@ static Cri__SandboxSecurityContext *sandbox_security(const struct sandbox_plan *
     struct mp spec = mp_get(plan->pod->body, "spec"), own = mp_get(spec, "securityContext");
     Cri__SandboxSecurityContext *s =
         CONFIG_NEW(arena, Cri__SandboxSecurityContext, CRI__SANDBOX_SECURITY_CONTEXT__INIT);
-    s->namespace_options = config_namespaces(spec, arena);
+    s->namespace_options = config_namespaces(spec, plan->sandbox.first_id, arena);
     s->privileged = any_is_privileged(spec);
     s->run_as_user = config_int(arena, mp_get(own, "runAsUser"));
     /* Runtimes reject a group without a user. */
@@ -152,6 +153,7 @@ static Cri__SandboxSecurityContext *sandbox_security(const struct sandbox_plan *
     if (plan->node->selinux)
         s->selinux_options = config_selinux(mp_get(own, "seLinuxOptions"), arena);
     s->supplemental_groups = config_groups(spec, arena, &s->n_supplemental_groups);
+    s->supplemental_groups_policy = config_groups_policy(spec);
     /* The default profile is enough for the sandbox's pause process, whatever profiles the containers use. */
     s->seccomp = CONFIG_NEW(arena, Cri__SecurityProfile, CRI__SECURITY_PROFILE__INIT);
     s->seccomp->profile_type = CRI__PROFILE_TYPE__PROFILE_RUNTIME_DEFAULT;
@@ -174,10 +176,11 @@ static Cri__SandboxLinux *sandbox_linux(const struct sandbox_plan *plan, struct 
 
 /* --- the sandbox --- */
 
-/* Rejects settings of the pod that this version of the CRI cannot express, and forbidden sysctls. */
-static int check_support(struct mp spec, struct error *err)
+/* Rejects settings of the pod that the runtime would ignore, and forbidden sysctls. */
+static int check_support(struct mp spec, struct sandbox_offer offer, struct error *err)
 {
-    if (!mp_bool(mp_get(spec, "hostUsers"), true))
+    bool has_users = offer.first_id && offer.features & NODE_USER_NAMESPACES;
+    if (!mp_bool(mp_get(spec, "hostUsers"), true) && !has_users)
         return error_set(err, E_UNSUPPORTED,
                          "can't set `spec.hostUsers: false`, runtime does not support user "
                          "namespaces");
@@ -217,7 +220,7 @@ int sandbox_config_make(const struct sandbox_plan *plan, struct arena *arena,
 {
     struct mp spec = mp_get(plan->pod->body, "spec");
     struct buf buf_auto hostname = BUF_INIT, warnings = BUF_INIT;
-    int rc = check_support(spec, err);
+    int rc = check_support(spec, plan->sandbox, err);
     /* With hostNetwork, the pod keeps the node's hostname, and runtimes reject any other. */
     if (rc == 0 && !mp_bool(mp_get(spec, "hostNetwork"), false))
         rc = pod_hostname(plan->pod, plan->node->cluster_domain, &hostname, err);

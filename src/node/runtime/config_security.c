@@ -3,12 +3,21 @@
 
 #include "base/mem.h"
 #include "kube/validation/checker.h"
+#include "node/host/user_ids.h"
 
 #include <ctype.h>
 
 #define APPARMOR_ANNOTATION "container.apparmor.security.beta.kubernetes.io/"
 
-Cri__NamespaceOption *config_namespaces(struct mp spec, struct arena *arena)
+Cri__IdMapping *config_id_mapping(uint32_t first_id, struct arena *arena)
+{
+    Cri__IdMapping *mapping = CONFIG_NEW(arena, Cri__IdMapping, CRI__ID_MAPPING__INIT);
+    mapping->host_id = first_id;
+    mapping->length = USER_IDS_PER_POD;
+    return mapping;
+}
+
+Cri__NamespaceOption *config_namespaces(struct mp spec, uint32_t first_id, struct arena *arena)
 {
     Cri__NamespaceOption *n = CONFIG_NEW(arena, Cri__NamespaceOption, CRI__NAMESPACE_OPTION__INIT);
     if (mp_bool(mp_get(spec, "hostNetwork"), false))
@@ -18,7 +27,19 @@ Cri__NamespaceOption *config_namespaces(struct mp spec, struct arena *arena)
              : mp_bool(mp_get(spec, "shareProcessNamespace"), false)
                  ? CRI__NAMESPACE_MODE__NAMESPACE_POD
                  : CRI__NAMESPACE_MODE__NAMESPACE_CONTAINER;
+    if (!first_id) return n;
+    n->userns_options = CONFIG_NEW(arena, Cri__UserNamespace, CRI__USER_NAMESPACE__INIT);
+    n->userns_options->mode = CRI__NAMESPACE_MODE__NAMESPACE_POD;
+    CONFIG_ADD(arena, n->userns_options, uids, config_id_mapping(first_id, arena));
+    CONFIG_ADD(arena, n->userns_options, gids, config_id_mapping(first_id, arena));
     return n;
+}
+
+Cri__GroupsPolicy config_groups_policy(struct mp spec)
+{
+    return mp_is(mp_path(spec, "securityContext.supplementalGroupsPolicy"), "Strict")
+               ? CRI__GROUPS_POLICY__GROUPS_STRICT
+               : CRI__GROUPS_POLICY__GROUPS_MERGE;
 }
 
 int64_t *config_groups(struct mp spec, struct arena *arena, size_t *count)
@@ -96,6 +117,7 @@ static void set_user(const struct container_plan *plan, struct arena *arena,
     }
     s->supplemental_groups =
         config_groups(mp_get(plan->pod->body, "spec"), arena, &s->n_supplemental_groups);
+    s->supplemental_groups_policy = config_groups_policy(mp_get(plan->pod->body, "spec"));
 }
 
 /* --- capabilities --- */
@@ -247,7 +269,8 @@ static void set_paths(const struct container_plan *plan, struct arena *arena,
 static void set_namespaces(const struct container_plan *plan, struct arena *arena,
                            Cri__ContainerSecurityContext *s)
 {
-    s->namespace_options = config_namespaces(mp_get(plan->pod->body, "spec"), arena);
+    s->namespace_options =
+        config_namespaces(mp_get(plan->pod->body, "spec"), plan->sandbox.first_id, arena);
     bool own_processes = s->namespace_options->pid == CRI__NAMESPACE_MODE__NAMESPACE_CONTAINER;
     if (!plan->target_id || !own_processes) return;
     s->namespace_options->pid = CRI__NAMESPACE_MODE__NAMESPACE_TARGET;

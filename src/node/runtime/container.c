@@ -4,6 +4,8 @@
 #include "base/mem.h"
 #include "node/host/paths.h"
 #include "node/probes/probe_run.h"
+#include "node/runtime/runtime_features.h"
+#include "proto/node/node_features.h"
 #include "proto/record/record.h"
 
 #include <dirent.h>
@@ -140,6 +142,7 @@ static void add_mount(struct launch *l, struct str path, const struct volume_mou
         .host_path = arena_text(l->arena, str_of(at->host_path)),
         .readonly = at->readonly,
         .relabel = at->own,
+        .is_image = at->is_image,
         .propagation = how,
     };
 }
@@ -155,6 +158,9 @@ static int launch_mounts(struct launch *l, struct error *err)
         rc = volumes_mount(&l->v.volumes, l->name, it.value, index, &l->env, &at, err);
         if (rc < 0) break;
         add_mount(l, mp_str(mp_get(it.value, "mountPath")), &at, propagation(it.value));
+        struct mp mode = mp_get(it.value, "recursiveReadOnly");
+        l->mounts[l->mount_count - 1].recursive =
+            mp_is(mode, "Enabled") || mp_is(mode, "IfPossible");
         mem_free(at.host_path);
     }
     if (rc < 0) return rc;
@@ -261,6 +267,7 @@ static int launch_config(struct launch *l, Cri__ContainerConfig **out, const cha
     const struct container_plan plan = {
         .pod = &l->v.context,
         .node = &l->p->runtime->offer,
+        .sandbox = l->v.sandbox,
         .container = l->spec,
         .attempt = l->attempt,
         .env = &l->env,
@@ -408,6 +415,8 @@ int runtime_start(const struct runtime_pod *p, const char *container, unsigned a
     mem_auto char *logs = mem_printf("%s/%s", l.v.log_dir, container);
     remove_old_logs(logs, attempt);
     int rc = remove_earlier_runs(&l, out, err);
+    if (rc == 0) rc = sandbox_offer_read(p, &l.v.sandbox, err);
+    out->recursive_read_only = l.v.sandbox.features & NODE_RECURSIVE_READ_ONLY;
     if (rc == 0) rc = out->id[0] ? launch_take_over(&l, out) : launch_again(&l, out, reason, err);
     pod_env_free(&l.env);
     image_free(&l.image);

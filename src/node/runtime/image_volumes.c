@@ -47,7 +47,8 @@ static Cri__ContainerConfig *holder_config(const struct holder *h, const char *i
         CONFIG_NEW(arena, Cri__ContainerConfig, CRI__CONTAINER_CONFIG__INIT);
     Cri__ContainerSecurityContext *security =
         CONFIG_NEW(arena, Cri__ContainerSecurityContext, CRI__CONTAINER_SECURITY_CONTEXT__INIT);
-    security->namespace_options = config_namespaces(mp_get(h->v->context.body, "spec"), arena);
+    security->namespace_options =
+        config_namespaces(mp_get(h->v->context.body, "spec"), h->v->sandbox.first_id, arena);
     security->run_as_user = CONFIG_NEW(arena, Cri__Int64, CRI__INT64__INIT);
     security->run_as_group = CONFIG_NEW(arena, Cri__Int64, CRI__INT64__INIT);
     config->of_linux = CONFIG_NEW(arena, Cri__ContainerLinux, CRI__CONTAINER_LINUX__INIT);

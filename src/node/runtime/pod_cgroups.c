@@ -3,7 +3,9 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/host/huge_pages.h"
 #include "node/host/paths.h"
+#include "node/pod/pod_huge_pages.h"
 #include "node/runtime/allocatable.h"
 #include "node/runtime/housekeeping.h"
 
@@ -25,6 +27,21 @@ void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p
     const char *prefix = strcmp(r->name, "cri-o") == 0 ? "crio-" : systemd ? "cri-containerd-" : "";
     runtime_pod_cgroup(r, &context, out);
     buf_printf(out, "/%s%s%s", prefix, id, systemd ? ".scope" : "");
+}
+
+int runtime_limit_huge_pages(const struct runtime *r, const struct pod_context *pod,
+                             struct error *err)
+{
+    struct buf buf_auto path = BUF_INIT;
+    int rc = 0;
+    runtime_pod_cgroup(r, pod, &path);
+    for (struct mp_iter it = mp_items(r->offer.huge_pages); rc == 0 && mp_iter_next(&it);) {
+        if (mp_is(it.value, "0")) continue;
+        int64_t page = huge_page_size(it.key);
+        rc = huge_pages_limit(&r->cgroups, path.data, page,
+                              pod_huge_pages(mp_get(pod->body, "spec"), page), err);
+    }
+    return rc;
 }
 
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err)

@@ -42,6 +42,8 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
                 .host_ip = r->address,
                 .pod_ip = b->ip,
                 .allocatable = r->allocatable,
+                .read_file = volumes_read_env_file,
+                .volumes = &v->volumes,
             },
         .dir = mem_printf("%s/pods/%s", r->dir, b->uid),
         .log_dir = relocate_resolve(logs),

@@ -3,11 +3,13 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/host/huge_pages.h"
 #include "node/host/paths.h"
 #include "node/host/pids.h"
 #include "node/runtime/cgroup_driver.h"
 #include "node/runtime/conmon_pods.h"
 #include "node/runtime/housekeeping.h"
+#include "node/runtime/runtime_features.h"
 #include "proto/scalar/quantity.h"
 
 #include <limits.h>
@@ -25,6 +27,16 @@ static int runtime_identify(struct runtime *r, struct error *err)
     r->version = mem_printf("%s://%s", answer->runtime_name, answer->runtime_version);
     cri_answer_free(answer);
     return 0;
+}
+
+/* The node's first status should have the features. After a failure, the next health check reads them. */
+static void runtime_read_features(struct runtime *r)
+{
+    Cri__StatusRequest request = CRI__STATUS_REQUEST__INIT;
+    Cri__StatusResponse *answer = NULL;
+    if (cri_call(r->cri, CRI_STATUS, &request, NULL, &answer, NULL) == 0)
+        runtime_features_note(r, answer);
+    cri_answer_free(answer);
 }
 
 static int runtime_find_cgroup_driver(struct runtime *r, const char *option, struct error *err)
@@ -92,7 +104,9 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
     if (cgroups_open(&r->cgroups, "/sys/fs/cgroup", &err) < 0)
         trace_warn("node", "containers run without CPU and memory limits: %s", err.text);
     r->resolv_conf = o->resolv_conf ? mem_strdup(o->resolv_conf) : NULL;
+    huge_pages_put(HUGE_PAGES_DIR, &r->huge_pages);
     r->offer = (struct node_offer){
+        .huge_pages = mp_read_buf(&r->huge_pages),
         .memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE),
         .apparmor = apparmor_is_on(),
         .selinux = path_exists("/sys/fs/selinux/enforce"),
@@ -108,6 +122,9 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
     if (o->storage) quantity_value(str_of(o->storage), &all->storage);
     r->pods_memory = o->pods_memory;
     r->pids = o->pids;
+    if (huge_pages_total(r->offer.huge_pages) && !huge_pages_can_limit(&r->cgroups))
+        trace_warn("node", "only volumes limit the huge pages of pods: the hugetlb cgroup "
+                           "controller is not available");
     if (!pids_can_limit(&r->cgroups))
         trace_warn("node",
                    "pods run without PID limits: the pids cgroup controller is not available");
@@ -142,6 +159,7 @@ int runtime_open(struct runtime **out, const struct runtime_options *options, st
         runtime_close(r);
         return rc;
     }
+    runtime_read_features(r);
     r->images = images_new(r->cri, layout);
     images_use_registries(r->images, real, !options->cri);
     trace_info("node", "pods run through %s, with the cgroup driver %s", r->version,
@@ -165,6 +183,7 @@ void runtime_close(struct runtime *r)
     mem_free(r->dir), mem_free(r->node), mem_free(r->version);
     mem_free(r->name), mem_free(r->resolv_conf);
     mem_free(r->files.root), mem_free(r->files.logs);
+    buf_free(&r->huge_pages);
     pthread_mutex_destroy(&r->lock);
     mem_free(r);
 }
@@ -225,6 +244,7 @@ bool runtime_check(struct runtime *r, struct buf *why, struct buf *advice)
         buf_printf(why, "container runtime is down: %s", err.text);
         return false;
     }
+    runtime_features_note(r, answer);
     bool holds = runtime_conditions_hold(answer->status, why, advice);
     cri_answer_free(answer);
     return holds;

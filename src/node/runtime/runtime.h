@@ -98,9 +98,10 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
 
 struct container_made {
     char id[WORKER_ID], image_id[256];
-    char image[256];        /* The image's name as written in the spec. */
-    char user[WORKER_USER]; /* This is as in struct worker_container. */
-    bool lacks_log_link;    /* The link to its log could not be created (node_files.h). */
+    char image[256];          /* The image's name as written in the spec. */
+    char user[WORKER_USER];   /* This is as in struct worker_container. */
+    bool recursive_read_only; /* This is as in struct worker_container. */
+    bool lacks_log_link;      /* The link to its log could not be created (node_files.h). */
 };
 /* Creates and starts a container. `attempt` is the number of its earlier restarts. On failure, *reason is set to a
  * value for pod_worker_start_failed. If the container starts but its postStart hook fails, the container is stopped

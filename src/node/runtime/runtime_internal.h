@@ -35,6 +35,9 @@ struct runtime {
     struct csi *csi; /* The node's CSI drivers, or NULL. */
     struct device_sources devices;
     struct node_offer offer;
+    struct buf huge_pages; /* The storage for offer.huge_pages. */
+    _Atomic istr features; /* The encoded result of runtime_features, or NULL. */
+    bool has_probed_id_maps, kernel_maps_ids;
     struct node_amounts allocatable;
     int64_t pods_memory; /* This is as in struct runtime_options. */
     struct pid_policy pids;
@@ -50,6 +53,7 @@ bool runtime_conditions_hold(const Cri__Conditions *status, struct buf *why, str
 struct pod_environment {
     struct pod_context context;
     struct volumes volumes;
+    struct sandbox_offer sandbox; /* It is set only while a sandbox or container is created. */
     char *dir, *log_dir, *disk, *memory, *storage, *kubelet;
     char ips[240];
     struct buf services;
@@ -95,6 +99,9 @@ bool runtime_pods_memory_left(const struct runtime *r, int64_t *out);
 bool runtime_has_swap_accounting(const struct cgroups *c);
 /* Creates the pod's cgroup or updates its limits, and then updates the cgroups of the QoS classes and of all pods. */
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
+/* Limits a new pod to the huge pages that it asks for, which may be none. */
+int runtime_limit_huge_pages(const struct runtime *r, const struct pod_context *pod,
+                             struct error *err);
 /* Updates the limit on the process IDs of all pods together (pod_pids.c). */
 int runtime_limit_all_pids(const struct runtime *r, struct error *err);
 /* Gives the pod's cgroup at `path` its first limit on process IDs. */

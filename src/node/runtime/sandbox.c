@@ -8,6 +8,7 @@
 #include "node/host/cgroup.h"
 #include "node/host/paths.h"
 #include "node/host/resolv_conf.h"
+#include "node/runtime/runtime_features.h"
 
 #include <stdio.h>
 
@@ -54,6 +55,7 @@ int runtime_release(const struct runtime_pod *p, struct error *err)
     volumes_remove(&v.volumes);
     runtime_pod_cgroup(p->runtime, &v.context, &cgroup);
     rc = cgroup_remove(&p->runtime->cgroups, cgroup.data, err);
+    if (rc == 0) sandbox_offer_release(p);
     pod_environment_close(&v);
     return rc < 0 ? rc : device_sources_release(&p->runtime->devices, p->brief->uid, err);
 }
@@ -115,6 +117,7 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
     const struct sandbox_plan plan = {
         .pod = &v->context,
         .node = &offer,
+        .sandbox = v->sandbox,
         .attempt = attempt,
         .log_directory = v->log_dir,
         .cgroup_parent = arena_text(arena, buf_str(&cgroup)),
@@ -124,8 +127,8 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
     return rc;
 }
 
-static int sandbox_run(const struct runtime_pod *p, const struct pod_environment *v,
-                       unsigned attempt, struct pod_sandbox_made *out, struct error *err)
+static int sandbox_run(const struct runtime_pod *p, struct pod_environment *v, unsigned attempt,
+                       struct pod_sandbox_made *out, struct error *err)
 {
     struct buf buf_auto handler = BUF_INIT;
     struct arena *arena = arena_new();
@@ -133,6 +136,7 @@ static int sandbox_run(const struct runtime_pod *p, const struct pod_environment
     Cri__RunPodSandboxResponse *answer = NULL;
     const char *warning = NULL;
     int rc = runtime_handler(p, &handler, err);
+    if (rc == 0) rc = sandbox_offer_make(p, handler.data, &v->sandbox, err);
     if (rc == 0) rc = sandbox_config(p, v, attempt, arena, &request.config, &warning, err);
     if (rc == 0 && warning) p->event(p->ctx, NULL, true, "DNSConfigForming", warning);
     request.runtime_handler = handler.data;
@@ -216,6 +220,7 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
     strays_remove(p, &v);
     rc = path_make_dir(v.dir, 0755, err);
     if (rc == 0) rc = runtime_make_cgroup(p->runtime, &v.context, err);
+    if (rc == 0) rc = runtime_limit_huge_pages(p->runtime, &v.context, err);
     if (rc == 0) {
         const struct device_pod pod = runtime_device_pod(p->brief, p->cancel);
         rc = device_sources_prepare(&p->runtime->devices, &pod, reason, err);

@@ -1,6 +1,7 @@
 /* Builds the status of a simulated pod, and parses the annotations that control its behavior. */
 #include "node/sim/sim_internal.h"
 
+#include "proto/object/restart_rules.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
@@ -9,6 +10,16 @@ static unsigned play_ms(struct mp notes, const char *key)
     uint64_t number = 0;
     return str_to_u64(mp_str(mp_get(notes, key)), &number) && number < INT32_MAX ? (unsigned)number
                                                                                  : 0;
+}
+
+/* The containers of a simulated pod exit together, and also restart together. */
+static bool any_container_restarts(struct mp spec, int exit_code)
+{
+    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
+        if (restart_action(restart_policy_of(it.value, spec),
+                           mp_get(it.value, "restartPolicyRules"), exit_code) != ON_EXIT_STAY)
+            return true;
+    return false;
 }
 
 struct sim_behavior sim_behavior_of(struct mp body)
@@ -30,8 +41,7 @@ struct sim_behavior sim_behavior_of(struct mp body)
     if (quantity_value(mp_str(memory), &amount) && amount >= 0 && amount < 1LL << 50)
         play.memory = (uint64_t)amount;
     play.is_measured = cpu.type != MP_END || memory.type != MP_END;
-    struct mp policy = mp_get(spec, "restartPolicy");
-    play.restarts = !mp_is(policy, "Never") && !(mp_is(policy, "OnFailure") && !play.exit_code);
+    play.restarts = play.ends && any_container_restarts(spec, play.exit_code);
     return play;
 }
 

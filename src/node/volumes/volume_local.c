@@ -4,12 +4,14 @@
 #include "node/host/paths.h"
 #include "node/host/relocate.h"
 #include "node/host/tree_walk.h"
+#include "node/pod/pod_huge_pages.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -69,17 +71,33 @@ static int make_in_memory(const struct volumes *v, const struct volume *vol, int
     return mount_tmpfs(path, options.data, err);
 }
 
+/* The volume is no larger than the pod's limit, which therefore holds even without the hugetlb cgroup controller. */
+static int make_on_huge_pages(const struct volumes *v, const struct volume *vol, int64_t group,
+                              struct error *err)
+{
+    mem_auto char *path = volume_host_path(v, vol);
+    struct mp spec = mp_get(v->pod->body, "spec");
+    int64_t page = 0;
+    int rc = pod_huge_page_size(spec, mp_str(mp_get(vol->source, "medium")), &page, err);
+    if (rc == 0) rc = path_make_dir(path, 0755, err);
+    if (rc < 0 || mount_is(path)) return rc;
+    mem_auto char *options =
+        mem_printf("pagesize=%lld,size=%lld,mode=777,gid=%lld", (long long)page,
+                   (long long)pod_huge_pages(spec, page), (long long)(group == NOBODY ? 0 : group));
+    if (mount("nodev", path, "hugetlbfs", MS_NOSUID | MS_NODEV, options) < 0)
+        return files_errno(err, "mount huge pages at", path);
+    /* The mount option cannot set the bit with which new files inherit the group. */
+    return group == NOBODY || chmod(path, 02777) == 0 ? 0
+                                                      : files_errno(err, "set the mode of", path);
+}
+
 int volume_make_empty(const struct volumes *v, const struct volume *vol, struct error *err)
 {
     struct str medium = mp_str(mp_get(vol->source, "medium"));
     int64_t group = pod_fs_group(v->pod->body);
     if (!medium.n) return make_on_disk(v, vol->name, group, err);
     if (str_is(medium, "Memory")) return make_in_memory(v, vol, group, err);
-    if (str_starts(medium, "HugePages")) {
-        return error_set(err, E_UNSUPPORTED,
-                         "storage medium \"%.*s\" is not supported by this node; use \"Memory\"",
-                         STR_ARGS(medium));
-    }
+    if (str_starts(medium, "HugePages")) return make_on_huge_pages(v, vol, group, err);
     return error_set(err, E_INVALID, "unknown storage medium \"%.*s\"", STR_ARGS(medium));
 }
 

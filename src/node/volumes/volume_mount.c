@@ -279,12 +279,6 @@ int volumes_mount(const struct volumes *v, struct str container, struct mp mount
     if (name_check_dns_label(container) || !volume_find(v, name, &vol)) {
         return cannot_find(err, name, container);
     }
-    if (mp_is(mp_get(mount, "recursiveReadOnly"), "Enabled")) {
-        return error_set(err, E_UNSUPPORTED,
-                         "volume \"%.*s\" requested recursive read-only mode, but it is not "
-                         "supported by the runtime",
-                         STR_ARGS(name));
-    }
     if (expr.n) {
         rc = expand(env, expr, &expanded, err);
         sub.path = buf_str(&expanded);
@@ -301,7 +295,7 @@ int volumes_mount(const struct volumes *v, struct str container, struct mp mount
     if (rc < 0) return rc;
     make_nested(v, container, mount, path);
     bool readonly = mp_bool(mp_get(mount, "readOnly"), false) || volume_is_readonly(&vol);
-    *out = (struct volume_mount){path, readonly, volume_is_own(v, &vol)};
+    *out = (struct volume_mount){path, readonly, volume_is_own(v, &vol), str_is(vol.type, "image")};
     return 0;
 }
 

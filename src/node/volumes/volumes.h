@@ -51,12 +51,18 @@ void volumes_unpublish(const char *kubelet);
  * caller frees the result with mem_free. */
 char *volumes_path(const struct volumes *v, struct str name);
 
+/* Appends a regular file of an emptyDir volume, without following links that lead out of the volume. Returns
+ * E_NOTFOUND only if the file is missing. */
+int volumes_read_env_file(const struct volumes *v, struct str volume, struct str path,
+                          struct buf *out, struct error *err);
+
 /* The host side of a container's volume mount. */
 struct volume_mount {
     char *host_path; /* The caller frees the path with mem_free. */
     bool readonly;
     /* The node created the volume for pods, so SELinux may relabel it with the pod's label. */
     bool own;
+    bool is_image;
 };
 /* Resolves `mount`, the element at `index` in the container's volumeMounts, to a host path. A subPath or subPathExpr is
  * resolved inside the volume without following links that lead out of it, created if it is missing, and bind-mounted at

@@ -2,8 +2,8 @@
     A container's status names its image as the spec does, and statuses keep the order of the spec. The API allows both,
     and scripts rely on them.
   different: ["pod *Statuses[*].image", pod unready containerStatuses order]
-- reason: The kubelet of the recording ran on a containerd that does not report users.
-  extra: ["pod *Statuses[*].user"]
+- reason: The kubelet of the recording ran on a containerd that does not report users or features.
+  extra: ["pod *Statuses[*].user", node status.features*, node status.runtimeHandlers*]
   depends-on-machine: true
 - reason: The sizes of huge pages depend on the processor.
   missing: [node status.*.hugepages-*]

@@ -406,6 +406,24 @@ static void what_the_interface_lacks_is_refused(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void a_newer_runtime_gets_mappings_and_policies(void **state)
+{
+    struct fixture *s = *state;
+    static const struct container_mount mount = {
+        .host_path = "/v", .readonly = true, .recursive = true};
+    s->plan.mounts = &mount;
+    s->plan.mount_count = 1;
+    assert_false(make(s, "{}", "{}")->mounts[0]->recursive_read_only);
+    s->plan.sandbox = (struct sandbox_offer){.features = UINT32_MAX, .first_id = 131072};
+    const Cri__ContainerConfig *c =
+        make(s, "{'spec':{'securityContext':{'supplementalGroupsPolicy':'Strict'}}}", "{}");
+    const Cri__ContainerSecurityContext *context = c->of_linux->security_context;
+    assert_true(c->mounts[0]->recursive_read_only);
+    assert_int_equal(c->mounts[0]->gid_mappings[0]->host_id, 131072);
+    assert_int_equal(context->namespace_options->userns_options->uids[0]->host_id, 131072);
+    assert_int_equal(context->supplemental_groups_policy, CRI__GROUPS_POLICY__GROUPS_STRICT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -426,6 +444,7 @@ int main(void)
         TEST(selinux_options_need_selinux),
         TEST(ephemeral_containers_join_their_target),
         TEST(what_the_interface_lacks_is_refused),
+        TEST(a_newer_runtime_gets_mappings_and_policies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/object/restart_rules.h"
 #include "proto/scalar/address.h"
 
 static void status_addresses(struct checker *c, const struct check_scope *at, const char *field)
@@ -132,8 +133,10 @@ void check_pod_status(struct checker *c, const struct check_scope *at)
     status_nomination(c, at, spec);
     if (!check_empty(class) && !check_empty(old_class) && !mp_same(class, old_class))
         check_invalid(c, "qosClass", class, "field is immutable");
-    status_transitions(c, at, "containerStatuses", mp_get(spec, "containers"), policy);
-    status_transitions(c, at, "initContainerStatuses", mp_get(spec, "initContainers"), policy);
+    if (!restart_all_is_possible(spec)) {
+        status_transitions(c, at, "containerStatuses", mp_get(spec, "containers"), policy);
+        status_transitions(c, at, "initContainerStatuses", mp_get(spec, "initContainers"), policy);
+    }
     status_transitions(c, at, "ephemeralContainerStatuses", (struct mp){0}, (struct mp){0});
     status_resource_claims(c, at, spec);
     status_addresses(c, at, "podIPs");

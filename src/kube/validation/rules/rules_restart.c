@@ -86,24 +86,6 @@ void check_container_restarts(struct checker *c, const struct check_scope *at)
     resize_policy(c, at);
 }
 
-/* Logship does not support per-container restart policies. Except in a sidecar, a container's restartPolicy must be the
- * one that it would get from the pod anyway. */
-check_fn check_own_restarts;
-void check_own_restarts(struct checker *c, const struct check_scope *at)
-{
-    struct mp own = check_get(at, "restartPolicy");
-    struct str of_pod = mp_str(check_get(at->outer, "restartPolicy"));
-    if (own.type == MP_END) return;
-    if (container_is_init(c)) {
-        if (container_is_sidecar(at->object)) return;
-        if (!str_is(of_pod, "Never")) of_pod = STR("OnFailure");
-    }
-    if (!str_eq(mp_str(own), of_pod))
-        check_forbidden(c, "restartPolicy",
-                        "the containers of a pod share its policy; set spec.restartPolicy, or use "
-                        "a pod for each policy");
-}
-
 check_fn check_stop_signal;
 void check_stop_signal(struct checker *c, const struct check_scope *at)
 {

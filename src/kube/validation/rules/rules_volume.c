@@ -207,3 +207,14 @@ void check_claim_template_metadata(struct checker *c, const struct check_scope *
     }
     path_cut(&c->path, mark);
 }
+
+/* Kubernetes accepts any medium for an emptyDir, and the pod then waits forever. */
+check_fn check_known_medium;
+void check_known_medium(struct checker *c, const struct check_scope *at)
+{
+    struct str medium = mp_str(check_get(at, "medium"));
+    if (medium.n && !str_is(medium, "Memory") && !str_is(medium, "HugePages") &&
+        !str_starts(medium, "HugePages-"))
+        check_forbidden(c, "medium",
+                        "nodes have no such medium; use Memory, HugePages or HugePages-SIZE");
+}

@@ -62,7 +62,7 @@ static void what_is_missing_is_said_as_a_kubelet_does(void **state)
     expect_failure(&s, "configmap references non-existent config key: k");
     fixture_set(&s, POD("{\"name\":\"h\",\"emptyDir\":{\"medium\":\"HugePages-2Mi\"}}", ""),
                 NO_NEEDS);
-    expect_failure(&s, "\"HugePages-2Mi\" is not supported by this node");
+    expect_failure(&s, "\"HugePages-2Mi\" needs huge pages, but the pod has no limit");
     fixture_set(&s, POD("{\"name\":\"h\",\"cephfs\":{\"monitors\":[]}}", ""), NO_NEEDS);
     expect_failure(&s, "no volume plugin matched: this node does not support the type cephfs");
     fixture_set(&s, POD("{\"name\":\"../h\",\"emptyDir\":{}}", ""), NO_NEEDS);

@@ -60,7 +60,7 @@ static void a_patch_that_is_tried_again_keeps_its_warning(void **state)
     assert_int_equal(last_response->status, 201);
     c->gate.command = lose_one_race;
     request_patch(c, "merge-patch", SETS "/web",
-                  "{\"spec\":{\"template\":{\"spec\":{\"hostUsers\":false}}}}");
+                  "{\"spec\":{\"template\":{\"spec\":{\"os\":{\"name\":\"windows\"}}}}}");
     assert_int_equal(last_response->status, 200);
     const char *warning = strstr(last_response->headers.data, "its pods will be refused");
     assert_non_null(warning);

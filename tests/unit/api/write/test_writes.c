@@ -330,9 +330,9 @@ static void a_quota_counts_a_token_secret_whose_owners_are_cleared(void **state)
 static void a_pod_that_no_node_can_run_names_all_causes(void **state)
 {
     struct mp doc = request(*state, "POST", PODS,
-                            "{\"metadata\":{\"name\":\"p\"},\"spec\":{\"hostUsers\":false,"
-                            "\"containers\":[{\"name\":\"c\",\"image\":\"i\",\"restartPolicy\":"
-                            "\"Never\"}]}}");
+                            "{\"metadata\":{\"name\":\"p\"},\"spec\":{\"os\":{\"name\":\"windows\"}"
+                            ",\"schedulingGroup\":{\"podGroupName\":\"g\"},\"containers\":[{"
+                            "\"name\":\"c\",\"image\":\"i\"}]}}");
     assert_int_equal(last_response->status, 422);
     assert_int_equal(mp_path(doc, "details.causes").count, 2);
 }

@@ -29,24 +29,14 @@ static void each_refusal_names_the_field(void **state)
     static const struct {
         const char *pod, *want;
     } rows[] = {
-        {POD(GOOD ",'hostUsers':false"), "spec.hostUsers|FieldValueForbidden|Forbidden: pods have"},
         {POD(GOOD ",'os':{'name':'windows'}"), "spec.os.name|"},
         {POD(GOOD ",'schedulingGroup':{'podGroupName':'a'}"), "spec.schedulingGroup|"},
-        {POD(GOOD ",'securityContext':{'supplementalGroupsPolicy':'Strict'}"),
-         "spec.securityContext.supplementalGroupsPolicy|"},
         {POD(GOOD ",'securityContext':{'windowsOptions':{'runAsUserName':'a'}}"),
          "spec.securityContext.windowsOptions|"},
-        {POD_C("'securityContext':{'procMount':'Unmasked'}"),
-         "spec.containers[0].securityContext.procMount|"},
-        {POD_C("'volumeMounts':[{'name':'v','mountPath':'/m','recursiveReadOnly':'Enabled'}]"),
-         "spec.containers[0].volumeMounts[0].recursiveReadOnly|"},
         {POD_C("'lifecycle':{'stopSignal':'SIGINT'}"), "spec.containers[0].lifecycle.stopSignal|"},
-        {POD_C("'restartPolicy':'Never'"), "spec.containers[0].restartPolicy|"},
-        {POD(GOOD ",'initContainers':[{'name':'i','restartPolicy':'Never'}]"),
-         "spec.initContainers[0].restartPolicy|"},
         {POD_V("'gitRepo':{'repository':'a'}"), "spec.volumes[0].gitRepo|"},
         {POD_V("'flocker':{'datasetName':'a'}"), "spec.volumes[0].flocker|"},
-        {POD_V("'emptyDir':{'medium':'HugePages'}"), "spec.volumes[0].emptyDir.medium|"},
+        {POD_V("'emptyDir':{'medium':'Tape'}"), "spec.volumes[0].emptyDir.medium|"},
         {POD_V("'projected':{'sources':[{'podCertificate':{'keyPath':'a'}}]}"),
          "spec.volumes[0].projected.sources[0].podCertificate|"},
     };
@@ -67,6 +57,7 @@ static void what_means_as_usual_is_accepted(void **state)
         POD(GOOD ",'initContainers':[{'name':'i','restartPolicy':'Always'},{'name':'j',"
                  "'restartPolicy':'OnFailure'}]"),
         POD_V("'emptyDir':{'medium':'Memory'}"),
+        POD_V("'emptyDir':{'medium':'HugePages-2Mi'}"),
         POD_V("'nfs':{'server':'a','path':'/b'}"),
         POD_V("'ephemeral':{'volumeClaimTemplate':{}}"),
     };
@@ -76,11 +67,11 @@ static void what_means_as_usual_is_accepted(void **state)
 static void templates_are_looked_at_too(void **state)
 {
     (void)state;
-#define TEMPLATE "'template':{'spec':{" GOOD ",'hostUsers':false}}"
-    assert_support("deployments.apps", "{'spec':{" TEMPLATE "}}", "spec.template.spec.hostUsers|");
-    assert_support("statefulsets.apps", "{'spec':{" TEMPLATE "}}", "spec.template.spec.hostUsers|");
+#define TEMPLATE "'template':{'spec':{" GOOD ",'os':{'name':'windows'}}}"
+    assert_support("deployments.apps", "{'spec':{" TEMPLATE "}}", "spec.template.spec.os.name|");
+    assert_support("statefulsets.apps", "{'spec':{" TEMPLATE "}}", "spec.template.spec.os.name|");
     assert_support("cronjobs.batch", "{'spec':{'jobTemplate':{'spec':{" TEMPLATE "}}}}",
-                   "spec.jobTemplate.spec.template.spec.hostUsers|");
+                   "spec.jobTemplate.spec.template.spec.os.name|");
     assert_support("configmaps", "{'data':{'hostUsers':'false'}}", "");
 }
 
