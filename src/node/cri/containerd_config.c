@@ -13,10 +13,14 @@
 #include <assert.h>
 #include <stdio.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The version of the generated config.toml. Incrementing it makes agents restart their running containerd. */
 enum { FORMAT = 2 };
+
+/* NVIDIA's wrapper of runc, which adds the GPUs that a container's environment names. */
+#define NVIDIA_RUNTIME "nvidia-container-runtime"
 
 /* --- probing the machine --- */
 
@@ -76,9 +80,11 @@ static void toml_runtime(struct buf *b, const struct containerd *c, const char *
 static void toml_runtimes(struct buf *b, const struct containerd *c, const char *program)
 {
     mem_auto char *runc = exec_find("runc"), *crun = exec_find("crun");
+    mem_auto char *nvidia = exec_find(NVIDIA_RUNTIME);
     toml_runtime(b, c, "default", program);
     toml_runtime(b, c, "runc", runc);
     toml_runtime(b, c, "crun", crun);
+    toml_runtime(b, c, "nvidia", nvidia);
 }
 
 static void toml_write(struct buf *b, const struct containerd *c, const char *cni_bin,
@@ -104,6 +110,7 @@ static void toml_write(struct buf *b, const struct containerd *c, const char *cn
     buf_puts(b, "[plugins.\"io.containerd.grpc.v1.cri\"]\n");
     toml_text(b, "sandbox_image", pause_image_name);
     buf_puts(b, "disable_hugetlb_controller = false\ntolerate_missing_hugetlb_controller = true\n");
+    buf_puts(b, "enable_cdi = true\n"); /* containerd 1.6 ignores this setting. */
     buf_printf(b, "restrict_oom_score_adj = %s\nnetns_mounts_under_state_dir = true\n",
                lowers ? "false" : "true");
     buf_puts(b, "[plugins.\"io.containerd.grpc.v1.cri\".cni]\nmax_conf_num = 1\n");
@@ -115,6 +122,18 @@ static void toml_write(struct buf *b, const struct containerd *c, const char *cn
                 "default_runtime_name = \"default\"\n");
     toml_text(b, "snapshotter", overlays ? "overlayfs" : "native");
     toml_runtimes(b, c, runtime);
+}
+
+/* Appends comments that change when NVIDIA's runtime is installed or containerd is upgraded. Nothing else would restart
+ * containerd, because it is not a service. */
+static void toml_programs(struct buf *b)
+{
+    mem_auto char *nvidia = exec_find(NVIDIA_RUNTIME), *containerd = exec_find("containerd");
+    struct stat st;
+    toml_text(b, "# " NVIDIA_RUNTIME, nvidia);
+    if (containerd && stat(containerd, &st) == 0)
+        buf_printf(b, "# containerd: %lld bytes, modified at %lld\n", (long long)st.st_size,
+                   (long long)st.st_mtime);
 }
 
 /* Writes config.toml unless it is up to date. The first lines of the file record the inputs that it was generated from,
@@ -130,6 +149,7 @@ static int config_write(const struct containerd *c, const struct containerd_opti
     buf_puts(&text, ", plugins ");
     json_write_str(str_of(cni_bin), &text);
     buf_putc(&text, '\n');
+    toml_programs(&text);
     bool exists = path_read(c->config, &old, NULL) == 0;
     *changed = !exists || old.len < text.len || memcmp(old.data, text.data, text.len) != 0;
     if (!*changed) return 0;
@@ -138,6 +158,9 @@ static int config_write(const struct containerd *c, const struct containerd_opti
     if (rc < 0) return rc;
     trace_info("node", "containers run through %s", describe);
     toml_write(&text, c, cni_bin, runtime);
+    /* containerd 2 would take the machine's standard socket for NRI plugins away from any other runtime. */
+    buf_puts(&text, "[plugins.\"io.containerd.nri.v1.nri\"]\n");
+    if (!o->installed) toml_path(&text, "socket_path", c->run, "nri.sock");
     return path_replace(c->config, buf_str(&text), 0600, err);
 }
 

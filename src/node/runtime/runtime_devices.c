@@ -1,6 +1,7 @@
 #include "node/runtime/runtime_devices.h"
 
 #include "base/mem.h"
+#include "node/cri/cdi.h"
 #include "node/runtime/runtime_internal.h"
 
 struct device_sources *runtime_device_sources(struct runtime *r)
@@ -22,19 +23,12 @@ struct device_pod runtime_device_pod(const struct pod_brief *brief, int cancel)
                                .cancel = cancel};
 }
 
-/* A runtime without CDI ignores the names of devices, and reports no error. */
-static int cdi_check(struct runtime *r, struct error *err)
-{
-    return error_set(err, E_UNSUPPORTED,
-                     "the container's devices need CDI, which is not enabled in %s", r->version);
-}
-
 int runtime_devices_edit(const struct runtime_pod *p, struct mp container,
                          struct device_edits *edits, struct pod_env *env, struct error *err)
 {
     const struct device_pod pod = runtime_device_pod(p->brief, p->cancel);
     int rc = device_sources_edit(&p->runtime->devices, &pod, container, edits, err);
-    if (rc == 0 && device_edits_need_cdi(edits)) rc = cdi_check(p->runtime, err);
+    if (rc == 0 && device_edits_need_cdi(edits)) rc = cdi_check_runtime(p->runtime->cri, err);
     for (const struct device_edit *e = edits->first; rc == 0 && e; e = e->next) {
         if (e->kind != DEVICE_EDIT_ENV || pod_env_get(env, str_of(e->key))) continue;
         env->items = mem_resize(env->items, (env->count + 1) * sizeof *env->items);
