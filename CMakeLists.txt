@@ -236,7 +236,7 @@ target_link_libraries(module_kube INTERFACE $<TARGET_OBJECTS:schema_tables>)
 add_dependencies(module_kube schema_tables)
 
 # The messages of the gRPC interfaces that the node agent speaks.
-foreach(interface cri csi devices)
+foreach(interface cri csi devices dra)
   set(generated ${CMAKE_BINARY_DIR}/gen/${interface}.pb-c.c ${CMAKE_BINARY_DIR}/gen/${interface}.pb-c.h)
   set(messages ${CMAKE_SOURCE_DIR}/src/node/${interface}/${interface}.proto)
   set(generate ${PROTOC_C} --proto_path=${CMAKE_SOURCE_DIR}/src/node/${interface} --c_out=${CMAKE_BINARY_DIR}/gen

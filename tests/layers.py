@@ -310,6 +310,7 @@ FOLDERS = {
         "network/announce",
         "network",
         "csi",
+        "dra",
         "volumes",
         "devices",
         "probes",

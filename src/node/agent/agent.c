@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/trace.h"
 #include "node/agent/agent_devices.h"
+#include "node/agent/agent_dra.h"
 #include "node/api/node_api.h"
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
@@ -171,6 +172,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     agent_certificate_check(a);
     agent_network_retry(a);
     agent_remove_orphans(a);
+    agent_dra_wipe_slices(a);
 }
 
 /* Exits without waiting for a step on a worker thread, such as an image pull, that did not finish in time. The agent
@@ -275,8 +277,10 @@ static int agent_prepare(struct agent *a, struct error *err)
     rc = runtime_open(&a->runtime, &runtime, err);
     if (rc < 0) return rc;
     agent_info(a);
-    rc = agent_csi_open(a, err);
+    rc = agent_kubelet_dir_open(a, err);
     if (rc == 0) agent_devices_open(a);
+    if (rc == 0) rc = agent_dra_open(a, err);
+    if (rc == 0) agent_csi_open(a);
     return rc < 0 ? rc : agent_server_start(a, err);
 }
 
@@ -285,6 +289,7 @@ static void agent_free(struct agent *a)
     struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) agent_pod_free(p);
     agent_csi_close(a);
+    agent_dra_close(a);
     agent_devices_close(a);
     if (a->stopping) uv_close((uv_handle_t *)&a->slow, NULL);
     uv_run(&a->loop, UV_RUN_DEFAULT);

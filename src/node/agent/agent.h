@@ -10,6 +10,7 @@
  *   agent_job.c           runs a pod's steps and probes on worker threads
  *   agent_csi.c           reports the CSI volumes in use, and resumes pods that wait for them
  *   agent_devices.c       reports devices, and resumes pods that wait for them
+ *   agent_dra.c           connects DRA drivers to the agent
  *   agent_orphans.c       removes the leftovers of unknown pods
  *   agent_policies.c      makes pods wait for their network policies
  *   agent_poll.c          detects containers that have exited, and checks the health of the runtime
@@ -209,6 +210,7 @@ struct agent {
     struct buf images, huge_pages; /* The storage for these fields of `info`. */
     struct node_server *server;
     struct agent_devices *devices;
+    struct agent_dra *dra;
     struct agent_network network;
     char *dir, *pods_dir, *logs_dir;
     /* The descriptor of the file that locks the node's directory, or -1 if it is not open yet. */
@@ -291,8 +293,10 @@ void agent_stop(struct agent *a);
 void agent_shutdown_open(struct agent *a);
 /* Handles SIGTERM. If the machine is shutting down, it returns true, terminates the pods and later calls agent_stop. */
 bool agent_shutdown_start(struct agent *a);
-/* Starts the support for CSI drivers (agent_csi.c). Call it after agent_info. */
-int agent_csi_open(struct agent *a, struct error *err);
+/* Prepares the kubelet directory, which holds the files of pods and the sockets of plugins (agent_csi.c). */
+int agent_kubelet_dir_open(struct agent *a, struct error *err);
+/* Starts the support for CSI drivers, and the registration of all plugins. Call it after agent_dra_open. */
+void agent_csi_open(struct agent *a);
 /* Reports changes to the volumes in use, and resumes pods that wait for a volume. It is called periodically. */
 void agent_csi_poll(struct agent *a);
 /* Stops the support for CSI drivers. Call it after the last job has finished. */

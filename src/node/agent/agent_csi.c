@@ -3,9 +3,11 @@
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
+#include "node/agent/agent_dra.h"
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
 #include "node/runtime/node_files.h"
+#include "node/runtime/runtime_devices.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -55,27 +57,24 @@ static void csi_on_async(uv_async_t *async)
     agent_csi_poll(async->data);
 }
 
-/* Prepares the kubelet directory, which holds the published files of pods as well as their CSI volumes. */
-static int kubelet_dir_open(struct agent *a, char **root, struct error *err)
+int agent_kubelet_dir_open(struct agent *a, struct error *err)
 {
+    mem_auto char *root = NULL;
     const char *wanted = a->options.kubelet_dir;
     mem_auto char *present = mem_printf("%s/kubelet", a->dir);
     int rc = wanted && !path_is_same(present, wanted) ? node_files_withdraw(a->dir, err) : 0;
     if (rc < 0)
         return error_wrap(
             err, rc, "--kubelet-dir cannot change: start without it, and drain the node first");
-    rc = csi_root_open(a->dir, wanted, root, err);
+    rc = csi_root_open(a->dir, wanted, &root, err);
     if (rc < 0) return rc;
-    const struct node_files_options files = {.root = *root,
-                                             .pod_logs_dir = a->options.pod_logs_dir};
+    const struct node_files_options files = {.root = root, .pod_logs_dir = a->options.pod_logs_dir};
     return node_files_open(a->runtime, &files, err);
 }
 
-int agent_csi_open(struct agent *a, struct error *err)
+void agent_csi_open(struct agent *a)
 {
-    mem_auto char *root = NULL;
-    int rc = kubelet_dir_open(a, &root, err);
-    if (rc < 0) return rc;
+    const char *root = runtime_kubelet_dir(a->runtime);
     trace_info("node", "storage drivers register in %s/plugins_registry", root);
     uv_async_init(&a->loop, &a->csi_changed, csi_on_async);
     a->csi_changed.data = a;
@@ -85,11 +84,11 @@ int agent_csi_open(struct agent *a, struct error *err)
                                             .api = a->api,
                                             .changed = csi_on_change,
                                             .event = csi_on_event,
-                                            .ctx = a});
+                                            .ctx = a,
+                                            .other_plugins = agent_dra_handler(a)});
     runtime_set_csi(a->runtime, a->csi);
     /* The first status that the masters receive must already list the volumes in use. */
     in_use_read(a);
-    return 0;
 }
 
 void agent_csi_close(struct agent *a)

@@ -14,6 +14,7 @@
 
 #include "base/error.h"
 #include "base/map.h"
+#include "node/csi/plugin_handler.h"
 #include "proto/codec/mp.h"
 
 struct csi;
@@ -48,6 +49,7 @@ struct csi_options {
     void (*changed)(void *ctx);
     void (*event)(void *ctx, const struct csi_event *e);
     void *ctx;
+    struct plugin_handler other_plugins;
 };
 
 /* Chooses and prepares ROOT for the node whose directory is `dir`. ROOT is `wanted` if that is not NULL, and otherwise

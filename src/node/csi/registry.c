@@ -1,5 +1,6 @@
 /* Discovers CSI drivers. Each socket under ROOT/plugins_registry is queried for its identity on a separate thread. A
- * driver stays registered as long as its socket exists, and registers again when the socket is re-created. */
+ * driver stays registered as long as its socket exists, and registers again when the socket is re-created. DRA
+ * drivers use the same directory, and are passed on to their handler (plugin_handler.h). */
 #include "node/csi/csi_internal.h"
 
 #include "base/clock.h"
@@ -44,12 +45,11 @@ static bool driver_name_is_valid(const char *name)
     return !name_check_dns_subdomain((struct str){lower, n});
 }
 
-int csi_driver_from_plugin(const Csi__PluginInfo *info, const char *socket, struct csi_driver *out,
+/* Validates the name and the endpoint, which all types of plugin have. */
+static int plugin_identify(const Csi__PluginInfo *info, const char *socket, struct csi_driver *out,
                            struct error *err)
 {
     const char *endpoint = info->endpoint[0] ? info->endpoint : socket;
-    if (strcmp(info->type, "CSIPlugin") != 0)
-        return error_set(err, E_UNSUPPORTED, "it is not a CSI driver");
     if (!driver_name_is_valid(info->name))
         return error_set(err, E_INVALID, "its name is not a domain name of up to 63 characters");
     snprintf(out->name, sizeof out->name, "%s", info->name);
@@ -58,6 +58,16 @@ int csi_driver_from_plugin(const Csi__PluginInfo *info, const char *socket, stru
         !str_is_utf8(str_of(endpoint)))
         return error_set(err, E_INVALID, "its endpoint is not an absolute path of up to 107 bytes");
     snprintf(out->endpoint, sizeof out->endpoint, "%s", endpoint);
+    return 0;
+}
+
+int csi_driver_from_plugin(const Csi__PluginInfo *info, const char *socket, struct csi_driver *out,
+                           struct error *err)
+{
+    if (strcmp(info->type, "CSIPlugin") != 0)
+        return error_set(err, E_UNSUPPORTED, "it is not a CSI driver");
+    int rc = plugin_identify(info, socket, out, err);
+    if (rc < 0) return rc;
     out->version = 0;
     for (size_t i = 0; i < info->n_versions; i++)
         if (version_of(info->versions[i]) > out->version)
@@ -99,12 +109,33 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
 
 /* --- calling plugins, without the lock --- */
 
-static int ask_plugin(const struct csi_plugin *p, struct csi_driver *d, struct error *err)
+static int plugin_hand_over(struct csi_plugin *p, const Csi__PluginInfo *info, struct error *err)
 {
+    const struct plugin_handler *handler = &p->csi->options.other_plugins;
+    pthread_mutex_lock(&p->csi->lock);
+    int rc = p->gone ? error_set(err, E_GONE, "its socket was removed")
+                     : plugin_identify(info, p->path, &p->driver, err);
+    const struct plugin_description plugin = {.socket = p->path,
+                                              .name = p->driver.name,
+                                              .endpoint = p->driver.endpoint,
+                                              .versions = info->versions,
+                                              .version_count = info->n_versions};
+    if (rc == 0) rc = handler->enter(handler->ctx, &plugin, err);
+    p->handed_over = rc == 0;
+    pthread_mutex_unlock(&p->csi->lock);
+    return rc;
+}
+
+static int ask_plugin(struct csi_plugin *p, struct csi_driver *d, struct error *err)
+{
+    const char *other_type = p->csi->options.other_plugins.type;
     Csi__PluginInfo *info = NULL;
     struct csi_call call = {.method = CSI_GET_INFO, .endpoint = p->path};
     int rc = csi_call(p->csi, &call, &info, err);
-    if (rc == 0) rc = csi_driver_from_plugin(info, p->path, d, err);
+    if (rc == 0)
+        rc = other_type && strcmp(info->type, other_type) == 0
+                 ? plugin_hand_over(p, info, err)
+                 : csi_driver_from_plugin(info, p->path, d, err);
     csi_answer_free(info);
     return rc;
 }
@@ -164,14 +195,15 @@ static void plugin_free(struct csi_plugin *p)
 
 static void plugin_drop(struct csi_plugin *p)
 {
+    const struct plugin_handler *handler = &p->csi->options.other_plugins;
+    if (p->handed_over) handler->leave(handler->ctx, p->driver.name, p->path);
     plugin_unregister(p);
     map_del(&p->csi->plugins, p->path, strlen(p->path));
     p->gone = true;
     if (!p->busy) plugin_free(p);
 }
 
-/* Returns whether something listens on the socket. A registrar that was killed leaves its socket file behind. */
-static bool socket_is_alive(const char *path)
+bool plugin_socket_is_alive(const char *path)
 {
     struct patience patience = patience_of(DIAL_MS, 0);
     int fd = -1;
@@ -185,7 +217,7 @@ static int plugin_enter(struct csi_plugin *p, struct error *err)
     struct csi *c = p->csi;
     struct csi_plugin *other = map_get(&c->drivers, p->driver.name, strlen(p->driver.name));
     if (p->gone) return error_set(err, E_GONE, "its socket was removed");
-    if (other && other->driver.version >= p->driver.version && socket_is_alive(other->path))
+    if (other && other->driver.version >= p->driver.version && plugin_socket_is_alive(other->path))
         return error_set(err, E_EXISTS, "%s has registered this name already", other->path);
     if (other) plugin_unregister(other);
     map_put(&c->drivers, p->driver.name, strlen(p->driver.name), p);
@@ -216,6 +248,11 @@ static void plugin_register(void *arg)
     struct doc *topology = NULL;
     struct error err = {0};
     int rc = ask_plugin(p, &d, &err);
+    if (p->handed_over) {
+        plugin_notify(p, &err);
+        plugin_finish(p, UINT64_MAX);
+        return;
+    }
     bool answers = rc == 0 || rc == E_INVALID, foreign = rc == E_UNSUPPORTED;
     if (rc == 0) rc = ask_node_info(c, &d, &topology, &err);
     if (rc == 0) rc = ask_abilities(c, &d, &err);

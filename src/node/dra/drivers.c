@@ -1,0 +1,204 @@
+/* Tracks the registered DRA drivers, and deletes the ResourceSlices of absent ones. */
+#include "node/dra/dra_internal.h"
+
+#include "base/trace.h"
+#include "node/api/api_calls.h"
+#include "proto/scalar/names.h"
+
+#include <stdio.h>
+
+/* A driver has several plugins during a rolling update, and after one was killed and left its socket behind. */
+struct dra_plugin {
+    char *socket;
+    struct dra_endpoint endpoint;
+    struct dra_plugin *older;
+};
+
+struct dra_driver {
+    char *name;
+    struct dra_plugin *newest;
+    /* The time at which the slices of this absent driver are deleted. It is 0 if the driver is present, and UINT64_MAX
+     * once they have been deleted. */
+    uint64_t wipe_ms;
+};
+
+static const char *newest_service(const struct plugin_description *plugin)
+{
+    static const char *const services[] = {"v1.DRAPlugin", "v1beta1.DRAPlugin"};
+    for (size_t i = 0; i < COUNT_OF(services); i++)
+        for (size_t k = 0; k < plugin->version_count; k++)
+            if (strcmp(plugin->versions[k], services[i]) == 0) return services[i];
+    return NULL;
+}
+
+static int driver_enter(void *ctx, const struct plugin_description *plugin, struct error *err)
+{
+    struct dra *d = ctx;
+    const char *service = newest_service(plugin);
+    if (!service)
+        return error_set(err, E_INVALID,
+                         "it supports neither v1.DRAPlugin nor v1beta1.DRAPlugin: install a "
+                         "version for Kubernetes 1.32 or later");
+    pthread_mutex_lock(&d->drivers_lock);
+    struct dra_driver *driver = map_get(&d->drivers, plugin->name, strlen(plugin->name));
+    if (!driver) {
+        driver = mem_new(struct dra_driver);
+        driver->name = mem_strdup(plugin->name);
+        map_put(&d->drivers, driver->name, strlen(driver->name), driver);
+    }
+    struct dra_plugin *p = mem_new(struct dra_plugin);
+    *p = (struct dra_plugin){
+        .socket = mem_strdup(plugin->socket), .endpoint.service = service, .older = driver->newest};
+    snprintf(p->endpoint.path, sizeof p->endpoint.path, "%s", plugin->endpoint);
+    driver->newest = p;
+    driver->wipe_ms = 0;
+    pthread_mutex_unlock(&d->drivers_lock);
+    trace_info("dra", "the driver %s has registered with %s", plugin->name, service);
+    d->options.changed(d->options.ctx);
+    return 0;
+}
+
+static void driver_drop_plugin(struct dra_plugin **at)
+{
+    struct dra_plugin *p = *at;
+    *at = p->older;
+    mem_free(p->socket);
+    mem_free(p);
+}
+
+static void driver_leave(void *ctx, const char *name, const char *socket)
+{
+    struct dra *d = ctx;
+    pthread_mutex_lock(&d->drivers_lock);
+    struct dra_driver *driver = map_get(&d->drivers, name, strlen(name));
+    struct dra_plugin **at = &driver->newest;
+    while (*at && strcmp((*at)->socket, socket) != 0) at = &(*at)->older;
+    if (*at) driver_drop_plugin(at);
+    pthread_mutex_unlock(&d->drivers_lock);
+    trace_info("dra", "the driver %s has unregistered %s", name, socket);
+}
+
+struct plugin_handler dra_plugin_handler(struct dra *d)
+{
+    return (struct plugin_handler){
+        .type = "DRAPlugin", .enter = driver_enter, .leave = driver_leave, .ctx = d};
+}
+
+static const struct dra_plugin *driver_live_plugin(const struct dra_driver *driver)
+{
+    const struct dra_plugin *p = driver->newest;
+    while (p && !plugin_socket_is_alive(p->endpoint.path)) p = p->older;
+    return p;
+}
+
+int dra_driver_find(struct dra *d, struct str name, struct dra_endpoint *out, struct error *err)
+{
+    int rc = 0;
+    pthread_mutex_lock(&d->drivers_lock);
+    const struct dra_driver *driver = map_get(&d->drivers, name.p, name.n);
+    const struct dra_plugin *p = driver ? driver_live_plugin(driver) : NULL;
+    if (p)
+        *out = p->endpoint;
+    else if (driver && driver->newest)
+        rc =
+            error_set(err, E_BUSY,
+                      "the DRA driver %s does not listen at %s: check that its pod runs on node %s",
+                      driver->name, driver->newest->endpoint.path, d->options.node);
+    else
+        rc = error_set(err, E_BUSY,
+                       "the DRA driver %.*s is not registered on node %s: check that its pod runs "
+                       "there, and mounts plugins_registry of the node's kubelet directory",
+                       STR_ARGS(name), d->options.node);
+    pthread_mutex_unlock(&d->drivers_lock);
+    return rc;
+}
+
+void dra_drivers_free(struct dra *d)
+{
+    struct dra_driver *driver;
+    for (size_t i = 0; (driver = map_next(&d->drivers, &i));) {
+        while (driver->newest) driver_drop_plugin(&driver->newest);
+        mem_free(driver->name);
+        mem_free(driver);
+    }
+    map_free(&d->drivers);
+}
+
+/* --- ResourceSlices --- */
+
+static bool driver_is_overdue(const struct dra_driver *driver, uint64_t now_ms)
+{
+    return driver->wipe_ms && now_ms >= driver->wipe_ms;
+}
+
+/* Notes which drivers are absent. Returns whether one has been for too long. */
+static bool drivers_probe(struct dra *d, uint64_t now_ms)
+{
+    struct dra_driver *driver;
+    bool overdue = false;
+    pthread_mutex_lock(&d->drivers_lock);
+    for (size_t i = 0; (driver = map_next(&d->drivers, &i));) {
+        if (driver_live_plugin(driver))
+            driver->wipe_ms = 0;
+        else if (!driver->wipe_ms)
+            driver->wipe_ms = now_ms + DRA_ABSENCE_MS;
+        overdue |= driver_is_overdue(driver, now_ms);
+    }
+    pthread_mutex_unlock(&d->drivers_lock);
+    return overdue;
+}
+
+/* The slices of drivers that this agent has never seen are deleted only once, after its start. */
+static bool slice_is_abandoned(struct dra *d, struct mp slice, uint64_t now_ms)
+{
+    struct str name = mp_str(mp_path(slice, "spec.driver"));
+    if (!name.n || !mp_is(mp_path(slice, "spec.nodeName"), d->options.node)) return false;
+    pthread_mutex_lock(&d->drivers_lock);
+    const struct dra_driver *driver = map_get(&d->drivers, name.p, name.n);
+    bool abandoned = driver ? driver_is_overdue(driver, now_ms) : !d->has_wiped;
+    pthread_mutex_unlock(&d->drivers_lock);
+    return abandoned;
+}
+
+static int slices_delete(struct dra *d, uint64_t now_ms, struct error *err)
+{
+    buf_auto struct buf list = BUF_INIT;
+    mem_auto char *query = mem_printf(
+        RESOURCE_API "/resourceslices?fieldSelector=spec.nodeName%%3D%s", d->options.node);
+    int rc = api_get(d->options.api, query, &list, err);
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&list), "items"));
+         rc == 0 && mp_iter_next(&it);) {
+        struct str name = mp_str(mp_path(it.value, "metadata.name"));
+        if (name_check_dns_subdomain(name) || !slice_is_abandoned(d, it.value, now_ms)) continue;
+        mem_auto char *path = mem_printf(RESOURCE_API "/resourceslices/%.*s", STR_ARGS(name));
+        rc = api_write(d->options.api, "DELETE", path, (struct str){0}, NULL, err);
+        if (rc == 0)
+            trace_info("dra", "deleted the ResourceSlice %.*s, because its driver is absent",
+                       STR_ARGS(name));
+        if (rc == E_NOTFOUND) rc = 0;
+    }
+    return rc;
+}
+
+void dra_wipe_slices(struct dra *d, uint64_t now_ms)
+{
+    struct error err = {0};
+    struct dra_driver *driver;
+    if (!d->first_wipe_ms) d->first_wipe_ms = now_ms + DRA_ABSENCE_MS;
+    bool overdue = drivers_probe(d, now_ms);
+    if (!overdue && (d->has_wiped || now_ms < d->first_wipe_ms)) return;
+    int rc = slices_delete(d, now_ms, &err);
+    /* Masters of an older version refuse the request. They allocate no devices either. */
+    if (rc < 0 && (overdue || (rc != E_DENIED && rc != E_NOTFOUND))) {
+        if (strcmp(err.text, d->wipe_problem.text) != 0)
+            trace_warn("dra", "cannot delete the ResourceSlices of absent drivers: %s", err.text);
+        d->wipe_problem = err;
+        return;
+    }
+    d->wipe_problem = (struct error){0};
+    d->has_wiped = true;
+    pthread_mutex_lock(&d->drivers_lock);
+    for (size_t i = 0; (driver = map_next(&d->drivers, &i));)
+        if (driver_is_overdue(driver, now_ms)) driver->wipe_ms = UINT64_MAX;
+    pthread_mutex_unlock(&d->drivers_lock);
+}
