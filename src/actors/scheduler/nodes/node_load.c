@@ -23,9 +23,13 @@ struct node_size node_size_of(const struct node_row *row)
                              .memory = size_round(row->allocatable.amount[RESOURCE_MEMORY])};
     __int128 offered = extended_accelerators(&row->extended_allocatable);
     if (!offered && !row->devices.accelerators) return size;
-    size.accelerators = accelerators_round(offered + row->devices.accelerators);
-    size.free_accelerators = accelerators_round(
-        offered - extended_accelerators(&row->extended_used) + row->devices.free_accelerators);
+    __int128 all = offered + row->devices.accelerators;
+    __int128 free =
+        offered - extended_accelerators(&row->extended_used) + row->devices.free_accelerators;
+    size.accelerators = accelerators_round(all);
+    /* The rounding must not make a node seem idle. */
+    size.free_accelerators =
+        accelerators_round(free < all && free >= size.accelerators ? size.accelerators - 1 : free);
     return size;
 }
 
@@ -58,4 +62,10 @@ int32_t load_of_requests(const struct node_size *size, const struct pod_view *po
     int32_t shares =
         (cpu ? share_used(cpu, size->cpu) : 0) + (memory ? share_used(memory, size->memory) : 0);
     return shares << LOAD_SHARE_SHIFT;
+}
+
+int32_t load_of_accelerators(const struct node_size *size)
+{
+    if (!size->free_accelerators) return 0;
+    return 2 * share_used(size->free_accelerators, size->accelerators) << LOAD_SHARE_SHIFT;
 }

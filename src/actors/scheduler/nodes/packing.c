@@ -1,6 +1,6 @@
 #include "actors/scheduler/nodes/packing.h"
 
-enum { RANK_FIRST = 1 << 18, RANK_LEVEL_SHIFT = 16, RANK_FREE_SHIFT = 10 };
+enum { RANK_FIRST = 1 << 18, RANK_LEVEL_SHIFT = 16, RANK_IDLE = 1 << 15, RANK_FREE_SHIFT = 9 };
 
 static uint32_t accelerators_wanted(const struct pod_view *pod)
 {
@@ -17,9 +17,10 @@ struct resource_row packing_needs(const struct node_size *size, const struct pod
     for (unsigned i = RESOURCE_CPU; i <= RESOURCE_MEMORY; i++) {
         uint64_t request = (uint64_t)needs.amount[i];
         uint64_t each = (i == RESOURCE_CPU ? size->cpu : size->memory) / size->accelerators;
-        /* An accelerator needs its share of the node, or only as much as this pod shows to be enough. Any pod without
-         * accelerators cuts into the shares on an idle node, so it has to leave only half of them. */
-        if (!wanted) each /= 2;
+        /* An accelerator needs its share of the node less an allowance for DaemonSets, or only as much as this pod
+         * shows to be enough. Other pods have to leave only half, so that replicas are still spread in a cluster whose
+         * nodes all have accelerators. */
+        each -= wanted ? each / 8 : each / 2;
         if (wanted && request / wanted < each) each = request / wanted;
         uint64_t total = request + (each >> level) * (size->free_accelerators - wanted);
         if (request) needs.amount[i] = total < INT64_MAX ? (int64_t)total : INT64_MAX;
@@ -37,8 +38,10 @@ static uint32_t count_position(uint32_t count)
 
 uint32_t packing_rank_at(const struct node_size *size, const struct pod_view *pod, unsigned level)
 {
-    uint32_t free = accelerators_wanted(pod) ? count_position(size->free_accelerators) : 0;
-    return RANK_FIRST | level << RANK_LEVEL_SHIFT | free << RANK_FREE_SHIFT;
+    uint32_t rank = RANK_FIRST | level << RANK_LEVEL_SHIFT;
+    if (!accelerators_wanted(pod)) return rank;
+    if (size->free_accelerators == size->accelerators) rank |= RANK_IDLE;
+    return rank | count_position(size->free_accelerators) << RANK_FREE_SHIFT;
 }
 
 static bool row_has_left(const struct node_row *row, struct resource_row needs)

@@ -3,11 +3,11 @@
 #include "actors/scheduler/nodes/packing.h"
 #include "base/mem.h"
 
-/* From the highest bits down, a sort key has 16 bits of penalty, 20 bits for the packing rank plus the number of pods
- * of the same owner, and 28 bits of load. With MOST_ALLOCATED, the load is inverted. */
-enum { KEY_SAME_SHIFT = LOAD_BITS, KEY_SAME_MAX = 0xfffff };
+/* From the highest bits down, a sort key has 16 bits of penalty, 19 bits for the packing rank plus the number of pods
+ * of the same owner, and 29 bits of load. With MOST_ALLOCATED, the load is inverted. */
+enum { KEY_SAME_SHIFT = LOAD_BITS + 1, KEY_SAME_MAX = 0x7ffff, KEY_PENALTY_SHIFT = 48 };
 enum { KEY_LOAD_MAX = (1 << KEY_SAME_SHIFT) - 1 };
-/* With a partition, a sort key has 4 bits for the number of taints, 40 bits of cost, and the same 20 bits. */
+/* With a partition, a sort key has 4 bits for the number of taints, 40 bits of cost, and 20 bits for that sum. */
 enum { KEY_TAINTS_SHIFT = 60, KEY_COST_SHIFT = 20 };
 #define COST_MAX ((1LL << 39) - 1)
 
@@ -87,7 +87,8 @@ static uint32_t row_load(const struct node_row *row, const struct node_size *siz
                          const struct pod_view *pod, enum scoring_strategy strategy)
 {
     uint32_t key = (uint32_t)(load_of_node(row) + load_of_requests(size, pod));
-    return strategy == MOST_ALLOCATED ? KEY_LOAD_MAX - key : key;
+    if (strategy == MOST_ALLOCATED) key = (1U << LOAD_BITS) - 1 - key;
+    return key + (uint32_t)load_of_accelerators(size);
 }
 
 /* With a partition, not all criteria fit in the key. The key holds the first three, and the load goes into
@@ -127,7 +128,7 @@ static struct heap_item ranking_item(const struct ranking *c, const struct nodes
     uint32_t load = row_load(row, &size, pod, w->strategy);
     if (same > KEY_SAME_MAX) same = KEY_SAME_MAX;
     if (c->partition) return partitioned_item(c, index, same, load);
-    item.key = (uint64_t)node->penalty << (KEY_SAME_SHIFT + 20) | same << KEY_SAME_SHIFT | load;
+    item.key = (uint64_t)node->penalty << KEY_PENALTY_SHIFT | same << KEY_SAME_SHIFT | load;
     return item;
 }
 

@@ -34,10 +34,11 @@ static struct worth bucket_worth(const struct bucket_walk *w, const struct node_
 {
     const struct node_search *s = w->search;
     int64_t load = load_of_requests(&b->size, w->pod);
+    if (w->ranking->strategy == MOST_ALLOCATED) load = -load;
     return (struct worth){.taints = penalty / FIT_PENALTY_TAINT,
                           .cost = penalty % FIT_PENALTY_TAINT,
                           .same_in_zone = spread_in_zone(s->world->spread, s->owner, b->zone),
-                          .load = w->ranking->strategy == MOST_ALLOCATED ? -load : load};
+                          .load = load + load_of_accelerators(&b->size)};
 }
 
 /* Scores one node of a class that the pod selects, if the pod fits there. */

@@ -77,6 +77,27 @@ static void replicas_without_gpus_are_spread_if_all_nodes_have_some(void **state
     sched_close(&p);
 }
 
+static void other_pods_first_use_what_the_gpus_cannot(void **state)
+{
+    (void)state;
+    struct sched_fixture p = two_nodes(GPU_NODE, GPU_NODE);
+    const char *busy = place(&p, 8, 8, 6);
+    sched_create_cpu_pod(&p, "plain", "4", NULL);
+    sched_advance(&p, 30);
+    assert_string_equal(sched_node_of(&p, "plain"), busy);
+    sched_close(&p);
+}
+
+static void the_smallest_idle_node_is_used_and_then_filled(void **state)
+{
+    (void)state;
+    struct sched_fixture p = two_nodes(GPU_NODE, PLAIN_NODE ",'nvidia.com/gpu':'4'");
+    sched_create_node(&p, "c", PLAIN_NODE ",'nvidia.com/gpu':'1'", NULL, NULL);
+    assert_string_equal(place(&p, 1, 1, 2), "b");
+    assert_string_equal(place(&p, 1, 1, 1), "b");
+    sched_close(&p);
+}
+
 static void small_requests_leave_a_whole_machine(void **state)
 {
     (void)state;
@@ -107,6 +128,8 @@ int main(void)
         cmocka_unit_test(other_pods_use_a_gpu_node_only_when_the_rest_is_full),
         cmocka_unit_test(other_resources_do_not_repel_pods),
         cmocka_unit_test(replicas_without_gpus_are_spread_if_all_nodes_have_some),
+        cmocka_unit_test(other_pods_first_use_what_the_gpus_cannot),
+        cmocka_unit_test(the_smallest_idle_node_is_used_and_then_filled),
         cmocka_unit_test(small_requests_leave_a_whole_machine),
         cmocka_unit_test(pods_with_much_cpu_or_memory_strand_no_gpus),
     };

@@ -43,9 +43,11 @@ static inline struct ref_rank ref_rank(const struct placer *p, const struct pod_
             load += ref_share(pod->requests.amount[i], ref_rounded(r->allocatable.amount[i]));
     }
     struct node_size size = node_size_of(r);
+    if (packs) load = -load;
+    if (size.accelerators) load += 2 * ref_share(size.free_accelerators, size.accelerators);
     return (struct ref_rank){{penalty / 4096, penalty % 4096 + cost, packing_rank(r, &size, pod),
                               spread_count(&p->spread, owner, row),
-                              spread_in_zone(&p->spread, owner, r->zone), packs ? -load : load,
+                              spread_in_zone(&p->spread, owner, r->zone), load,
                               packs ? -(int64_t)r->pods : r->pods}};
 }
 
