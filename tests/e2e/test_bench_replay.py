@@ -43,6 +43,7 @@ class Replay(unittest.TestCase):
                                      "--report", report, "--dir", self.cluster.dir)
         self.assertEqual([results[key] for key in ("placed", "unplaced", "wait_max_s", "gpu_peak_percent")],
                          [2, 1, 3000, 100])
+        self.assertEqual(results["gpus_allocated_peak"], 2)
         self.assertIn("columns that are not used: Team", notes)
         self.assertIn("<b>GPU utilization</b>", report.read_text())
         for resource in "pods", "nodes", "namespaces":

@@ -15,7 +15,7 @@
 enum { GAP_CLAIMS, GAP_DEVICES, GAP_SCHEDULER, GAP_CHANGED, GAP_ERASED, GAP_COUNT };
 static const char *const log_gap_notes[GAP_COUNT] = {
     [GAP_CLAIMS] = "use PersistentVolumeClaims, which do not restrict their nodes in the replay",
-    [GAP_DEVICES] = "use ResourceClaims, which do not restrict their nodes in the replay",
+    [GAP_DEVICES] = "use ResourceClaims, whose devices the replay neither allocates nor counts",
     [GAP_SCHEDULER] = "name another scheduler; the default scheduler places them in the replay",
     [GAP_CHANGED] = "were resized later; they keep their first requests in the replay",
     [GAP_ERASED] = "were erased from the log and are left out",

@@ -115,6 +115,7 @@ static void sweep_run(struct quality_sweep *s, double end_s, struct placement_qu
         sweep_apply(s, &s->changes[i]);
         if (next_s == now_s) continue;
         q->has_gpus |= s->capacity[AMOUNT_GPU] > 0;
+        q->gpus_peak = fmax(q->gpus_peak, (double)s->requested[AMOUNT_GPU]);
         /* In a trace without duration, the final state counts as the whole time. */
         double from = end_s > 0 ? now_s / end_s : 0, to = end_s > 0 ? fmin(next_s / end_s, 1) : 1;
         for (size_t g = 0; g < GAUGE_COUNT; g++)

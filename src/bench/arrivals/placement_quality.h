@@ -21,6 +21,7 @@ struct placement_quality {
     /* The waiting time of the placed pods, excluding those that were running from the start. */
     double wait_p50_s, wait_p90_s, wait_p99_s, wait_max_s;
     bool has_gpus;
+    double gpus_peak; /* The largest number of GPUs that placed pods had at one time. */
     struct quality_gauge gauges[GAUGE_COUNT];
     size_t points; /* The number of pairs in each gauge. */
 };

@@ -33,7 +33,11 @@ static void note_needs(struct arena *arena, const struct plan_step *step, struct
         struct mp scheduler = mp_get(spec, "schedulerName");
         w->updates_pods |= step->opcode == STEP_UPDATE_ANY && mp_is(kind, "Pod");
         w->creates_nodes |= step->opcode != STEP_CHURN && mp_is(kind, "Node");
-        w->needs_controllers |= mp_get(spec, "template").type == MP_MAP;
+        if (mp_get(spec, "template").type == MP_MAP) w->needs_controllers |= CONTROLLERS_OF_PODS;
+        if (str_starts(mp_str(mp_get(it.value, "apiVersion")), "resource.k8s.io/"))
+            w->needs_controllers |= CONTROLLERS_OF_CLAIMS;
+        if (step->steady && w->needs_controllers & CONTROLLERS_OF_CLAIMS)
+            w->needs_controllers |= CONTROLLERS_OF_GARBAGE;
         if (mp_str(scheduler).n && !mp_is(scheduler, "default-scheduler"))
             w->scheduler = arena_text(arena, scheduler.s);
     }
@@ -72,7 +76,7 @@ static int load_step(struct arena *arena, const struct plan_step *step, struct l
     w->templates[step->index].items =
         arena_array(arena, struct step_template, TEMPLATE_CLAIM + 1 + step->template_paths.count);
     w->waits_for_serving |= step->stage == STAGE_SERVING;
-    w->needs_controllers |= step->stage == STAGE_SERVING;
+    if (step->stage == STAGE_SERVING) w->needs_controllers |= CONTROLLERS_OF_PODS;
     int rc = 0;
     if (kind || step->template_path)
         rc = load_template(arena, step, step->template_path, kind, w, err);

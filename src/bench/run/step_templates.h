@@ -1,6 +1,7 @@
 /* Finds, reads and parses the template files of a workload's steps. */
 #pragma once
 
+#include "bench/servers/kubernetes.h"
 #include "bench/workload/workload_objects.h"
 
 struct step_template {
@@ -22,7 +23,7 @@ struct loaded_workload {
     struct workload_plan plan;
     struct step_templates *templates; /* One element for each step. */
     bool updates_pods, creates_nodes, waits_for_serving;
-    bool needs_controllers; /* It creates objects whose pods a controller must create. */
+    unsigned needs_controllers; /* The bits of enum kubernetes_controllers. */
     const char *
         scheduler; /* The name of a scheduler other than the default one that pods ask for, or NULL. */
 };

@@ -49,9 +49,15 @@ static const struct {
                         .flags = {COMPONENT_FLAGS}},
     [KUBE_CONTROLLERS] = {.name = "kube-controller-manager",
                           .ready_path = "/healthz",
-                          .flags = {COMPONENT_FLAGS,
-                                    "--controllers=deployment,replicaset,statefulset,daemonset,job",
-                                    "--controllers=replicationcontroller,endpoint,endpointslice"}},
+                          .flags = {COMPONENT_FLAGS}},
+};
+
+/* The flag for each bit of enum kubernetes_controllers. */
+static const char *const kube_controller_flags[] = {
+    ("--controllers=deployment,replicaset,statefulset,daemonset,job,replicationcontroller,"
+     "endpoint,endpointslice"),
+    "--controllers=resourceclaim-controller",
+    "--controllers=garbage-collector-controller",
 };
 
 int kubernetes_check_programs(bool controllers, struct error *err)
@@ -112,6 +118,39 @@ static int write_credentials(const struct kubernetes *k, struct error *err)
     return rc;
 }
 
+bool kubernetes_has_strategy(const char *name)
+{
+    return !strcmp(name, "LeastAllocated") || !strcmp(name, "MostAllocated") ||
+           !strcmp(name, "RequestedToCapacityRatio");
+}
+
+/* With this file, kube-scheduler ignores the flags for its connection. */
+static int write_scheduler_config(const struct kubernetes *k, struct error *err)
+{
+    static const char shape[] = "requestedToCapacityRatio: {shape: [{utilization: 0, score: 0}, "
+                                "{utilization: 100, score: 10}]}";
+    mem_auto char *path = mem_printf("%s/scheduler.yaml", k->dir);
+    mem_auto char *config =
+        mem_printf("apiVersion: kubescheduler.config.k8s.io/v1\n"
+                   "kind: KubeSchedulerConfiguration\n"
+                   "clientConnection: {kubeconfig: '%s/kubeconfig', qps: 100000, burst: 100000}\n"
+                   "percentageOfNodesToScore: 100\n"
+                   "profiles:\n"
+                   "- pluginConfig:\n"
+                   "  - name: NodeResourcesFit\n"
+                   "    args:\n"
+                   "      scoringStrategy:\n"
+                   "        type: %s\n"
+                   "        resources:\n"
+                   "        - {name: cpu, weight: 1}\n"
+                   "        - {name: memory, weight: 1}\n"
+                   "        - {name: nvidia.com/gpu, weight: %u}\n"
+                   "        %s\n",
+                   k->dir, k->scoring.strategy, k->scoring.gpu_weight,
+                   !strcmp(k->scoring.strategy, "RequestedToCapacityRatio") ? shape : "");
+    return files_replace(path, config, strlen(config), 0600, false, err);
+}
+
 /* Appends a flag with its placeholder, if it has one, filled in. */
 static void put_flag(const struct kubernetes *k, enum kubernetes_program program, const char *flag,
                      struct buf *out)
@@ -135,11 +174,16 @@ static int start_program(struct kubernetes *k, enum kubernetes_program program, 
 {
     const char *argv[KUBE_FLAGS_MAX + 2] = {kube_programs[program].name};
     struct arena *strings = arena_new();
+    mem_auto char *config = mem_printf("--config=%s/scheduler.yaml", k->dir);
+    size_t count = 1;
     for (size_t i = 0; kube_programs[program].flags[i]; i++) {
         buf_auto struct buf flag = BUF_INIT;
         put_flag(k, program, kube_programs[program].flags[i], &flag);
-        argv[i + 1] = arena_text(strings, buf_str(&flag));
+        argv[count++] = arena_text(strings, buf_str(&flag));
     }
+    for (size_t i = 0; program == KUBE_CONTROLLERS && i < COUNT_OF(kube_controller_flags); i++)
+        if (k->controllers & 1u << i) argv[count++] = kube_controller_flags[i];
+    if (program == KUBE_SCHEDULER && k->scoring.strategy) argv[count] = config;
     mem_auto char *log = program_log(k, program);
     int rc = child_start(argv[0], argv, log, &k->pids[program], err);
     arena_free(strings);
@@ -173,13 +217,14 @@ static int await_program(struct kubernetes *k, enum kubernetes_program program, 
                      KUBE_START_MS / 1000);
 }
 
-int kubernetes_start(struct kubernetes *k, const char *dir, bool controllers,
-                     struct control_plane *out, struct error *err)
+int kubernetes_start(struct kubernetes *k, const char *dir, struct control_plane *out,
+                     struct error *err)
 {
-    int count = controllers ? KUBE_PROGRAMS : KUBE_CONTROLLERS;
+    int count = k->controllers ? KUBE_PROGRAMS : KUBE_CONTROLLERS;
     k->dir = dir;
     int rc = choose_ports(k, err);
     if (!rc) rc = write_credentials(k, err);
+    if (!rc && k->scoring.strategy) rc = write_scheduler_config(k, err);
     if (!rc) rc = start_program(k, KUBE_ETCD, err);
     if (!rc) rc = start_program(k, KUBE_APISERVER, err);
     if (!rc) rc = await_program(k, KUBE_APISERVER, err);

@@ -1,5 +1,5 @@
 /* Runs a Kubernetes control plane from the programs on PATH, on loopback addresses only. It is tuned for throughput: no
- * component has a client-side rate limit, and only the controllers that create pods and endpoints run. */
+ * component has a client-side rate limit, and only the controllers that the workload needs run. */
 #pragma once
 
 #include "base/error.h"
@@ -13,7 +13,23 @@ enum kubernetes_program {
     KUBE_PROGRAMS
 };
 
+enum kubernetes_controllers {
+    CONTROLLERS_OF_PODS = 1, /* The controllers that create pods and endpoints. */
+    CONTROLLERS_OF_CLAIMS = 2,
+    CONTROLLERS_OF_GARBAGE = 4,
+};
+
+/* How kube-scheduler scores nodes. Without a strategy, it has its default configuration. */
+struct kubernetes_scoring {
+    const char *strategy;
+    unsigned gpu_weight; /* CPU and memory have the weight 1. */
+};
+bool kubernetes_has_strategy(const char *name);
+
 struct kubernetes {
+    /* The caller sets these two fields. `controllers` has the bits of enum kubernetes_controllers. */
+    unsigned controllers;
+    struct kubernetes_scoring scoring;
     const char *dir;
     pid_t pids[KUBE_PROGRAMS];
     unsigned ports[KUBE_PROGRAMS], peer_port;
@@ -23,6 +39,6 @@ struct kubernetes {
 int kubernetes_check_programs(bool controllers, struct error *err);
 
 /* Writes DIR/kubeconfig, starts the programs, waits for them, and adds them to `out`. `dir` must outlive them. */
-int kubernetes_start(struct kubernetes *k, const char *dir, bool controllers,
-                     struct control_plane *out, struct error *err);
+int kubernetes_start(struct kubernetes *k, const char *dir, struct control_plane *out,
+                     struct error *err);
 void kubernetes_stop(struct kubernetes *k);

@@ -120,15 +120,16 @@ static int connect_to_kubeconfig(struct test_cluster *c, const struct access_opt
                      names);
 }
 
-static int start_kubernetes(struct test_cluster *c, bool controllers, struct error *err)
+static int start_kubernetes(struct test_cluster *c, unsigned controllers, struct error *err)
 {
     mem_auto char *kubeconfig = mem_printf("%s/kubeconfig", c->dir);
     const struct access_options access = {.kubeconfig = kubeconfig, .proxy = ACCESS_PROXY_IGNORED};
-    int rc = kubernetes_start(&c->kubernetes, c->dir, controllers, &c->control_plane, err);
+    c->kubernetes = (struct kubernetes){.controllers = controllers, .scoring = c->choice->scoring};
+    int rc = kubernetes_start(&c->kubernetes, c->dir, &c->control_plane, err);
     return rc ? rc : connect_to_kubeconfig(c, &access, err);
 }
 
-int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, bool controllers,
+int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, unsigned controllers,
                       struct error *err)
 {
     *c = (struct test_cluster){.choice = choice};
@@ -199,7 +200,7 @@ int test_clusters_alternate(struct cluster_choice *sides, size_t side_count, siz
         struct test_cluster cluster;
         if (side_count > 1)
             print_line(stderr, "round %zu of %zu, %s", round + 1, rounds, sides[side].title);
-        rc = test_cluster_open(&cluster, &sides[side], false, err);
+        rc = test_cluster_open(&cluster, &sides[side], 0, err);
         if (!rc) rc = run(ctx, &cluster, side * rounds + round, err);
         cluster.keeps_files = rc && sides[side].nodes && !bench_interrupts;
         test_cluster_close(&cluster);

@@ -29,6 +29,7 @@ struct cluster_choice {
     unsigned long long port; /* The API port of a new Logship cluster, or 0 for a free one. */
     const struct initial_nodes
         *nodes; /* It is NULL if the benchmark creates Node objects itself. */
+    struct kubernetes_scoring scoring; /* It applies to a new Kubernetes cluster. */
     const char *dir;
     struct access_options access;
     const char *processes; /* The program names of a kubeconfig's control plane, or NULL. */
@@ -59,9 +60,9 @@ struct test_cluster {
     size_t simulator_count, simulator_cap;
 };
 
-/* `controllers` says whether a new Kubernetes cluster needs kube-controller-manager. The caller must close the cluster
+/* `controllers` has the enum kubernetes_controllers of a new Kubernetes cluster. The caller must close the cluster
  * even if this fails. */
-int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, bool controllers,
+int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, unsigned controllers,
                       struct error *err);
 /* Stops a temporary cluster and removes its directory. */
 void test_cluster_close(struct test_cluster *c);

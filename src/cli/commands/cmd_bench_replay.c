@@ -25,9 +25,10 @@ static struct bench_replay_options {
     struct bench_arguments shared;
     struct trace_options trace;
     const char *since, *until, *master, *speed;
+    struct kubernetes_scoring scoring;
     unsigned connections, rounds;
     bool is_log;
-} replay_asked = {.connections = 64};
+} replay_asked = {.connections = 64, .scoring.gpu_weight = 1};
 
 static const struct option_row bench_replay_rows[] = {
     {.name = "node-list",
@@ -77,9 +78,17 @@ static const struct option_row bench_replay_rows[] = {
     {.name = "connections",
      OPTION_IN(replay_asked.connections),
      .help = "N  number of concurrent requests; 1 keeps the exact order (default: 64)"},
+    {.name = "against-kubernetes",
+     OPTION_IN(replay_asked.scoring.strategy),
+     .help = "STRATEGY  compare with the Kubernetes on PATH, which scores all nodes by "
+             "LeastAllocated, MostAllocated or RequestedToCapacityRatio"},
+    {.name = "gpu-weight",
+     OPTION_IN(replay_asked.scoring.gpu_weight),
+     .help = "N  weight of nvidia.com/gpu in that strategy, beside 1 for CPU and for memory "
+             "(default: 1)"},
     {.name = "rounds",
      OPTION_IN(replay_asked.rounds),
-     .help = "N  number of runs on each side, with --against (default: 3)"},
+     .help = "N  number of runs on each side of a comparison (default: 3)"},
 };
 
 static int bench_replay_check_options(struct bench_replay_options *o, struct error *err)
@@ -89,6 +98,7 @@ static int bench_replay_check_options(struct bench_replay_options *o, struct err
     o->is_log = S_ISDIR(st.st_mode);
     bool counted = o->trace.nodes && str_to_u64(str_of(o->trace.nodes), &o->trace.node_count);
     const char *mistake = cluster_choices_contradiction(o->shared.sides, o->shared.against ? 2 : 1);
+    const char *strategy = o->scoring.strategy;
     const struct bench_rule rules[] = {
         {mistake != NULL, mistake},
         {o->is_log && (o->trace.node_list || o->trace.shapes.count || o->trace.columns.count ||
@@ -105,8 +115,14 @@ static int bench_replay_check_options(struct bench_replay_options *o, struct err
         {!o->connections || o->connections > 1000, "--connections must be from 1 to 1000"},
         {o->trace.nodes && (!counted || !o->trace.node_count || o->trace.node_count > 1000000),
          "--nodes must be a number from 1 to 1000000"},
-        {o->rounds > 1000 || (o->rounds && !o->shared.against),
-         "--rounds needs --against, and can be at most 1000"},
+        {o->rounds > 1000 || (o->rounds && !o->shared.against && !strategy),
+         "--rounds needs --against or --against-kubernetes, and can be at most 1000"},
+        {strategy && o->shared.against,
+         "--against and --against-kubernetes cannot be used together"},
+        {strategy && !kubernetes_has_strategy(strategy),
+         "--against-kubernetes must be LeastAllocated, MostAllocated or RequestedToCapacityRatio"},
+        {!o->scoring.gpu_weight || o->scoring.gpu_weight > (strategy ? 100 : 1),
+         "--gpu-weight needs --against-kubernetes, and must be from 1 to 100"},
     };
     return bench_check_rules(rules, COUNT_OF(rules), err);
 }
@@ -152,9 +168,14 @@ int cmd_bench_replay(struct invocation *c, struct error *err)
                                   .connections = o->connections,
                                   .json = c->output == OUTPUT_JSON};
     o->trace.path = replay.name;
-    if (!shared->against) shared->sides->title = "replay";
-    if (shared->against && !o->rounds) o->rounds = 3;
+    bool compares = shared->against || o->scoring.strategy;
+    if (o->scoring.strategy)
+        shared->sides[1] = (struct cluster_choice){
+            .source = CLUSTER_NEW_KUBERNETES, .title = "Kubernetes", .scoring = o->scoring};
+    if (!compares) shared->sides->title = "replay";
+    if (compares && !o->rounds) o->rounds = 3;
     rc = bench_replay_check_options(o, err);
+    if (!rc && o->scoring.strategy) rc = kubernetes_check_programs(false, err);
     if (!rc) rc = replay_parse_speed(o->speed, &replay.speed, err);
     if (!rc) rc = bench_report_open(shared->report_path, shared->command_line, &replay.report, err);
     if (!rc) rc = o->is_log ? replay_read_log(o, a, err) : trace_read_csv(&o->trace, a, err);

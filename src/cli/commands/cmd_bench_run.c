@@ -156,7 +156,7 @@ static int suite_command(struct invocation *c, bool table, struct error *err)
                                                                : "performance";
     int rc = suite_select(&s, &a->selection, err);
     if (!rc) rc = configure_suite(&s, a, err);
-    for (size_t i = 0; i < s.count; i++) controllers |= s.entries[i].loaded.needs_controllers;
+    for (size_t i = 0; i < s.count; i++) controllers |= s.entries[i].loaded.needs_controllers != 0;
     if (!rc && table) rc = kubernetes_check_programs(controllers, err);
     if (!rc && s.save_dir) rc = files_make_dirs(s.save_dir, err);
     if (!rc)
