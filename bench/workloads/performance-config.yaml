@@ -215,6 +215,41 @@
     labels: [performance, table]
     params: {nodes: 2000, pods: 2000}
 
+# Each node has ten devices, and each pod gets one through a ResourceClaim that the cluster creates from a template.
+- name: Devices
+  workloadTemplate:
+  - opcode: createNodes
+    countParam: $nodes
+    nodeTemplatePath: templates/node.yaml
+  - opcode: createResourceDriver
+    driverName: gpu.bench.example
+    nodes: bench-node-*
+    maxClaimsPerNode: 10
+  - opcode: createAny
+    templatePath: templates/gpu-class.yaml
+  - opcode: createAny
+    namespace: devices
+    templatePath: templates/gpu-claim-template.yaml
+  - opcode: createPods
+    count: 10
+    namespace: devices
+    podTemplatePath: templates/gpu-pod.yaml
+  - opcode: createPods
+    countParam: $pods
+    namespace: devices
+    podTemplatePath: templates/gpu-pod.yaml
+    collectMetrics: true
+  workloads:
+  - name: 3Nodes_20Pods
+    labels: [integration-test]
+    params: {nodes: 3, pods: 20}
+  - name: 500Nodes_800Pods
+    labels: [short]
+    params: {nodes: 500, pods: 800}
+  - name: 500Nodes_4990Pods
+    labels: [performance, table]
+    params: {nodes: 500, pods: 4990}
+
 # Two pods of low priority fill each node, and each measured pod must preempt both pods of one node.
 - name: Preemption
   workloadTemplate:

@@ -12,7 +12,8 @@ from connect_proxy import ConnectProxy
 
 SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "bench/workloads"
 COLLECTIONS = ("/api/v1/namespaces", "/api/v1/nodes", "/api/v1/persistentvolumes", "/api/v1/pods",
-               "/apis/scheduling.k8s.io/v1/priorityclasses")
+               "/apis/scheduling.k8s.io/v1/priorityclasses", "/apis/resource.k8s.io/v1/resourceslices",
+               "/apis/resource.k8s.io/v1/resourceclaims", "/apis/resource.k8s.io/v1/deviceclasses")
 
 TEMPLATES = {
     "node.yaml": "{apiVersion: v1, kind: Node, metadata: {name: 'held-{{.Index}}'}, spec: {unschedulable: {{.held}} },"
@@ -24,12 +25,27 @@ TEMPLATES = {
     "wrong.yaml": "{metadata: {generateName: p-}, spec: {contaners: []}}",
     "volume.yaml": "{spec: {accessModes: [ReadOnlyMany], capacity: {storage: 1Gi}, csi: {driver: d.example}}}",
     "claim.yaml": "{spec: {accessModes: [ReadOnlyMany], resources: {requests: {storage: 1Gi}}}}",
+    "class.yaml": "{apiVersion: resource.k8s.io/v1, kind: DeviceClass, metadata: {name: any}, spec: {}}",
+    "device.yaml": "{apiVersion: resource.k8s.io/v1, kind: ResourceClaim, metadata: {generateName: c-},"
+                   " spec: {devices: {requests: [{name: r, exactly: {deviceClassName: any}}]}}}",
 }
 
 WORKLOADS = """
-- name: Devices
-  workloadTemplate: [{opcode: createResourceDriver}]
+- name: Gangs
+  workloadTemplate: [{opcode: waitForPodGroups}]
   workloads: &one [{name: w}]
+- name: Devices
+  workloadTemplate:
+  - {opcode: createNodes, count: 2}
+  - {opcode: startCollectingMetrics, namespaces: [default]}
+  - {opcode: createResourceDriver, driverName: d.example, nodes: '*', maxClaimsPerNode: 2}
+  - {opcode: stopCollectingMetrics}
+  - {opcode: createAny, templatePath: class.yaml}
+  - {opcode: createResourceClaims, count: 4, namespace: claims, templatePath: device.yaml}
+  - {opcode: allocResourceClaims, namespace: claims}
+  - {opcode: createResourceClaims, count: 1, namespace: claims, templatePath: device.yaml}
+  - {opcode: allocResourceClaims}
+  workloads: *one
 - name: Misspelled
   workloadTemplate: [{opcode: createPods, count: 1, podTemplatePath: wrong.yaml, collectMetrics: true}]
   workloads: *one
@@ -93,7 +109,7 @@ class BenchRun(unittest.TestCase):
         pods = {name: [each["pods"] for each in result["measurements"]] for name, result in results.items()}
         self.assertEqual(pods, {"ChartPods": [20], "Applications": [30], "DifferentPods": [20], "BarePods": [20],
                                 "Churn": [20], "ZoneSpread": [20], "ZoneAffinity": [20], "HostAntiAffinity": [6],
-                                "Preemption": [6]})
+                                "Preemption": [6], "Devices": [20]})
         self.assertEqual(results["Applications"]["measurements"][0]["until"], "serving")
 
     def test_everyday_operations(self) -> None:
@@ -110,10 +126,12 @@ class BenchRun(unittest.TestCase):
                 (pathlib.Path(directory) / name).write_text(text, encoding="utf-16", newline="\r\n")
             results = self.run_workloads(1, directory)
         self.assertEqual({name: result["result"] for name, result in results.items()},
-                         {"Devices": "unsupported", "Misspelled": "unsupported", "Trespassing": "failed",
-                          "Replacing": "failed", "Patching": "failed", "Dropped": "failed",
+                         {"Gangs": "unsupported", "Misspelled": "unsupported", "Trespassing": "failed",
+                          "Replacing": "failed", "Patching": "failed", "Dropped": "failed", "Devices": "failed",
                           "Steps": "misses threshold"}, results)
-        self.assertIn("step 1 (createResourceDriver)", results["Devices"]["error"])
+        self.assertIn("step 1 (waitForPodGroups)", results["Gangs"]["error"])
+        self.assertRegex(results["Devices"]["error"], "step 9 .* fits on no node")
+        self.assertEqual(results["Devices"]["operations"][0]["operations"], 2)
         self.assertIn("contaners", results["Misspelled"]["error"])
         self.assertIn("namespace default", results["Trespassing"]["error"])
         self.assertIn("has not created /api/v1/namespaces/kube-system", results["Replacing"]["error"])

@@ -59,6 +59,9 @@ static int run_steps(struct run *r)
         [STEP_START_METRICS] = run_start_measurement,
         [STEP_STOP_METRICS] = run_stop_measurement,
         [STEP_OPERATIONS] = run_measure_operations,
+        [STEP_CREATE_DRIVER] = run_create_driver,
+        [STEP_CREATE_CLAIMS] = run_create_any,
+        [STEP_ALLOCATE_CLAIMS] = run_allocate_claims,
     };
     const struct workload_plan *plan = &r->workload->plan;
     run_start_node_jobs(r);

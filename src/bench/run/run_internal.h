@@ -26,6 +26,7 @@ struct prepared_template {
 struct measurement {
     const struct plan_step *step; /* The step that started it, or NULL if none is open. */
     uint64_t start_ns, requested;
+    size_t slices;            /* The number of ResourceSlices that have been created. */
     double *at_s, *waited_ms; /* The two times of each counted pod. */
     size_t count, at_cap, waited_cap;
     struct cluster_usage before;
@@ -127,6 +128,10 @@ void run_put_subresources(const struct plan_step *step, struct buf *path);
 int run_create_any(struct run *r, const struct plan_step *step);
 int run_update_any(struct run *r, const struct plan_step *step);
 int run_churn(struct run *r, const struct plan_step *step);
+
+/* --- run_devices.c --- */
+int run_create_driver(struct run *r, const struct plan_step *step);
+int run_allocate_claims(struct run *r, const struct plan_step *step);
 
 /* --- run_operations.c --- */
 int run_measure_operations(struct run *r, const struct plan_step *step);

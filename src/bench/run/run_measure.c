@@ -168,9 +168,33 @@ static void put_measurement(struct run *r, struct measurement *m, const struct m
     m->recorder = NULL;
 }
 
+/* Ends a measurement in which drivers publish devices, and no pods are created. */
+static int stop_slice_measurement(struct run *r)
+{
+    struct measurement *m = &r->measurement;
+    double seconds = bench_seconds_since(m->start_ns), count = (double)m->slices;
+    int rc = run_await_idle_servers(r, RUN_IDLE_WAIT_S);
+    if (rc) return rc;
+    double cpu_us = (test_cluster_usage(r->cluster).cpu_s - m->before.cpu_s) * 1e6 / count;
+    record_list_add(&r->result->measurements,
+                    RECORD(FIELD_TEXT("name", "New ResourceSlices"),
+                           FIELD_TEXT("operation", "create"), FIELD_UINT("operations", m->slices),
+                           FIELD_DOUBLE("seconds", round(seconds * 1e3) / 1e3),
+                           FIELD_DOUBLE("operations_per_s", round(count / seconds * 100) / 100),
+                           FIELD_IF(r->cluster->control_plane.count,
+                                    FIELD_ROUNDED("cpu_us_per_operation", cpu_us))));
+    bench_recorder_finish(m->recorder,
+                          RECORD(FIELD_UINT("Operations", m->slices),
+                                 FIELD_ROUNDED("Operations per second", count / seconds)));
+    m->recorder = NULL;
+    measurement_free(m);
+    return 0;
+}
+
 int run_stop_measurement(struct run *r, const struct plan_step *step)
 {
     struct measurement m = r->measurement;
+    if (!m.count && !m.requested && m.slices) return stop_slice_measurement(r);
     if (!m.count)
         return api_fail(&r->api, E_INVALID, "no pod was scheduled during the measurement");
     r->measurement = (struct measurement){0};

@@ -149,6 +149,7 @@ void run_record_creation(struct api_task *t)
     buf_auto struct buf path = BUF_INIT;
     buf_append(&path, t->path.data, (size_t)(query - t->path.data));
     if (str_ends(buf_str(&path), "/pods")) return;
+    r->measurement.slices += str_ends(buf_str(&path), "/resourceslices");
     buf_putc(&path, '/');
     http_put_escaped(buf_str(&t->name), ":", &path);
     if (!t->name.len || map_get(&r->created_set, path.data, path.len)) return;

@@ -1,6 +1,8 @@
 /* The functions that a template can call. */
 #include "base/mem.h"
 #include "bench/workload/go_template_internal.h"
+#include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -221,6 +223,23 @@ static int run_printf(struct template_call *call, struct mp *out, struct error *
     return used == call->count ? 0 : error_set(err, E_INVALID, "there are too many arguments");
 }
 
+/* Only lists and maps are known to have an encoded form, because other values may have been computed. */
+static int run_json(struct template_call *call, struct mp *out, struct error *err)
+{
+    struct mp v = call->arguments[0];
+    int rc = 0;
+    if (v.type == MP_END || v.type == MP_NIL)
+        buf_puts(&call->text, "null");
+    else if (v.type == MP_ARRAY || v.type == MP_MAP)
+        json_write(v, &call->text);
+    else if (v.type == MP_STR)
+        record_write_json(&call->text, FIELD_TEXT(NULL, v.s));
+    else
+        rc = template_print(v, &call->text, err);
+    *out = (struct mp){.type = MP_STR, .s = {"", call->text.len}};
+    return rc;
+}
+
 #define ARITHMETIC(text, sign, limit, truncated)                                                   \
     {                                                                                              \
         .name = (text), .run = run_arithmetic, .least = (limit) == 2 ? 2 : 1, .most = (limit),     \
@@ -238,6 +257,8 @@ static const struct template_function template_functions[] = {
     ARITHMETIC("DivideInt", "/", 2, true),
     ARITHMETIC("DivideFloat", "/", 2, false),
     ARITHMETIC("Mod", "%", 2, true),
+    ARITHMETIC("Int", "+", 1, true),
+    {.name = "JSON", .run = run_json, .least = 1, .most = 1},
     /* The workload files of older Kubernetes versions use these two names. */
     ARITHMETIC("div", "/", 2, true),
     ARITHMETIC("mod", "%", 2, true),

@@ -1,5 +1,6 @@
 #include "bench/workload/workload_fields.h"
 
+#include "proto/codec/yaml.h"
 #include "proto/scalar/duration.h"
 
 #include <strings.h>
@@ -23,14 +24,27 @@ struct mp settings_keep(struct arena *arena, const struct buf *packed)
     return mp_read(memcpy(arena_alloc(arena, packed->len), packed->data, packed->len), packed->len);
 }
 
+static int read_param_default(struct arena *arena, struct str yaml, struct mp *out,
+                              struct error *err)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    if (!yaml.n) yaml = STR("null");
+    int rc = yaml_parse(yaml.p, yaml.n, &packed, err);
+    if (rc) return error_wrap(err, rc, "the default after \"|\"");
+    *out = settings_keep(arena, &packed);
+    return 0;
+}
+
 int settings_param(struct settings_reader *r, struct mp reference, struct mp *out,
                    struct error *err)
 {
     if (!str_starts(mp_str(reference), "$"))
         return error_set(err, E_INVALID, "must name a parameter, as in $measurePods");
-    struct str name = {reference.s.p + 1, reference.s.n - 1};
+    struct str fallback = {reference.s.p + 1, reference.s.n - 1}, name = {0};
+    str_split(&fallback, '|', &name);
     struct mp value = mp_get_str(r->overrides, name);
     if (value.type == MP_END) value = mp_get_str(r->params, name);
+    if (value.type == MP_END && fallback.p) return read_param_default(r->arena, fallback, out, err);
     if (value.type == MP_END)
         return error_set(err, E_INVALID, "the workload's params do not define %.*s",
                          STR_ARGS(name));

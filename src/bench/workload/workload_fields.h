@@ -41,7 +41,7 @@ struct settings_reader {
 
 /* Returns the field whose name equals `name` apart from case. */
 struct mp workload_field_get(struct mp map, const char *name);
-/* Looks up a reference of the form "$name". */
+/* Looks up a reference of the form "$name" or "$name|default". */
 int settings_param(struct settings_reader *r, struct mp reference, struct mp *out,
                    struct error *err);
 /* Stores each field of `map` in the struct at `into`. A missing map and null values leave the struct unchanged. */

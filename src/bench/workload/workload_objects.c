@@ -245,3 +245,29 @@ void workload_csi_node(const struct plan_step *step, struct str name, struct buf
                                                    &plugins))),
                     FIELD_MAP("spec", FIELD_LIST("drivers", &drivers))));
 }
+
+/* The devices have the attributes that the selectors in scheduler_perf's templates expect. */
+void workload_resource_slice(const struct plan_step *step, const char *node, struct buf *out)
+{
+    record_list_auto struct record_list devices = {0};
+    for (uint64_t i = 0; i < step->count; i++) {
+        mem_auto char *name = mem_printf("instance-%llu", (unsigned long long)i);
+        record_list_add(
+            &devices,
+            RECORD(FIELD_TEXT("name", name),
+                   FIELD_MAP("attributes", FIELD_MAP("model", FIELD_TEXT("string", "A100")),
+                             FIELD_MAP("family", FIELD_TEXT("string", "GPU")),
+                             FIELD_MAP("driverVersion", FIELD_TEXT("version", "1.2.3")),
+                             FIELD_MAP("dra.example.com/numa", FIELD_UINT("int", i))),
+                   FIELD_MAP("capacity", FIELD_MAP("memory", FIELD_TEXT("value", "1Gi")))));
+    }
+    mem_auto char *prefix = mem_printf("%s-", node);
+    record_write(
+        out,
+        RECORD(FIELD_TEXT("apiVersion", "resource.k8s.io/v1"), FIELD_TEXT("kind", "ResourceSlice"),
+               FIELD_MAP("metadata", FIELD_TEXT("generateName", prefix)),
+               FIELD_MAP("spec", FIELD_TEXT("driver", step->name), FIELD_TEXT("nodeName", node),
+                         FIELD_MAP("pool", FIELD_TEXT("name", node), FIELD_INT("generation", 0),
+                                   FIELD_INT("resourceSliceCount", 1)),
+                         FIELD_LIST("devices", &devices))));
+}

@@ -40,3 +40,5 @@ void workload_adapt_node(struct buf *node, const struct plan_step *step, uint64_
 void workload_reserve_node(struct buf *object);
 /* Appends the CSINode of a step with a nodeAllocatableStrategy. */
 void workload_csi_node(const struct plan_step *step, struct str name, struct buf *out);
+/* Appends the ResourceSlice that a createResourceDriver step publishes for a node. */
+void workload_resource_slice(const struct plan_step *step, const char *node, struct buf *out);

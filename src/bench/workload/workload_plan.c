@@ -50,12 +50,22 @@ void workload_note(struct record_list *list, const char *format, ...)
     record_list_add(list, FIELD_TEXT(NULL, &text));
 }
 
+/* The topic of a nested directory starts with its parents, as in dra_consumablecapacity. */
+static struct mp threshold_of_topic(struct mp thresholds, const char *topic)
+{
+    mem_auto char *suffix = mem_printf("_%s", topic);
+    struct mp value = mp_get(thresholds, topic);
+    for (struct mp_iter it = mp_items(thresholds); value.type == MP_END && mp_iter_next(&it);)
+        if (str_ends(it.key, suffix)) value = it.value;
+    return value;
+}
+
 static int read_threshold(const struct workload_settings *s, const char *topic,
                           struct plan_threshold *out, struct record_list *unapplied,
                           struct error *err)
 {
     struct mp value = s->threshold;
-    if (value.type == MP_MAP && (value = mp_get(value, topic)).type == MP_END) {
+    if (value.type == MP_MAP && (value = threshold_of_topic(value, topic)).type == MP_END) {
         buf_auto struct buf topics = BUF_INIT;
         for (struct mp_iter it = mp_items(s->threshold); mp_iter_next(&it);)
             buf_printf(&topics, "%s%.*s", topics.len ? ", " : "", STR_ARGS(it.key));

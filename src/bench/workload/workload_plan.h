@@ -17,6 +17,9 @@ enum step_opcode {
     STEP_START_METRICS,
     STEP_STOP_METRICS,
     STEP_OPERATIONS,
+    STEP_CREATE_DRIVER,
+    STEP_CREATE_CLAIMS,
+    STEP_ALLOCATE_CLAIMS,
     STEP_CREATE_POD_SETS, /* A plan has a createPods step for each set instead. */
 };
 
@@ -41,7 +44,8 @@ struct plan_step {
     size_t index;  /* The position in the plan, from which default names are derived. */
     uint64_t count, multiplier, per_s, interval_ms, duration_ns, signature_batch;
     const char *ns;
-    const char *name; /* The name of a measurement, or the prefix of namespaces. */
+    const char *name; /* The name of a measurement or a driver, or the prefix of namespaces. */
+    const char *node_pattern; /* The nodes on each of which a driver has `count` devices. */
     const char *template_path, *volume_path, *claim_path;
     struct mp template_paths, template_params, namespaces, selector, subresources;
     bool collects, skips_wait, steady, recreates, runs_pods, is_parallel;

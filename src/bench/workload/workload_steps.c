@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-enum { PLAN_STEPS_MAX = 20000, CHURN_INTERVAL_MS = 500 };
+enum { PLAN_STEPS_MAX = 20000, CHURN_INTERVAL_MS = 500, STEP_DEVICES_MAX = 128 };
 enum { STEP_CLIENTS_MAX = 1000, STEP_WATCHERS_MAX = 10000, STEP_FIELD_MAX = 200 };
 
 static const char *const opcode_names[] = {
@@ -20,20 +20,14 @@ static const char *const opcode_names[] = {
     [STEP_STOP_METRICS] = "stopCollectingMetrics",
     [STEP_CREATE_POD_SETS] = "createPodSets",
     [STEP_OPERATIONS] = "measureOperations",
+    [STEP_CREATE_DRIVER] = "createResourceDriver",
+    [STEP_CREATE_CLAIMS] = "createResourceClaims",
+    [STEP_ALLOCATE_CLAIMS] = "allocResourceClaims",
 };
 
 static const char *const operation_names[] = {
     [OPERATION_PATCH] = "patch",     [OPERATION_UPDATE] = "update",     [OPERATION_LIST] = "list",
     [OPERATION_ROLLOUT] = "rollout", [OPERATION_SCHEDULE] = "schedule",
-};
-
-static const struct {
-    const char *opcode, *feature;
-} missing_opcodes[] = {
-    {.opcode = "createResourceDriver", .feature = "dynamic resource allocation (DRA)"},
-    {.opcode = "createResourceClaims", .feature = "dynamic resource allocation (DRA)"},
-    {.opcode = "allocResourceClaims", .feature = "dynamic resource allocation (DRA)"},
-    {.opcode = "waitForPodGroups", .feature = "gang scheduling"},
 };
 
 enum {
@@ -43,7 +37,10 @@ enum {
     IN_UPDATE = 1 << STEP_UPDATE_ANY,
     IN_CREATE = 1 << STEP_CREATE_ANY,
     IN_OPERATIONS = 1 << STEP_OPERATIONS,
-    IN_ANY = IN_CREATE | IN_UPDATE | IN_OPERATIONS,
+    IN_CLAIMS = 1 << STEP_CREATE_CLAIMS,
+    IN_ANY = IN_CREATE | IN_UPDATE | IN_OPERATIONS | IN_CLAIMS,
+    IN_DRIVER = 1 << STEP_CREATE_DRIVER,
+    IN_ALLOCATE = 1 << STEP_ALLOCATE_CLAIMS,
     IN_DELETE = 1 << STEP_DELETE_PODS,
     IN_CHURN = 1 << STEP_CHURN,
     IN_BARRIER = 1 << STEP_BARRIER,
@@ -51,9 +48,9 @@ enum {
     IN_START = 1 << STEP_START_METRICS,
     IN_SETS = 1 << STEP_CREATE_POD_SETS,
     /* The node prepare strategies are nested maps, whose fields are stored in the step too. */
-    IN_LABEL_STRATEGY = 1 << 16,
-    IN_UNIQUE_STRATEGY = 1 << 17,
-    IN_ALLOCATABLE_STRATEGY = 1 << 18,
+    IN_LABEL_STRATEGY = 1 << 24,
+    IN_UNIQUE_STRATEGY = 1 << 25,
+    IN_ALLOCATABLE_STRATEGY = 1 << 26,
 };
 
 #define STEP_SETTING(text, kind, member, where)                                                    \
@@ -66,7 +63,7 @@ static const struct workload_field step_settings[] = {
     STEP_SETTING("opcode", TEXT, opcode_name, 0),
     STEP_SETTING("count", COUNT, count, IN_NODES | IN_NAMESPACES | IN_PODS | IN_ANY | IN_SETS),
     STEP_SETTING("countMultiplier", COUNT, multiplier, IN_NODES | IN_PODS | IN_ANY),
-    STEP_SETTING("namespace", TEXT, ns, IN_PODS | IN_ANY | IN_DELETE | IN_CHURN),
+    STEP_SETTING("namespace", TEXT, ns, IN_PODS | IN_ANY | IN_DELETE | IN_CHURN | IN_ALLOCATE),
     STEP_SETTING("templateParams", MAP, template_params, IN_NODES | IN_PODS | IN_ANY),
     STEP_SETTING("nodeTemplatePath", TEXT, template_path, IN_NODES),
     STEP_SETTING("runPods", FLAG, runs_pods, IN_NODES),
@@ -109,6 +106,9 @@ static const struct workload_field step_settings[] = {
     STEP_SETTING("watchers", COUNT, watchers, IN_OPERATIONS),
     STEP_SETTING("warmUp", COUNT, warm_up, IN_OPERATIONS),
     STEP_SETTING("ratePerSecond", COUNT, per_s, IN_OPERATIONS),
+    STEP_SETTING("driverName", TEXT, name, IN_DRIVER),
+    STEP_SETTING("nodes", TEXT, node_pattern, IN_DRIVER),
+    STEP_SETTING("maxClaimsPerNode", COUNT, count, IN_DRIVER),
     {0},
 };
 
@@ -119,10 +119,8 @@ static int find_opcode(struct mp name, enum step_opcode *out, struct error *err)
         *out = (enum step_opcode)i;
         return 0;
     }
-    for (size_t i = 0; i < COUNT_OF(missing_opcodes); i++)
-        if (mp_is(name, missing_opcodes[i].opcode))
-            return error_set(err, E_UNSUPPORTED, "the benchmark does not implement %s",
-                             missing_opcodes[i].feature);
+    if (mp_is(name, "waitForPodGroups"))
+        return error_set(err, E_UNSUPPORTED, "the benchmark does not implement gang scheduling");
     if (!mp_str(name).n) return error_set(err, E_INVALID, "it needs an opcode");
     return error_set(err, E_UNSUPPORTED, "this opcode is not supported");
 }
@@ -205,7 +203,10 @@ static const char *step_mistake(const struct plan_step *s)
     if (in & IN_NAMESPACES && !s->name) return "it needs a prefix";
     if (in & IN_SETS && (!s->name || s->pods_step.type != MP_MAP))
         return "it needs a namespacePrefix and a createPodsOp";
-    if (in & IN_DELETE && !s->ns) return "it needs a namespace";
+    if (in & IN_DRIVER && (!s->name || !s->node_pattern)) return "it needs a driverName and nodes";
+    if (in & IN_DRIVER && s->count > STEP_DEVICES_MAX)
+        return "maxClaimsPerNode can be at most 128, the size of a ResourceSlice";
+    if (in & (IN_DELETE | IN_CLAIMS) && !s->ns) return "it needs a namespace";
     if (in & IN_START && !s->namespaces.count) return "it needs namespaces";
     if (s->stage_name && s->stage == STAGE_SCHEDULED && strcmp(s->stage_name, "Scheduled") != 0)
         return "stageRequirement must be Scheduled, Attempted or Serving";
@@ -227,6 +228,7 @@ static int read_step(struct settings_reader *r, struct mp map, struct plan_step 
     if (rc) return rc;
     s->opcode_name = opcode_names[s->opcode];
     s->count *= s->multiplier;
+    s->is_parallel |= s->opcode == STEP_CREATE_CLAIMS;
     s->recreates = str_is(str_of(s->mode), "recreate");
     if (!s->interval_ms) s->interval_ms = CHURN_INTERVAL_MS;
     if (str_is(str_of(s->stage_name), "Attempted")) s->stage = STAGE_ATTEMPTED;

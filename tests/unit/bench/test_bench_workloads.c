@@ -55,6 +55,8 @@ static void templates_expand_as_in_go(void **state)
         {"{{ $s := 0 }}{{ range 4 }}{{ $s = AddInt $s . }}{{ end }}{{ $s }}", "6"},
         {"{{ index .zones (Mod .Index (len .zones)) }}{{ with .map }}{{ .k }}{{ end }}", "bv"},
         {"{{ printf \"%03d-%x-%s-%.1f%%\" .Index 255 `}}` 0.25 }}", "007-ff-}}-0.2%"},
+        {"{{range (2.5 | Int)}}{{.}}{{end}} {{JSON .zones}} {{JSON .none}} {{JSON `a`}} {{JSON 1}}",
+         "01 [\"a\",\"b\"] null \"a\" 1"},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         assert_string_equal(expansion(cases[i][0]), cases[i][1]);
@@ -103,7 +105,8 @@ static void plans_fill_in_parameters_and_defaults(void **state)
     assert_string_equal(
         planned("{opcode: createPodSets, countParam: $sets, namespacePrefix: init,"
                 " createPodsOp: {countParam: $size, count: 9, countMultiplierParam: $sets}},"
-                "{opcode: createAny, TemplatePath: t, templateParams: {a: $size, b: c}}," MEASURE,
+                "{opcode: createAny, TemplatePath: t, templateParams: {a: $size, b: c,"
+                " d: $size|1, e: $none|1, f: $none|}}," MEASURE,
                 "labels: [b], featureGates: {X: false}, params: {sets: 2, size: 3, spare: 1},"
                 " threshold: {misc: 270, dra: 5}",
                 &p),
@@ -114,7 +117,8 @@ static void plans_fill_in_parameters_and_defaults(void **state)
     assert_int_equal(p.steps[1].count, 6);
     assert_string_equal(p.steps[1].template_path, "pod");
     assert_int_equal(p.steps[2].count, 1);
-    assert_string_equal(json_text(p.steps[2].template_params), "{\"a\":3,\"b\":\"c\"}");
+    assert_string_equal(json_text(p.steps[2].template_params),
+                        "{\"a\":3,\"b\":\"c\",\"d\":3,\"e\":1,\"f\":null}");
     assert_string_equal(p.steps[3].ns, "namespace-3");
     assert_true(p.threshold.value == 270);
     assert_string_equal(
@@ -133,8 +137,13 @@ static void wrong_steps_are_named(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {MEASURE ",{opcode: createResourceDriver}",
-         "step 2 (createResourceDriver): the benchmark does not"},
+        {MEASURE ",{opcode: waitForPodGroups}",
+         "step 2 (waitForPodGroups): the benchmark does not"},
+        {"{opcode: createResourceDriver}", "it needs a driverName and nodes"},
+        {"{opcode: createResourceDriver, driverName: a, nodes: b, maxClaimsPerNode: 129}",
+         "at most 128"},
+        {"{opcode: createResourceClaims, templatePath: t}", "it needs a namespace"},
+        {"{opcode: createNodes, countParam: '$x|['}", "the default after"},
         {"{opcode: dance}", "step 1 (dance): this opcode is not supported"},
         {"{opcode: createNodes, namespace: a}", "the field \"namespace\" is not supported"},
         {"{opcode: createNodes, countParam: $x}",
