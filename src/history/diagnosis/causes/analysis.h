@@ -81,7 +81,8 @@ bool change_loses_node(const struct object_change *c);
 
 /* These fields of a pod decide where it runs. */
 #define PLACEMENT_FIELDS                                                                           \
-    "nodeSelector|affinity|tolerations|topologySpread|priority|preemption|schedul|nodeName"
+    "nodeSelector|affinity|tolerations|topologySpread|priority|preemption|schedul|nodeName|"       \
+    "resourceClaims"
 #define NAMED_BY_FAILURE "the failure names what it changed"
 
 /* One field that a change touched, and that differs between the good and the bad version of its object. */

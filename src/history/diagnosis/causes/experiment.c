@@ -6,7 +6,7 @@
 
 enum { SUSPECTS_MAX = 48, GROUP_SIZE = 8, RESERVE_MS = SECOND_MS, DWARFS = 4 };
 /* With these words, the scheduler says that other pods are in the way. */
-#define CONTENTION_WORDS "Insufficient|Too many|ports|anti-affinity|pod affinity"
+#define CONTENTION_WORDS "Insufficient|Too many|ports|anti-affinity|pod affinity|cannot allocate"
 /* Only these fields of a workload affect placement, quotas and endpoints. */
 #define SCHEDULING_FIELDS                                                                          \
     PLACEMENT_FIELDS "|replicas|parallelism|suspend|trategy|labels|resource|.ports|hostNetwork|"   \

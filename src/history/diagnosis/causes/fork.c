@@ -12,6 +12,7 @@
 #include "history/versions/revert.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/pod_claims.h"
 
 #include <inttypes.h>
 
@@ -23,7 +24,8 @@ static const struct controller *const fork_controllers[] = {
     &serviceaccount_controller, &replicaset_controller,       &endpoints_controller,
     &quota_controller,          &disruption_controller,       &job_controller,
     &deployment_controller,     &statefulset_controller,      &daemonset_controller,
-    &volume_binder_controller,  &ephemeral_claims_controller, &default_class_controller};
+    &volume_binder_controller,  &ephemeral_claims_controller, &default_class_controller,
+    &resource_claims_controller};
 
 struct fork {
     struct window *window;
@@ -41,7 +43,8 @@ bool fork_holds(const struct kind *kind)
     static const char resources[] =
         "namespaces nodes services configmaps secrets serviceaccounts resourcequotas limitranges "
         "persistentvolumeclaims persistentvolumes storageclasses csinodes csidrivers "
-        "priorityclasses runtimeclasses poddisruptionbudgets controllerrevisions";
+        "priorityclasses runtimeclasses poddisruptionbudgets controllerrevisions deviceclasses "
+        "resourceslices resourceclaims resourceclaimtemplates";
     return kind_has_pods(kind) ||
            (!kind->custom && (strstr(kind->resource, "admissionpolic") ||
                               text_names(str_of(resources), str_of(kind->resource))));
@@ -127,7 +130,8 @@ static bool is_copied(struct fork *f, struct timeline *t)
     for (unsigned i = 0; i < f->namespaces.count; i++)
         complete |= str_eq(f->namespaces.items[i]->ns, t->ns);
     /* ConfigMaps in other namespaces may be the parameters of admission policies. */
-    if (!complete) return t->kind == (f->plan->with_all_pods ? kind_pod : kind_configmap);
+    if (!complete && !f->plan->with_all_pods) return t->kind == kind_configmap;
+    if (!complete) return t->kind == kind_pod || t->kind == kind_resourceclaim;
     return !is_undone(f, t, NULL) &&
            (!kind_has_pods(t->kind) ||
             !timelines_have(&f->removed, timeline_workload(f->window, t)));

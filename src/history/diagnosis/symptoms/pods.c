@@ -52,7 +52,7 @@ static struct failure placement_failure(const struct object *pod)
         why.n ? memmem(why.p, why.n, " preemption:", strlen(" preemption:")) : NULL;
     if (advice) why.n = (size_t)(advice - why.p);
     struct failure f = {.reason = SYMPTOM_PLACEMENT, .message = why};
-    if (text_has(why, "Insufficient|Too many pods")) f.reason = SYMPTOM_FULL;
+    if (text_has(why, "Insufficient|Too many pods|are in use|is in use")) f.reason = SYMPTOM_FULL;
     if (text_has(why, "persistent|Persistent")) f.reason = SYMPTOM_CLAIM;
     return f;
 }
@@ -130,7 +130,7 @@ static void add_reported_message(struct symptom *s)
              kills = probe && !str_starts(w->message, "Readiness") && s->reason == SYMPTOM_CRASH &&
                      text_has(s->message, "code 137|code 143|code 0");
         bool waits = s->reason == SYMPTOM_PROBE && !s->container.n &&
-                     text_has(w->reason, "Mount|Volume|SandBox|Hook");
+                     text_has(w->reason, "Mount|Volume|SandBox|Hook|Devices|DynamicResources");
         if (!kills && !waits && !(probe && s->reason == SYMPTOM_PROBE && !s->killed)) continue;
         s->reason = waits ? SYMPTOM_CONFIG : SYMPTOM_PROBE;
         s->killed |= kills;

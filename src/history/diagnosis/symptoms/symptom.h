@@ -9,7 +9,7 @@
 #define SYMPTOM_REASONS(X)                                                                         \
     X(NODE, "node", "affected by a problem with the node")                                         \
     X(IMAGE, "image", "without an image")                                                          \
-    X(CONFIG, "config", "without a ConfigMap, Secret or volume")                                   \
+    X(CONFIG, "config", "without a ConfigMap, Secret, volume or device")                           \
     X(MEMORY, "memory", "killed for lack of memory")                                               \
     X(CRASH, "crash", "with a container that fails")                                               \
     X(PROBE, "probe", "not ready")                                                                 \

@@ -244,7 +244,7 @@ static enum evidence judge_start_field(const struct symptom *s, const struct cha
         [SYMPTOM_IMAGE] = ".image|serviceAccount",
         [SYMPTOM_CONFIG] = "olume|From|securityContext|subPath",
         [SYMPTOM_CLAIM] = "volumes",
-        [SYMPTOM_FULL] = "resources"};
+        [SYMPTOM_FULL] = "resources|resourceClaims"};
     const char *fields = by_reason[s->reason] ? by_reason[s->reason] : PLACEMENT_FIELDS;
     if (s->reason == SYMPTOM_CONFIG && text_has(s->message, "image"))
         fields = ".image|securityContext";
