@@ -179,6 +179,7 @@ FOLDERS = {
         "query/trail",
         "query/search",
         "query/grants",
+        "query/devices",
         "erasure",
         "retention",
         "site_view",

@@ -130,6 +130,9 @@ const struct plain_path plain_paths[] = {
     {.path = "/logship/past/who-can",
      ASKS(QUESTION_WHO_CAN),
      .params = " verb resource subresource path namespace name at since until "},
+    {.path = "/logship/past/devices",
+     ASKS(QUESTION_DEVICES),
+     .params = " resource namespace name device at since until "},
     {.path = "/logship/past/", ASKS(QUESTION_UNKNOWN)},
     {0},
 };

@@ -17,7 +17,8 @@ GROUPS = {"Deployment": "apps", "CronJob": "batch", "Job": "batch", "HorizontalP
           "NetworkPolicy": "networking.k8s.io", "Ingress": "networking.k8s.io", "PriorityClass": "scheduling.k8s.io",
           "ClusterRole": "rbac.authorization.k8s.io", "ClusterRoleBinding": "rbac.authorization.k8s.io",
           "Role": "rbac.authorization.k8s.io", "RoleBinding": "rbac.authorization.k8s.io",
-          "PodDisruptionBudget": "policy", "DaemonSet": "apps"}
+          "PodDisruptionBudget": "policy", "DaemonSet": "apps", "DeviceClass": "resource.k8s.io",
+          "ResourceSlice": "resource.k8s.io", "ResourceClaimTemplate": "resource.k8s.io"}
 NODES = 10  # the first and the last one are for pods that need none of their own
 
 
@@ -39,7 +40,8 @@ class Stage:
     def path(self, kind, name=None):
         group = "admissionregistration.k8s.io" if kind.startswith("Validating") else GROUPS.get(kind)
         plural = re.sub("y$", "ie", kind.lower()) + ("es" if kind.endswith("s") else "s")
-        place = "" if re.match("Cluster|Priority|Validating|Node|Namespace", kind) else f"namespaces/{self.ns}/"
+        is_global = re.match("Cluster|Priority|Validating|Node|Namespace|DeviceClass|ResourceSlice", kind)
+        place = "" if is_global else f"namespaces/{self.ns}/"
         version = "v2" if group == "autoscaling" else "v1"
         return f"{'/apis/' + group if group else '/api'}/{version}/{place}{plural}{'/' + name if name else ''}"
 

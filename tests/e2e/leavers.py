@@ -32,6 +32,7 @@ QUERIES = {
     "/logship/past/blame": ["resource=namespaces&name=leaving"],
     "/logship/past/capsule": ["namespace=leaving&since=1", "namespace=leaving"],
     "/logship/past/changes": ["", "order=oldest&limit=1000"],
+    "/logship/past/devices": ["", "since=1"],
     "/logship/past/diff": ["since=1"],
     "/logship/past/outages": ["since=1"],
     "/logship/past/undo": ["since=1&namespace=leaving", "since=1&namespace=leaving&bodies=true"],

@@ -36,7 +36,7 @@ READS = {
     "past get": "cm settings --at {good}", "past describe": "cm settings --at {good}", "past what-broke": "",
     "past bisect": "--good {good} 'cm/settings .data.mode == safe'", "past outages": "", "past access": "",
     "past drift": "-f settings.json", "past audit": "--user admin", "past trail": "admin", "past search": "safe",
-    "past who-can": "get secrets", "connect": "default/settings",
+    "past who-can": "get secrets", "past devices": "", "connect": "default/settings",
     "past undo": "cm/settings --since {good} --dry-run", "past restore": "cm/settings --at {good} --dry-run",
     "import": "--from-kubeconfig source/kubeconfig default --dry-run --keep-existing",
     "backup": "--to backup-{run}",

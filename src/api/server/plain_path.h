@@ -24,6 +24,7 @@ enum master_question {
     QUESTION_TRAIL,
     QUESTION_SEARCH,
     QUESTION_WHO_CAN,
+    QUESTION_DEVICES,
     QUESTIONS
 };
 

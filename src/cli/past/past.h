@@ -27,6 +27,6 @@ MUST_CHECK int past_read_object(const struct invocation *c, struct past_cli *p);
 int past_clusters_words(const char *word);
 
 cli_run_fn cmd_past, cmd_past_access, cmd_past_audit, cmd_past_bisect, cmd_past_blame,
-    cmd_past_changes, cmd_past_describe, cmd_past_diff, cmd_past_drift, cmd_past_erase,
-    cmd_past_get, cmd_past_outages, cmd_past_restore, cmd_past_search, cmd_past_trail,
-    cmd_past_undo, cmd_past_what_broke, cmd_past_who_can, cmd_past_why;
+    cmd_past_changes, cmd_past_describe, cmd_past_devices, cmd_past_diff, cmd_past_drift,
+    cmd_past_erase, cmd_past_get, cmd_past_outages, cmd_past_restore, cmd_past_search,
+    cmd_past_trail, cmd_past_undo, cmd_past_what_broke, cmd_past_who_can, cmd_past_why;

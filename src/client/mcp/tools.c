@@ -43,6 +43,7 @@ enum argument_id {
     ARG_VERB,
     ARG_SUBRESOURCE,
     ARG_PATH,
+    ARG_DEVICE,
     ARG_COUNT
 };
 
@@ -103,6 +104,9 @@ static const struct mcp_argument {
     [ARG_PATH] = {.name = "path",
                   .form = FORM_TEXT,
                   .description = "A non-resource URL such as /metrics, instead of `resource`."},
+    [ARG_DEVICE] = {.name = "device",
+                    .form = FORM_TEXT,
+                    .description = "A part of the name of a device, its driver or its resource."},
 };
 
 struct mcp_tool {
@@ -167,6 +171,15 @@ static const struct mcp_tool tools[] = {
      .arguments = {ARG_VERB, ARG_RESOURCE, ARG_NAME, ARG_SUBRESOURCE, ARG_PATH, ARG_NAMESPACE,
                    ARG_AT, ARG_SINCE, ARG_UNTIL},
      .required = 1},
+    {.name = "devices",
+     .title = "Who held a GPU",
+     .description =
+         "Lists the pods that held GPUs and other devices `at` a time, or at any time between "
+         "`since` and `until`. `waiting` lists the pods that need one and have not started, with "
+         "the reason. `resource` and `name` select one pod, node or resourceclaim.",
+     .query = "devices",
+     .arguments = {ARG_NAMESPACE, ARG_RESOURCE, ARG_NAME, ARG_DEVICE, ARG_AT, ARG_SINCE,
+                   ARG_UNTIL}},
     {.name = "get_object",
      .title = "An object at a point in time",
      .description = "Returns one object as it is now or as it was at an earlier point in time. It "

@@ -146,6 +146,37 @@ int past_filter_check_kept(struct past_question *q, const struct past_filter *f)
                : 0;
 }
 
+int past_span_read(struct past_question *q, struct past_log *log, struct past_span *out)
+{
+    const struct past_params *p = &q->params;
+    bool is_period = str_of(p->since).n || str_of(p->until).n;
+    if (is_period && str_of(p->at).n)
+        return error_set(&q->err, E_INVALID, "specify either at, or since and until");
+    /* A filter would check the client's permission on the resource, whose objects the query may not read. */
+    struct past_question times = {
+        .params = {.since = p->since, .until = is_period ? p->until : p->at}, .now_ms = q->now_ms};
+    struct past_filter f;
+    uint64_t revision;
+    int rc = past_filter_read(&times, log, &f);
+    if (!rc) rc = past_filter_check_kept(&times, &f);
+    q->err = times.err;
+    if (rc) return rc;
+    if (str_to_u64(str_of(times.params.until), &revision) && revision > log->last_revision)
+        return error_set(&q->err, E_INVALID,
+                         "revision %" PRIu64 " is in the future: the last one is %" PRIu64,
+                         revision, log->last_revision);
+    if (f.until < log->confined_since)
+        return error_set(
+            &q->err, E_DENIED,
+            "the namespace was created later, and namespaces/past gives access only from then on");
+    if (!f.until)
+        return error_set(&q->err, E_INVALID, "the log begins after that time; choose a later one");
+    q->not_kept = is_period && times.not_kept;
+    out->since = is_period ? f.since : f.until + 1;
+    out->until = f.until;
+    return 0;
+}
+
 int past_page_read(struct past_question *q, uint64_t *limit, uint64_t *next)
 {
     const char *most = q->params.limit, *from = q->params.next;

@@ -34,6 +34,7 @@ struct seal_keys;
     X(people, "people")                                                                            \
     X(verb, "verb")                                                                                \
     X(subresource, "subresource")                                                                  \
+    X(device, "device")                                                                            \
     X(path, "path")
 struct past_params {
 #define X(field, name) char *field;
@@ -138,6 +139,12 @@ MUST_CHECK int past_filter_read(struct past_question *q, struct past_log *log,
                                 struct past_filter *out);
 /* Returns E_GONE if the whole range is older than the log. */
 int past_filter_check_kept(struct past_question *q, const struct past_filter *f);
+/* The state before the revision `since`, and all later states up to `until`. */
+struct past_span {
+    uint64_t since, until;
+};
+/* Reads either the parameter `at`, whose default is now, or `since` and `until`. */
+MUST_CHECK int past_span_read(struct past_question *q, struct past_log *log, struct past_span *out);
 /* Returns whether the event matches the filter, ignoring the range of revisions. */
 bool past_filter_wants(const struct past_filter *f, const struct txn *txn, const struct event *e);
 /* past_page_read parses the parameters `limit` and `continue` (a revision). It leaves an output unchanged if its

@@ -16,6 +16,8 @@ static int64_t history_default_start(struct request *r, int64_t end_ms)
         return end_ms - MS_PER_HOUR;
     case QUESTION_OUTAGES:
         return http_param(r->x, "name").n ? 0 : end_ms - MS_PER_DAY;
+    case QUESTION_DEVICES:
+        return http_param(r->x, "until").n ? 0 : end_ms;
     case QUESTION_RESTORE:
         return end_ms;
     default:
@@ -38,7 +40,8 @@ struct coverage_scope history_scope_of(struct request *r)
                                .needs_reads = q == QUESTION_ACCESS || q == QUESTION_TRAIL};
     s.from_ms = period_moment_ms(e->store, since, now_ms,
                                  history_default_start(r, s.to_ms < now_ms ? s.to_ms : now_ms));
-    bool reads_other_kinds = q == QUESTION_WHAT_BROKE || q == QUESTION_WHY || q == QUESTION_WHO_CAN;
+    bool reads_other_kinds = q == QUESTION_WHAT_BROKE || q == QUESTION_WHY ||
+                             q == QUESTION_WHO_CAN || q == QUESTION_DEVICES;
     /* Looking up a new name of a custom resource would take one of the limited number of kinds for good. */
     if (resource && !reads_other_kinds &&
         (!kind_key_is_custom(str_of(resource)) || kind_known(str_of(resource))))

@@ -12,6 +12,7 @@
 #include "base/inbox.h"
 #include "base/mem.h"
 #include "history/diagnosis/diagnosis.h"
+#include "history/query/devices/devices.h"
 #include "history/query/grants/who_can.h"
 #include "history/query/past_thread.h"
 #include "history/query/question.h"
@@ -54,6 +55,7 @@ static answer_fn *const answers[QUESTIONS] = {
     [QUESTION_TRAIL] = past_trail,
     [QUESTION_SEARCH] = past_search,
     [QUESTION_WHO_CAN] = past_who_can,
+    [QUESTION_DEVICES] = past_devices,
 };
 
 /* One history query, which is passed to the history thread and back. */

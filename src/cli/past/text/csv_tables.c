@@ -100,6 +100,24 @@ static const struct csv_table_column who_can_columns[] = {
     {0},
 };
 
+static const struct csv_table_column devices_columns[] = {
+    {.title = "node"},
+    {.title = "resource"},
+    {.title = "device"},
+    {.title = "count"},
+    {.title = "namespace"},
+    {.title = "pod"},
+    {.title = "owner"},
+    {.title = "claim"},
+    {.title = "adminAccess"},
+    {.title = "from", .path = "from.time", .is_generated = true},
+    {.title = "fromRevision", .path = "from.revision"},
+    {.title = "orEarlier", .path = "from.orEarlier"},
+    {.title = "to", .path = "to.time", .is_generated = true},
+    {.title = "toRevision", .path = "to.revision"},
+    {0},
+};
+
 static const struct csv_table_column outages_columns[] = {
     {.title = "namespace"},
     {.title = "name"},
@@ -167,6 +185,7 @@ static const struct {
     {.command = "past access", .table = {.columns = access_columns}},
     {.command = "past trail", .table = {.columns = trail_columns}},
     {.command = "past who-can", .table = {.columns = who_can_columns}},
+    {.command = "past devices", .table = {.columns = devices_columns}},
     {.command = "past outages", .table = {.columns = outages_columns}},
     {.command = "past search", .table = {.columns = search_columns}},
     {.command = "past diff", .table = {.columns = diff_columns, .parts = "fields"}},

@@ -13,7 +13,6 @@
 #include "history/replay/replay.h"
 #include "proto/log/recording.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 enum { RBAC_KINDS = 4, GRANTS_MAX = 50000, NAMED_NOTES_MAX = 20 };
@@ -22,8 +21,7 @@ struct who_can {
     struct past_question *q;
     struct past_log *log;
     struct asked_permission asked;
-    /* The query covers the state before the revision `since`, and all later states up to `until`. */
-    uint64_t since, until;
+    struct past_span span;
     struct grants *grants;
     struct object_states states;
     struct caller_finder callers;
@@ -50,38 +48,6 @@ static void note_incomplete(struct who_can *w, const char *text)
 }
 
 /* --- reading the log --- */
-
-static int read_period(struct who_can *w)
-{
-    struct past_question *q = w->q;
-    const struct past_params *p = &q->params;
-    bool is_period = str_of(p->since).n || str_of(p->until).n;
-    if (is_period && str_of(p->at).n)
-        return error_set(&q->err, E_INVALID, "specify either at, or since and until");
-    /* A filter would check the client's permission on the resource, whose objects this query does not read. */
-    struct past_question times = {
-        .params = {.since = p->since, .until = is_period ? p->until : p->at}, .now_ms = q->now_ms};
-    struct past_filter f;
-    uint64_t revision;
-    int rc = past_filter_read(&times, w->log, &f);
-    if (!rc) rc = past_filter_check_kept(&times, &f);
-    q->err = times.err;
-    if (rc) return rc;
-    if (str_to_u64(str_of(times.params.until), &revision) && revision > w->log->last_revision)
-        return error_set(&q->err, E_INVALID,
-                         "revision %" PRIu64 " is in the future: the last one is %" PRIu64,
-                         revision, w->log->last_revision);
-    if (f.until < w->log->confined_since)
-        return error_set(
-            &q->err, E_DENIED,
-            "the namespace was created later, and namespaces/past gives access only from then on");
-    if (!f.until)
-        return error_set(&q->err, E_INVALID, "the log begins after that time; choose a later one");
-    w->incomplete = q->not_kept = is_period && times.not_kept;
-    w->since = is_period ? f.since : f.until + 1;
-    w->until = f.until;
-    return 0;
-}
 
 static bool is_in_scope(const struct who_can *w, const struct kind *kind, struct str ns,
                         uint64_t revision)
@@ -158,8 +124,8 @@ static int fold_rbac_log(struct who_can *w)
             if (next[i] <= from) next[i] = next_rbac_block(w, rbac_kind_at(i), from);
             if (next[i] < block) block = next[i];
         }
-        if (block > block_of(w->until)) break;
-        uint64_t last = block_last(block) < w->until ? block_last(block) : w->until;
+        if (block > block_of(w->span.until)) break;
+        uint64_t last = block_last(block) < w->span.until ? block_last(block) : w->span.until;
         rc = past_log_read(w->log, block_first(block), last, wants_rbac_event, fold_rbac_event, w,
                            &w->q->err);
         from = block + 1;
@@ -174,12 +140,12 @@ static int note_open_access(struct who_can *w)
 {
     const struct str ns = STR(SETTINGS_NAMESPACE), name = STR(SETTINGS_SECRET);
     struct object *settings = NULL;
-    int rc = w->since > 1 ? object_states_at(&w->states, kind_secret, ns, name, w->since - 1,
-                                             &settings, &w->q->err)
-                          : 0;
-    for (uint64_t at = w->since; !rc && at <= w->until;) {
+    int rc = w->span.since > 1 ? object_states_at(&w->states, kind_secret, ns, name,
+                                                  w->span.since - 1, &settings, &w->q->err)
+                               : 0;
+    for (uint64_t at = w->span.since; !rc && at <= w->span.until;) {
         struct past_events events = {0};
-        rc = past_events_of(w->log, kind_secret, ns, name, &at, w->until, &events, &w->q->err);
+        rc = past_events_of(w->log, kind_secret, ns, name, &at, w->span.until, &events, &w->q->err);
         for (size_t i = 0; i < events.count && !authorizer_is_configured(settings); i++) {
             struct object *after = past_fold(settings, w->log->cluster, &events.items[i]);
             object_unref(settings);
@@ -240,12 +206,14 @@ static int note_missing_namespace(struct who_can *w)
     const struct str ns = w->asked.access.ns, none = {0};
     struct object *last = NULL;
     if (!ns.n || !may_list(w, kind_namespace, none, ns)) return 0;
-    int rc = object_states_at(&w->states, kind_namespace, none, ns, w->until, &last, &w->q->err);
+    int rc =
+        object_states_at(&w->states, kind_namespace, none, ns, w->span.until, &last, &w->q->err);
     bool existed = last != NULL;
     object_unref(last);
-    for (uint64_t at = w->since; !rc && !existed && at <= w->until;) {
+    for (uint64_t at = w->span.since; !rc && !existed && at <= w->span.until;) {
         struct past_events events = {0};
-        rc = past_events_of(w->log, kind_namespace, none, ns, &at, w->until, &events, &w->q->err);
+        rc = past_events_of(w->log, kind_namespace, none, ns, &at, w->span.until, &events,
+                            &w->q->err);
         existed = events.count > 0;
         past_events_clear(&events);
     }
@@ -356,7 +324,7 @@ static int add_grants(struct who_can *w)
     mem_auto struct grant *shown = NULL;
     size_t count = 0, cap = 0, named = 0;
     for (const struct grant *g = grants_newest(w->grants); g; g = g->older) {
-        if (g->end.effect && g->end.effect->revision < w->since) continue;
+        if (g->end.effect && g->end.effect->revision < w->span.since) continue;
         if (!may_list(w, binding_kind_of(g), g->ns, g->binding) ||
             !may_know_role(w, g->role_kind, g->ns, g->role))
             continue;
@@ -408,7 +376,7 @@ static void put_answer(struct who_can *w)
 {
     const struct rbac_access *a = &w->asked.access;
     note_hidden_kinds(w);
-    if (grants_has_erased(w->grants, w->since))
+    if (grants_has_erased(w->grants, w->span.since))
         note_incomplete(
             w, "Subjects may be missing, because versions of roles or bindings were erased.");
     if (w->log->left_out.len)
@@ -426,7 +394,7 @@ static void put_answer(struct who_can *w)
                OMIT_EMPTY(FIELD_TEXT("resource", a->resource)),
                OMIT_EMPTY(FIELD_TEXT("subresource", a->subresource)),
                OMIT_EMPTY(FIELD_TEXT("namespace", a->ns)), OMIT_EMPTY(FIELD_TEXT("name", a->name)),
-               FIELD_UINT("revision", w->until),
+               FIELD_UINT("revision", w->span.until),
                OMIT_EMPTY(FIELD_BOOL("incomplete", w->incomplete)), FIELD_LIST("notes", &w->notes),
                FIELD_LIST("items", &w->items)));
 }
@@ -439,9 +407,10 @@ int past_who_can(struct past_question *q, struct past_log *log)
                         .callers.store = log->store,
                         .permissions.reader = q->reader};
     w.grants = grants_new(&w.asked.access);
-    int rc = read_period(&w);
+    int rc = past_span_read(q, log, &w.span);
+    w.incomplete = q->not_kept;
     /* Earlier CRDs are the history of the cluster, whereas discovery shows the current ones to everybody. */
-    uint64_t crds_at = log->confined_ns ? log->last_revision : w.until;
+    uint64_t crds_at = log->confined_ns ? log->last_revision : w.span.until;
     if (!rc) rc = asked_permission_read(q, &w.states, crds_at, &w.asked, &w.notes);
     if (!rc) rc = note_missing_namespace(&w);
     if (!rc) rc = note_open_access(&w);
