@@ -175,7 +175,8 @@ static int slices_delete(struct dra *d, uint64_t now_ms, struct error *err)
         if (rc == 0)
             trace_info("dra", "deleted the ResourceSlice %.*s, because its driver is absent",
                        STR_ARGS(name));
-        if (rc == E_NOTFOUND) rc = 0;
+        /* A slice that is already gone is refused too. The next attempt no longer lists it. */
+        if (rc < 0) return E_IO;
     }
     return rc;
 }
