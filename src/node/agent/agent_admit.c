@@ -165,6 +165,17 @@ static bool features_refuse(const struct agent *a, struct mp spec, struct pod_re
     return refuse(why, POD_FEATURE_UNSUPPORTED, "Pod was rejected: %s", text);
 }
 
+/* kube-scheduler can serve an extended resource with a claim that only the pod's status names. The node does not
+ * prepare such a claim, so the pod would run without its device. */
+static bool extended_claim_refuses(struct mp status, struct pod_refusal *why)
+{
+    return mp_get(status, "extendedResourceClaimStatus").type == MP_MAP &&
+           refuse(
+               why, POD_FEATURE_UNSUPPORTED,
+               "Pod was rejected: this node cannot serve extended resources through DRA: request "
+               "the device in spec.resourceClaims, or use a device plugin");
+}
+
 bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_refusal *why)
 {
     struct mp phase = mp_get(mp_read(m->status.p, m->status.n), "phase");
@@ -175,6 +186,7 @@ bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_ref
     /* The pod was already running here before the agent lost its state files. */
     if (mp_is(phase, "Running")) return false;
     if (features_refuse(a, spec, why)) return true;
+    if (extended_claim_refuses(mp_read(m->status.p, m->status.n), why)) return true;
     return pressure_refuses(a, spec, why) || sysctls_refuse(spec, why) ||
            resources_refuse(a, spec, why) || ports_refuse(a, spec, why);
 }
