@@ -368,6 +368,17 @@ static void assert_pulls_use_new_proxy(void)
     assert_int_not_equal(ensured_pid(), after);
 }
 
+static void a_newly_installed_nvidia_runtime_becomes_a_handler(void **state)
+{
+    (void)state;
+    mem_auto char *path = mem_printf("%s:%s", root, getenv("PATH"));
+    pid_t before = ensured_pid();
+    assert_int_equal(shell("ln -s /bin/false %s/nvidia-container-runtime", root), 0);
+    assert_int_equal(setenv("PATH", path, 1), 0);
+    assert_int_not_equal(ensured_pid(), before);
+    assert_int_equal(shell("grep -qF .runtimes.nvidia] %s/containerd/config.toml", node_dir), 0);
+}
+
 static void pods_outlive_containerd_until_it_is_stopped(void **state)
 {
     (void)state;
@@ -426,6 +437,7 @@ int main(void)
         cmocka_unit_test(unused_images_go_but_not_at_once),
         cmocka_unit_test(archives_provide_images),
         cmocka_unit_test(images_are_pulled_with_secrets),
+        cmocka_unit_test(a_newly_installed_nvidia_runtime_becomes_a_handler),
         cmocka_unit_test(pods_outlive_containerd_until_it_is_stopped),
     };
     if (geteuid() != 0) return skip_all(tests, COUNT_OF(tests), "real containers need root");
