@@ -14,6 +14,9 @@
 
 static struct cel_value equal(CEL_CALL)
 {
+    /* As in Kubernetes, a device's version that is compared with a string is an error, although only for ==. */
+    if (args[0].kind == CEL_SEMVER && args[1].kind != CEL_SEMVER && args[1].kind != CEL_NULL)
+        return cel_fail(run, "no such overload");
     return cel_bool(cel_equal(run, args[0], args[1]));
 }
 
