@@ -45,8 +45,8 @@ struct device_outcome {
     uint32_t devices, fallbacks;
 };
 
-/* Searches without occupying anything. A typical call takes less than a microsecond. The longest takes a few
- * milliseconds and one evaluation of a selector, so check the turn's budget between calls. */
+/* Searches without occupying anything. A typical call takes a few microseconds. The longest takes about
+ * 15 ms and one evaluation of a selector, so check the turn's budget between calls. */
 struct device_outcome device_allocate(struct device_inventory *inv, struct device_demand *demand,
                                       const struct object *node);
 

@@ -69,7 +69,7 @@ static bool candidate_measure(struct device_attempt *a, struct device_candidate 
     return true;
 }
 
-/* Returns the device's value for a constraint, or NULL if it lacks the attribute. Equal values have the same address. */
+/* Returns the device's value for a constraint, or NULL if it lacks the attribute. Equal values share an address. */
 static struct attribute_value *constraint_value(struct device_attempt *a,
                                                 struct device_constraint *k, const struct device *d)
 {

@@ -128,7 +128,7 @@ int device_expression_matches(const struct cel_program *program, struct str driv
                        cel_kind_name(result.kind));
     else
         *matches = result.b;
-    /* The run's `work` is left out, because it varies with the seed of the hash tables, unless it is large. */
+    /* The work varies slightly with the seed of the hash tables, so small amounts of it are not counted. */
     uint64_t work = (run->work - work_before) / 4096 * 4096;
     *steps += 100 + 2 * run->total + 4 * work + run->memory_used / 32;
     cel_run_free(run);

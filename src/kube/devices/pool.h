@@ -1,5 +1,5 @@
-/* Compiled ResourceSlices (slice.c), and the pools that they form, with what is allocated from them (pool.c). This header
- * is private to this directory. */
+/* Compiled ResourceSlices (slice.c), and the pools that they form, with what is allocated from them (pool.c). This
+ * header is private to this directory. */
 #pragma once
 
 #include "base/arena.h"

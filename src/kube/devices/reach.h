@@ -29,8 +29,8 @@ void device_reach_init(struct device_reach *r);
 void device_reach_free(struct device_reach *r);
 void device_reach_add(struct device_reach *r, struct device_slice *slice);
 void device_reach_remove(struct device_reach *r, struct device_slice *slice);
-/* These functions return the devices that name a node, and all devices that it reaches. The list is valid until the next
- * call, and includes slices that are not usable. */
+/* These functions return the devices that name a node, and all devices that it reaches. The list is valid until the
+ * next call, and includes slices that are not usable. */
 struct slice_parts device_reach_local(const struct device_reach *r, struct str node);
 struct slice_parts device_reach_all(struct device_reach *r, const struct object *node,
                                     uint64_t *steps);

@@ -1,8 +1,8 @@
 /* Writes the status.allocation of a claim. */
 #include "kube/devices/attempt.h"
 #include "kube/devices/capacity.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
-#include "proto/scalar/timefmt.h"
 
 #include <assert.h>
 
@@ -12,137 +12,88 @@ struct claim_result {
     const struct device_candidate *picks[CLAIM_DEVICES_MAX];
     uint32_t pick_count;
     struct mp config;
-    struct str node;
     const struct uid *uid;
     int64_t now_s;
 };
 
-static void result_put_text(struct buf *out, const char *key, struct str text)
-{
-    mp_put_z(out, key);
-    mp_put_str(out, text);
-}
-
-/* Appends a key and a list or map, unless that is empty. Returns the number of pairs appended. */
-static uint32_t result_put_filled(struct buf *out, const char *key, struct mp value)
-{
-    if (!mp_items(value).left) return 0;
-    mp_put_z(out, key);
-    mp_put(out, value);
-    return 1;
-}
-
-/* Works like result_put_filled for a list of encoded items. */
-static uint32_t result_put_list(struct buf *out, const char *key, const struct buf *items,
-                                uint32_t count)
-{
-    if (!count) return 0;
-    mp_put_z(out, key);
-    mp_put_array(out, count);
-    mp_put_raw(out, buf_str(items));
-    return 1;
-}
-
-static void result_put_share_id(const struct claim_result *r, uint32_t index, struct buf *out)
+static void result_share_id(const struct claim_result *r, uint32_t index, char text[UID_TEXT])
 {
     const struct digest_part parts[] = {
         {r->uid, sizeof *r->uid}, {&r->now_s, sizeof r->now_s}, {&index, sizeof index}};
     struct digest digest = digest_of_parts(parts, COUNT_OF(parts));
     struct uid id;
-    char text[UID_TEXT];
     memcpy(id.bytes, &digest, sizeof id.bytes);
     /* These bits mark a random UUID. */
     id.bytes[6] = (id.bytes[6] & 0x0f) | 0x40;
     id.bytes[8] = (id.bytes[8] & 0x3f) | 0x80;
     uid_text(&id, text);
-    result_put_text(out, "shareID", str_of(text));
 }
 
-static void result_put_consumed(const struct device_candidate *c, struct buf *out)
+static void result_add_consumed(const struct device_candidate *c, struct record_list *out)
 {
-    mp_put_z(out, "consumedCapacity");
-    mp_put_map(out, c->share_count);
     for (uint32_t i = 0; i < c->share_count; i++) {
         const struct device_counter *capacity = c->shares[i].counter;
+        struct mp requested = mp_get_str(c->option->capacity, capacity->name);
         buf_auto struct buf text = BUF_INIT;
         struct device_share share;
-        device_capacity_share(capacity->spec, mp_get_str(c->option->capacity, capacity->name),
-                              &share);
+        device_capacity_share(capacity->spec, requested, &share);
         quantity_format_like(share.amount, share.like, &text);
-        mp_put_str(out, capacity->name);
-        mp_put_str(out, buf_str(&text));
+        record_list_add_pair(out, capacity->name, FIELD_TEXT(NULL, &text));
     }
 }
 
-static void result_put_device(const struct claim_result *r, uint32_t index, struct buf *out)
+static void result_add_device(const struct claim_result *r, uint32_t index, struct record_list *out)
 {
-    const struct device_candidate *c = r->picks[index];
-    const struct device_option *o = c->option;
-    const struct device *d = c->device;
-    static const char *const conditions[] = {"bindingConditions", "bindingFailureConditions"};
-    uint32_t pairs = 4u + o->is_admin + d->is_shared + (c->share_count > 0);
-    size_t mark = mp_begin(out);
-    result_put_text(out, "request", o->name);
-    result_put_text(out, "driver", d->slice->driver);
-    result_put_text(out, "pool", d->slice->pool_name);
-    result_put_text(out, "device", d->name);
-    if (o->is_admin) {
-        mp_put_z(out, "adminAccess");
-        mp_put_bool(out, true);
-    }
-    pairs += result_put_filled(out, "tolerations", o->tolerations);
-    for (size_t i = 0; d->slice->has_binding_conditions && i < COUNT_OF(conditions); i++)
-        pairs += result_put_filled(out, conditions[i], mp_get(d->spec, conditions[i]));
-    if (d->is_shared) result_put_share_id(r, index, out);
-    if (c->share_count) result_put_consumed(c, out);
-    mp_end_map(out, mark, pairs);
+    const struct device_option *o = r->picks[index]->option;
+    const struct device *d = r->picks[index]->device;
+    record_list_auto struct record_list consumed = {0};
+    char share_id[UID_TEXT] = "";
+    if (d->is_shared) result_share_id(r, index, share_id);
+    result_add_consumed(r->picks[index], &consumed);
+    record_list_add(out,
+                    RECORD(FIELD_TEXT("request", o->name), FIELD_TEXT("driver", d->slice->driver),
+                           FIELD_TEXT("pool", d->slice->pool_name), FIELD_TEXT("device", d->name),
+                           OMIT_EMPTY(FIELD_BOOL("adminAccess", o->is_admin)),
+                           OMIT_EMPTY(FIELD_VALUE("tolerations", o->tolerations)),
+                           FIELD_COPY("bindingConditions", d->spec),
+                           FIELD_COPY("bindingFailureConditions", d->spec),
+                           OMIT_EMPTY(FIELD_TEXT("shareID", share_id)),
+                           OMIT_EMPTY(FIELD_MAP("consumedCapacity", FIELD_PAIRS(&consumed)))));
 }
 
-static void config_put(struct buf *out, const char *source, struct mp requests, struct mp config)
-{
-    size_t mark = mp_begin(out);
-    result_put_text(out, "source", str_of(source));
-    uint32_t pairs = 1 + result_put_filled(out, "requests", requests);
-    pairs += result_put_filled(out, "opaque", mp_get(config, "opaque"));
-    mp_end_map(out, mark, pairs);
-}
-
-/* Appends the configuration of a request's class for all requests with that class, unless an earlier one has done so. */
-static uint32_t config_put_class(const struct claim_result *r, const struct device_request *request,
-                                 struct buf *out)
+/* Adds the configuration of a request's class for all requests with that class, unless an earlier one did. */
+static void config_add_class(const struct claim_result *r, const struct device_request *request,
+                             struct record_list *out)
 {
     const struct device_class *class = request->chosen->found.class;
     struct mp_iter it = mp_items(class->config);
-    buf_auto struct buf names = BUF_INIT;
-    uint32_t users = 0, count = it.left;
-    if (!count) return 0;
-    size_t mark = mp_begin(&names);
+    record_list_auto struct record_list names = {0};
+    if (!it.left) return;
     for (const struct device_request *other = r->requests; other < r->requests_end; other++) {
         if (other->chosen->found.class != class) continue;
-        if (other < request) return 0;
-        mp_put_str(&names, other->chosen->name);
-        users++;
+        if (other < request) return;
+        record_list_add(&names, FIELD_TEXT(NULL, other->chosen->name));
     }
-    mp_end_array(&names, mark, users);
-    while (mp_iter_next(&it)) config_put(out, "FromClass", mp_read_buf(&names), it.value);
-    return count;
+    while (mp_iter_next(&it))
+        record_list_add(out,
+                        RECORD(FIELD_TEXT("source", "FromClass"), FIELD_LIST("requests", &names),
+                               FIELD_COPY("opaque", it.value)));
 }
 
-static uint32_t result_put_config(const struct claim_result *r, struct buf *out)
+static void result_add_config(const struct claim_result *r, struct record_list *out)
 {
-    buf_auto struct buf items = BUF_INIT;
-    uint32_t count = 0;
     for (const struct device_request *q = r->requests; q < r->requests_end; q++)
-        count += config_put_class(r, q, &items);
+        config_add_class(r, q, out);
     for (struct mp_iter it = mp_items(r->config); mp_iter_next(&it);) {
         struct mp names = mp_get(it.value, "requests");
         bool applies = !mp_items(names).left;
         for (const struct device_request *q = r->requests; q < r->requests_end && !applies; q++)
             applies = device_option_is_listed(q, q->chosen, names);
-        if (applies) config_put(&items, "FromClaim", names, it.value);
-        count += applies;
+        if (!applies) continue;
+        record_list_add(out,
+                        RECORD(FIELD_TEXT("source", "FromClaim"), FIELD_COPY("requests", it.value),
+                               FIELD_COPY("opaque", it.value)));
     }
-    return result_put_list(out, "config", &items, count);
 }
 
 static struct mp selector_terms(const struct device *d)
@@ -161,62 +112,35 @@ static bool result_is_local(const struct claim_result *r)
     return false;
 }
 
-static uint32_t term_put_node(struct str node, struct buf *out)
+/* Adds the different requirements that the devices' node selectors have in this field. */
+static void term_add_merged(const struct claim_result *r, const char *field,
+                            struct record_list *out)
 {
-    mp_put_z(out, "matchFields");
-    mp_put_array(out, 1);
-    mp_put_map(out, 3);
-    result_put_text(out, "key", STR("metadata.name"));
-    result_put_text(out, "operator", STR("In"));
-    mp_put_z(out, "values");
-    mp_put_array(out, 1);
-    mp_put_str(out, node);
-    return 1;
-}
-
-/* Appends the different requirements that the devices' node selectors have in this field. */
-static uint32_t term_put_merged(const struct claim_result *r, const char *field, struct buf *out)
-{
-    buf_auto struct buf items = BUF_INIT;
     struct map seen = {0};
     for (uint32_t i = 0; i < r->pick_count; i++) {
         struct mp term = mp_at(selector_terms(r->picks[i]->device), 0);
         for (struct mp_iter it = mp_items(mp_get(term, field)); mp_iter_next(&it);)
-            if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen)) mp_put(&items, it.value);
+            if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen))
+                record_list_add(out, FIELD_VALUE(NULL, it.value));
     }
-    uint32_t count = (uint32_t)seen.count;
     map_free(&seen);
-    return result_put_list(out, field, &items, count);
 }
 
-static uint32_t result_put_node_selector(const struct claim_result *r, struct buf *out)
+/* Adds the one term of the node selector, unless the devices are on all nodes. */
+static void result_add_term(const struct claim_result *r, struct str node, struct record_list *out)
 {
-    buf_auto struct buf term = BUF_INIT;
-    size_t mark = mp_begin(&term);
-    uint32_t pairs;
+    record_list_auto struct record_list labels = {0}, fields = {0};
     if (result_is_local(r)) {
-        pairs = term_put_node(r->node, &term);
+        record_list_add(&fields,
+                        RECORD(FIELD_TEXT("key", "metadata.name"), FIELD_TEXT("operator", "In"),
+                               FIELD_ARRAY("values", FIELD_TEXT(NULL, node))));
     } else {
-        pairs = term_put_merged(r, "matchExpressions", &term);
-        pairs += term_put_merged(r, "matchFields", &term);
+        term_add_merged(r, "matchExpressions", &labels);
+        term_add_merged(r, "matchFields", &fields);
     }
-    if (!pairs) return 0;
-    mp_end_map(&term, mark, pairs);
-    mp_put_z(out, "nodeSelector");
-    mp_put_map(out, 1);
-    return result_put_list(out, "nodeSelectorTerms", &term, 1);
-}
-
-static void result_put_devices(const struct claim_result *r, struct buf *out)
-{
-    mp_put_z(out, "devices");
-    size_t mark = mp_begin(out);
-    if (r->pick_count) {
-        mp_put_z(out, "results");
-        mp_put_array(out, r->pick_count);
-    }
-    for (uint32_t i = 0; i < r->pick_count; i++) result_put_device(r, i, out);
-    mp_end_map(out, mark, (r->pick_count > 0) + result_put_config(r, out));
+    if (!labels.count && !fields.count) return;
+    record_list_add(out, RECORD(OMIT_EMPTY(FIELD_LIST("matchExpressions", &labels)),
+                                OMIT_EMPTY(FIELD_LIST("matchFields", &fields))));
 }
 
 void device_allocation_write(const struct device_inventory *inv, uint32_t claim,
@@ -228,16 +152,18 @@ void device_allocation_write(const struct device_inventory *inv, uint32_t claim,
     struct claim_result r = {.requests = a->demand->requests + c->first_request,
                              .requests_end = a->demand->requests + c->end_request,
                              .config = c->config,
-                             .node = object_name(a->node),
                              .uid = uid,
                              .now_s = now_s};
-    char now[TIME_TEXT];
+    record_list_auto struct record_list results = {0}, config = {0}, terms = {0};
     for (uint32_t i = 0; i < a->pick_count; i++)
         if (a->picks[i]->option->claim == claim) r.picks[r.pick_count++] = a->picks[i];
-    size_t mark = mp_begin(out);
-    result_put_devices(&r, out);
-    uint32_t pairs = 2 + result_put_node_selector(&r, out);
-    time_format_s(now_s, now);
-    result_put_text(out, "allocationTimestamp", str_of(now));
-    mp_end_map(out, mark, pairs);
+    for (uint32_t i = 0; i < r.pick_count; i++) result_add_device(&r, i, &results);
+    result_add_config(&r, &config);
+    result_add_term(&r, object_name(a->node), &terms);
+    record_write(
+        out, RECORD(FIELD_MAP("devices", OMIT_EMPTY(FIELD_LIST("results", &results)),
+                              OMIT_EMPTY(FIELD_LIST("config", &config))),
+                    FIELD_IF(terms.count,
+                             FIELD_MAP("nodeSelector", FIELD_LIST("nodeSelectorTerms", &terms))),
+                    FIELD_TIME("allocationTimestamp", now_s)));
 }

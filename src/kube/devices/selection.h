@@ -1,5 +1,5 @@
-/* Evaluates the selectors of a request and its class for the devices of a slice, a few at a time, and caches the results.
- * Equal selectors, devices and slices share them. This header is private to this directory. */
+/* Evaluates the selectors of a request and its class for the devices of a slice, a few at a time, and caches the
+ * results. Equal selectors, devices and slices share them. This header is private to this directory. */
 #pragma once
 
 #include "kube/devices/cache.h"
