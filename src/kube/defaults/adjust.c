@@ -2,7 +2,9 @@
 
 #include "base/mem.h"
 #include "kube/defaults/tolerations.h"
+#include "kube/devices/status.h"
 #include "kube/patch/patch.h"
+#include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>
@@ -90,6 +92,29 @@ static uint32_t adjust_claim(struct mp spec, struct mp old, struct buf *patch)
     return 1;
 }
 
+/* Whoever deallocates a ResourceClaim need not know what drivers reported about its devices, so that is dropped. */
+static uint32_t adjust_device_statuses(struct mp status, struct mp old, struct buf *patch)
+{
+    struct mp devices = mp_get(status, "devices"), before = mp_get(old, "allocation");
+    buf_auto struct buf kept = BUF_INIT;
+    uint32_t count = 0;
+    if (mp_get(status, "allocation").type == MP_MAP) return 0;
+    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it);) {
+        if (device_status_find(before, it.value) >= 0) continue;
+        mp_put(&kept, it.value);
+        count++;
+    }
+    if (count == mp_items(devices).left) return 0;
+    mp_put_z(patch, "devices");
+    if (count) {
+        mp_put_array(patch, count);
+        mp_put_raw(patch, buf_str(&kept));
+    } else {
+        mp_put_nil(patch);
+    }
+    return 1;
+}
+
 static const struct adjustment {
     const struct kind *const *kind;
     const char *part; /* The top-level field that `fn` adjusts, or NULL for the whole object. */
@@ -98,6 +123,7 @@ static const struct adjustment {
     {.kind = &kind_service, .part = "spec", .fn = adjust_service},
     {.kind = &kind_pod, .part = "spec", .fn = adjust_pod},
     {.kind = &kind_pvc, .part = "spec", .fn = adjust_claim},
+    {.kind = &kind_resourceclaim, .part = "status", .fn = adjust_device_statuses},
     {.kind = &kind_daemonset, .fn = adjust_daemonset},
     {.kind = &kind_serviceaccount, .fn = adjust_serviceaccount},
 };

@@ -1,6 +1,8 @@
 /* Validation rules for dynamic resource allocation: the devices that ResourceClaims request and that drivers publish in
  * ResourceSlices. */
 #include "base/mem.h"
+#include "kube/devices/expression.h"
+#include "kube/devices/status.h"
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/codec/json.h"
 
@@ -62,39 +64,41 @@ void check_allocated_requests(struct checker *c, const struct check_scope *at)
     check_request_names(c, at, "config", requests);
 }
 
-static bool is_allocated(struct mp results, struct mp status)
+static void check_driver_data(struct checker *c, const char *field, struct mp value)
 {
-    static const char *const keys[] = {"driver", "pool", "device", "shareID"};
-    unsigned i = 0;
-    for (struct mp_iter it = mp_items(results); i < LIST_MAX && mp_iter_next(&it); i++) {
-        bool same = true;
-        for (size_t k = 0; same && k < COUNT_OF(keys); k++)
-            same = str_eq(mp_str(mp_get(it.value, keys[k])), mp_str(mp_get(status, keys[k])));
-        if (same) return true;
+    buf_auto struct buf json = BUF_INIT;
+    if (value.type != MP_MAP) {
+        check_invalid_str(c, field, STR("<value omitted>"), "must be a valid JSON object");
+        return;
     }
-    return false;
+    json_write(value, &json);
+    check_max_length(c, field, json.len, TEXT_MAX);
 }
 
 check_fn check_device_status;
 void check_device_status(struct checker *c, const struct check_scope *at)
 {
-    struct mp results = mp_path(check_get(at->outer, "allocation"), "devices.results");
-    if (!is_allocated(results, at->object))
+    struct mp data = check_get(at, "data");
+    if (device_status_find(check_get(at->outer, "allocation"), at->object) < 0)
         check_invalid(c, "", at->object, "must be an allocated device in the claim");
+    if (data.type != MP_END && data.type != MP_NIL) check_driver_data(c, "data", data);
 }
 
 check_fn check_opaque_parameters;
 void check_opaque_parameters(struct checker *c, const struct check_scope *at)
 {
-    buf_auto struct buf json = BUF_INIT;
-    if (at->value.type == MP_END || at->value.type == MP_NIL) {
+    if (at->value.type == MP_END || at->value.type == MP_NIL)
         check_required(c, "parameters", NULL);
-    } else if (at->value.type != MP_MAP) {
-        check_invalid(c, "parameters", at->value, "must be a valid JSON object");
-    } else {
-        json_write(at->value, &json);
-        check_max_length(c, "parameters", json.len, TEXT_MAX);
-    }
+    else
+        check_driver_data(c, "parameters", at->value);
+}
+
+check_fn check_device_toleration;
+void check_device_toleration(struct checker *c, const struct check_scope *at)
+{
+    struct mp value = check_get(at, "value");
+    if (mp_is(check_get(at, "operator"), "Exists") && !check_empty(value))
+        check_invalid(c, "value", value, "must be empty for operator `Exists`");
 }
 
 check_fn check_device_claim;
@@ -155,20 +159,12 @@ void check_device_class(struct checker *c, const struct check_scope *at)
 
 static void check_device_expression(struct checker *c, struct mp text)
 {
-    static const struct cel_type any = {.kind = CEL_DYN};
-    const struct cel_variable device = {STR("device"), &any};
-    const struct cel_environment env = {
-        .variables = &device, .variable_count = 1, .version = CEL_VERSION_ALL};
     struct cel_program *p = NULL;
     struct error err = {0};
-    if (cel_compile(&env, mp_str(text), &p, &err)) {
-        (void)error_wrap(&err, err.code, "compilation failed");
+    if (device_expression_compile(mp_str(text), true, &p, &err))
         check_compile_error(c, "expression", text, err.text);
-        return;
-    }
-    enum cel_kind made = cel_program_type(p)->kind;
-    if (made != CEL_BOOL && made != CEL_DYN)
-        check_invalid(c, "expression", text, "must evaluate to bool");
+    else if (cel_program_estimate(p) > CEL_COST_CALL)
+        check_forbidden(c, "expression", "too complex, exceeds cost limit");
     cel_program_free(p);
 }
 
@@ -176,11 +172,45 @@ check_fn check_device_selector;
 void check_device_selector(struct checker *c, const struct check_scope *at)
 {
     struct mp text = check_get(at, "expression");
+    /* A stored expression stays valid, and is not compiled again for each write of a claim's status. */
+    if (check_is_update(c) && mp_str(text).n && map_get(check_old_texts(c), text.s.p, text.s.n))
+        return;
     if (mp_str(text).n > TEXT_MAX)
         check_add(c, "FieldValueTooLong", "expression", "Too long: may not be more than %d bytes",
                   TEXT_MAX);
     else
         check_device_expression(c, text);
+}
+
+static bool has_new_consumer(struct mp now, struct mp before)
+{
+    struct map known = {0};
+    bool is_new = false;
+    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+        struct str uid = mp_str(mp_get(it.value, "uid"));
+        map_put(&known, str_not_null(uid.p), uid.n, &known);
+    }
+    for (struct mp_iter it = mp_items(now); !is_new && mp_iter_next(&it);) {
+        struct str uid = mp_str(mp_get(it.value, "uid"));
+        is_new = !map_get(&known, str_not_null(uid.p), uid.n);
+    }
+    map_free(&known);
+    return is_new;
+}
+
+static void check_one_status_each(struct checker *c, struct mp allocation, struct mp statuses)
+{
+    uint64_t seen = 0;
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(statuses); mp_iter_next(&it); i++) {
+        int index = device_status_find(allocation, it.value);
+        if (index < 0) continue;
+        if (seen >> index & 1) {
+            mem_auto char *sub = mem_printf("devices[%u]", i);
+            check_duplicate(c, sub, mp_str(mp_get(it.value, "device")));
+        }
+        seen |= (uint64_t)1 << index;
+    }
 }
 
 /* An allocation cannot be modified, and a claim can be reserved only while it is allocated. */
@@ -192,17 +222,39 @@ void check_claim_status(struct checker *c, const struct check_scope *at)
         check_invalid(c, "allocation", now, "field is immutable");
     if (now.type == MP_END && check_get(at, "reservedFor").count)
         check_forbidden(c, "reservedFor", "may not be specified when `allocated` is not set");
+    else if (mp_path(c->old_root, "metadata.deletionTimestamp").type == MP_STR &&
+             has_new_consumer(check_get(at, "reservedFor"), mp_get(at->old, "reservedFor")))
+        check_forbidden(c, "reservedFor",
+                        "new entries may not be added while `deallocationRequested` or "
+                        "`deletionTimestamp` are set");
+    check_one_status_each(c, now, check_get(at, "devices"));
 }
 
 /* --- ResourceSlices --- */
 
 /* Counts how many of the given fields are set. They are the alternative ways to say which nodes can access a device,
- * such as `nodeName` and `nodeSelector`. */
-static unsigned count_places(const struct check_scope *at, const char *const *fields, unsigned n)
+ * such as `nodeName` and `nodeSelector`. A field that is false is reported. */
+static unsigned count_places(struct checker *c, const struct check_scope *at,
+                             const char *const *fields, unsigned n)
 {
     unsigned given = 0;
-    for (unsigned i = 0; i < n; i++) given += !check_empty(check_get(at, fields[i]));
+    for (unsigned i = 0; i < n; i++) {
+        struct mp value = check_get(at, fields[i]);
+        if (mp_bool(value, true))
+            given += !check_empty(value);
+        else
+            check_invalid(c, fields[i], value, "must be either unset or set to true");
+    }
     return given;
+}
+
+static unsigned slice_devices_max(struct mp devices)
+{
+    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it);)
+        if (!check_empty(mp_get(it.value, "taints")) ||
+            !check_empty(mp_get(it.value, "consumesCounters")))
+            return 64;
+    return 128;
 }
 
 #define ONE_PLACE                                                                                  \
@@ -211,11 +263,10 @@ static unsigned count_places(const struct check_scope *at, const char *const *fi
 check_fn check_resource_slice;
 void check_resource_slice(struct checker *c, const struct check_scope *at)
 {
-    enum { DEVICES_MAX = 128 };
     static const char *const places[] = {"nodeName", "nodeSelector", "allNodes",
                                          "perDeviceNodeSelection"};
     struct mp devices = check_get(at, "devices");
-    unsigned given = count_places(at, places, 4);
+    unsigned given = count_places(c, at, places, 4);
     if (!given) check_required(c, "", ONE_PLACE);
     if (given > 1)
         check_add(c, "FieldValueInvalid", "",
@@ -226,7 +277,7 @@ void check_resource_slice(struct checker *c, const struct check_scope *at)
     if (terms.count > 1)
         check_invalid(c, "nodeSelector.nodeSelectorTerms", terms,
                       "must have exactly one node selector term");
-    check_max_items(c, "devices", devices, DEVICES_MAX);
+    check_max_items(c, "devices", devices, slice_devices_max(devices));
     check_unique(c, "devices", devices, "name");
 }
 
@@ -236,7 +287,7 @@ void check_device(struct checker *c, const struct check_scope *at)
     enum { VALUES_MAX = 32 };
     static const char *const places[] = {"nodeName", "nodeSelector", "allNodes"};
     bool own_place = mp_bool(check_get(at->outer, "perDeviceNodeSelection"), false);
-    unsigned given = count_places(at, places, 3);
+    unsigned given = count_places(c, at, places, 3);
     uint32_t values = check_get(at, "attributes").count + check_get(at, "capacity").count;
     if (own_place && given != 1)
         check_required(c, "",

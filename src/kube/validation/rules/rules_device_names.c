@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "kube/cel/opaque.h"
+#include "proto/object/object.h"
 #include "proto/scalar/address.h"
 
 #include <ctype.h>
@@ -94,6 +95,39 @@ void check_binding_conditions(struct checker *c, const struct check_scope *at)
         check_add(c, "FieldValueInvalid", fields[i],
                   "Invalid value: null: %s are required to use %s", fields[i], fields[!i]);
     }
+    struct mp_iter it = mp_items(check_get(at, fields[1]));
+    for (unsigned i = 0; i < CONDITIONS_MAX && mp_iter_next(&it); i++) {
+        if (!mp_list_has(check_get(at, fields[0]), mp_str(it.value))) continue;
+        mem_auto char *sub = mem_printf("%s[%u]", fields[1], i);
+        check_invalid(c, sub, it.value,
+                      "bindingFailureConditions must not overlap with bindingConditions");
+    }
+}
+
+check_fn check_counter_names;
+void check_counter_names(struct checker *c, const struct check_scope *at)
+{
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        const char *wrong = name_check_dns_label(it.key);
+        if (!wrong) continue;
+        mem_auto char *sub = mem_printf("counters[%.*s]", STR_ARGS(it.key));
+        check_invalid_str(c, sub, it.key, wrong);
+    }
+}
+
+check_fn check_share_id;
+void check_share_id(struct checker *c, const struct check_scope *at)
+{
+    struct uid id;
+    char normal[UID_TEXT];
+    if (at->value.type != MP_STR) return;
+    if (uid_parse(at->value.s, &id)) {
+        uid_text(&id, normal);
+        if (mp_is(at->value, normal)) return;
+    }
+    check_invalid(c, "shareID", at->value,
+                  "uid must be in RFC 4122 normalized form, `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx` "
+                  "with lowercase hexadecimal characters");
 }
 
 const char *name_check_extended_resource(struct str s)
