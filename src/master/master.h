@@ -57,6 +57,7 @@ struct master_options {
                     const struct seal_keys *keys);
     void *started_ctx;
     atomic_uint node_mtu; /* The MTU that joining nodes give their pods, or 0 if none is set. */
+    atomic_bool has_network_plugin; /* The setting pod-network is external. */
 };
 
 enum { MASTER_REMOVED = 1, MASTER_CHANGES_ROLE };

@@ -1,7 +1,7 @@
 """Machines with a network, processes, mounts, a host name and a systemd of their own. Needs root.
 
-They share this machine's programs. /etc, /usr, /var/lib and /var/log are overlays, so nothing that a host writes or
-installs there is seen outside. Its systemd knows no units but those of Logship's package, and has a control group of
+They share this machine's programs. /etc, /opt, /usr, /var/lib and /var/log are overlays, so nothing that a host writes
+or installs there is seen outside. Its systemd knows no units but those of Logship's package, and has a control group of
 its own."""
 import http.client
 import os
@@ -30,7 +30,7 @@ mkdir -p {dir}/upper/var/lib {dir}/upper/var/log
 for path in lib/cni lib/kubelet log/containers log/pods; do
   [ -e {dir}/upper/var/$path ] || mknod {dir}/upper/var/$path c 0 0
 done
-for dir in etc usr var/lib var/log; do
+for dir in etc opt usr var/lib var/log; do
   mkdir -p {dir}/upper/$dir {dir}/work/$dir
   mount -t overlay overlay -o lowerdir=/$dir,upperdir={dir}/upper/$dir,workdir={dir}/work/$dir /$dir
 done

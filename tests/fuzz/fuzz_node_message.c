@@ -1,5 +1,6 @@
 /* Input: a frame as a hostile node or master may send it. Decoding never reads out of bounds, and
  * an accepted message can be encoded and decoded again. */
+#include "proto/node/network_providers.h"
 #include "proto/node/node_message.h"
 #include "proto/node/usage.h"
 
@@ -12,6 +13,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct node_message m, again;
     struct error err = {0};
+    /* A node reports its network providers as text in a condition. */
+    struct str obstacle;
+    assert(network_providers_read((struct str){(const char *)data, size}, &obstacle) <=
+               PROVIDERS_ALL &&
+           obstacle.n <= size);
     if (node_message_read(data, size, &m, &err) < 0) {
         assert(err.text[0]);
         return 0;

@@ -1,6 +1,7 @@
 #include "actors/remote_nodes/node_problems.h"
 
 #include "actors/objects/world/world.h"
+#include "actors/remote_nodes/node_networks.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
@@ -15,6 +16,7 @@ struct node_problems {
     struct world *world;
     struct map by_name;
     size_t unready;
+    struct node_networks networks;
 };
 
 /* Returns whether this condition type is known to indicate a problem when it is "True". Other types could mean
@@ -76,6 +78,7 @@ static void problems_changed(struct subscriber *s, const struct change *c)
     struct node_problems *t = container_of(s, struct node_problems, subscriber);
     const struct object *node = c->after ? c->after : c->before;
     if (node->id->kind != kind_node) return;
+    node_networks_change(&t->networks, c->before, c->after);
     if (c->after)
         problems_check(t, node);
     else
@@ -89,14 +92,17 @@ static void problems_clear(struct node_problems *t)
     map_free(&t->by_name);
     t->by_name = (struct map){0};
     t->unready = 0;
+    node_networks_clear(&t->networks);
 }
 
 static void problems_restored(struct subscriber *s)
 {
     struct node_problems *t = container_of(s, struct node_problems, subscriber);
     problems_clear(t);
-    for (struct actor *a = world_first(t->world, kind_node, NULL); a; a = world_next(a, NULL))
+    for (struct actor *a = world_first(t->world, kind_node, NULL); a; a = world_next(a, NULL)) {
         problems_check(t, a->object);
+        node_networks_change(&t->networks, NULL, a->object);
+    }
 }
 
 struct node_problems *node_problems_new(struct world *w)
@@ -169,4 +175,9 @@ void node_problems_report(const struct node_problems *t, struct gate_status *sta
         first[at] = one->name;
     }
     for (size_t i = 0; i < kept; i++) problems_describe(t, first[i], status, &out->first[i]);
+}
+
+const struct node_networks *node_problems_networks(const struct node_problems *t)
+{
+    return &t->networks;
 }

@@ -1,6 +1,7 @@
 #include "actors/remote_nodes/remotes_internal.h"
 #include "base/intern.h"
 #include "proto/object/condition.h"
+#include "proto/object/pod.h"
 
 struct remote *remote_of(struct remotes *r, istr name)
 {
@@ -222,10 +223,8 @@ static void remotes_restored(struct subscriber *s)
     }
 }
 
-static void remotes_lead(struct subscriber *s, bool leads)
+static void remotes_dismiss_all(struct remotes *r)
 {
-    struct remotes *r = container_of(s, struct remotes, subscriber);
-    if (leads) return;
     /* Joining the two rings and removing one head moves all sessions in constant time. */
     struct list *last = r->sessions.prev;
     r->dismissed.prev->next = &r->sessions;
@@ -236,6 +235,34 @@ static void remotes_lead(struct subscriber *s, bool leads)
     remotes_redirect_some(r);
     remotes_forget_bodies(r);
     remotes_flush(r);
+}
+
+static void remotes_lead(struct subscriber *s, bool leads)
+{
+    if (!leads) remotes_dismiss_all(container_of(s, struct remotes, subscriber));
+}
+
+void remotes_set_network(struct remotes *r, unsigned providers)
+{
+    r->network = providers;
+    if (providers == r->told_network ||
+        !system_has_feature(r->options.system, FEATURE_NETWORK_PROVIDERS))
+        return;
+    r->told_network = providers;
+    remotes_dismiss_all(r);
+}
+
+const struct object *remotes_find_networked_pod(struct remotes *r, istr node)
+{
+    const struct remote *remote = map_get(&r->by_name, &node, sizeof node);
+    const struct ident *id;
+    for (size_t i = 0; remote && (id = map_next(&remote->pods, &i));) {
+        const struct object *pod = remotes_pod(r, id);
+        if (pod && !pod_is_finished(pod) && status_path(pod->status, "podIP").type != MP_END &&
+            !mp_bool(doc_path(pod->body, "spec.hostNetwork"), false))
+            return pod;
+    }
+    return NULL;
 }
 
 void remotes_attach(struct remotes *r, struct remote_edge *e)

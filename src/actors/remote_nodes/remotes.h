@@ -52,6 +52,7 @@ struct remote_message {
     uint64_t link;
     bool closes; /* The edge closes the connection after sending this message. */
     unsigned heartbeat_ms, retry_ms;
+    unsigned network; /* In a welcome message, a mask of enum network_providers. */
     /* In a welcome message, the leader's revision and the value of the node's NODE_FORGET_REVISION annotation. */
     uint64_t revision, forget;
     /* The pod's UID in a message about a pod. In a welcome message, the UID of the kube-system namespace, or zero. */
@@ -125,3 +126,8 @@ void remote_report_free(struct remote_report *report);
 bool remotes_have_work(const struct remotes *r);
 /* Returns the number of connected nodes. */
 size_t remotes_connected(const struct remotes *r);
+
+/* Sets the mask of enum network_providers for welcome messages. If it changes, all nodes have to connect again. */
+void remotes_set_network(struct remotes *r, unsigned providers);
+/* Returns one of the node's pods that has an address in the pod network, or NULL. */
+const struct object *remotes_find_networked_pod(struct remotes *r, istr node);

@@ -110,6 +110,8 @@ static void hello_put_cluster(struct remotes *r, const struct remote *remote,
     const struct object *node = world_get(r->world, kind_node, NULL, istr_str(remote->name));
     if (ns) welcome->uid = ns->id->uid;
     welcome->revision = r->world->revision;
+    if (system_has_feature(r->options.system, FEATURE_NETWORK_PROVIDERS))
+        welcome->network = r->network;
     welcome->forget = node ? remotes_forget_revision(node) : 0;
     welcome->node = node ? doc_ref(node->body) : NULL;
     const struct system_options *options = system_get_options(r->options.system);

@@ -49,11 +49,14 @@ struct remotes {
     struct list all;
     struct map interests; /* The ConfigMaps and Secrets that sent pods use (remotes_interests.c). */
     struct list outdated; /* The interests whose pods have to be sent again. */
-    /* The connected nodes. Those in `dismissed` joined before the leadership was lost, and are yet to be redirected. */
+    /* The connected nodes. Those in `dismissed` joined before the leadership was lost or the network providers
+     * changed, and are yet to be redirected. */
     struct list sessions, dismissed;
     struct list edges;
     struct recorder *recorder;
     size_t connected;
+    /* The network providers in the settings, and those that the connected nodes have been told. */
+    unsigned network, told_network;
     /* The nodes that were welcomed but have not been sent their pods yet. */
     struct list joining;
     /* References to the pods that the first joining node has yet to be sent, or NULL if its turn has not begun. */

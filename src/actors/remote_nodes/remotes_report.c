@@ -1,6 +1,35 @@
 #include "actors/remote_nodes/remotes_internal.h"
 
 #include "base/trace.h"
+#include "proto/node/network_providers.h"
+#include "proto/object/object_fields.h"
+
+/* The node's next status leads to another attempt. */
+static void annotation_decided(struct command *c, const struct result *result)
+{
+    struct remotes *r = c->data;
+    istr name = istr_of(c->name);
+    const struct remote *remote = map_get(&r->by_name, &name, sizeof name);
+    if (remote && remote->edge && (result->http == 409 || result->http == 429))
+        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
+}
+
+/* Flannel crashes on a Node without annotations, so a node with a plugin gets the one that every kubelet sets. */
+static void annotate_for_plugins(struct remotes *r, const struct object *node, istr user)
+{
+    if (!node || !network_providers_of(node, NULL) ||
+        doc_path(node->body, "metadata.annotations").count)
+        return;
+    struct command *c = command_new(COMMAND_UPDATE, kind_node, NULL, object_name(node), user);
+    c->body = edit_field(
+        node->body,
+        FIELD_MAP("metadata.annotations",
+                  FIELD_TEXT("volumes.kubernetes.io/controller-managed-attach-detach", "true")));
+    c->revision = node->revision;
+    c->data = r;
+    c->done = annotation_decided;
+    system_send(r->options.system, c);
+}
 
 /* Handles the result of a command that was made from a node's report. After a temporary failure, the report is
  * requested again. If the pod no longer exists, the node is sent NODE_MESSAGE_POD_REMOVED. Any other rejection is
@@ -8,6 +37,8 @@
 static void remotes_reported(struct command *c, const struct result *result)
 {
     struct remotes *r = c->data;
+    if (result->http < 400 && r->network && c->kind == kind_node)
+        annotate_for_plugins(r, result->object, c->who);
     if (result->http < 400) return;
     struct remote *remote = map_get(&r->by_name, &c->node, sizeof c->node);
     if (!remote || !remote->edge) return;

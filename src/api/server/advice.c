@@ -134,6 +134,13 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_settings.Changes.test_a_setting_that_cannot_take_effect_is_reported */
     [ADVICE_CORRECT_SETTINGS] =
         "Fix the cause, or correct the settings with 'logship settings apply -f FILE'",
+    /* test_network_providers.Reports.test_policies_that_nobody_enforces */
+    [ADVICE_ENFORCE_POLICIES] = "Set network-policy to builtin, or to a DaemonSet that enforces "
+                                "them on every node, with 'logship settings apply -f FILE'",
+    /* test_network_providers.Reports.test_nodes_that_do_not_follow */
+    [ADVICE_ACCEPT_OWN_NETWORK] =
+        "If other programs there connect pods, serve Services and enforce policies, confirm that "
+        "with 'kubectl annotate node {} node.logship/own-network=true'",
     /* test_keep_past.KeepPast.test_a_wrong_name_of_a_custom_kind_drops_nothing */
     [ADVICE_CORRECT_RESOURCE] = "Use the name {} in --keep-past",
     /* test_keep_past.KeepPast.test_a_wrong_name_of_a_custom_kind_drops_nothing */

@@ -6,6 +6,7 @@
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/pod_security.h"
+#include "api/write/policy_warning.h"
 #include "base/mem.h"
 #include "kube/admission/webhook/exemptions.h"
 #include "kube/crd/definition.h"
@@ -91,6 +92,8 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     if (r->route.kind == kind_pod) return;
     if (r->route.kind == kind_secret) write_warn_key_pair(r, doc);
     if (validate_supports_everything) return;
+    const char *unenforced = r->route.kind == kind_networkpolicy ? policy_warning_get() : NULL;
+    if (unenforced) reply_warn(r, str_of(unenforced));
     write_warn_template(r, doc);
     without_effect_find(r->route.kind, doc, &causes);
     exemptions_warn(r->route.kind, doc, &causes);

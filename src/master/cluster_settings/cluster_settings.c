@@ -3,6 +3,7 @@
 #include "actors/system/reserved_secrets.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "master/cluster_settings/network_settings.h"
 #include "master/cluster_settings/settings_peers.h"
 #include "master/cluster_settings/settings_problems.h"
 
@@ -47,6 +48,7 @@ static int find_usable_values(const struct cluster_settings *c, struct settings 
     unsigned groups = 0;
     for (enum setting i = 0; rc && i < SETTING_COUNT; i++)
         if (overridden & setting_bit(i) && setting_rows[i].group &&
+            setting_rows[i].group != GROUP_NETWORK &&
             !(setting_rows[i].traits & SETTING_MAY_DIFFER))
             groups |= 1u << setting_rows[i].group;
     for (enum setting i = 0; i < SETTING_COUNT; i++)
@@ -209,6 +211,7 @@ static void update_settings(struct cluster_settings *c, bool retries)
     read_secret(c, retries);
     refresh_settings(c);
     if (c->is_new) check_first_settings(c);
+    network_settings_publish(c);
 }
 
 void cluster_settings_update(struct cluster_settings *c)
@@ -219,6 +222,8 @@ void cluster_settings_update(struct cluster_settings *c)
 void cluster_settings_turn(struct cluster_settings *c)
 {
     struct world *w = c->core->world;
+    /* A node may connect before the first tick. */
+    if (c->needs_merge) network_settings_publish(c);
     if (c->secrets_revision == world_changed(w, kind_secret)) return;
     c->secrets_revision = world_changed(w, kind_secret);
     const struct object *secret = settings_secret_find(w);

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "history/retention/policy.h"
 #include "master/cluster_settings/cluster_settings.h"
+#include "master/cluster_settings/network_settings.h"
 #include "master/endpoints/endpoints.h"
 #include "master/keys/keys_endpoint.h"
 #include "proto/codec/json.h"
@@ -127,6 +128,7 @@ static int settings_plan(struct settings_request *s, struct error *err)
     if (!rc) rc = settings_check_limits(&s->result.values, &c->file.stored.values, err);
     if (!rc) rc = settings_check_range(s, SETTING_CLUSTER_CIDR, err);
     if (!rc) rc = settings_check_range(s, SETTING_SERVICE_CLUSTER_IP_RANGE, err);
+    if (!rc) rc = network_settings_check_change(c, &s->result.values, err);
     if (rc) return rc;
     s->changes = c->unreadable.code || !stored_settings_equal(&s->result, &c->file.stored);
     s->drops_history = settings_describe_drop(s);

@@ -1,6 +1,7 @@
 #include "master/cluster_settings/settings_problems.h"
 
 #include "api/server/advice.h"
+#include "master/cluster_settings/network_settings.h"
 
 enum {
     /* How long retention may pause before that is reported, to allow for a restart and for a rolling upgrade. */
@@ -117,4 +118,5 @@ void settings_put_problems(const struct cluster_settings *c, struct buf *lines)
                            c->unwritten.text);
     if (c->differences.len) buf_append(lines, c->differences.data, c->differences.len);
     put_held_settings(c, lines);
+    network_settings_put_problems(c, lines);
 }

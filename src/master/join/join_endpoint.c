@@ -420,6 +420,7 @@ static void join_put_ranges(const struct master_options *master, int64_t now_ms,
                       RECORD(FIELD_TEXT("podRanges", &pods), FIELD_TEXT("serviceRanges", &services),
                              FIELD_INT("timeMs", now_ms), OMIT_EMPTY(FIELD_TEXT("peer", peer)),
                              OMIT_EMPTY(FIELD_UINT("nodeMtu", master->node_mtu)),
+                             OMIT_EMPTY(FIELD_BOOL("networkPlugin", master->has_network_plugin)),
                              OMIT_EMPTY(FIELD_UINT("interfaceMtu", interface.mtu))));
 }
 

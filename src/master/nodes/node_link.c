@@ -315,6 +315,7 @@ void node_link_deliver(struct node_link *nl, const struct remote_message *messag
             .services = str_of(message->services),
             .pods = str_of(message->pods),
             .branch = str_of(message->branch),
+            .network = message->network,
             .ranges =
                 message->node ? doc_path(message->node, "spec.podCIDRs").raw : (struct str){0},
         };

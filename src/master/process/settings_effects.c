@@ -4,9 +4,11 @@
 #include "api/auth/oidc/oidc_shared.h"
 #include "base/trace.h"
 #include "master/audit/master_audit.h"
+#include "master/cluster_settings/network_settings.h"
 #include "master/process/master_internal.h"
 #include "master/settings/settings_options.h"
 #include "proto/log/audit_words.h"
+#include "proto/node/network_providers.h"
 
 #include <stdio.h>
 
@@ -109,6 +111,7 @@ static int change_shared(struct master *m, const struct settings *s, uint64_t ch
     m->options.history_query_ms = (unsigned)settings_number(s, SETTING_HISTORY_QUERY_MS);
     m->options.max_lag_ms = (unsigned)settings_number(s, SETTING_MAX_LAG_MS);
     m->options.node_mtu = (unsigned)settings_number(s, SETTING_NODE_MTU);
+    m->options.has_network_plugin = network_settings_providers(s) & PROVIDERS_EXTERNAL_PODS;
     return e->failed ? err->code : 0;
 }
 

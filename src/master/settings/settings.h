@@ -53,6 +53,9 @@ enum setting {
     SETTING_ELECTION_MS,
     SETTING_MAX_LAG_MS,
     SETTING_WEB_UI_CLIENT_SECRET,
+    SETTING_POD_NETWORK,
+    SETTING_SERVICE_PROXY,
+    SETTING_NETWORK_POLICY,
     SETTING_COUNT
 };
 
@@ -77,7 +80,14 @@ enum setting_trait {
 };
 
 /* The settings of a group are valid or safe only together. */
-enum setting_group { GROUP_NONE, GROUP_LOGINS, GROUP_AUDIT_LOG, GROUP_RANGES, GROUP_RAFT };
+enum setting_group {
+    GROUP_NONE,
+    GROUP_LOGINS,
+    GROUP_AUDIT_LOG,
+    GROUP_RANGES,
+    GROUP_RAFT,
+    GROUP_NETWORK
+};
 
 /* How a canonical text appears in a document. */
 enum setting_shape {

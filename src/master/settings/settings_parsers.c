@@ -10,6 +10,7 @@
 #include "net/tls/jwks.h"
 #include "proto/log/audit_words.h"
 #include "proto/scalar/duration.h"
+#include "proto/scalar/names.h"
 
 /* --- single values --- */
 
@@ -32,6 +33,29 @@ int setting_parse_choice(const struct setting_input *in, struct buf *out, struct
     if (!str_is(in->text, in->row->default_text) && !str_is(in->text, in->row->alternative))
         return error_set(err, E_INVALID, "%s must be %s or %s, not %s", in->label,
                          in->row->default_text, in->row->alternative, in->text.p);
+    return setting_parse_text(in, out, err);
+}
+
+int setting_parse_pod_network(const struct setting_input *in, struct buf *out, struct error *err)
+{
+    if (!str_is(in->text, "builtin") && !str_is(in->text, "extensible") &&
+        !str_is(in->text, "external"))
+        return error_set(err, E_INVALID, "%s must be builtin, extensible or external, not %s",
+                         in->label, in->text.p);
+    return setting_parse_text(in, out, err);
+}
+
+/* Many plugins ignore policies, so "external" would be a claim that nobody could check. */
+int setting_parse_network_policy(const struct setting_input *in, struct buf *out, struct error *err)
+{
+    struct str name = in->text, ns = {0};
+    str_split(&name, '/', &ns);
+    if (!str_is(in->text, "builtin") && !str_is(in->text, "none") &&
+        (!name.n || name_check_dns_label(ns) || name_check_dns_subdomain(name)))
+        return error_set(err, E_INVALID,
+                         "%s must be builtin, none, or the DaemonSet that enforces "
+                         "NetworkPolicies, such as kube-system/calico-node, not %s",
+                         in->label, in->text.p);
     return setting_parse_text(in, out, err);
 }
 

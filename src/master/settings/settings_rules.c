@@ -13,8 +13,10 @@ enum setting_source setting_source(const struct stored_settings *s, const struct
                                    enum setting which)
 {
     const struct setting_origin *o = &s->origins[which];
-    /* Other ranges would give nodes and Services addresses that no repair takes back. */
-    if (r->ignores_cluster && setting_rows[which].group != GROUP_RANGES)
+    /* Other ranges would give nodes and Services addresses that no repair takes back, and other network
+     * providers would cut off pods. */
+    if (r->ignores_cluster && setting_rows[which].group != GROUP_RANGES &&
+        setting_rows[which].group != GROUP_NETWORK)
         return r->given[which] ? SOURCE_OPTION : SOURCE_DEFAULT;
     if (r->given[which])
         return origin_supersedes(o, r->given[which]) ? SOURCE_CLUSTER : SOURCE_OPTION;

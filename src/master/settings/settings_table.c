@@ -181,6 +181,23 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
          .shape = SETTING_AS_NUMBER, .parse = setting_parse_number,
          .valid = {NODE_MTU_MIN, NODE_MTU_MAX},
          .help = "BYTES  the --mtu that 'logship join' gives to nodes (default: none)"},
+    [SETTING_POD_NETWORK] =
+        {NAMED("pod-network"), .default_text = "builtin", .traits = SETTING_IS_INHERITED,
+         .group = GROUP_NETWORK, .parse = setting_parse_pod_network,
+         .help =
+             "MODE  who connects pods: builtin (the default); external: a network plugin such as "
+             "Flannel; extensible: the built-in network, to which a plugin such as Multus may add"},
+    [SETTING_SERVICE_PROXY] = {NAMED("service-proxy"), .default_text = "builtin",
+                               .traits = SETTING_IS_INHERITED, .group = GROUP_NETWORK,
+                               .parse = setting_parse_choice, .alternative = "external",
+                               .help = "MODE  who forwards connections to Services: builtin (the "
+                                       "default), or external: kube-proxy or a network plugin"},
+    [SETTING_NETWORK_POLICY] = {NAMED("network-policy"), .default_text = "builtin",
+                                .traits = SETTING_IS_INHERITED, .group = GROUP_NETWORK,
+                                .parse = setting_parse_network_policy,
+                                .help =
+                                    "NAME  who enforces NetworkPolicies: builtin (the default), "
+                                    "none, or the NAMESPACE/NAME of a plugin's DaemonSet"},
     [SETTING_CONTROLLERS] =
         {NAMED("controllers"), .default_text = "*",
          .traits = SETTING_IS_INHERITED | SETTING_NEEDS_RESTART, .shape = SETTING_AS_LIST,

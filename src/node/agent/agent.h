@@ -38,6 +38,7 @@
 
 #include "base/histogram.h"
 #include "base/map.h"
+#include "node/agent/agent_providers.h"
 #include "node/agent/lasting_failure.h"
 #include "node/link/master_link.h"
 #include "node/link/masters_seen.h"
@@ -169,6 +170,7 @@ struct agent_network {
     struct pod_network pods;
     /* The pod ranges that the masters assigned. The node may have been unable to use them. */
     struct pod_network told;
+    struct agent_providers providers;
     /* The reason why the node cannot use its pod ranges, or an empty string. */
     char refused[512];
     struct ip_range wanted[2]; /* The ranges from --pod-cidr. */

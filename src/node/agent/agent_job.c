@@ -198,7 +198,9 @@ static void setup_run(struct agent_job *j)
         return;
     }
     unguard(j);
-    j->rc = runtime_setup(&pod, j->attempt, &j->sandbox, &j->reason, &j->err);
+    j->reason = "NetworkNotReady";
+    j->rc = agent_providers_admit(j->agent, &j->brief, &j->err);
+    if (!j->rc) j->rc = runtime_setup(&pod, j->attempt, &j->sandbox, &j->reason, &j->err);
     if (j->rc) return;
     agent_network_open_pod_loopback(j->agent, j->sandbox.ip);
     j->rc = agent_pod_guard(j->agent, &j->brief, &j->sandbox, j->revision, &j->err);

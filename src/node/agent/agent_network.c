@@ -2,15 +2,16 @@
  *
  * The masters record the pod ranges and send them in each welcome message; --pod-cidr is only a request. The node's
  * address is --address if that is given, and otherwise the address from which the node reaches the masters. If the
- * masters are on this machine, it is the first address of the pod range. A file stores the ranges and the address,
- * because the agent may start again while the masters are unreachable. Nodes whose user provides the pod network (--cri
- * or --cni-conf) do not use pod ranges from the masters. */
+ * masters are on this machine, it is the first address of the pod range. A file stores the ranges, the address
+ * and the network providers, because the agent may start again while the masters are unreachable. Nodes whose user
+ * provides the pod network (--cri or --cni-conf) do not use pod ranges from the masters. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
 #include "node/host/interface.h"
 #include "node/host/paths.h"
 #include "node/host/pod_network/network_wipe.h"
+#include "node/host/pod_network/standard_cni.h"
 #include "node/host/resolv_conf.h"
 #include "node/network/view/own_file.h"
 
@@ -35,7 +36,7 @@ static struct ip ip_if_known(const char *text)
 static void own_write(const struct agent *a)
 {
     const struct agent_network *n = &a->network;
-    struct own_file own = {.range_count = n->pods.range_count};
+    struct own_file own = {.range_count = n->pods.range_count, .providers = n->pods.providers};
     struct error err = {0};
     if (!takes_part(a) || n->refused[0]) return;
     memcpy(own.ranges, n->pods.ranges, sizeof own.ranges);
@@ -63,6 +64,9 @@ static void network_serve(struct agent *a)
     *self =
         (struct network_self){.node = istr_of(a->options.name), .dir = n->dir, .device = n->device};
     self->mtu = a->options.mtu;
+    self->providers = n->pods.providers;
+    if (self->providers & PROVIDERS_EXTERNAL_PODS)
+        memcpy(self->plugin_ranges, n->all_pods, sizeof self->plugin_ranges);
     memcpy(self->ranges, n->pods.ranges, n->pods.range_count * sizeof *self->ranges);
     self->ips[0] = ip_if_known(n->address);
     self->ips[1] = ip_if_known(a->info.other_address);
@@ -125,6 +129,7 @@ static bool address_update(struct agent *a)
 
 void agent_network_start(struct agent *a)
 {
+    agent_providers_changed(a);
     other_address_update(a);
     network_serve(a);
 }
@@ -158,6 +163,7 @@ static void own_recall(struct agent *a)
     }
     memcpy(n->pods.ranges, own.ranges, sizeof own.ranges);
     n->pods.range_count = own.range_count;
+    n->pods.providers = n->providers.wanted = own.providers;
     memcpy(n->services, own.services, sizeof own.services);
     n->service_count = own.service_count;
     memcpy(n->all_pods, own.pods, sizeof own.pods);
@@ -166,7 +172,14 @@ static void own_recall(struct agent *a)
 
 static int device_make(const struct agent *a, const struct pod_network *pods, struct error *err)
 {
-    const struct pod_device_ranges ranges = {.pods = pods->ranges, .pod_count = pods->range_count};
+    struct own_file own;
+    own_file_read(a->network.dir, &own);
+    const struct pod_device_ranges ranges = {
+        .pods = pods->ranges,
+        .pod_count = pods->range_count,
+        .providers = pods->providers,
+        .has_node_address = ip_equal(own.address, ip_range_at(pods->ranges[0], 1)) ||
+                            (!a->options.address && ip_is_loopback(a->masters.path.own_ip))};
     return pod_device_make(a->dir, &ranges, err);
 }
 
@@ -229,6 +242,7 @@ void agent_network_close(struct agent *a)
     node_host_ports_free(a->network.host_ports);
     buf_free(&a->network.problem);
     buf_free(&a->network.unserved);
+    buf_free(&a->network.providers.message);
     mem_free(a->network.dir);
 }
 
@@ -262,12 +276,41 @@ static bool ranges_equal(const struct ip_range *a, unsigned a_count, const struc
     return a_count == b_count && memcmp(a, b, a_count * sizeof *a) == 0;
 }
 
+/* The device changes its addresses, and a plugin may need the port of the tunnel and the destinations of the routes. */
+static void routing_remove(struct agent *a)
+{
+    struct agent_network *n = &a->network;
+    struct network_self self = {.device = n->device, .ips = {ip_if_known(n->address)}};
+    memcpy(self.ranges, n->pods.ranges, sizeof self.ranges);
+    pthread_rwlock_wrlock(&n->lock);
+    network_stop(n->thread);
+    n->thread = NULL;
+    pthread_rwlock_unlock(&n->lock);
+    network_remove_routing(a->dir, &self);
+}
+
+/* After a failed change of providers, pods that still start must get the previous network with its policies. */
+static void providers_restore(struct agent *a)
+{
+    struct error err = {0};
+    if (device_make(a, &a->network.pods, &err) < 0 ||
+        runtime_set_network(a->runtime, &a->network.pods, &err) < 0)
+        trace_error("node", "cannot restore the previous pod network: %s", err.text);
+    if (!a->network.thread) network_serve(a);
+}
+
 static int ranges_take(struct agent *a, const struct pod_network *told, struct error *err)
 {
+    const struct pod_network *old = &a->network.pods;
+    if (old->range_count && (old->providers ^ told->providers) & PROVIDERS_EXTERNAL_PODS)
+        routing_remove(a);
     int rc = device_make(a, told, err);
     if (rc == 0) rc = runtime_set_network(a->runtime, told, err);
+    if (rc < 0 && old->range_count && old->providers != told->providers) providers_restore(a);
     if (rc < 0) return rc;
     a->network.pods = *told;
+    a->network.refused[0] = '\0';
+    if (!(told->providers & PROVIDERS_STANDARD_CNI)) standard_cni_release(a->dir);
     a->checked_ms = 0; /* Check the runtime at the next poll, because it can run pods now. */
     own_write(a);
     return 0;
@@ -302,12 +345,26 @@ static bool ranges_try(struct agent *a)
 
 static void ranges_serve(struct agent *a)
 {
+    agent_providers_changed(a);
     agent_network_open_loopback(a);
     (void)address_update(a);
     other_address_update(a);
     agent_send_node_status(a);
     network_serve(a);
     agent_network_repair(a);
+}
+
+void agent_network_follow(struct agent *a)
+{
+    struct agent_network *n = &a->network;
+    n->told.providers = agent_providers_choose(a);
+    const bool same =
+        n->told.providers == n->pods.providers &&
+        ranges_equal(n->told.ranges, n->told.range_count, n->pods.ranges, n->pods.range_count);
+    if (same)
+        agent_network_open_loopback(a);
+    else if (ranges_try(a))
+        ranges_serve(a);
 }
 
 void agent_network_retry(struct agent *a)
@@ -342,20 +399,19 @@ void agent_network_welcome(struct agent *a, const struct node_message *welcome)
                    "%s keeps the pod range that the masters have recorded, not --pod-cidr %s; to "
                    "change it, delete the Node and start this agent again",
                    a->options.name, a->options.pod_cidr);
-    bool same = ranges_equal(told.ranges, told.range_count, n->pods.ranges, n->pods.range_count);
     if (text_take(welcome->services, n->services, &n->service_count)) own_write(a);
     if (text_take(welcome->pods, n->all_pods, &n->all_pod_count)) own_write(a);
-    if (!same) {
-        if (ranges_try(a)) ranges_serve(a);
-        return;
-    }
-    agent_network_open_loopback(a);
+    if (!(welcome->network & PROVIDERS_UNKNOWN))
+        n->providers.wanted = welcome->network & PROVIDERS_ALL;
+    agent_network_follow(a);
 }
 
 bool agent_network_ip_is_stale(const struct agent_pod *p)
 {
     const struct pod_network *pods = &p->agent->network.pods;
     struct ip ip;
+    /* A plugin may assign any address. */
+    if (pods->providers & PROVIDERS_STANDARD_CNI) return false;
     if (!pods->range_count || !ip_parse(str_of(p->brief.ip), &ip)) return false;
     for (unsigned i = 0; i < pods->range_count; i++)
         if (ip_range_contains(pods->ranges[i], ip)) return false;

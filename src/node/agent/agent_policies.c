@@ -23,11 +23,12 @@ static unsigned read_ips(const char *first, const char *more, struct ip ips[2])
 static bool ports_add(const struct agent_network *n, const struct pod_brief *b,
                       const struct ip ips[2])
 {
-    const struct host_ports_pod pod = {.uid = b->uid,
-                                       .ranges = n->pods.ranges,
-                                       .range_count = n->pods.range_count,
-                                       .spec = doc_path(b->body, "spec"),
-                                       .ips = {ips[0], ips[1]}};
+    const struct host_ports_pod pod = {
+        .uid = b->uid,
+        .ranges = n->pods.ranges,
+        .range_count = n->pods.providers & PROVIDERS_EXTERNAL_PODS ? 0 : n->pods.range_count,
+        .spec = doc_path(b->body, "spec"),
+        .ips = {ips[0], ips[1]}};
     return node_host_ports_add(n->host_ports, &pod);
 }
 
@@ -110,6 +111,7 @@ void agent_network_repair(struct agent *a)
     if (n->repairing || a->stopping || !n->pods.range_count) return;
     memcpy(n->repair.ranges, n->pods.ranges, sizeof n->repair.ranges);
     n->repair.range_count = n->pods.range_count;
+    n->repair.providers = n->pods.providers;
     n->repair.guards_loopback = n->loopback_masters;
     n->repair.host_ports = n->host_ports;
     n->repair_work.data = a;
@@ -138,4 +140,5 @@ void agent_network_update_conditions(struct agent *a)
         condition_update(n->thread, network_put_problem, &n->problem, &a->info.packets_dropped);
     changed |= condition_update(n->thread, network_put_unserved, &n->unserved, &a->info.unserved);
     if (changed) agent_send_node_status(a);
+    agent_providers_poll(a);
 }

@@ -166,7 +166,13 @@ int containerd_set_network(const struct containerd_options *options, struct erro
     if (rc < 0) return rc;
     pod_device_name(options->network.ranges[0], name);
     rc = containerd_configure(&c, options, &changed, err);
-    for (unsigned waited = 0; rc == 0 && !network_is_loaded(&c, name); waited += STEP_MS) {
+    if (rc == 0 && changed) {
+        containerd_terminate(&c);
+        rc = containerd_start(&c, err);
+    }
+    /* In the standard directory, the file of a plugin may take precedence. */
+    const bool waits = !(options->network.providers & PROVIDERS_STANDARD_CNI);
+    for (unsigned waited = 0; rc == 0 && waits && !network_is_loaded(&c, name); waited += STEP_MS) {
         if (waited >= LOADED_MS)
             rc = error_set(err, E_TIMEOUT, "containerd did not load the CNI network %s", name);
         nanosleep(&(struct timespec){0, STEP_MS * 1000000}, NULL);

@@ -14,6 +14,7 @@ struct pod_network {
     struct ip_range ranges[2]; /* There is at most one range for each IP family. */
     unsigned range_count;      /* The count is 0 while the ranges are not known yet. */
     unsigned mtu;              /* The MTU of the pods' interfaces, or 0 for the kernel's default. */
+    unsigned providers;        /* A mask of enum network_providers. */
 };
 struct containerd_options {
     const char *dir; /* The node's directory. containerd's files are in DIR/containerd. */
@@ -34,7 +35,8 @@ const char *containerd_cni_bin(const char *given);
  * On success, *socket is the path of containerd's socket, which the caller frees with mem_free. On failure, the error
  * says what is missing and what to install. */
 int containerd_ensure(const struct containerd_options *options, char **socket, struct error *err);
-/* Configures the pod network of a running containerd once the ranges are known, and waits until it has been loaded. */
+/* Configures the pod network of a running containerd once the ranges are known, and waits until it has been loaded.
+ * containerd is restarted if it needs other CNI directories. */
 int containerd_set_network(const struct containerd_options *options, struct error *err);
 /* Rotates containerd's log to containerd.log.1 if it has become large. It is called periodically. */
 void containerd_trim_log(const char *dir);

@@ -1,12 +1,14 @@
 /* Writes the configuration of the agent's private containerd, and the CNI configuration of its pod network. */
 #include "node/cri/containerd_internal.h"
 
+#include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "base/trace.h"
 #include "node/cri/pause_image.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
+#include "node/host/pod_network/standard_cni.h"
 #include "node/host/runtime_find.h"
 #include "proto/codec/json.h"
 
@@ -88,7 +90,7 @@ static void toml_runtimes(struct buf *b, const struct containerd *c, const char 
 }
 
 static void toml_write(struct buf *b, const struct containerd *c, const char *cni_bin,
-                       const char *runtime)
+                       bool has_standard_cni, const char *runtime)
 {
     bool lowers = machine_lowers_oom_scores(), overlays = machine_has_overlays(c->dir);
     if (!overlays)
@@ -111,11 +113,15 @@ static void toml_write(struct buf *b, const struct containerd *c, const char *cn
     toml_text(b, "sandbox_image", pause_image_name);
     buf_puts(b, "disable_hugetlb_controller = false\ntolerate_missing_hugetlb_controller = true\n");
     buf_puts(b, "enable_cdi = true\n"); /* containerd 1.6 ignores this setting. */
-    buf_printf(b, "restrict_oom_score_adj = %s\nnetns_mounts_under_state_dir = true\n",
-               lowers ? "false" : "true");
+    /* The containers of network plugins expect the namespaces of pods in /run/netns. */
+    buf_printf(b, "restrict_oom_score_adj = %s\nnetns_mounts_under_state_dir = %s\n",
+               lowers ? "false" : "true", has_standard_cni ? "false" : "true");
     buf_puts(b, "[plugins.\"io.containerd.grpc.v1.cri\".cni]\nmax_conf_num = 1\n");
-    toml_text(b, "bin_dir", cni_bin);
-    toml_path(b, "conf_dir", c->dir, "cni");
+    toml_text(b, "bin_dir", has_standard_cni ? STANDARD_CNI_BIN : cni_bin);
+    if (has_standard_cni)
+        toml_text(b, "conf_dir", STANDARD_CNI_CONF);
+    else
+        toml_path(b, "conf_dir", c->dir, "cni");
     buf_puts(b, "[plugins.\"io.containerd.grpc.v1.cri\".registry]\n");
     toml_path(b, "config_path", c->node, "certs.d");
     buf_puts(b, "[plugins.\"io.containerd.grpc.v1.cri\".containerd]\n"
@@ -148,6 +154,8 @@ static int config_write(const struct containerd *c, const struct containerd_opti
     json_write_str(str_of(o->runtime ? o->runtime : "any runtime"), &text);
     buf_puts(&text, ", plugins ");
     json_write_str(str_of(cni_bin), &text);
+    const bool has_standard_cni = o->network.providers & PROVIDERS_STANDARD_CNI;
+    if (has_standard_cni) buf_puts(&text, ", standard CNI directories");
     buf_putc(&text, '\n');
     toml_programs(&text);
     bool exists = path_read(c->config, &old, NULL) == 0;
@@ -157,7 +165,7 @@ static int config_write(const struct containerd *c, const struct containerd_opti
     int rc = runtime_find(o->runtime, c->run, &runtime, &describe, err);
     if (rc < 0) return rc;
     trace_info("node", "containers run through %s", describe);
-    toml_write(&text, c, cni_bin, runtime);
+    toml_write(&text, c, cni_bin, has_standard_cni, runtime);
     /* containerd 2 would take the machine's standard socket for NRI plugins away from any other runtime. */
     buf_puts(&text, "[plugins.\"io.containerd.nri.v1.nri\"]\n");
     if (!o->installed) toml_path(&text, "socket_path", c->run, "nri.sock");
@@ -226,26 +234,21 @@ static int default_network(const struct containerd *c, const struct pod_network 
     return 0;
 }
 
-/* Installs the CNI configuration. containerd reloads the directory when a file in it is written or removed, but not
- * when one is moved into it. The file is written elsewhere and renamed so that containerd never reads half of it. A
- * dummy file is then created and removed to trigger the reload. */
-static int network_write(const struct containerd *c, const struct buf *json, struct error *err)
+/* Installs the CNI configuration. The file is replaced atomically, so that containerd never reads half of it. */
+static int network_write(const struct containerd *c, unsigned providers, const struct buf *json,
+                         struct error *err)
 {
-    mem_auto char *dir = mem_printf("%s/cni", c->dir),
-                  *file = mem_printf("%s/logship.conflist", dir);
-    mem_auto char *fresh = mem_printf("%s/network.new", c->dir);
+    mem_auto char *own_dir = mem_printf("%s/cni", c->dir),
+                  *own_file = mem_printf("%s/logship.conflist", own_dir);
+    const bool is_standard = providers & PROVIDERS_STANDARD_CNI;
+    const char *dir = is_standard ? STANDARD_CNI_CONF : own_dir;
+    const char *file = is_standard ? STANDARD_CNI_OWN_FILE : own_file;
     struct buf buf_auto old = BUF_INIT;
+    if (providers & PROVIDERS_EXTERNAL_PODS) return files_remove(file, err);
+    if (path_read(file, &old, NULL) == 0 && str_eq(buf_str(&old), buf_str(json))) return 0;
     int rc = path_make_dir(dir, 0755, err);
-    if (rc < 0) return rc;
-    if (path_read(file, &old, NULL) == 0 && old.len == json->len &&
-        memcmp(old.data, json->data, old.len) == 0)
-        return 0;
-    rc = path_write(fresh, buf_str(json), 0644, err);
-    if (rc == 0 && rename(fresh, file) < 0) rc = error_set(err, E_IO, "%s cannot be written", file);
-    mem_auto char *signal = mem_printf("%s/changed", dir);
-    if (rc == 0) rc = path_write(signal, (struct str){0}, 0644, err);
-    (void)unlink(signal);
-    return rc;
+    if (rc == 0) rc = files_replace(file, json->data, json->len, 0644, false, err);
+    return rc < 0 ? rc : cni_conf_reload(dir, err);
 }
 
 const char *containerd_cni_bin(const char *given)
@@ -264,6 +267,9 @@ int containerd_configure(const struct containerd *c, const struct containerd_opt
     text_decode(&json);
     rc = plugins_check(cni_bin, &json, err);
     if (rc < 0 && o->cni_conf) error_wrap(err, rc, "CNI configuration %s", o->cni_conf);
-    if (rc == 0 && (o->cni_conf || o->network.range_count)) rc = network_write(c, &json, err);
+    if (rc == 0 && o->network.providers & PROVIDERS_STANDARD_CNI)
+        rc = standard_cni_prepare(cni_bin, err);
+    if (rc == 0 && (o->cni_conf || o->network.range_count))
+        rc = network_write(c, o->network.providers, &json, err);
     return rc < 0 ? rc : config_write(c, o, cni_bin, changed, err);
 }

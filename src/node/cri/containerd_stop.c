@@ -27,6 +27,7 @@ struct removal {
     const struct containerd *c;
     Cri__ListPodSandboxResponse *pods;
     atomic_size_t next;
+    bool spares_host_network;
 };
 
 static void pod_remove(const struct cri *cri, char *id)
@@ -36,14 +37,27 @@ static void pod_remove(const struct cri *cri, char *id)
     request.pod_sandbox_id = id;
     int rc = cri_call(cri, CRI_STOP_POD_SANDBOX, &request, NULL, NULL, &err);
     if (rc == 0) rc = cri_call(cri, CRI_REMOVE_POD_SANDBOX, &request, NULL, NULL, &err);
-    if (rc < 0) trace_warn("node", "force-removing pod sandbox %.12s: %s", id, err.text);
+    if (rc < 0 && rc != E_NOTFOUND)
+        trace_warn("node", "force-removing pod sandbox %.12s: %s", id, err.text);
+}
+
+static bool sandbox_has_address(const struct cri *cri, char *id)
+{
+    Cri__SandboxRequest request = CRI__SANDBOX_REQUEST__INIT;
+    Cri__SandboxStatusResponse *answer = NULL;
+    request.pod_sandbox_id = id;
+    const bool has = cri_call(cri, CRI_POD_SANDBOX_STATUS, &request, NULL, &answer, NULL) == 0 &&
+                     answer->status && answer->status->network && *answer->status->network->ip;
+    cri_answer_free(answer);
+    return has;
 }
 
 static void *pods_remover(void *arg)
 {
     struct removal *r = arg;
     for (size_t i; (i = atomic_fetch_add(&r->next, 1)) < r->pods->n_items;)
-        pod_remove(r->c->cri, r->pods->items[i]->id);
+        if (!r->spares_host_network || sandbox_has_address(r->c->cri, r->pods->items[i]->id))
+            pod_remove(r->c->cri, r->pods->items[i]->id);
     return NULL;
 }
 
@@ -62,18 +76,27 @@ static void cgroups_remove(const char *uid)
     }
 }
 
+static void removal_run(struct removal *r)
+{
+    pthread_t threads[REMOVERS];
+    size_t count = 0;
+    r->next = 0;
+    while (count < REMOVERS && count + 1 < r->pods->n_items &&
+           pthread_create(&threads[count], NULL, pods_remover, r) == 0)
+        count++;
+    pods_remover(r);
+    while (count) pthread_join(threads[--count], NULL);
+}
+
+/* Pods in the host's network go last, because a network plugin may need its own pod to detach the others. */
 static void pods_remove(const struct containerd *c)
 {
     Cri__ListPodSandboxRequest request = CRI__LIST_POD_SANDBOX_REQUEST__INIT;
-    struct removal r = {.c = c};
-    pthread_t threads[REMOVERS];
-    size_t count = 0;
+    struct removal r = {.c = c, .spares_host_network = true};
     if (cri_call(c->cri, CRI_LIST_POD_SANDBOX, &request, NULL, &r.pods, NULL) < 0) return;
-    while (count < REMOVERS && count + 1 < r.pods->n_items &&
-           pthread_create(&threads[count], NULL, pods_remover, &r) == 0)
-        count++;
-    pods_remover(&r);
-    while (count) pthread_join(threads[--count], NULL);
+    removal_run(&r);
+    r.spares_host_network = false;
+    removal_run(&r);
     for (size_t i = 0; i < r.pods->n_items; i++)
         if (r.pods->items[i]->metadata) cgroups_remove(r.pods->items[i]->metadata->uid);
     cri_answer_free(r.pods);

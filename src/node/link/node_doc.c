@@ -1,5 +1,6 @@
 #include "node/link/node_doc.h"
 
+#include "proto/node/network_providers.h"
 #include "proto/node/node_features.h"
 #include "proto/node/plugin_resources.h"
 #include "proto/node/tunnel.h"
@@ -68,6 +69,10 @@ static void list_conditions(const struct node_info *f, struct record_list *list)
     if (f->unserved)
         add_condition(list, "NetworkObjectsNotServed", "True", "ConfigurationRefused", f->unserved,
                       f->ready_since_s);
+    if (f->network_providers)
+        add_condition(list, PROVIDERS_CONDITION, "True",
+                      f->has_own_network ? PROVIDERS_OWN_NETWORK : "ClusterSettings",
+                      f->network_providers, f->ready_since_s);
     if (f->certificate)
         add_condition(list, "ServerCertificateExpiring", "True", "CertificateExpires",
                       f->certificate, f->ready_since_s);

@@ -40,6 +40,8 @@ struct node_info {
     const char *packets_dropped;
     /* A message that lists the Ingresses, routes and policies that the node does not serve, or NULL. */
     const char *unserved;
+    const char *network_providers; /* The message of PROVIDERS_CONDITION, or NULL. */
+    bool has_own_network;          /* The node runs with --cri or --cni-conf. */
     /* The problem with the certificate of the node's server, or NULL. */
     const char *certificate;
     /* The reason why the node's client certificate is not being renewed. It is NULL or empty if there is no problem. */

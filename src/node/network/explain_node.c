@@ -123,6 +123,9 @@ int explain_node(const char *node_dir, const struct explain_question *q, struct 
     pod_device_name(own.ranges[0], device);
     memcpy(self.ranges, own.ranges, sizeof self.ranges);
     self.ips[0] = own.address;
+    self.providers = own.providers;
+    const bool has_plugin = own.providers & PROVIDERS_EXTERNAL_PODS;
+    if (has_plugin) memcpy(self.plugin_ranges, own.pods, sizeof self.plugin_ranges);
     struct view *v = fetch(dir, own.ranges[0], &live);
     if (!v)
         return error_set(err, E_NOTFOUND,
@@ -134,8 +137,9 @@ int explain_node(const char *node_dir, const struct explain_question *q, struct 
         buf_printf(&out->text,
                    "the agent is not running: this result is from revision %" PRIu64 "\n",
                    view_revision(v, VIEW_CLUSTER));
-    if (!rc && out->is_service) put_kernel(&self, &out->key, &out->text);
-    if (!rc) put_others(own.ranges[0], &out->text);
+    if (!rc && out->is_service && !(own.providers & PROVIDERS_EXTERNAL_SERVICES))
+        put_kernel(&self, &out->key, &out->text);
+    if (!rc && !has_plugin) put_others(own.ranges[0], &out->text);
     view_free(v);
     return rc;
 }

@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/host/pod_network/pod_device.h"
 #include "node/network/announce/announce.h"
 #include "node/network/dns/dns_supervisor.h"
 #include "node/network/feed/feed.h"
@@ -139,16 +140,22 @@ static int network_open_parts(struct network *n, const struct network_options *o
                                          .reporter = n->reporter,
                                          .resolv_conf = options->resolv_conf};
     for (unsigned i = 0; i < 2; i++)
-        if (ranges[i].first.size) dns.addresses[i] = ip_range_at(ranges[i], 1);
+        if (ranges[i].first.size)
+            dns.addresses[i] = pod_device_address(ranges[i], n->self.providers);
     int rc = dns_supervisor_open(&n->dns, &dns, err);
     if (!rc) rc = services_open(&n->services, &n->loop, n->view, &n->self, err);
     if (rc) return rc;
-    n->routes = routes_open(&n->loop, n->view, &n->self);
-    n->policies = policies_open(&n->loop, n->view, &n->self, n->reporter);
-    n->gate = pod_gate_open(&n->loop, n->policies);
+    const bool routes_pods = !(n->self.providers & PROVIDERS_EXTERNAL_PODS);
+    if (routes_pods) n->routes = routes_open(&n->loop, n->view, &n->self);
+    if (n->self.providers & PROVIDERS_EXTERNAL_POLICIES) {
+        policies_remove(n->self.device);
+    } else {
+        n->policies = policies_open(&n->loop, n->view, &n->self, n->reporter);
+        n->gate = pod_gate_open(&n->loop, n->policies);
+    }
     mem_auto char *path = mem_printf("%s/socket", n->self.dir);
     n->socket = view_socket_open(&n->loop, path, n->view);
-    n->packet_check = packet_check_open(&n->loop, n->view, &n->self, n->dns);
+    if (routes_pods) n->packet_check = packet_check_open(&n->loop, n->view, &n->self, n->dns);
     n->ingress = ingress_open(&n->loop, n->view, &n->self, api, n->reporter);
     n->announcer = announcer_open(&n->loop, n->view, &n->self);
     return 0;
@@ -188,12 +195,12 @@ int network_pod_up(struct network *n, const struct policies_pod *pod, unsigned t
 {
     struct policies_pod told = *pod;
     if (feed_is_refused(n->feed)) told.revision = 0;
-    return pod_gate_up(n->gate, &told, timeout_ms, err);
+    return n->gate ? pod_gate_up(n->gate, &told, timeout_ms, err) : 0;
 }
 
 void network_pod_down(struct network *n, struct ip ip)
 {
-    pod_gate_down(n->gate, ip);
+    if (n->gate) pod_gate_down(n->gate, ip);
 }
 
 void network_put_problem(struct network *n, struct buf *out)

@@ -46,3 +46,5 @@ void network_pod_down(struct network *n, struct ip ip);
 
 /* Removes the rules, routes and devices that a stopped node left on this machine. */
 void network_remove(const char *dir);
+/* Removes only the routes and devices, before another pod network takes over. The network thread must be stopped. */
+void network_remove_routing(const char *node_dir, const struct network_self *self);

@@ -6,6 +6,7 @@
 #include "node/host/pod_network/pod_device.h"
 #include "node/host/pod_network/pod_loopback.h"
 #include "node/host/pod_network/pod_settings.h"
+#include "node/host/pod_network/standard_cni.h"
 #include "node/network/netfilter/nft.h"
 
 #include <unistd.h>
@@ -23,6 +24,7 @@ static void settings_repair(struct network_repair *r, struct error *err)
         trace_warn(
             "network",
             "another program has turned IP forwarding off, which pods need: turning it on again");
+    if (pod_settings_need_bridge_filter(r->providers)) pod_settings_filter_bridges();
     pod_settings_conntrack(POD_SETTINGS_CONNTRACK, (unsigned)sysconf(_SC_NPROCESSORS_ONLN),
                            &r->conntrack_seen);
 }
@@ -70,7 +72,8 @@ void network_repair_run(struct network_repair *r)
         tables_repair(r, device, &err);
         (void)nft_generation(r->nft, &generation, &err);
     }
-    docker_repair(r, generation, device, &err);
+    if (r->providers & PROVIDERS_STANDARD_CNI) standard_cni_watch(&r->cni_files);
+    if (!(r->providers & PROVIDERS_EXTERNAL_PODS)) docker_repair(r, generation, device, &err);
     r->passes++;
     if (!err.code || strcmp(err.text, r->logged.text) == 0) return;
     trace_warn("network", "the pod network cannot be checked or repaired: %s", err.text);

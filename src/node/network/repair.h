@@ -3,16 +3,19 @@
  * Services, policies and routes are restored by their own components. */
 #pragma once
 
+#include "base/digest.h"
 #include "node/network/host_ports.h"
 
 struct network_repair {
     /* The caller sets these fields before each pass. */
     struct ip_range ranges[2];
     unsigned range_count;
+    unsigned providers;   /* A mask of enum network_providers. */
     bool guards_loopback; /* The node needs the guard of host/pod_network/pod_loopback.h. */
     struct node_host_ports *host_ports;
     /* The remaining fields start as zero, and are managed by repair.c. */
     struct nft *nft;
+    struct digest cni_files;
     unsigned passes, conntrack_seen;
     uint32_t generation; /* The generation of nftables at which Docker's rules were last read. */
     struct error logged; /* The last failure, which is kept so that it is logged only once. */

@@ -68,7 +68,8 @@ static void cluster_dns_set(struct runtime *r, const struct pod_network *network
 {
     char text[IP_TEXT];
     if (network->range_count)
-        r->cluster_dns = istr_of(ip_text(ip_range_at(network->ranges[0], 1), text));
+        r->cluster_dns =
+            istr_of(ip_text(pod_device_address(network->ranges[0], network->providers), text));
 }
 
 static void runtime_keep_options(struct runtime *r, const struct runtime_options *o)
@@ -246,6 +247,11 @@ bool runtime_check(struct runtime *r, struct buf *why, struct buf *advice)
     }
     runtime_features_note(r, answer);
     bool holds = runtime_conditions_hold(answer->status, why, advice);
+    if (str_starts(buf_str(why), "container runtime network") &&
+        runtime_containerd(r).network.providers & PROVIDERS_EXTERNAL_PODS) {
+        mem_auto char *cause = buf_detach(why);
+        buf_printf(why, PROVIDERS_AWAITED ": %s", cause);
+    }
     cri_answer_free(answer);
     return holds;
 }

@@ -8,6 +8,7 @@
 #include "node/identity/join_call.h"
 #include "node/link/masters_seen.h"
 #include "node/link/node_token.h"
+#include "proto/node/network_providers.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
@@ -184,6 +185,7 @@ static const char *ready_master; /* The address of the master that node_is_ready
 /* Heartbeat times from the Node's Ready condition, or 0 if unknown: the last one that the previous agent wrote, and the
  * last one that node_is_ready saw. */
 static int64_t old_report_s, last_report_s;
+static bool lacks_plugin; /* The node that node_is_ready saw is waiting for a network plugin. */
 
 static bool node_is_ready(const struct machine *m, struct error *why)
 {
@@ -202,7 +204,9 @@ static bool node_is_ready(const struct machine *m, struct error *why)
     last_report_s = time_parse_s(mp_str(mp_get(ready, "lastHeartbeatTime")));
     if (old_report_s && last_report_s == old_report_s) return false;
     error_set(why, E_BUSY, "%.*s", STR_ARGS(mp_str(mp_get(ready, "message"))));
-    return mp_is(mp_get(ready, "status"), "True");
+    /* The plugin can be installed only after `logship init` has finished. */
+    lacks_plugin = str_starts(str_of(why->text), PROVIDERS_AWAITED);
+    return lacks_plugin || mp_is(mp_get(ready, "status"), "True");
 }
 
 static void set_node_options(struct machine *m)
@@ -263,7 +267,7 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
     if (!rc && runs_managed_master(m) && master_node_mark(m, err))
         fprintf(stderr, "warning: cannot add the control-plane label to node %s: %s\n", m->name,
                 err->text);
-    if (!rc) printf("  node %s is ready\n", m->name);
+    if (!rc) printf("  node %s is %s\n", m->name, lacks_plugin ? PROVIDERS_AWAITED : "ready");
     return rc;
 }
 

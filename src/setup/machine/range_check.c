@@ -26,6 +26,7 @@ void range_check_read_answer(struct machine *m, struct mp answer)
 {
     set_ranges(m, RANGE_PODS, mp_str(mp_get(answer, "podRanges")));
     set_ranges(m, RANGE_SERVICES, mp_str(mp_get(answer, "serviceRanges")));
+    m->ranges.has_network_plugin = mp_bool(mp_get(answer, "networkPlugin"), false);
 }
 
 /* The most severe conflict found for the pod ranges and for the Service ranges. Among equally severe conflicts, only

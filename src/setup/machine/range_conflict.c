@@ -1,5 +1,7 @@
 #include "setup/machine/range_conflict.h"
 
+#include "base/mem.h"
+
 /* A route with a shorter prefix, such as a VPN's 0.0.0.0/1 or 2000::/3, is treated as a default route. */
 enum { ROUTE_BITS_MIN = 4 };
 
@@ -23,6 +25,17 @@ static bool belongs_to_an_agent(const struct network_item *item)
         return item->kind != HOST_GATEWAY && item->bits == 8 * item->ip.size;
     return (str_starts(device, "ls") || str_starts(device, "lv")) && device.n == 10 &&
            strspn(item->device + 2, "0123456789abcdef") == 8;
+}
+
+/* A plugin's devices outlast `logship reset`, as do its routes to the pods of other nodes, which may use any device. */
+static bool belongs_to_a_plugin(struct ip_range range, enum range_use use,
+                                const struct network_item *item)
+{
+    static const char *const prefixes[] = {"cni",    "flannel", "cali",  "tunl",  "vxlan",
+                                           "cilium", "lxc",     "kube-", "antrea"};
+    for (size_t i = 0; i < COUNT_OF(prefixes); i++)
+        if (str_starts(str_of(item->device), prefixes[i])) return true;
+    return use == RANGE_PODS && item->kind == HOST_ROUTE && item->bits > range.bits;
 }
 
 static enum range_conflict conflict_with(struct ip_range range, const struct network_item *item)
@@ -54,6 +67,8 @@ enum range_conflict range_conflict_find(const struct cluster_ranges *ranges, enu
     for (unsigned i = 0; i < ranges->count[use]; i++) {
         enum range_conflict conflict = conflict_with(ranges->of[use][i], item);
         if (conflict == RANGE_FREE || belongs_to_an_agent(item)) continue;
+        if (ranges->has_network_plugin && belongs_to_a_plugin(ranges->of[use][i], use, item))
+            continue;
         put_cause(use, ranges->of[use][i], item, why);
         return conflict;
     }

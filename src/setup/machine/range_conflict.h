@@ -10,6 +10,7 @@ enum range_use { RANGE_PODS, RANGE_SERVICES, RANGE_USES };
 struct cluster_ranges {
     struct ip_range of[RANGE_USES][2];
     unsigned count[RANGE_USES];
+    bool has_network_plugin; /* The setting pod-network is external. */
 };
 
 /* An address that the machine has, or a gateway, name server or network that it must be able to reach. */

@@ -120,6 +120,9 @@ static void init_set_options(struct init_args *w)
     mem_free((void *)from_file.items);
     init_put_given(w, o);
     range_check_read_options(&w->machine);
+    const char *network = w->settings.values.of[SETTING_POD_NETWORK];
+    w->machine.ranges.has_network_plugin =
+        str_is(str_of(network ? network : options_file_get(o, "--pod-network")), "external");
 }
 
 static int init_apply_settings(const struct init_args *w, struct error *err)

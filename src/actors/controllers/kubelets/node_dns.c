@@ -1,12 +1,13 @@
 /* Gives the kube-dns Service endpoints that kube-proxy can use. The endpoints are the DNS servers of the ready Logship
  * nodes, which listen on the first address of their pod CIDRs.
  *
- * There is one EndpointSlice for each IP family. It exists only while the cluster has a kubelet and the Service has no
+ * There is one EndpointSlice for each IP family. It exists only while a node has such a proxy and the Service has no
  * other ready endpoints. These slices are not sent to Logship's own nodes. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/sorted_index.h"
 #include "proto/node/kubelet.h"
+#include "proto/node/network_providers.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 
@@ -25,8 +26,8 @@ static const struct dns_family {
 
 struct node_dns {
     struct reconciler reconciler;
-    /* The number of nodes that run a kubelet. While it is 0, there are no slices. */
-    size_t kubelets;
+    /* The number of nodes on which kube-proxy or a plugin serves Services. While it is 0, there are no slices. */
+    size_t proxies;
     struct sorted_index
         servers; /* The nodes that serve DNS, by the address type of each pod CIDR. */
 };
@@ -40,7 +41,15 @@ static bool is_dns_server(const struct object *node)
 {
     return node && !node->deleted_s && node_runs_agent(node) &&
            status_condition_is_true(node->status, "Ready") &&
-           doc_path(node->body, "spec.podCIDRs").count;
+           doc_path(node->body, "spec.podCIDRs").count &&
+           !(network_providers_of(node, NULL) & PROVIDERS_EXTERNAL_PODS);
+}
+
+static bool has_other_proxy(const struct object *node)
+{
+    return node &&
+           (node_runs_kubelet(node) || (node_runs_agent(node) && network_providers_of(node, NULL) &
+                                                                     PROVIDERS_EXTERNAL_SERVICES));
 }
 
 static bool is_slice_of_dns(const struct object *slice)
@@ -88,7 +97,7 @@ static struct doc *wanted_slice(struct reconciler *r, istr ns, const struct dns_
 {
     record_list_auto struct record_list endpoints = {0}, ports = {0};
     const struct object *service = world_get(r->world, kind_service, ns, STR(DNS_SERVICE));
-    if (!service || service->deleted_s || !dns_of(r)->kubelets ||
+    if (!service || service->deleted_s || !dns_of(r)->proxies ||
         has_other_servers(r->world, ns, family))
         return NULL;
     for (const struct sorted_entry *e =
@@ -161,12 +170,12 @@ static bool index_server(struct reconciler *r, const struct object *node, int si
 static void dns_node_changed(struct reconciler *r, const struct change *c)
 {
     struct node_dns *d = dns_of(r);
-    bool had_kubelets = d->kubelets > 0;
-    d->kubelets += c->after && node_runs_kubelet(c->after);
-    d->kubelets -= c->before && node_runs_kubelet(c->before);
+    bool had_proxies = d->proxies > 0;
+    d->proxies += has_other_proxy(c->after);
+    d->proxies -= has_other_proxy(c->before);
     bool was_server = index_server(r, c->before, -1);
     bool is_server = index_server(r, c->after, 1);
-    if (had_kubelets != (d->kubelets > 0) || (d->kubelets && was_server != is_server))
+    if (had_proxies != (d->proxies > 0) || (d->proxies && was_server != is_server))
         dns_add(r, c->revision);
 }
 
@@ -184,7 +193,7 @@ static void dns_changed(struct reconciler *r, const struct change *c)
 
 static void dns_clear(struct reconciler *r)
 {
-    dns_of(r)->kubelets = 0;
+    dns_of(r)->proxies = 0;
     sorted_index_clear(&dns_of(r)->servers);
 }
 

@@ -5,7 +5,9 @@
  * and clients cannot change them. Clients add the latter to status.capacity, where they survive the node's reports, and
  * their full amount is allocatable. */
 #include "actors/objects/kinds/kinds_internal.h"
+#include "proto/node/network_providers.h"
 #include "proto/node/plugin_resources.h"
+#include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 
 static struct doc *initial_status(const struct command *c, const struct doc *body)
@@ -103,12 +105,28 @@ static struct doc *status_complete(const struct actor *a, const struct command *
     return with_extended(status, &change);
 }
 
+/* A network plugin sets NetworkUnavailable only when it starts or stops, so that condition survives the reports of an
+ * agent that runs beside one. Takes over the reference to `reported`. */
+static struct doc *with_plugin_condition(const struct object *node, struct doc *reported)
+{
+    if (doc_condition(reported, PROVIDERS_CONDITION).type == MP_END) return reported;
+    record_list_auto struct record_list all = {0};
+    const struct mp kept = status_condition(node->status, "NetworkUnavailable");
+    if (kept.type == MP_END || doc_condition(reported, "NetworkUnavailable").type != MP_END)
+        return reported;
+    record_list_add(&all, FIELD_VALUE(NULL, kept));
+    for (struct mp_iter it = mp_items(doc_path(reported, "conditions")); mp_iter_next(&it);)
+        record_list_add(&all, FIELD_VALUE(NULL, it.value));
+    return replace_field(reported, FIELD_LIST("conditions", &all));
+}
+
 void node_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
                  struct decision *out)
 {
     if (c->op == COMMAND_STATUS && c->status && a->object) {
         struct command completed = *c;
         completed.status = status_complete(a, c);
+        if (c->node) completed.status = with_plugin_condition(a->object, completed.status);
         object_decide(w, a, &completed, now_ms, out);
         doc_unref(completed.status);
         return;

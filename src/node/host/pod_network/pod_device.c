@@ -31,6 +31,30 @@ uint32_t pod_route_metric(struct ip_range range)
     return range_number(range);
 }
 
+struct ip pod_device_address(struct ip_range range, unsigned providers)
+{
+    static const struct ip four = {4, {169, 254, 76, 53}},
+                           six = {16, {0xfd, 0x6c, 0x6f, 0x67, [15] = 0x53}};
+    if (!(providers & PROVIDERS_EXTERNAL_PODS)) return ip_range_at(range, 1);
+    return range.first.size == 4 ? four : six;
+}
+
+/* The scope and the lifetime keep the kernel from choosing a fixed address as the source of other connections. */
+static void put_addresses_beside_plugin(const struct pod_device_ranges *ranges, const char *name,
+                                        struct buf *out)
+{
+    char text[IP_TEXT];
+    for (unsigned i = 0; i < ranges->pod_count; i++) {
+        const struct ip ip = pod_device_address(ranges->pods[i], ranges->providers);
+        buf_printf(out, "addr replace %s dev %s %s\n", ip_text(ip, text), name,
+                   ip.size == 4 ? "scope link" : "nodad preferred_lft 0");
+    }
+    if (ranges->has_node_address)
+        buf_printf(out, "addr replace %s dev %s%s\n",
+                   ip_text(ip_range_at(ranges->pods[0], 1), text), name,
+                   ranges->pods[0].first.size == 16 ? " nodad" : "");
+}
+
 /* IPv6 addresses get "nodad", because the device has no carrier and duplicate address detection would never finish. */
 void pod_device_commands(const struct pod_device_ranges *ranges, const char *alias, bool exists,
                          struct buf *out)
@@ -39,6 +63,10 @@ void pod_device_commands(const struct pod_device_ranges *ranges, const char *ali
     pod_device_name(ranges->pods[0], name);
     if (!exists) buf_printf(out, "link add %s type bridge\n", name);
     buf_printf(out, "link set %s alias \"%s\"\nlink set %s up\n", name, alias, name);
+    if (ranges->providers & PROVIDERS_EXTERNAL_PODS) {
+        put_addresses_beside_plugin(ranges, name, out);
+        return;
+    }
     for (unsigned i = 0; i < ranges->pod_count; i++) {
         struct ip_range pods = ranges->pods[i];
         buf_printf(out, "addr replace %s/%u dev %s%s\n", ip_text(ip_range_at(pods, 1), own),

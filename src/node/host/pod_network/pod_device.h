@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/error.h"
+#include "proto/node/network_providers.h"
 #include "proto/scalar/address.h"
 
 #include <stdint.h>
@@ -20,7 +21,14 @@ enum {
 struct pod_device_ranges {
     const struct ip_range *pods; /* There is at most one range for each IP family. */
     unsigned pod_count;
+    unsigned providers; /* A mask of enum network_providers. */
+    /* The first address of the first range is the node's address, so the device has it beside a plugin too. */
+    bool has_node_address;
 };
+
+/* Returns the device's address in the family of this pod range, at which pods reach the node's DNS server. A network
+ * plugin may give any address of the range to a pod, so the device then has a fixed one that never leaves the node. */
+struct ip pod_device_address(struct ip_range range, unsigned providers);
 
 /* Writes the name of the device for a pod range, such as "ls0af40300" for 10.244.3.0/24. */
 void pod_device_name(struct ip_range range, char out[POD_DEVICE_NAME]);

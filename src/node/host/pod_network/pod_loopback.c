@@ -38,21 +38,26 @@ void pod_loopback_unguard(const char *device)
     (void)exec_run(EXEC("nft", "delete", "table", "inet", table), NULL, NULL, NULL);
 }
 
-/* The pod's link is found through its host route in /proc/net/route, which prints addresses as native-endian
- * integers. */
+/* The pod's link is found through the most specific direct route in /proc/net/route, which prints addresses as
+ * native-endian integers. With a network plugin, that link may be a bridge. */
 void pod_loopback_open(struct ip pod)
 {
     struct buf buf_auto routes = BUF_INIT;
     struct str rest, line;
-    uint32_t address;
+    uint32_t address, longest = 0;
+    char link[17] = "";
     if (pod.size != 4 || path_read("/proc/net/route", &routes, NULL) < 0 || !routes.len) return;
     memcpy(&address, pod.bytes, sizeof address);
     rest = buf_str(&routes);
     while (rest.p && str_split(&rest, '\n', &line)) {
         char device[17], text[160];
-        unsigned to, mask;
+        unsigned to, gateway, mask;
         snprintf(text, sizeof text, "%.*s", STR_ARGS(line));
-        if (sscanf(text, "%16s %8x %*x %*x %*d %*d %*d %8x", device, &to, &mask) != 3) continue;
-        if (to == address && mask == UINT32_MAX) allow(device);
+        if (sscanf(text, "%16s %8x %8x %*x %*d %*d %*d %8x", device, &to, &gateway, &mask) != 4)
+            continue;
+        if (gateway || to != (address & mask) || !(mask & ~longest)) continue;
+        longest = mask;
+        snprintf(link, sizeof link, "%s", device);
     }
+    if (longest) allow(link);
 }

@@ -2,7 +2,9 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/host/exec.h"
 #include "node/host/setting.h"
+#include "proto/node/network_providers.h"
 
 #include <inttypes.h>
 #include <net/if.h>
@@ -70,4 +72,29 @@ void pod_settings_conntrack(const char *dir, unsigned cpus, unsigned *seen)
             setting_write(file, wanted, NULL) == 0)
             trace_info("network", "changed %s from %" PRId64 " to %s", file, now, wanted);
     }
+}
+
+#define BRIDGE_FILTER "/proc/sys/net/bridge/bridge-nf-call-"
+
+bool pod_settings_need_bridge_filter(unsigned providers)
+{
+    return providers & PROVIDERS_EXTERNAL_PODS && providers != PROVIDERS_ALL;
+}
+
+void pod_settings_load_bridge_filter(void)
+{
+    if (setting_read(BRIDGE_FILTER "iptables") < 0)
+        (void)exec_run(EXEC("modprobe", "br_netfilter"), NULL, NULL, NULL);
+    pod_settings_filter_bridges();
+}
+
+void pod_settings_filter_bridges(void)
+{
+    (void)setting_write(BRIDGE_FILTER "iptables", "1", NULL);
+    (void)setting_write(BRIDGE_FILTER "ip6tables", "1", NULL);
+}
+
+bool pod_settings_bridges_bypass_filter(void)
+{
+    return setting_read(BRIDGE_FILTER "iptables") != 1;
 }

@@ -15,3 +15,11 @@ int pod_settings_forward(const struct ip_range *ranges, unsigned count, struct e
  * changed only when it is first found; `*seen` starts as 0 and remembers that. */
 #define POD_SETTINGS_CONNTRACK "/proc/sys/net/netfilter"
 void pod_settings_conntrack(const char *dir, unsigned cpus, unsigned *seen);
+
+/* A plugin may attach pods to a bridge, whose packets pass the rules for Services and policies only with br_netfilter.
+ * Returns whether a node with this mask of enum network_providers depends on that. */
+bool pod_settings_need_bridge_filter(unsigned providers);
+/* Turns br_netfilter on. The first function also loads the module. Failures show in the result of the third. */
+void pod_settings_load_bridge_filter(void);
+void pod_settings_filter_bridges(void);
+bool pod_settings_bridges_bypass_filter(void);

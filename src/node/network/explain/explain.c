@@ -234,6 +234,14 @@ int explain(struct view *v, const struct network_self *self, const struct explai
     if (out->is_service) put_service(&x, &out->key, &owner);
     out->result =
         out->is_service ? put_frontend(&x, &owner, q->protocol) : put_other(&x, &out->key);
+    if (out->is_service && self->providers & PROVIDERS_EXTERNAL_SERVICES)
+        buf_puts(x.out, "not checked: the rules of the program that serves Services (service-proxy "
+                        "is external)\n");
+    if (view_policy_count(v) && self->providers & PROVIDERS_EXTERNAL_POLICIES)
+        buf_puts(x.out, "not checked: NetworkPolicies (network-policy is not builtin)\n");
+    if (self->providers & PROVIDERS_EXTERNAL_PODS)
+        buf_puts(x.out, "not checked: the network plugin's routes and the firewall (pod-network is "
+                        "external)\n");
     frontends_free(&frontends);
     judge_free(&x.judge);
     return 0;

@@ -1,6 +1,7 @@
 #include "node/network/explain/explain_internal.h"
 
 #include "node/host/interface.h"
+#include "node/host/pod_network/pod_device.h"
 
 static const struct view_pod *pod_at(const struct view *v, struct ip ip)
 {
@@ -23,9 +24,27 @@ static const struct view_node *node_at(const struct view *v, struct ip ip, bool 
     return NULL;
 }
 
+/* A plugin may ignore the pod CIDRs of nodes, and the view has pods only while there are policies. */
+static enum place place_beside_plugin(const struct explaining *x, struct ip ip)
+{
+    const struct network_self *self = x->self;
+    const struct view_pod *pod = pod_at(x->view, ip);
+    bool is_pod = false;
+    (void)node_at(x->view, ip, &is_pod);
+    for (unsigned i = 0; i < 2; i++) {
+        if (ip_equal(self->ips[i], ip) ||
+            ip_equal(pod_device_address(self->ranges[i], self->providers), ip))
+            return PLACE_NODE;
+        is_pod |= ip_range_contains(self->plugin_ranges[i], ip);
+    }
+    if (pod) return pod->node == self->node ? PLACE_OWN_POD : PLACE_POD;
+    return is_pod ? PLACE_POD : PLACE_OUTSIDE;
+}
+
 enum place place_of(const struct explaining *x, struct ip ip)
 {
     bool is_pod;
+    if (x->self->providers & PROVIDERS_EXTERNAL_PODS) return place_beside_plugin(x, ip);
     for (unsigned i = 0; i < 2; i++) {
         if (ip_equal(x->self->ips[i], ip)) return PLACE_NODE;
         if (!x->self->ranges[i].first.size || !ip_range_contains(x->self->ranges[i], ip)) continue;
@@ -45,6 +64,8 @@ void put_place(const struct explaining *x, struct ip ip, struct buf *out)
         buf_puts(out, "this machine");
     else if (pod)
         buf_printf(out, "pod %s/%s on node %s", pod->ns, pod->name, pod->node ? pod->node : "?");
+    else if (x->self->providers & PROVIDERS_EXTERNAL_PODS && (!n || is_pod))
+        buf_puts(out, place_of(x, ip) == PLACE_POD ? "a pod" : "outside of cluster-cidr");
     else if (n)
         buf_printf(out, "%s %s", is_pod ? "a pod on node" : "node", n->name);
     else
@@ -76,6 +97,7 @@ bool path_is_open(struct explaining *x, const struct target *to, uint8_t protoco
     struct judged_connection c = {x->from, to->ip, protocol, to->port};
     enum place place = place_of(x, to->ip);
     bool is_pod = x->from_place == PLACE_OWN_POD || x->from_place == PLACE_POD;
+    if (x->self->providers & PROVIDERS_EXTERNAL_POLICIES) return true;
     if (ip_equal(x->from, to->ip)) return true; /* A pod can always reach itself. */
     if (is_pod && !side_is_open(x, x->from, EGRESS, &c)) return false;
     /* Policies cannot block a node from reaching its own pods. */

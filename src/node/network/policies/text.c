@@ -29,15 +29,18 @@ static const char *const side[DIRECTIONS] = {"saddr", "daddr"};
 /* Each direction has its own base chain, because `accept` ends the processing of only one base chain. */
 static void put_hook(const char *name, int priority, const char *own_side, struct buf *out)
 {
-    buf_printf(out,
-               "  chain %s { type filter hook forward priority %d;\n"
-               "    ct state established,related accept\n"
-               "    ip saddr . ip daddr @self4 accept\n"
-               "    ip6 saddr . ip6 daddr @self6 accept\n"
-               "    ip %s vmap @%s4\n"
-               "    ip6 %s vmap @%s6\n"
-               "  }\n",
-               name, priority, own_side, name, own_side, name);
+    buf_printf(
+        out,
+        "  chain %s { type filter hook forward priority %d;\n"
+        "    ct state established,related accept\n"
+        /* Pods on a plugin's bridge must find each other. No routed packet has this hop limit. */
+        "    ip6 hoplimit 255 icmpv6 type 135-136 accept\n"
+        "    ip saddr . ip daddr @self4 accept\n"
+        "    ip6 saddr . ip6 daddr @self6 accept\n"
+        "    ip %s vmap @%s4\n"
+        "    ip6 %s vmap @%s6\n"
+        "  }\n",
+        name, priority, own_side, name, own_side, name);
 }
 
 void policy_text_table(const char *table, struct buf *out)

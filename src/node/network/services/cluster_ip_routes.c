@@ -68,7 +68,8 @@ void cluster_ip_routes_free(struct cluster_ip_routes *r)
 static struct ip source_of(const struct network_self *self, uint8_t ip_size)
 {
     for (unsigned i = 0; i < 2; i++)
-        if (self->ranges[i].first.size == ip_size) return ip_range_at(self->ranges[i], 1);
+        if (self->ranges[i].first.size == ip_size)
+            return pod_device_address(self->ranges[i], self->providers);
     return (struct ip){0};
 }
 

@@ -41,9 +41,10 @@ static void refs_change(struct map *refs, struct ip ip, bool add, struct fronten
 
 /* --- numbered endpoint slots --- */
 
-static bool is_own_pod(const struct frontends *f, struct ip ip)
+static bool may_be_own_pod(const struct frontends *f, struct ip ip)
 {
-    return ip_range_contains(f->self->ranges[0], ip) || ip_range_contains(f->self->ranges[1], ip);
+    return f->self->providers & PROVIDERS_EXTERNAL_PODS ||
+           ip_range_contains(f->self->ranges[0], ip) || ip_range_contains(f->self->ranges[1], ip);
 }
 
 static enum service_set endpoint_map(uint8_t protocol)
@@ -69,7 +70,7 @@ static void slot_change(const struct slots_change *c, bool add, unsigned slot)
     nft_put_ip(&e.value, t->ip);
     nft_put_port(&e.value, t->port);
     c->w->change(c->w, add, set_of(endpoint_map(key->protocol), key->ip.size), &e);
-    if (!is_own_pod(c->f, t->ip)) return;
+    if (!may_be_own_pod(c->f, t->ip)) return;
     if (add)
         refs_change(&c->f->self_refs, t->ip, true, c->w, SET_SELF);
     else

@@ -17,6 +17,7 @@ void frontends_init(struct frontends *f, struct view *v, const struct network_se
 {
     *f = (struct frontends){.view = v, .self = self};
     list_init(&f->dirty);
+    f->ruleset.has_plugin = self->providers & PROVIDERS_EXTERNAL_PODS;
 }
 
 static void frontend_free(struct frontends *f, struct frontend *frontend)
@@ -205,7 +206,8 @@ static void pod_ranges_write(struct frontends *f, struct frontend_writer *w)
 {
     struct range_list own = {0}, pods = {0};
     struct view_node *n;
-    for (unsigned i = 0; i < 2; i++) ranges_add(&own, f->self->ranges[i]);
+    for (unsigned i = 0; i < 2 && !f->ruleset.has_plugin; i++) ranges_add(&own, f->self->ranges[i]);
+    for (unsigned i = 0; i < 2; i++) ranges_add(&pods, f->self->plugin_ranges[i]);
     for (unsigned i = 0; i < 2; i++) ranges_add(&pods, f->self->ranges[i]);
     for (size_t i = 0; (n = view_next_node(f->view, &i));)
         for (unsigned k = 0; !n->gone && k < n->range_count; k++) ranges_add(&pods, n->ranges[k]);

@@ -58,7 +58,7 @@ static const char chains_text[] =
     " map @sctp$F\n"
     "  }\n"
     "  chain sticky$F {\n"
-    "    $ip saddr != @own$F meta mark set meta mark or 0x4000\n"
+    "$M"
     "    dnat $ip addr . port to $ip saddr . $ip daddr . meta l4proto . th dport map @last$F\n"
     "    $ip daddr . meta l4proto . th dport vmap @inside-new$F\n"
     "  }\n"
@@ -124,7 +124,7 @@ static const char hooks_text[] =
  * chosen slot may then be gone, so the chains fall back to slot 0. */
 static const char count_text[] =
     "  chain inside$F-$N {\n"
-    "    $ip saddr != @own$F meta mark set meta mark or 0x4000\n"
+    "$M"
     "    dnat $ip addr . port to $ip daddr . tcp dport . numgen random mod $N map @tcp$F\n"
     "    dnat $ip addr . port to $ip daddr . udp dport . numgen random mod $N map @udp$F\n"
     "    dnat $ip addr . port to $ip daddr . sctp dport . numgen random mod $N map @sctp$F\n"
@@ -143,13 +143,23 @@ static const char count_text[] =
 /* $N is the affinity timeout in seconds. nft_remember adds the chain's only rule. */
 static const char time_text[] = "  chain keep$F-$N { }\n";
 
-static void text_write(const char *text, bool six, unsigned n, struct buf *out)
+/* $M stands for one of these texts, which request masquerading unless the client is one of this node's pods. With a
+ * plugin, their addresses are unknown, but only they and the node itself send packets for cluster IPs to this node. */
+static const char masquerade_text[] = "    $ip saddr != @own$F meta mark set meta mark or 0x4000\n";
+static const char plugin_masquerade_text[] =
+    "    $ip daddr != @cluster-ips$F meta mark set meta mark or 0x4000\n"
+    "    fib saddr type local meta mark set meta mark or 0x4000\n";
+
+static void text_write(const struct ruleset *f, const char *text, bool six, unsigned n,
+                       struct buf *out)
 {
     const char *at;
     while ((at = strchr(text, '$'))) {
         buf_append(out, text, (size_t)(at - text));
         text = at + 2;
         if (at[1] == 'F') buf_putc(out, six ? '6' : '4');
+        if (at[1] == 'M')
+            text_write(f, f->has_plugin ? plugin_masquerade_text : masquerade_text, six, n, out);
         if (at[1] == 'N') buf_put_uint(out, n);
         if (at[1] == 'i') buf_puts(out, six ? "ip6" : "ip"), text = at + strlen("$ip");
         if (at[1] == 'a') {
@@ -160,10 +170,10 @@ static void text_write(const char *text, bool six, unsigned n, struct buf *out)
     buf_puts(out, text);
 }
 
-static void both_write(const char *text, unsigned n, struct buf *out)
+static void both_write(const struct ruleset *f, const char *text, unsigned n, struct buf *out)
 {
-    text_write(text, false, n, out);
-    text_write(text, true, n, out);
+    text_write(f, text, false, n, out);
+    text_write(f, text, true, n, out);
 }
 
 void ruleset_want_count(struct ruleset *f, unsigned count)
@@ -188,12 +198,12 @@ static void wanted_write(struct ruleset *f, struct buf *out)
     for (unsigned b = 0; b < RULESET_BLOCKS; b++) {
         if (f->blocks[b] != RULESET_WANTED) continue;
         for (unsigned i = 1; i <= RULESET_BLOCK; i++)
-            both_write(count_text, b * RULESET_BLOCK + i, out);
+            both_write(f, count_text, b * RULESET_BLOCK + i, out);
         f->blocks[b] = RULESET_WRITTEN;
     }
     for (unsigned i = 0; i < f->time_count; i++) {
         if (f->times[i].state != RULESET_WANTED) continue;
-        both_write(time_text, f->times[i].s, out);
+        both_write(f, time_text, f->times[i].s, out);
         f->times[i].state = RULESET_WRITTEN;
     }
     f->incomplete = false;
@@ -213,8 +223,8 @@ void ruleset_write(struct ruleset *f, const char *table, struct buf *out)
     ruleset_want_time(f, USUAL_TIME_S);
     buf_printf(out, "table inet %s {\n  flags dormant;\n", table);
     buf_puts(out, common_text);
-    both_write(sets_text, 0, out);
-    both_write(chains_text, 0, out);
+    both_write(f, sets_text, 0, out);
+    both_write(f, chains_text, 0, out);
     buf_puts(out, hooks_text);
     want_all_again(f);
     wanted_write(f, out);

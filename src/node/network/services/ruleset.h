@@ -66,6 +66,8 @@ struct ruleset {
     } * times;
     unsigned time_count, time_cap;
     bool incomplete; /* Some requested chains have not been written yet. */
+    /* A plugin assigns the addresses of pods and masquerades their traffic, so the set `own` stays empty. */
+    bool has_plugin;
 };
 void ruleset_free(struct ruleset *f);
 /* Requests the chains for this number of endpoints, which is from 1 to OUTSIDE_NUMBERS. */

@@ -254,6 +254,8 @@ static struct services *services_of(struct view_listener *l)
 
 static void on_service(struct view_listener *l, struct view_service *s)
 {
+    /* The table is needed even without Services, because it masquerades the traffic that leaves the cluster. */
+    if (services_of(l)->frontends.self->providers & PROVIDERS_EXTERNAL_SERVICES) return;
     frontends_put(&services_of(l)->frontends, s);
     health_put(&services_of(l)->health, s);
 }

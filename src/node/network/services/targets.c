@@ -1,6 +1,7 @@
 #include "node/network/services/targets.h"
 
 #include "base/mem.h"
+#include "node/host/pod_network/pod_device.h"
 
 #include <netinet/in.h>
 
@@ -220,7 +221,7 @@ static void add_own_dns(const struct network_self *self, uint8_t ip_size, struct
         if (self->ranges[i].first.size != ip_size) continue;
         mem_grow(out->at, out->count, out->cap, 1);
         out->at[out->count] = (struct target){0};
-        out->at[out->count].ip = ip_range_at(self->ranges[i], 1);
+        out->at[out->count].ip = pod_device_address(self->ranges[i], self->providers);
         out->at[out->count++].port = DNS_PORT;
     }
 }

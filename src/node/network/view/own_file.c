@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "proto/node/network_providers.h"
 
 void own_file_read(const char *dir, struct own_file *out)
 {
@@ -10,12 +11,14 @@ void own_file_read(const char *dir, struct own_file *out)
     *out = (struct own_file){0};
     if (files_read_all(file, &text, NULL) < 0 || !text.len) return;
     struct str rest = {text.data, text.len}, ranges = {0}, address = {0}, services = {0},
-               pods = {0};
+               pods = {0}, providers = {0};
     str_split(&rest, '\n', &ranges);
     str_split(&rest, '\n', &address);
-    /* Files from older versions lack this line and the next. */
+    /* Files from older versions lack the remaining lines. */
     str_split(&rest, '\n', &services);
     str_split(&rest, '\n', &pods);
+    str_split(&rest, '\n', &providers);
+    out->providers = network_providers_read(providers, NULL);
     if (!ip_ranges_parse(ranges, out->ranges, &out->range_count)) out->range_count = 0;
     if (!ip_parse(address, &out->address)) out->address.size = 0;
     if (!ip_ranges_parse(services, out->services, &out->service_count)) out->service_count = 0;
@@ -33,5 +36,9 @@ int own_file_write(const char *dir, const struct own_file *own, struct error *er
     buf_putc(&text, '\n');
     ip_ranges_write(own->pods, own->pod_count, &text);
     buf_putc(&text, '\n');
-    return files_replace(file, text.data, text.len, 0644, false, err);
+    if (own->providers) {
+        network_providers_write(own->providers, NULL, &text);
+        buf_putc(&text, '\n');
+    }
+    return files_replace(file, text.data, text.len, 0644, own->providers != 0, err);
 }

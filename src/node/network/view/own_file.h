@@ -13,6 +13,7 @@ struct own_file {
     unsigned service_count; /* The number of Service CIDRs, or 0 if they are unknown. */
     struct ip_range pods[2];
     unsigned pod_count; /* The number of cluster-wide pod CIDRs, or 0 if they are unknown. */
+    unsigned providers; /* The mask of enum network_providers that is in effect. */
 };
 /* Reads the file from `dir`, which is DIR/network here and in own_file_write. If the file is missing, all fields are
  * unknown. */

@@ -212,9 +212,10 @@ static void run_checks(struct examination *e)
     check_ports(e, has_containers);
     proxy_check(m, e->as_master, has_containers && !options_file_get(&e->node, "--cri"), r);
     check_rules_clock(&e->clock, r);
-    if (!m->no_node && node_checks_has_own_network(&e->node)) check_mtu(e);
+    const bool routes_pods = node_checks_has_own_network(&e->node) && !m->ranges.has_network_plugin;
+    if (!m->no_node && routes_pods) check_mtu(e);
     if (has_containers) node_checks_programs(&e->node, r);
-    if (has_containers && node_checks_has_own_network(&e->node)) check_firewall(e);
+    if (has_containers && routes_pods) check_firewall(e);
 }
 
 /* Prints the findings and frees the examination. */

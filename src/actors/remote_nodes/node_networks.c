@@ -1,0 +1,35 @@
+#include "actors/remote_nodes/node_networks.h"
+
+#include "proto/node/kubelet.h"
+#include "proto/object/condition.h"
+
+static struct map *network_group_of(struct node_networks *n, const struct object *node)
+{
+    const bool is_agent = node && node_runs_agent(node);
+    if (!node || (!is_agent && !node_runs_kubelet(node)) ||
+        mp_is(mp_get(doc_path(node->body, "metadata.annotations"), PROVIDERS_ANNOTATION), "true"))
+        return NULL;
+    if (!is_agent) return &n->groups[NODE_NETWORK_KUBELET];
+    /* An older agent with its own network has no such condition, but it does not ask for a pod range either. */
+    if (mp_is(mp_get(status_condition(node->status, PROVIDERS_CONDITION), "reason"),
+              PROVIDERS_OWN_NETWORK) ||
+        !doc_path(node->body, "spec.podCIDRs").count)
+        return &n->groups[NODE_NETWORK_OWN];
+    return &n->groups[network_providers_of(node, NULL)];
+}
+
+void node_networks_change(struct node_networks *n, const struct object *before,
+                          const struct object *after)
+{
+    struct map *from = network_group_of(n, before), *to = network_group_of(n, after);
+    if (from == to) return;
+    istr name = istr_get(object_name(after ? after : before));
+    if (from) map_del(from, name, strlen(name));
+    if (to) map_put(to, name, strlen(name), (void *)name);
+}
+
+void node_networks_clear(struct node_networks *n)
+{
+    for (unsigned i = 0; i < NODE_NETWORK_GROUPS; i++) map_free(&n->groups[i]);
+    *n = (struct node_networks){0};
+}
