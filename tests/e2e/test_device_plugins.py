@@ -64,6 +64,10 @@ class Plugin:
         if method == "ListAndWatch":
             for unhealthy in iter(self.updates.get, None):
                 yield {1: [{1: id, 2: "Unhealthy" if id in unhealthy else "Healthy", 3: {1: {1: 1}}} for id in "abcd"]}
+        elif method == "GetInfo":
+            yield {1: "DevicePlugin", 2: GPU, 3: str(self.shared / "plugins_registry/fake.sock"), 4: "v1beta1"}
+        elif method == "NotifyRegistrationStatus":
+            yield {}
         elif method == "GetDevicePluginOptions":
             yield {1: 1, 2: 1}
         elif method == "GetPreferredAllocation":
@@ -190,7 +194,7 @@ class DevicePlugins(unittest.TestCase):
         self.cluster.call("DELETE", f"{PODS}/second?gracePeriodSeconds=0")
         eventually(lambda: "second" not in self.holders("List", {}))
         self.plugin.unhealthy = "d"
-        self.plugin.start()
+        self.plugin.listen(self.root / "plugins_registry/fake.sock")  # This is the other way to register.
         self.expect_waiting("third", "0 free, 3 in use and 1 unhealthy")
         (self.shared / "second.exit").touch()
         self.expect_runs("third", "a")

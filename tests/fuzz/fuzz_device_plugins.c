@@ -1,5 +1,5 @@
-/* Input: the bytes that a client sends to a gRPC server of the node, and the same bytes as a plugin's list of devices, as
- * the annotation of a container and as a checkpoint. The amounts for the Node's status are always valid. */
+/* Input: the bytes that a client sends to a gRPC server of the node, and the same bytes as a plugin's list of devices,
+ * as the annotation of a container and as a checkpoint. The amounts for the Node's status are always valid. */
 #include "base/digest.h"
 #include "node/cri/grpc_message.h"
 #include "node/cri/grpc_responder.h"

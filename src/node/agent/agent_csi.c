@@ -3,6 +3,7 @@
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
+#include "node/agent/agent_devices.h"
 #include "node/agent/agent_dra.h"
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
@@ -79,13 +80,14 @@ void agent_csi_open(struct agent *a)
     uv_async_init(&a->loop, &a->csi_changed, csi_on_async);
     a->csi_changed.data = a;
     uv_unref((uv_handle_t *)&a->csi_changed);
-    a->csi = csi_open(&(struct csi_options){.root = root,
-                                            .node = a->options.name,
-                                            .api = a->api,
-                                            .changed = csi_on_change,
-                                            .event = csi_on_event,
-                                            .ctx = a,
-                                            .other_plugins = agent_dra_handler(a)});
+    a->csi = csi_open(
+        &(struct csi_options){.root = root,
+                              .node = a->options.name,
+                              .api = a->api,
+                              .changed = csi_on_change,
+                              .event = csi_on_event,
+                              .ctx = a,
+                              .other_plugins = {agent_dra_handler(a), agent_devices_handler(a)}});
     runtime_set_csi(a->runtime, a->csi);
     /* The first status that the masters receive must already list the volumes in use. */
     in_use_read(a);

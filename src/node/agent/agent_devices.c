@@ -162,6 +162,13 @@ void agent_devices_listen(struct agent *a)
     served_socket_open(a, &d->registration, device_plugins_registration(d->plugins));
 }
 
+/* A kubelet finds the same plugins, and both would hand out the same devices. */
+struct plugin_handler agent_devices_handler(const struct agent *a)
+{
+    if (kubelet_socket_is_foreign(a->devices->registration.dir)) return (struct plugin_handler){0};
+    return device_plugins_handler(a->devices->plugins);
+}
+
 void agent_devices_stop(struct agent *a)
 {
     served_socket_close(&a->devices->registration);

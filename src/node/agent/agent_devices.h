@@ -1,13 +1,16 @@
-/* Connects the sources of devices to the agent's pods and to the Node's status, and serves the sockets of device plugins
- * and of the PodResources API. */
+/* Connects the sources of devices to the agent's pods and to the Node's status, and serves the sockets of device
+ * plugins and of the PodResources API. */
 #pragma once
 
 #include "node/agent/agent.h"
+#include "node/csi/plugin_handler.h"
 
 /* Starts the support for device plugins. Call it once the kubelet directory has been prepared. */
 void agent_devices_open(struct agent *a);
 /* Creates the sockets, unless a kubelet uses them. A failure is logged, because other pods can still run. */
 void agent_devices_listen(struct agent *a);
+/* Returns the handler for device plugins that register in plugins_registry. */
+struct plugin_handler agent_devices_handler(const struct agent *a);
 /* Closes and removes the sockets. */
 void agent_devices_stop(struct agent *a);
 /* Frees everything. Call it after the last job has finished. */

@@ -49,7 +49,7 @@ struct csi_options {
     void (*changed)(void *ctx);
     void (*event)(void *ctx, const struct csi_event *e);
     void *ctx;
-    struct plugin_handler other_plugins;
+    struct plugin_handler other_plugins[2];
 };
 
 /* Chooses and prepares ROOT for the node whose directory is `dir`. ROOT is `wanted` if that is not NULL, and otherwise

@@ -53,7 +53,8 @@ struct csi_plugin {
      * and the thread that is working on it must free it. */
     bool seen, gone;
     bool busy, registered;
-    bool handed_over; /* csi_options.other_plugins has accepted the plugin. */
+    /* The element of csi_options.other_plugins that has accepted the plugin, or NULL. */
+    const struct plugin_handler *handler;
     uint64_t found_ms, due_ms;
     unsigned backoff_ms;
     struct error problem; /* The reason why the plugin is not registered. */

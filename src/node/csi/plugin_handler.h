@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* What a plugin says about itself. The name and the endpoint have been validated. */
+/* What a plugin says about itself. */
 struct plugin_description {
     const char *socket; /* The socket in plugins_registry, which identifies the plugin. */
     const char *name, *endpoint;
@@ -17,9 +17,11 @@ struct plugin_description {
 /* The callbacks run on any thread, one at a time, and must not call csi_* functions. */
 struct plugin_handler {
     const char *type; /* The type of plugin, such as "DRAPlugin", or NULL for no handler. */
+    /* `enter` validates the name and the endpoint. Otherwise they follow the rules for CSI drivers. */
+    bool validates;
     /* Accepts the plugin, or returns E_INVALID with a reason that is sent to the plugin. */
     int (*enter)(void *ctx, const struct plugin_description *plugin, struct error *err);
-    /* Reports that the socket of an accepted plugin was removed or replaced. */
+    /* Reports that the socket of an accepted plugin was removed or replaced. It may be NULL. */
     void (*leave)(void *ctx, const char *name, const char *socket);
     void *ctx;
 };

@@ -1,6 +1,6 @@
 /* Discovers CSI drivers. Each socket under ROOT/plugins_registry is queried for its identity on a separate thread. A
  * driver stays registered as long as its socket exists, and registers again when the socket is re-created. DRA
- * drivers use the same directory, and are passed on to their handler (plugin_handler.h). */
+ * drivers and some device plugins use the same directory, and are passed on to their handlers (plugin_handler.h). */
 #include "node/csi/csi_internal.h"
 
 #include "base/clock.h"
@@ -109,33 +109,42 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
 
 /* --- calling plugins, without the lock --- */
 
-static int plugin_hand_over(struct csi_plugin *p, const Csi__PluginInfo *info, struct error *err)
+static int plugin_hand_over(struct csi_plugin *p, const struct plugin_handler *handler,
+                            const Csi__PluginInfo *info, struct error *err)
 {
-    const struct plugin_handler *handler = &p->csi->options.other_plugins;
     pthread_mutex_lock(&p->csi->lock);
-    int rc = p->gone ? error_set(err, E_GONE, "its socket was removed")
-                     : plugin_identify(info, p->path, &p->driver, err);
+    int rc = p->gone ? error_set(err, E_GONE, "its socket was removed") : 0;
+    if (rc == 0 && !handler->validates) rc = plugin_identify(info, p->path, &p->driver, err);
     const struct plugin_description plugin = {.socket = p->path,
-                                              .name = p->driver.name,
-                                              .endpoint = p->driver.endpoint,
+                                              .name = info->name,
+                                              .endpoint = handler->validates ? info->endpoint
+                                                                             : p->driver.endpoint,
                                               .versions = info->versions,
                                               .version_count = info->n_versions};
     if (rc == 0) rc = handler->enter(handler->ctx, &plugin, err);
-    p->handed_over = rc == 0;
+    if (rc == 0) p->handler = handler;
     pthread_mutex_unlock(&p->csi->lock);
     return rc;
 }
 
+static const struct plugin_handler *handler_of(const struct csi *c, const char *type)
+{
+    for (size_t i = 0; i < COUNT_OF(c->options.other_plugins); i++) {
+        const struct plugin_handler *handler = &c->options.other_plugins[i];
+        if (handler->type && strcmp(handler->type, type) == 0) return handler;
+    }
+    return NULL;
+}
+
 static int ask_plugin(struct csi_plugin *p, struct csi_driver *d, struct error *err)
 {
-    const char *other_type = p->csi->options.other_plugins.type;
     Csi__PluginInfo *info = NULL;
     struct csi_call call = {.method = CSI_GET_INFO, .endpoint = p->path};
     int rc = csi_call(p->csi, &call, &info, err);
+    const struct plugin_handler *handler = rc == 0 ? handler_of(p->csi, info->type) : NULL;
     if (rc == 0)
-        rc = other_type && strcmp(info->type, other_type) == 0
-                 ? plugin_hand_over(p, info, err)
-                 : csi_driver_from_plugin(info, p->path, d, err);
+        rc = handler ? plugin_hand_over(p, handler, info, err)
+                     : csi_driver_from_plugin(info, p->path, d, err);
     csi_answer_free(info);
     return rc;
 }
@@ -195,8 +204,8 @@ static void plugin_free(struct csi_plugin *p)
 
 static void plugin_drop(struct csi_plugin *p)
 {
-    const struct plugin_handler *handler = &p->csi->options.other_plugins;
-    if (p->handed_over) handler->leave(handler->ctx, p->driver.name, p->path);
+    if (p->handler && p->handler->leave)
+        p->handler->leave(p->handler->ctx, p->driver.name, p->path);
     plugin_unregister(p);
     map_del(&p->csi->plugins, p->path, strlen(p->path));
     p->gone = true;
@@ -248,7 +257,7 @@ static void plugin_register(void *arg)
     struct doc *topology = NULL;
     struct error err = {0};
     int rc = ask_plugin(p, &d, &err);
-    if (p->handed_over) {
+    if (p->handler) {
         plugin_notify(p, &err);
         plugin_finish(p, UINT64_MAX);
         return;

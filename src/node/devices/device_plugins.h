@@ -1,7 +1,7 @@
 /* Manages device plugins, which offer devices as extended resources and say how a container gets access to them.
  *
- * A pod holds its devices from before its sandbox is created until its containers have been stopped, whatever happens to
- * the Pod object. They are recorded twice before a container starts: in a checkpoint, and in an annotation of the
+ * A pod holds its devices from before its sandbox is created until its containers have been stopped, whatever happens
+ * to the Pod object. They are recorded twice before a container starts: in a checkpoint, and in an annotation of the
  * container. A new agent reads both before it allocates anything, so the loss of the checkpoint frees no device that is
  * in use.
  *
@@ -9,6 +9,7 @@
 #pragma once
 
 #include "node/cri/grpc_responder.h"
+#include "node/csi/plugin_handler.h"
 #include "node/pod/device_source.h"
 
 #define DEVICE_PLUGINS_ANNOTATION "logship.io/devices"
@@ -36,6 +37,8 @@ void device_plugins_close(struct device_plugins *m);
 struct device_source device_plugins_source(struct device_plugins *m);
 /* Returns the service through which plugins register. */
 struct grpc_service device_plugins_registration(struct device_plugins *m);
+/* Returns the handler for plugins that put a socket into plugins_registry instead. */
+struct plugin_handler device_plugins_handler(struct device_plugins *m);
 /* Connects to a plugin in the background. It replaces any earlier plugin of the resource. */
 MUST_CHECK int device_plugins_register(struct device_plugins *m, const char *resource,
                                        const char *socket, struct error *err);

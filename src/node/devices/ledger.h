@@ -106,8 +106,8 @@ void ledger_settle(struct ledger *l, const char *uid, bool commit);
 /* Checks the grants of a pod none of whose containers run. If a device is no longer healthy, the pod gives all of them
  * back, so that it can get others. Returns E_BUSY if a plugin is not connected. */
 MUST_CHECK int ledger_review(struct ledger *l, const char *uid, struct error *err);
-/* Adds a grant from an earlier run of the agent, and takes it over. An observed one displaces all grants that contradict
- * it and have not been observed. */
+/* Adds a grant from an earlier run of the agent, and takes it over. An observed one displaces all grants that
+ * contradict it and have not been observed. */
 void ledger_restore(struct ledger *l, const char *uid, struct device_grant *grant);
 /* Forgets a pod. Returns whether it held devices. */
 bool ledger_release(struct ledger *l, const char *uid);

@@ -150,7 +150,7 @@ void plugin_stop_all(struct device_plugins *m)
     map_free(&all);
 }
 
-/* Returns the plugin whose place a new one takes. That is the one of the same resource, or else one that has expired. */
+/* Returns the plugin whose place a new one takes. That is the one of the same resource, or an expired one. */
 static struct device_plugin *plugin_to_replace(const struct device_plugins *m, const char *resource)
 {
     struct device_plugin *p = map_get(&m->plugins, resource, strlen(resource));
@@ -227,6 +227,23 @@ static int registration_handle(void *manager, struct str path, struct str reques
 struct grpc_service device_plugins_registration(struct device_plugins *m)
 {
     return (struct grpc_service){.handle = registration_handle, .ctx = m};
+}
+
+static int registration_enter(void *manager, const struct plugin_description *d, struct error *err)
+{
+    /* Plugins give the path in their container, which is wrong on a node with another kubelet directory. */
+    bool same =
+        !d->endpoint[0] || str_ends(str_of(d->endpoint), strstr(d->socket, "/plugins_registry/"));
+    for (size_t i = 0; i < d->version_count; i++)
+        if (!strcmp(d->versions[i], "v1beta1"))
+            return device_plugins_register(manager, d->name, same ? d->socket : d->endpoint, err);
+    return error_set(err, E_INVALID, "it does not support the API version v1beta1");
+}
+
+struct plugin_handler device_plugins_handler(struct device_plugins *m)
+{
+    return (struct plugin_handler){
+        .type = "DevicePlugin", .validates = true, .enter = registration_enter, .ctx = m};
 }
 
 int plugin_find(struct device_plugins *m, const char *resource, struct plugin_endpoint *out,

@@ -1,5 +1,5 @@
-/* A Node's extended resources come from device plugins or from administrators. The agent names the former in a condition,
- * so that they are still recognized after it has restarted or lost its files. */
+/* A Node's extended resources come from device plugins or from administrators. The agent names the former in a
+ * condition, so that they are still recognized after it has restarted or lost its files. */
 #pragma once
 
 #include "proto/codec/mp.h"

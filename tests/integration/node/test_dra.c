@@ -189,7 +189,7 @@ static void agent_restart(void)
                                               .node = "n1",
                                               .times = &times,
                                               .changed = ignore_change,
-                                              .other_plugins = dra_plugin_handler(node.dra)});
+                                              .other_plugins = {dra_plugin_handler(node.dra)}});
     eventually(!node.service || node.accepted > before);
 }
 

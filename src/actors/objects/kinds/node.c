@@ -1,9 +1,9 @@
 /* Decides commands for Nodes. A new node that does not report Ready gets the not-ready taint, so that no pods are
  * scheduled on it.
  *
- * An extended resource such as "example.com/gpu" comes from a device plugin or from a client. The node reports the former,
- * and clients cannot change them. Clients add the latter to status.capacity, where they survive the node's reports, and
- * their full amount is allocatable. */
+ * An extended resource such as "example.com/gpu" comes from a device plugin or from a client. The node reports the
+ * former, and clients cannot change them. Clients add the latter to status.capacity, where they survive the node's
+ * reports, and their full amount is allocatable. */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/node/network_providers.h"
 #include "proto/node/plugin_resources.h"
