@@ -92,7 +92,8 @@ class NodeFeatures(unittest.TestCase):
         host = self.cluster.dir / "owned"
         self.cluster.kubectl("create", "secret", "generic", "key", "--from-literal=word=kitten")
         volumes = {"disk": {"emptyDir": {}}, "memory": {"emptyDir": {"medium": "Memory"}},
-                   "host": {"hostPath": {"path": str(host)}}, "key": {"secret": {"secretName": "key", "defaultMode": 256}},
+                   "host": {"hostPath": {"path": str(host)}},
+                   "key": {"secret": {"secretName": "key", "defaultMode": 256}},
                    "image": {"image": {"reference": "busybox", "pullPolicy": "IfNotPresent"}}}
         self.start("owner", {"volumeMounts": [*map(mount, volumes), mount("disk", mountPath="/part", subPath="part")]},
                    hostUsers=False, volumes=[{"name": name, **source} for name, source in volumes.items()])

@@ -1,7 +1,7 @@
 /* Gives each pod with a user namespace its own range of the machine's user and group IDs.
  *
  * The range is recorded in the pod's directory, so it survives restarts of the agent and disappears with the pod. Files
- * never store these IDs, because volumes are mounted with an ID mapping. Any thread may call the functions, which block. */
+ * never store these IDs, because volumes have an ID mapping. The functions block, and are thread-safe. */
 #pragma once
 
 #include "base/error.h"
