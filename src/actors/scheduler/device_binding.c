@@ -113,7 +113,7 @@ static void hold_answered(void *ctx, const struct result *r)
     if (!p || !p->assumed) return;
     if (r->http < 400) {
         pending_await_conditions(s, p);
-    } else if (r->http == 409) {
+    } else if (r->http == 404 || r->http == 409) {
         s->counts.refused++;
         pending_start_over(s, p);
     } else {

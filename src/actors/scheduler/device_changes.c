@@ -212,6 +212,7 @@ static void resource_claim_changed(struct scheduler *s, const struct change *c)
     if (!str_eq(before.raw, after.raw)) {
         devices_occupy(s, after, 1);
         devices_occupy(s, before, -1);
+        s->devices.has_freed |= before.type == MP_MAP;
     }
     const struct object *claim = change_object(c);
     const struct wanted_claim *wanted =

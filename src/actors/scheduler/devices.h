@@ -13,6 +13,8 @@ struct scheduler_devices {
     uint64_t generation;
     /* A class or a device of several nodes has changed, so rankings may have wrong verdicts for any node. */
     bool is_stale;
+    bool
+        has_freed; /* A claim has lost its allocation since the blocked groups were last retried. */
     struct buf uncounted; /* The indexes of the nodes whose device counts are out of date. */
 };
 

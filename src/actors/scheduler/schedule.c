@@ -122,6 +122,15 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     return moved + evict_holder(s, p);
 }
 
+/* A claim is deallocated a moment after its pod has gone, and by then the pod's replacement is often blocked. Unless
+ * there are many groups to retry, the device should not stay idle for a second. */
+static uint64_t schedule_wait_ms(const struct scheduler *s)
+{
+    enum { GROUPS_PER_MS = 4 };
+    uint64_t ms = s->queue.groups.count / GROUPS_PER_MS;
+    return s->devices.has_freed && ms < WAIT_MS ? ms : WAIT_MS;
+}
+
 static void schedule_retry(struct scheduler *s, uint64_t now_ms)
 {
     for (struct pending *p; (p = queue_due(&s->queue, now_ms));) {
@@ -135,8 +144,8 @@ static void schedule_retry(struct scheduler *s, uint64_t now_ms)
     bool again = s->helped && !queue_first(&s->queue);
     /* Retry immediately if preemption has freed a claim, so that the preemptor is tried before the victim's
      * replacement. */
-    if (!s->claim_freed && now_ms < s->woken_ms + (again ? WAIT_MS : RETRY_MS)) return;
-    s->helped = s->claim_freed = false;
+    if (!s->claim_freed && now_ms < s->woken_ms + (again ? schedule_wait_ms(s) : RETRY_MS)) return;
+    s->helped = s->claim_freed = s->devices.has_freed = false;
     s->woken_ms = now_ms;
     s->is_waking = true;
 }

@@ -76,7 +76,7 @@ static void a_pod_waits_for_its_claim_its_class_and_a_free_device(void **state)
     sched_fail_over(&p);
     dra_assert_waits(&p, "a", "in use");
     fixture_delete(p.fixture, kind_resourceclaim, "foreign");
-    sched_advance(&p, 1100);
+    fixture_settle(p.fixture);
     assert_string_equal(sched_node_of(&p, "a"), "n1");
     /* Nothing remains of the claim's spec, which could be erased. */
     assert_int_equal(p.scheduler->devices.index.needs.count, 0);

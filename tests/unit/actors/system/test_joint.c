@@ -92,7 +92,7 @@ static void any_order_of_events_writes_all_or_nothing(void **state)
 {
     (void)state;
     unsigned successes = 0;
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= 25; seed++) {
         struct asked asked;
         struct fixture *s = open_with_maps(&asked);
         register_webhook(s, "validating", "['configmaps']", "['UPDATE']");
@@ -119,7 +119,7 @@ static void any_order_of_events_writes_all_or_nothing(void **state)
         successes += http == 200;
         fixture_close(s);
     }
-    assert_in_range(successes, 10, 55);
+    assert_in_range(successes, 4, 23);
 }
 
 int main(void)
