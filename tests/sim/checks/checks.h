@@ -90,6 +90,9 @@ void nodes_start(struct sim *s);
 void nodes_heard(struct master_process *leader, const char *name);
 void nodes_silenced(struct sim *s, const char *name, uint64_t until);
 
+/* --- device_rules.c: after each entry, when it is first applied --- */
+void devices_check(struct sim *s, struct world *w);
+
 /* --- quota_rules.c --- */
 void quotas_check(struct master_process *proc, const struct change *c);
 /* At the end; NULL: all are right. */

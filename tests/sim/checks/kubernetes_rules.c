@@ -39,8 +39,12 @@ static bool is_held(struct sim *s, const struct change *c)
     if (lie_now(s, LIE_FINALIZER)) return true;
     /* It gives up its own finalizer in the command that deletes a pod which must not count. */
     bool tracks = str_is(c->txn->user, "system:serviceaccount:kube-system:job-controller");
+    /* So does this controller for the claim of a finished pod. device_rules.c checks that no pod still needs it. */
+    bool protects =
+        str_is(c->txn->user, "system:serviceaccount:kube-system:resource-claim-controller");
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
         if (tracks && mp_is(it.value, "batch.kubernetes.io/job-tracking")) continue;
+        if (protects && mp_is(it.value, "resource.kubernetes.io/delete-protection")) continue;
         if (own || (!mp_is(it.value, "foregroundDeletion") && !mp_is(it.value, "orphan")))
             return true;
     }

@@ -144,6 +144,7 @@ static void truth_state(struct master_process *proc, bool restored)
         t->index = w->index;
         *at = (struct state_at){w->index, w->digest};
         sim_mix(s, "fold", &w->digest, sizeof w->digest);
+        devices_check(s, w);
     }
     if (lie_now(s, LIE_STATE_OTHER)) memset(&at->digest, 1, sizeof at->digest);
     if (!w->revision || (at->index == w->index && digest_equal(&at->digest, &w->digest))) return;

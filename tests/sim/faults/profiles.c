@@ -31,7 +31,8 @@ static void profile_scenario(struct sim *s)
     s->master_count = g->masters;
     s->client_count = g->clients;
     s->key_count = 2;
-    s->node_count = s->set_count = 1;
+    s->node_count = (unsigned)or_else(g->nodes, 1);
+    s->set_count = 1;
     s->raft_only = true;
 }
 
@@ -40,7 +41,7 @@ static const char *profile_mixed(uint64_t seed)
     static const char *const others[] = {"swarm", "swarm", "swarm", "harass",    "harass",
                                          "disk",  "disk",  "disk",  "keyframes", "keyframes"};
     /* The scenarios that came later are left out, so that each seed keeps its profile. */
-    enum { OTHERS = sizeof others / sizeof *others, LATER = 7 };
+    enum { OTHERS = sizeof others / sizeof *others, LATER = 8 };
     uint64_t at = seed % (OTHERS + scenario_count - LATER);
     return at < OTHERS ? others[at] : scenarios[at - OTHERS].name;
 }

@@ -79,6 +79,7 @@ struct scenario_step {
 struct scenario {
     const char *name;
     unsigned masters, clients;
+    unsigned nodes;                                    /* 0: one */
     uint64_t delay_min, delay_max, disk_min, disk_max; /* us */
     bool reorder;
     bool scrubs;      /* the masters check their disks all the time */
@@ -98,6 +99,9 @@ void stalls_play(struct sim *s);
 
 /* --- erasure_scenario.c --- */
 void erased_base_play(struct sim *s);
+
+/* --- device_scenario.c --- */
+void devices_play(struct sim *s);
 
 extern const struct scenario scenarios[];
 extern const unsigned scenario_count;

@@ -361,6 +361,13 @@ const struct scenario scenarios[] = {
      .keyframe_entries = 8,
      .trailing_entries = 2,
      .play = erased_base_play},
+    {.name = "devices",
+     .masters = 3,
+     .clients = 1,
+     .nodes = 3,
+     .seconds = 1,
+     .keyframe_entries = 200,
+     .play = devices_play},
 };
 const unsigned scenario_count = sizeof scenarios / sizeof *scenarios;
 
