@@ -1,10 +1,12 @@
 /* The text in which a node reports and remembers its network providers. */
-#include "proto/node/network_providers.h"
-#include <cmocka.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include <cmocka.h>
+
+#include "proto/node/network_providers.h"
 
 static void every_mask_survives_its_text(void **state)
 {
