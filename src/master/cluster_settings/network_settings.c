@@ -147,6 +147,7 @@ static void put_group_problem(const struct cluster_settings *c, unsigned group, 
     if (!cause.n)
         cause = STR(
             "its agent has not connected since they changed, or is too old. Start or upgrade it");
+    if (nodes->count > 1) buf_printf(&text, ". The cause on %s", name);
     advice_put_problem(lines, NULL, "%s: %.*s", text.data, STR_ARGS(cause));
 }
 
