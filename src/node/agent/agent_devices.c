@@ -8,6 +8,8 @@
 #include "node/host/kubelet_socket.h"
 #include "node/runtime/runtime_devices.h"
 
+#include <stdio.h>
+
 enum { READ_NODE_MS = 10 * 1000, POD_RESOURCES_PER_S = 100 };
 
 struct served_socket {
@@ -197,6 +199,14 @@ static int devices_read_node(void *agent, struct buf *out, struct error *err)
     return status == 200 ? 0 : error_set(err, E_IO, "GET %s returned the status %d", path, status);
 }
 
+static void devices_warn(void *agent, const struct device_pod *pod, const char *reason,
+                         const char *text)
+{
+    struct pod_brief brief = {.ns = (char *)pod->ns, .name = (char *)pod->name};
+    snprintf(brief.uid, sizeof brief.uid, "%s", pod->uid);
+    agent_event(agent, &brief, NULL, true, reason, text);
+}
+
 void agent_devices_open(struct agent *a)
 {
     struct agent_devices *d = a->devices = mem_new(struct agent_devices);
@@ -215,6 +225,7 @@ void agent_devices_open(struct agent *a)
                                                    .changed = devices_on_change,
                                                    .read_annotations = devices_read_annotations,
                                                    .read_node = devices_read_node,
+                                                   .warn = devices_warn,
                                                    .ctx = a};
     d->plugins = device_plugins_open(&options);
     device_sources_add(runtime_device_sources(a->runtime), device_plugins_source(d->plugins));

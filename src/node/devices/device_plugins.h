@@ -27,6 +27,8 @@ struct device_plugins_options {
     int (*read_annotations)(void *ctx, struct buf *out, struct error *err);
     /* Appends the Node as the masters have it. It may block. */
     int (*read_node)(void *ctx, struct buf *out, struct error *err);
+    /* Records a warning Event about the pod. */
+    void (*warn)(void *ctx, const struct device_pod *pod, const char *reason, const char *text);
     void *ctx;
 };
 

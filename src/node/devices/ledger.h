@@ -66,6 +66,8 @@ struct ledger {
     struct device_offer *offers; /* They are sorted by resource. */
     struct map holders;          /* Maps a pod's UID to its struct device_holder. */
     uint64_t reservations;       /* The number of grants that ledger_reserve has made. */
+    /* The resources that were last seen in the Node without a plugin. Each name is both key and value. */
+    struct map unmanaged;
 };
 void ledger_free(struct ledger *l);
 
@@ -77,6 +79,7 @@ size_t ledger_set_offer(struct ledger *l, const char *resource, const Devices__D
 void ledger_disconnect(struct ledger *l, const char *resource);
 /* Forgets the devices of a resource. Pods keep their grants. */
 void ledger_withdraw(struct ledger *l, const char *resource);
+void ledger_set_unmanaged(struct ledger *l, struct str resource, bool unmanaged);
 struct device_offer *ledger_offer(const struct ledger *l, const char *resource);
 /* Returns a device's health and topology. The result points into the ledger and to the arguments. */
 struct held_device ledger_describe(const struct ledger *l, const char *resource, const char *id);

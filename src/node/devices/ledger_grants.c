@@ -143,6 +143,9 @@ void ledger_free(struct ledger *l)
     for (size_t i = 0; (h = map_next(&l->holders, &i));) ledger_release(l, h->uid);
     while (l->offers) ledger_withdraw(l, l->offers->resource);
     map_free(&l->holders);
+    char *name;
+    for (size_t i = 0; (name = map_next(&l->unmanaged, &i));) mem_free(name);
+    map_free(&l->unmanaged);
     *l = (struct ledger){0};
 }
 

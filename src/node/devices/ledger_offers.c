@@ -32,9 +32,20 @@ void ledger_withdraw(struct ledger *l, const char *resource)
     arena_free(old->arena);
 }
 
+void ledger_set_unmanaged(struct ledger *l, struct str resource, bool unmanaged)
+{
+    if (!resource.n) return;
+    mem_free(map_del(&l->unmanaged, resource.p, resource.n));
+    if (!unmanaged) return;
+    char *name = mem_zalloc(resource.n + 1);
+    memcpy(name, resource.p, resource.n);
+    map_put(&l->unmanaged, name, resource.n, name);
+}
+
 static struct device_offer *offer_replace(struct ledger *l, const char *resource, size_t most)
 {
     ledger_withdraw(l, resource);
+    ledger_set_unmanaged(l, str_of(resource), false);
     struct arena *arena = arena_new();
     struct device_offer **at = offer_place(l, resource),
                         *o = arena_new_of(arena, struct device_offer);

@@ -62,11 +62,15 @@ static int stored_read(struct ledger *l, struct mp grants, enum grant_state stat
 
 void ledger_put_checkpoint(const struct ledger *l, const char *boot_id, struct buf *out)
 {
-    record_list_auto struct record_list grants = {0};
+    record_list_auto struct record_list grants = {0}, unmanaged = {0};
     buf_auto struct buf body = BUF_INIT;
     const struct device_holder *h;
     for (size_t i = 0; (h = map_next(&l->holders, &i));) stored_add(l, h->uid, true, &grants);
-    record_write(&body, RECORD(FIELD_TEXT("boot", boot_id), FIELD_LIST("grants", &grants)));
+    const char *name;
+    for (size_t i = 0; (name = map_next(&l->unmanaged, &i));)
+        record_list_add(&unmanaged, FIELD_TEXT(NULL, name));
+    record_write(&body, RECORD(FIELD_TEXT("boot", boot_id), FIELD_LIST("grants", &grants),
+                               FIELD_LIST("unmanaged", &unmanaged)));
     buf_printf(out, "%08x\n", crc32c(0, body.data, body.len));
     buf_append(out, body.data, body.len);
 }
@@ -81,6 +85,8 @@ int ledger_read_checkpoint(struct ledger *l, const char *boot_id, struct str byt
     if (!str_starts(bytes, line) || !mp_valid(body.p, body.n))
         return error_set(err, E_CORRUPT, "its checksum does not match");
     struct mp root = mp_read(body.p, body.n);
+    for (struct mp_iter it = mp_items(mp_get(root, "unmanaged")); mp_iter_next(&it);)
+        ledger_set_unmanaged(l, mp_str(it.value), true);
     return stored_read(l, mp_get(root, "grants"), GRANT_COMMITTED,
                        mp_is(mp_get(root, "boot"), boot_id), err);
 }

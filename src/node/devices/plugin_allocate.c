@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/trace.h"
 #include "node/host/counters.h"
 #include "proto/node/plugin_resources.h"
 
@@ -65,16 +66,35 @@ static struct device_grant *allocation_grant(const struct allocation *a)
  * whole cluster. Otherwise its plugin has yet to register with this agent, and the pod must not start without it. */
 static int allocation_check_unmanaged(const struct allocation *a, struct error *err)
 {
-    const struct device_plugins_options *o = &a->manager->options;
+    struct device_plugins *m = a->manager;
     const char *resource = a->need->resource;
     buf_auto struct buf node = BUF_INIT;
-    if (o->read_node(o->ctx, &node, err) < 0)
-        return error_wrap(err, E_IO, "cannot ask the masters whether %s needs a device plugin",
-                          resource);
+    struct error why = {0};
+    if (m->options.read_node(m->options.ctx, &node, &why) < 0) {
+        /* The last answer stands, so that static pods start without the masters. */
+        pthread_mutex_lock(&m->lock);
+        bool known = map_get(&m->ledger.unmanaged, resource, strlen(resource)) != NULL;
+        pthread_mutex_unlock(&m->lock);
+        if (known) return 0;
+        return error_set(err, E_IO, "cannot ask the masters whether %s needs a device plugin: %s",
+                         resource, why.text);
+    }
     struct mp status = mp_get(mp_read_buf(&node), "status");
-    bool managed = plugin_resources_include(status, str_of(resource)) ||
-                   mp_is(mp_get(mp_get(status, "capacity"), resource), "0");
-    return managed ? ledger_plugin_missing(resource, err) : 0;
+    struct mp amount = mp_get(mp_get(status, "capacity"), resource);
+    bool managed = plugin_resources_include(status, str_of(resource)) || mp_is(amount, "0");
+    pthread_mutex_lock(&m->lock);
+    managed = managed || ledger_offer(&m->ledger, resource);
+    ledger_set_unmanaged(&m->ledger, str_of(resource), !managed && amount.type != MP_END);
+    pthread_mutex_unlock(&m->lock);
+    if (device_plugins_save(m, &why) < 0) trace_warn("devices", "%s", why.text);
+    if (managed) return ledger_plugin_missing(resource, err);
+    if (amount.type != MP_END) return 0;
+    mem_auto char *text =
+        mem_printf("The node does not offer %s, so the pod gets no such device. If it needs one, "
+                   "install the device plugin and re-create the pod",
+                   resource);
+    m->options.warn(m->options.ctx, a->pod, "UnknownResource", text);
+    return 0;
 }
 
 /* Asks the plugin which devices it prefers. *seen receives the ledger's count of reservations at that time. */

@@ -53,6 +53,7 @@ static void put_small_checkpoint(struct buf *out)
     assert_int_equal(ledger_reserve(&l, "pod", &one, &(struct device_ids){0}, NULL), 0);
     ledger_settle(&l, "pod", true);
     buf_puts(&ledger_grant(&l, "pod", &one)->response, "response");
+    ledger_set_unmanaged(&l, STR("example.com/key"), true);
     ledger_put_checkpoint(&l, "boot", out);
     ledger_free(&l);
 }
@@ -72,6 +73,7 @@ static void any_damage_to_a_checkpoint_is_noticed(void **state)
     }
     assert_int_equal(ledger_read_checkpoint(&l, "boot", buf_str(&bytes), NULL), 0);
     assert_string_equal(ledger_grant(&l, "pod", &one)->response.data, "response");
+    assert_int_equal(l.unmanaged.count, 1);
     ledger_free(&l);
 }
 

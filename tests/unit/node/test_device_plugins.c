@@ -19,6 +19,7 @@ struct machine {
     const char *node, *annotations; /* These are JSON, or NULL if they cannot be read. */
     struct device_plugins *manager;
     struct device_pod pod;
+    unsigned warnings;
 };
 
 static int answer_with(const struct machine *m, const char *json, struct buf *out,
@@ -43,6 +44,13 @@ static void ignore_change(void *m)
     (void)m;
 }
 
+static void count_warning(void *m, const struct device_pod *pod, const char *reason,
+                          const char *text)
+{
+    (void)pod, (void)reason, (void)text;
+    ((struct machine *)m)->warnings++;
+}
+
 /* The manager has no patience, so every wait that is limited ends at once. */
 static int setup(void **state)
 {
@@ -60,6 +68,7 @@ static int setup(void **state)
                                                    .changed = ignore_change,
                                                    .read_annotations = read_annotations,
                                                    .read_node = read_node,
+                                                   .warn = count_warning,
                                                    .ctx = m};
     m->manager = device_plugins_open(&options);
     return 0;
@@ -99,6 +108,11 @@ static void a_pod_never_starts_without_the_devices_of_a_missing_plugin(void **st
         m, "{'status':{'conditions':[{'type':'DevicePluginsRegistered','message':'" GPU "'}]}}",
         DEVICE_ADMISSION_ERROR, "not connected");
     expect_prepare(m, "{'status':{'capacity':{'" GPU "':'2'}}}", "", "");
+    expect_prepare(m, NULL, "", "");
+    assert_int_equal(m->warnings, 0);
+    expect_prepare(m, "{}", "", "");
+    assert_int_equal(m->warnings, 1);
+    expect_prepare(m, NULL, "WaitingForDevices", "cannot ask the masters");
 }
 
 static void the_resource_of_a_plugin_that_stays_away_is_withdrawn(void **state)
