@@ -3,7 +3,7 @@
  * Pods with the same priority and scheduling requirements (`shape` in pod_view.h) form a group. A node that does not
  * fit the first pod of a group fits none of them, so a group is tried, blocked and woken as a whole. A hundred thousand
  * unschedulable pods therefore cost a single pass over the nodes. Pods with a nominated node are grouped separately. At
- * any time, a pending pod is in its group, waits in `claiming` for volumes or devices, has a binding in flight, or waits in
+ * any time, a pending pod is in its group, waits in `claiming` for its claims, has a binding in flight, or waits in
  * `later` for a retry. This code does no I/O and runs on the core thread. */
 #pragma once
 
