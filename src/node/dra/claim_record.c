@@ -80,7 +80,7 @@ static bool results_collide(struct mp a, struct mp b)
     return !claim_text(a, "shareID").n || !claim_text(b, "shareID").n;
 }
 
-/* A pod without a reservation was deleted by force. The claim may have been allocated anew since, so it must be
+/* A pod without a reservation was deleted by force. The claim may have been reallocated since, so it must be
  * unprepared before it is used again. */
 static int admits_same_name(struct mp record, struct mp claim, struct error *err)
 {

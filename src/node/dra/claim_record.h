@@ -5,8 +5,8 @@
  *      pods: [{uid, name, entry}],
  *      devices: [{driver, pool, device, shareID, requests: [NAME], cdi: [NAME]}]}
  *
- * `results` comes from the claim's allocation, `entry` is a name in the pod's spec.resourceClaims, and `devices` is what
- * the drivers returned. It is missing until all of them have prepared the claim. */
+ * `results` comes from the claim's allocation, `entry` is a name in the pod's spec.resourceClaims, and `devices` is
+ * what the drivers returned. It is missing until all of them have prepared the claim. */
 #pragma once
 
 #include "node/pod/device_source.h"

@@ -1,19 +1,38 @@
 /* Keeps the records of claims in memory, and on disk as DIR/claims/UID.json. */
 #include "node/dra/dra_internal.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/trace.h"
 #include "proto/codec/json.h"
 
 #include <dirent.h>
+#include <poll.h>
 
-struct dra_claim *dra_claim_acquire(struct dra *d, struct str ns, struct str name)
+enum { CANCEL_POLL_MS = 200 };
+
+static bool wait_is_canceled(int cancel)
+{
+    struct pollfd fd = {.fd = cancel, .events = POLLIN};
+    return cancel > 0 && poll(&fd, 1, 0) > 0;
+}
+
+struct dra_claim *dra_claim_acquire(struct dra *d, struct str ns, struct str name, int cancel)
 {
     mem_auto char *key = mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name));
     struct dra_claim *c;
     pthread_mutex_lock(&d->lock);
-    while ((c = map_get(&d->claims, key, strlen(key))) && c->acquired)
-        pthread_cond_wait(&d->released, &d->lock);
+    for (;;) {
+        if (wait_is_canceled(cancel)) {
+            pthread_mutex_unlock(&d->lock);
+            return NULL;
+        }
+        c = map_get(&d->claims, key, strlen(key));
+        if (!c || !c->acquired) break;
+        uint64_t at_ms = clock_now_ms() + CANCEL_POLL_MS;
+        const struct timespec at = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * 1000000};
+        pthread_cond_timedwait(&d->released, &d->lock, &at);
+    }
     if (!c) {
         c = mem_new(struct dra_claim);
         c->key = mem_strdup(key);
@@ -114,7 +133,7 @@ static int table_load_file(struct dra *d, const char *file, struct error *err)
     }
     doc_auto struct doc *record = doc_from_buf(&packed);
     struct dra_claim *c = dra_claim_acquire(d, claim_text(doc_root(record), "namespace"),
-                                            claim_text(doc_root(record), "name"));
+                                            claim_text(doc_root(record), "name"), 0);
     rc = table_set(d, c, record, (struct mp){0}, err);
     dra_claim_yield(d, c);
     return rc;

@@ -62,7 +62,8 @@ static int claim_prepare(struct dra *d, const struct device_pod *pod, const stru
     if (!entry->claim.n)
         return error_set(err, E_BUSY, "no claim has been created from the template %.*s yet",
                          STR_ARGS(entry->template));
-    struct dra_claim *c = dra_claim_acquire(d, str_of(pod->ns), entry->claim);
+    struct dra_claim *c = dra_claim_acquire(d, str_of(pod->ns), entry->claim, pod->cancel);
+    if (!c) return error_set(err, E_GONE, "the pod is terminating");
     bool ready = c->prepared && claim_record_has_pod(doc_root(c->record), pod->uid, entry->name);
     int rc = ready ? 0 : claim_join(d, c, pod, entry, err);
     dra_claim_yield(d, c);
@@ -93,7 +94,7 @@ static int claims_prepare(void *ctx, const struct device_pod *pod, const char **
     while (rc == 0 && pod_claim_next(&entry)) rc = claim_prepare(ctx, pod, &entry, err);
     if (rc == 0) return 0;
     *reason = "FailedPrepareDynamicResources";
-    return error_wrap(err, E_BUSY, "Failed to prepare dynamic resources");
+    return error_wrap(err, rc == E_GONE ? E_GONE : E_BUSY, "Failed to prepare dynamic resources");
 }
 
 /* --- containers --- */
@@ -141,20 +142,36 @@ static int claim_leave(struct dra *d, struct dra_claim *c, const char *pod_uid, 
     return rc < 0 ? rc : dra_claim_save(d, c, NULL, (struct mp){0}, err);
 }
 
+static int claim_release(struct dra *d, struct mp record, const char *pod_uid, struct error *err)
+{
+    struct str name = claim_text(record, "name");
+    struct dra_claim *c = dra_claim_acquire(d, claim_text(record, "namespace"), name, 0);
+    int rc = claim_leave(d, c, pod_uid, err);
+    dra_claim_yield(d, c);
+    if (rc < 0)
+        return error_wrap(err, rc, "cannot unprepare the ResourceClaim %.*s", STR_ARGS(name));
+    d->options.changed(d->options.ctx);
+    return 0;
+}
+
+/* All claims are tried, so that one whose driver fails does not block the devices of the others. */
 static int claims_release(void *ctx, const char *uid, struct error *err)
 {
     struct dra *d = ctx;
-    for (;;) {
-        doc_auto struct doc *record = dra_claim_of_pod(d, uid, (struct str){0});
-        if (!record) return 0;
-        struct str name = claim_text(doc_root(record), "name");
-        struct dra_claim *c = dra_claim_acquire(d, claim_text(doc_root(record), "namespace"), name);
-        int rc = claim_leave(d, c, uid, err);
-        dra_claim_yield(d, c);
-        if (rc < 0)
-            return error_wrap(err, rc, "cannot unprepare the ResourceClaim %.*s", STR_ARGS(name));
-        d->options.changed(d->options.ctx);
+    const struct dra_claim *c;
+    record_list_auto struct record_list records = {0};
+    pthread_mutex_lock(&d->lock);
+    for (size_t i = 0; (c = map_next(&d->claims, &i));)
+        if (claim_record_has_pod(doc_root(c->record), uid, (struct str){0}))
+            record_list_add(&records, FIELD_VALUE(NULL, doc_root(c->record)));
+    pthread_mutex_unlock(&d->lock);
+    if (!records.count) return 0;
+    int first = 0;
+    for (struct mp_iter it = mp_items(record_list_end(&records)); mp_iter_next(&it);) {
+        int rc = claim_release(d, it.value, uid, first ? NULL : err);
+        if (!first) first = rc;
     }
+    return first;
 }
 
 static bool claims_hold(void *ctx, const char *uid)
@@ -192,7 +209,11 @@ int dra_open(struct dra **out, const struct dra_options *options, struct error *
     d->records_dir = mem_printf("%s/claims", options->dir);
     pthread_mutex_init(&d->lock, NULL);
     pthread_mutex_init(&d->drivers_lock, NULL);
-    pthread_cond_init(&d->released, NULL);
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&d->released, &monotonic);
+    pthread_condattr_destroy(&monotonic);
     int rc = dra_claims_load(d, err);
     if (rc < 0)
         dra_close(d);

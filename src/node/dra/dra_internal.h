@@ -44,8 +44,9 @@ struct dra {
 
 MUST_CHECK int dra_claims_load(struct dra *d, struct error *err);
 void dra_claims_free(struct dra *d);
-/* Waits until no other thread works on the claim with this name, and returns it, possibly without a record. */
-struct dra_claim *dra_claim_acquire(struct dra *d, struct str ns, struct str name);
+/* Waits until no other thread works on the claim with this name, and returns it, possibly without a record. Returns
+ * NULL if the descriptor `cancel`, unless it is 0, becomes readable first. */
+struct dra_claim *dra_claim_acquire(struct dra *d, struct str ns, struct str name, int cancel);
 void dra_claim_yield(struct dra *d, struct dra_claim *c);
 /* Durably replaces the record of an acquired claim, or removes it if `record` is NULL. If a ResourceClaim is given,
  * all records must admit it. */

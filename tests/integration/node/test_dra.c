@@ -13,6 +13,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
+#include <sys/eventfd.h>
 
 #include <cmocka.h>
 
@@ -36,6 +37,7 @@ static struct {
     atomic_bool prepared[CLAIMS], masters_away;
     struct buf claims[CLAIMS], deleted;
     struct error err;
+    int cancel;
 } node;
 
 /* The JSON is written with single quotes. */
@@ -231,8 +233,11 @@ static const char *uid_of(int pod)
 static struct device_pod pod_of(int pod, int claim, struct buf *spec)
 {
     parse(spec, "{'resourceClaims':[{'name':'gpu','resourceClaimName':'c%d'}]}", claim);
-    return (struct device_pod){
-        .ns = "ns", .name = "web", .uid = uid_of(pod), .spec = mp_read_buf(spec)};
+    return (struct device_pod){.ns = "ns",
+                               .name = "web",
+                               .uid = uid_of(pod),
+                               .spec = mp_read_buf(spec),
+                               .cancel = node.cancel};
 }
 
 static bool prepare(int pod, int claim)
@@ -317,6 +322,25 @@ static void after_a_restart_only_a_new_sandbox_needs_the_driver(void **state)
     expect_error(prepare(0, 0), "gpu.example is not registered on node n1");
     driver_start("v1beta1.DRAPlugin");
     assert_true(prepare(0, 0) && node.prepares == 2 && node.beta_calls == 1);
+}
+
+static void a_failing_claim_does_not_block_the_release_of_others(void **state)
+{
+    (void)state;
+    allocate(1, GPU(1), 1);
+    assert_true(prepare(0, 0) && prepare(0, 1));
+    node.failure = "stuck";
+    expect_error(release(0), "stuck");
+    assert_int_equal(node.unprepares, 2);
+}
+
+static void a_terminating_pod_starts_no_call(void **state)
+{
+    (void)state;
+    node.cancel = eventfd(1, EFD_CLOEXEC);
+    expect_error(prepare(0, 0), "terminating");
+    assert_true(!node.prepares && !holds(0));
+    close(node.cancel);
 }
 
 static void a_damaged_record_is_made_again(void **state)
@@ -412,6 +436,8 @@ int main(void)
         CASE(a_shared_claim_is_prepared_once),
         CASE(a_failed_preparation_is_undone_by_a_later_agent),
         CASE(after_a_restart_only_a_new_sandbox_needs_the_driver),
+        CASE(a_failing_claim_does_not_block_the_release_of_others),
+        CASE(a_terminating_pod_starts_no_call),
         CASE(a_damaged_record_is_made_again),
         CASE(a_pod_without_its_driver_holds_nothing),
         CASE(a_pod_that_was_deleted_by_force_keeps_its_device),
