@@ -91,6 +91,13 @@ class Plugins(plugin_hosts.PluginTest):
         self.check_services_and_policies()
         self.delete_pods()
 
+    def test_the_thick_plugin_of_multus(self) -> None:
+        self.init({"pod-network": "extensible"})
+        self.check_multus("multus-daemonset-thick.yml")
+        node = self.hosts[1]
+        self.assertNotIn("force-removing", node.run("logship", "reset", "--yes").stderr)
+        self.assertNotIn("logship", node.run("find", "/etc/cni").stdout)
+
     def test_a_cluster_switches_to_flannel_and_back(self) -> None:
         def check_pods(refused: str) -> None:
             self.run_pod("web", self.master)
