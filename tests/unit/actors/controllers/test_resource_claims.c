@@ -1,0 +1,330 @@
+/* The resource claim controller and the eviction for device taints. The tests take the scheduler's part. */
+#include "actors/fixture.h"
+
+#include "actors/controllers/devices/generated_claim.h"
+#include "proto/object/finalizers.h"
+#include "proto/object/object_fields.h"
+#include "proto/scalar/names.h"
+
+#define REQUESTS      "{'devices':{'requests':[{'name':'r','exactly':{'deviceClassName':'gpu'}}]}}"
+#define FROM_TEMPLATE "'resourceClaims':[{'name':'gpu','resourceClaimTemplateName':'one'}]"
+#define SHARED        "'nodeName':'n','resourceClaims':[{'name':'gpu','resourceClaimName':'shared'}]"
+#define BROKEN        "[{'key':'broken','effect':'NoExecute'}]"
+
+static struct fixture *open_cluster(void)
+{
+    struct controller_times times = controller_times_default;
+    times.gone_node_ms = 3600 * 1000;
+    return fixture_open(&times);
+}
+
+static void add_template(struct fixture *s)
+{
+    fixture_create(s, kind_resourceclaimtemplate,
+                   "{'metadata':{'name':'one'},'spec':{'metadata':{'labels':{'a':'b'}},"
+                   "'spec':" REQUESTS "}}");
+}
+
+static void add_pod(struct fixture *s, const char *name, const char *spec)
+{
+    mem_auto char *text = mem_printf("{'metadata':{'name':'%s'},'spec':{%s}}", name, spec);
+    fixture_create(s, kind_pod, text);
+}
+
+static const struct object *claim_of(struct fixture *s, const char *pod)
+{
+    struct pod_claim entry = pod_claims(fixture_get(s, kind_pod, pod));
+    assert_true(pod_claim_next(&entry));
+    if (!entry.claim.n) return NULL;
+    return world_get(s->world, kind_resourceclaim, istr_of("default"), entry.claim);
+}
+
+static size_t settled_claims(struct fixture *s)
+{
+    fixture_settle(s);
+    return world_count(s->world, kind_resourceclaim);
+}
+
+static void pass_seconds(struct fixture *s, unsigned seconds)
+{
+    for (fixture_settle(s); seconds--; fixture_settle(s)) {
+        s->now_ms += 1000;
+        s->wall_ms += 1000;
+    }
+}
+
+static void allocate(struct fixture *s, const struct object *claim, const char *tolerations)
+{
+    mem_auto char *status =
+        mem_printf("{'allocation':{'devices':{'results':[{'driver':'d','pool':'p','device':'gpu-0',"
+                   "'tolerations':[%s]}]}},'devices':[{'driver':'d','pool':'p','device':'gpu-0'}]}",
+                   tolerations);
+    struct command *c = fixture_command_on(COMMAND_STATUS, kind_resourceclaim, claim->id->name);
+    c->status = fixture_doc(status);
+    c->body = body_with_finalizer(claim->body, RESOURCE_CLAIM_FINALIZER);
+    assert_int_equal(fixture_send(s, c).http, 200);
+    fixture_settle(s);
+}
+
+static const struct object *shared(struct fixture *s)
+{
+    fixture_settle(s);
+    return fixture_get(s, kind_resourceclaim, "shared");
+}
+
+static void add_shared(struct fixture *s, const char *tolerations)
+{
+    fixture_create(s, kind_resourceclaim, "{'metadata':{'name':'shared'},'spec':" REQUESTS "}");
+    allocate(s, shared(s), tolerations);
+}
+
+static unsigned consumers(struct fixture *s)
+{
+    return status_path(shared(s)->status, "reservedFor").count;
+}
+
+static void remove_pod(struct fixture *s, const char *name)
+{
+    struct command *c = fixture_command_on(COMMAND_DELETE, kind_pod, name);
+    c->grace_s = 0;
+    assert_true(fixture_send(s, c).removed);
+}
+
+static bool has_event(struct fixture *s, const char *part)
+{
+    for (struct actor *a = world_first(s->world, kind_event, NULL); a; a = world_next(a, NULL)) {
+        struct str text = mp_str(doc_path(a->object->body, "message"));
+        if (text.n && memmem(text.p, text.n, part, strlen(part))) return true;
+    }
+    return false;
+}
+
+static void a_generated_claim_costs_one_entry_at_each_end(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    add_template(s);
+    add_pod(s, "a", "'nodeName':'n'," FROM_TEMPLATE);
+    uint64_t entries = s->entries;
+    assert_int_equal(settled_claims(s), 1);
+    assert_int_equal(s->entries, entries + 1);
+    assert_true(str_starts(object_name(claim_of(s, "a")), "a-gpu-"));
+    assert_true(mp_is(mp_get(object_labels(claim_of(s, "a")), "a"), "b"));
+    allocate(s, claim_of(s, "a"), "");
+    assert_true(resource_claim_is_reserved_for(claim_of(s, "a"), fixture_get(s, kind_pod, "a")));
+    remove_pod(s, "a");
+    uint64_t revision = s->world->revision;
+    assert_int_equal(settled_claims(s), 0);
+    assert_int_equal(s->world->revision, revision + 1);
+    fixture_close(s);
+}
+
+static void reports_keep_the_names_and_statuses_stay_shared(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    add_template(s);
+    for (char name[] = "a"; *name <= 'c'; ++*name) {
+        add_pod(s, name, "'nodeName':'n'," FROM_TEMPLATE);
+        fixture_settle(s);
+        fixture_set_status(s, kind_pod, name, "{'phase':'Running'}");
+        assert_true(resource_claim_is_owned_by(claim_of(s, name), fixture_get(s, kind_pod, name)));
+    }
+    assert_ptr_equal(fixture_get(s, kind_pod, "b")->status.form,
+                     fixture_get(s, kind_pod, "c")->status.form);
+    fixture_set_status(s, kind_pod, "c", "{'phase':'Succeeded'}");
+    assert_int_equal(settled_claims(s), 2);
+    assert_null(claim_of(s, "c"));
+    fixture_close(s);
+}
+
+static void a_pod_waits_for_its_template_and_its_quota(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    fixture_create(s, kind_quota,
+                   "{'metadata':{'name':'q'},'spec':{'hard':{"
+                   "'gpu.deviceclass.resource.k8s.io/devices':'1'}}}");
+    add_pod(s, "a", FROM_TEMPLATE);
+    add_pod(s, "b", FROM_TEMPLATE);
+    assert_int_equal(settled_claims(s), 0);
+    assert_true(has_event(s, "\"one\" not found"));
+    fixture_fail_over(s);
+    fixture_settle(s);
+    add_template(s);
+    assert_int_equal(settled_claims(s), 1);
+    assert_true(has_event(s, "exceeded quota"));
+    assert_false(status_path(fixture_get(s, kind_pod, "b")->status, "resourceClaimStatuses").count);
+    remove_pod(s, "a");
+    pass_seconds(s, 5);
+    assert_non_null(claim_of(s, "b"));
+    fixture_close(s);
+}
+
+static void a_lost_claim_is_replaced(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    add_template(s);
+    add_pod(s, "a", FROM_TEMPLATE);
+    fixture_settle(s);
+    mem_auto char *name = mem_strdup(claim_of(s, "a")->id->name);
+    fixture_delete(s, kind_resourceclaim, name);
+    assert_int_equal(settled_claims(s), 1);
+    fixture_edit(s, kind_resourceclaim, name, "metadata.ownerReferences", "[]");
+    assert_int_equal(settled_claims(s), 2);
+    assert_string_not_equal(claim_of(s, "a")->id->name, name);
+    fixture_close(s);
+}
+
+static void each_pod_gets_one_claim_through_failovers(void **state)
+{
+    (void)state;
+    enum { PODS = 40 };
+    struct fixture *s = open_cluster();
+    add_template(s);
+    s->has_short_turns = true;
+    for (unsigned i = 0; i < PODS; i++) {
+        mem_auto char *name = mem_printf("p%u", i);
+        add_pod(s, name, FROM_TEMPLATE);
+        for (uint64_t turns = fixture_random64(s) % 4; turns--;) fixture_turn(s);
+        /* This is what a new leader sees if only the claim was committed. */
+        if (i % 3 == 0) fixture_set_status(s, kind_pod, name, "{'resourceClaimStatuses':[]}");
+        if (fixture_random64(s) % 2) fixture_fail_over(s);
+    }
+    s->has_short_turns = false;
+    assert_int_equal(settled_claims(s), PODS);
+    for (struct actor *a = world_first(s->world, kind_pod, NULL); a; a = world_next(a, NULL))
+        assert_true(resource_claim_is_owned_by(claim_of(s, a->name), a->object));
+    fixture_close(s);
+}
+
+static void generated_names_are_valid_at_any_length(void **state)
+{
+    (void)state;
+    char pod_name[253], entry[63], name[GENERATED_CLAIM_NAME];
+    schema_init();
+    memset(entry, 'e', sizeof entry);
+    for (size_t i = 0; i < sizeof pod_name; i++) pod_name[i] = i % 2 ? '.' : 'p';
+    for (size_t length = 1; length <= sizeof pod_name; length += 2) {
+        const struct object pod = {.id = ident_new(kind_pod, NULL, (struct str){pod_name, length})};
+        for (size_t n = 1; n <= sizeof entry; n++) {
+            generated_claim_name(&pod, (struct str){entry, n}, 0, name);
+            assert_null(name_check_dns_subdomain(str_of(name)));
+            assert_null(strpbrk(name + strlen(name) - 5, "e-."));
+        }
+        ident_unref(pod.id);
+    }
+}
+
+static void a_shared_claim_is_freed_with_its_last_pod(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    add_pod(s, "a", SHARED);
+    add_pod(s, "b", SHARED);
+    add_shared(s, "");
+    assert_int_equal(consumers(s), 2);
+    allocate(s, shared(s), ""); /* This drops the reservations. */
+    assert_int_equal(consumers(s), 2);
+    fixture_delete(s, kind_pod, "a");
+    assert_int_equal(consumers(s), 2);
+    fixture_set_status(s, kind_pod, "b", "{'phase':'Failed'}");
+    assert_int_equal(consumers(s), 1);
+    remove_pod(s, "a");
+    fixture_fail_over(s);
+    assert_int_equal(doc_root(status_doc(shared(s)->status)).count, 0);
+    assert_false(body_has_finalizers(shared(s)->body));
+    fixture_close(s);
+}
+
+static void allocations_of_others_stay(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    add_shared(s, "");
+    assert_true(resource_claim_is_allocated(shared(s)));
+    fixture_delete(s, kind_resourceclaim, "shared");
+    assert_null(shared(s));
+    add_shared(s, "");
+    fixture_set_status(s, kind_resourceclaim, "shared",
+                       "{'allocation':{},'reservedFor':[{'resource':'pods','name':'x','uid':'1'},"
+                       "{'apiGroup':'example.com','resource':'pods','name':'x','uid':'2'}]}");
+    assert_int_equal(consumers(s), 1);
+    fixture_edit(s, kind_resourceclaim, "shared", "metadata.finalizers", "[]");
+    fixture_set_status(
+        s, kind_resourceclaim, "shared",
+        "{'allocation':{},'reservedFor':[{'resource':'pods','name':'x','uid':'1'}]}");
+    assert_int_equal(consumers(s), 0);
+    assert_true(resource_claim_is_allocated(shared(s)));
+    fixture_close(s);
+}
+
+static void write_slice(struct fixture *s, const char *name, int generation, const char *taints)
+{
+    mem_auto char *text = mem_printf(
+        "{'metadata':{'name':'%s'},'spec':{'driver':'d','pool':{'name':'p','generation':%d},"
+        "'devices':[{'name':'gpu-1','taints':" BROKEN "},{'name':'gpu-0','taints':%s}]}}",
+        name, generation, taints);
+    enum command_op op = fixture_has(s, kind_resourceslice, name) ? COMMAND_UPDATE : COMMAND_CREATE;
+    assert_in_range(fixture_send(s, fixture_command(op, kind_resourceslice, text)).http, 200, 201);
+}
+
+static bool is_evicted_after(struct fixture *s, unsigned seconds)
+{
+    pass_seconds(s, seconds);
+    const struct object *pod = fixture_get(s, kind_pod, "a");
+    struct mp why = mp_get(status_condition(pod->status, "DisruptionTarget"), "reason");
+    return pod->deleted_s && mp_is(why, "DeletionByDeviceTaintManager");
+}
+
+static void only_a_current_taint_of_the_own_device_evicts(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    add_shared(s, "{'key':'known','operator':'Exists'}");
+    add_pod(s, "a", SHARED);
+    write_slice(s, "new", 2,
+                "[{'key':'x','effect':'NoSchedule'},{'key':'known','effect':'NoExecute'}]");
+    write_slice(s, "old", 1, BROKEN);
+    assert_false(is_evicted_after(s, 15));
+    write_slice(s, "new", 2, BROKEN);
+    assert_true(is_evicted_after(s, 0));
+    fixture_close(s);
+}
+
+static void a_toleration_counts_from_the_time_of_the_taint(void **state)
+{
+    (void)state;
+    struct fixture *s = open_cluster();
+    add_shared(s, "{'operator':'Exists','effect':'NoExecute','tolerationSeconds':20}");
+    add_pod(s, "a", SHARED);
+    write_slice(s, "s", 1, BROKEN);
+    assert_false(is_evicted_after(s, 15));
+    write_slice(s, "s", 1, "[]");
+    assert_false(is_evicted_after(s, 15));
+    write_slice(s, "s", 1, BROKEN);
+    assert_false(is_evicted_after(s, 15));
+    write_slice(s, "s", 2, BROKEN);
+    fixture_fail_over(s);
+    assert_false(is_evicted_after(s, 4));
+    assert_true(is_evicted_after(s, 1));
+    fixture_close(s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_generated_claim_costs_one_entry_at_each_end),
+        cmocka_unit_test(reports_keep_the_names_and_statuses_stay_shared),
+        cmocka_unit_test(a_pod_waits_for_its_template_and_its_quota),
+        cmocka_unit_test(a_lost_claim_is_replaced),
+        cmocka_unit_test(each_pod_gets_one_claim_through_failovers),
+        cmocka_unit_test(generated_names_are_valid_at_any_length),
+        cmocka_unit_test(a_shared_claim_is_freed_with_its_last_pod),
+        cmocka_unit_test(allocations_of_others_stay),
+        cmocka_unit_test(only_a_current_taint_of_the_own_device_evicts),
+        cmocka_unit_test(a_toleration_counts_from_the_time_of_the_taint),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
