@@ -105,6 +105,18 @@ static const struct scenario {
      .controller = &ephemeral_claims_controller,
      .members = {POD(
          ",'volumes':[{'name':'v','ephemeral':{'volumeClaimTemplate':{" CLAIM_SPEC("") "}}}]")}},
+    {.name = "resource claims",
+     .controller = &resource_claims_controller,
+     .given = {OBJECT("resourceclaimtemplates.resource.k8s.io", "t", ",'spec':{'spec':{}}")},
+     .members = {POD(",'resourceClaims':[{'name':'a','resourceClaimTemplateName':'t'}]")}},
+    {.name = "device taints",
+     .controller = &device_taints_controller,
+     .members = {OBJECT("resourceslices.resource.k8s.io", "s#",
+                        ",'spec':{'pool':{'name':'p#'},'devices':[{'name':'d','taints':[{'effect':"
+                        "'NoExecute'}]}]}"),
+                 OBJECT("resourceclaims.resource.k8s.io", "c#",
+                        ",'status':{'allocation':{'devices':{'results':[{'pool':'p#','device':'d',"
+                        "'tolerations':[{'operator':'Exists'}]}]}}}")}},
     {.name = "ingress",
      .controller = &ingress_status_controller,
      .given = {PROXY},

@@ -329,6 +329,9 @@ static void a_review_goes_by_the_node_that_is_selected(void **state)
     "\",\"name\":\"" owner                                                                         \
     "\",\"uid\":\"u\",\"controller\":true}]},\"spec\":{\"nodeName\":\"n1\"," CONTAINERS "}}"
 #define SLICES "/apis/resource.k8s.io/v1/resourceslices"
+#define SLICE(place)                                                                               \
+    "{\"metadata\":{\"name\":\"s\"},\"spec\":{\"driver\":\"d.io\"," place                          \
+    ",\"pool\":{\"name\":\"p\",\"resourceSliceCount\":1}}}"
 
 static const struct {
     const char *method, *target, *body;
@@ -373,6 +376,13 @@ static const struct {
      "with an owner reference set to itself"},
     {"POST", PODS "/db/eviction", NAMED("db"), "cannot create resource \"pods/eviction\""},
     {"POST", PODS "/m1/eviction", NAMED("m1"), NULL},
+    {"POST", PODS,
+     MIRROR("m9", "n1", ",\"resourceClaims\":[{\"name\":\"a\",\"resourceClaimName\":\"c\"}]"),
+     "can not create pods that reference resourceclaims"},
+    {"POST", SLICES, SLICE("\"nodeName\":\"n2\""), "with spec.nodeName set to itself"},
+    {"POST", SLICES, SLICE("\"allNodes\":true"), "with spec.nodeName set to itself"},
+    {"POST", SLICES, SLICE("\"nodeName\":\"n1\""), NULL},
+    {"PATCH", SLICES "/s", LABEL("a"), NULL},
     {"DELETE", SLICES "?fieldSelector=spec.nodeName%3Dn1", "", NULL},
     {"DELETE", SLICES "?fieldSelector=spec.nodeName%3Dn2", "", "cannot deletecollection"},
     {"DELETE", SLICES "?fieldSelector=spec.nodeName!%3Dn1", "", "cannot deletecollection"},
