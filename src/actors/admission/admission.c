@@ -103,6 +103,7 @@ static const struct {
      .on = ON_CREATE | MUTATES,
      .admit = admit_runtime_class,
      .bit = ADMIT_RUNTIME_CLASS},
+    {.kind = &kind_pod, .on = ON_CREATE, .admit = admit_claim_count},
     {.kind = &kind_pod, .on = ON_CREATE, .admit = admit_seccomp},
     {.kind = &kind_pod, .on = ON_CREATE, .admit = admit_apparmor},
     {.kind = &kind_pod,

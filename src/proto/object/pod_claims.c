@@ -20,9 +20,12 @@ struct pod_claim pod_claims_in(struct mp spec, struct mp status)
 /* Reads the name of the generated claim from the status. Returns false if the entry needs no claim. */
 static bool pod_claim_read_status(struct pod_claim *c)
 {
-    for (struct mp_iter it = mp_items(c->statuses); mp_iter_next(&it);) {
-        if (!str_eq(mp_str(mp_get(it.value, "name")), c->name)) continue;
-        c->claim = mp_str(status_value(c->status, mp_get(it.value, "resourceClaimName")));
+    /* The search continues behind the last match, because both lists usually have the same order. */
+    struct mp_iter *it = &c->next_status;
+    for (uint32_t left = mp_items(c->statuses).left; left; left--) {
+        if (!it->left) *it = mp_items(c->statuses);
+        if (!mp_iter_next(it) || !str_eq(mp_str(mp_get(it->value, "name")), c->name)) continue;
+        c->claim = mp_str(status_value(c->status, mp_get(it->value, "resourceClaimName")));
         return c->claim.n > 0;
     }
     return true;

@@ -28,6 +28,7 @@ struct pod_claim {
     struct mp_iter entries;
     struct object_status status;
     struct mp statuses;
+    struct mp_iter next_status;
 };
 struct pod_claim pod_claims(const struct object *pod);
 /* Works like pod_claims for a pod's spec and its whole status. */

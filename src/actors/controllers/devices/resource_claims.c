@@ -105,6 +105,7 @@ static bool generate_claims(struct resource_claims *c, struct work_item *item,
         if (generate_claim(c, item, pod, &entry, name) && !str_is(entry.claim, name))
             status = pod_status_with_claim(status ? status : status_whole(pod->status), entry.name,
                                            name);
+        if (work_item_has_sent(item) && work_item_yields(item)) break;
     }
     if (!status) return is_complete;
     struct command *command = command_on_version(COMMAND_STATUS, pod, item->queue->user, 0);

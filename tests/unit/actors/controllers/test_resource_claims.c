@@ -199,6 +199,36 @@ static void each_pod_gets_one_claim_through_failovers(void **state)
     fixture_close(s);
 }
 
+static void many_claims_take_many_turns_and_too_many_are_refused(void **state)
+{
+    (void)state;
+    enum { MOST = 128 };
+    struct fixture *s = open_cluster();
+    buf_auto struct buf entries = BUF_INIT;
+    add_template(s);
+    for (unsigned i = 0; i < MOST; i++)
+        buf_printf(&entries, ",{'name':'c%u','resourceClaimTemplateName':'one'}", i);
+    mem_auto char *spec = mem_printf("'resourceClaims':[%s]", entries.data + 1);
+    mem_auto char *larger = mem_printf(
+        "{'metadata':{'name':'b'},'spec':{'resourceClaims':[{'name':'x'}%s]}}", entries.data);
+    assert_non_null(strstr(fixture_try_create(s, kind_pod, larger).message, "at most 128"));
+    add_pod(s, "a", spec);
+    s->has_short_turns = true;
+    fixture_turn(s);
+    assert_in_range(world_count(s->world, kind_resourceclaim), 0, 1);
+    s->has_short_turns = false;
+    assert_int_equal(settled_claims(s), MOST);
+    /* The replacement of the first claim comes last in the status. */
+    fixture_edit(s, kind_resourceclaim, claim_of(s, "a")->id->name, "metadata.ownerReferences",
+                 "[]");
+    assert_int_equal(settled_claims(s), MOST + 1);
+    for (struct pod_claim c = pod_claims(fixture_get(s, kind_pod, "a")); pod_claim_next(&c);) {
+        mem_auto char *prefix = mem_printf("a-%.*s-", STR_ARGS(c.name));
+        assert_true(str_starts(c.claim, prefix));
+    }
+    fixture_close(s);
+}
+
 static void generated_names_are_valid_at_any_length(void **state)
 {
     (void)state;
@@ -320,6 +350,7 @@ int main(void)
         cmocka_unit_test(a_pod_waits_for_its_template_and_its_quota),
         cmocka_unit_test(a_lost_claim_is_replaced),
         cmocka_unit_test(each_pod_gets_one_claim_through_failovers),
+        cmocka_unit_test(many_claims_take_many_turns_and_too_many_are_refused),
         cmocka_unit_test(generated_names_are_valid_at_any_length),
         cmocka_unit_test(a_shared_claim_is_freed_with_its_last_pod),
         cmocka_unit_test(allocations_of_others_stay),
