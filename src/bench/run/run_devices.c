@@ -1,5 +1,5 @@
-/* The steps of dynamic resource allocation, in which the client acts as a driver or as a scheduler. In a cluster that is
- * not temporary, they use only the nodes and devices that a benchmark has created. */
+/* The steps of dynamic resource allocation, in which the client acts as a driver or as a scheduler. In a cluster that
+ * is not temporary, they use only the nodes and devices that a benchmark has created. */
 #include "bench/run/run_internal.h"
 
 #include "base/clock.h"

@@ -9,8 +9,8 @@
 #include "actors/scheduler/nodes/node_table.h"
 
 /* The first lanes are the resources, and the next one is 0 without a free pod slot, and otherwise 1 plus the number of
- * devices for ResourceClaims. Each remaining lane combines the pod slot, CPU and memory, for one ratio of memory to CPU.
- * Without those lanes, a set in which some nodes lack CPU and all others lack memory would seem to have space.
+ * devices for ResourceClaims. Each remaining lane combines the pod slot, CPU and memory, for one ratio of memory to
+ * CPU. Without those lanes, a set in which some nodes lack CPU and all others lack memory would seem to have space.
  *
  * A node's first SPACE_EXTENDED extended resources have lanes, in the order of its own list. Summaries can therefore
  * be combined only for nodes that offer the same resources. */

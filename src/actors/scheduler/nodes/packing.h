@@ -15,8 +15,8 @@ enum { PACKING_LEVELS = 4 };
 /* Returns the pod's requests, plus what must remain on a node of this size at this level. */
 struct resource_row packing_needs(const struct node_size *size, const struct pod_view *pod,
                                   unsigned level);
-/* Returns the rank at this level of a node that has accelerators. Smaller is better. Ranks are below 1 << 19, and so far
- * apart that the number of pods with the same owner can be added as the next criterion. */
+/* Returns the rank at this level of a node that has accelerators. Smaller is better. Ranks are below 1 << 19, and so
+ * far apart that the number of pods with the same owner can be added as the next criterion. */
 uint32_t packing_rank_at(const struct node_size *size, const struct pod_view *pod, unsigned level);
 /* Returns the rank at the first level that the node reaches, or 0 if it has no accelerators. */
 uint32_t packing_rank(const struct node_row *row, const struct node_size *size,
