@@ -18,7 +18,7 @@ static void inventory_changed(void *ctx, istr node, bool may_help)
 {
     struct scheduler *s = ctx;
     s->helped |= may_help;
-    s->devices.is_stale |= !node && s->devices.index.has_verdicts;
+    s->devices.is_stale |= !node;
     int64_t index = node ? node_table_index(&s->placer.nodes, node) : -1;
     if (index >= 0) buf_append(&s->devices.uncounted, &index, sizeof index);
 }
@@ -100,9 +100,12 @@ bool devices_need_another_search(struct scheduler *s, const struct pod_view *pod
         node_table_renew(t, t->rows[index].name);
         return true;
     }
-    for (uint32_t i = 0; i < t->count; i++)
-        if (t->rows[i].object) node_table_renew(t, t->rows[i].name);
-    s->devices.is_stale = s->devices.index.has_verdicts = false;
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (!t->rows[i].object) continue;
+        devices_count(s, t->rows[i].name);
+        node_table_renew(t, t->rows[i].name);
+    }
+    s->devices.is_stale = false;
     return true;
 }
 
@@ -138,6 +141,10 @@ void pending_find_devices(struct scheduler *s, struct pending *p)
     if (view->resource_claims) {
         struct device_source from = devices_source(s);
         p->devices = pod_devices_new(&from, pending_object(s, p), view);
+    }
+    if (!p->devices || p->devices->problem) {
+        device_need_unref(&s->devices.index, p->moved_need);
+        p->moved_need = NULL;
     }
     pod_devices_free(before);
 }
@@ -227,6 +234,19 @@ static void resource_claim_changed(struct scheduler *s, const struct change *c)
         pending_devices_changed(s, queue_find(&s->queue, (const struct uid *)(users.data + at)));
 }
 
+/* The inventory names no node if a pool spans several, but packing needs their counts without delay. */
+static void slice_nodes_changed(struct scheduler *s, const struct object *slice)
+{
+    struct mp spec = doc_path(slice ? slice->body : NULL, "spec");
+    struct mp_iter devices = mp_items(mp_get(spec, "devices"));
+    for (struct mp part = spec;; part = devices.value) {
+        struct str name = mp_str(mp_get(part, "nodeName"));
+        istr node = name.n ? istr_find(name) : NULL;
+        if (node) devices_count(s, node);
+        if (!mp_iter_next(&devices)) return;
+    }
+}
+
 void devices_changed(struct scheduler *s, const struct change *c)
 {
     const struct object *o = change_object(c);
@@ -238,4 +258,7 @@ void devices_changed(struct scheduler *s, const struct change *c)
     else if (o->id->kind == kind_deviceclass)
         device_inventory_set_class(s->devices.index.inventory, object_name(o), body);
     devices_update_nodes(s);
+    if (o->id->kind != kind_resourceslice) return;
+    slice_nodes_changed(s, c->before);
+    slice_nodes_changed(s, c->after);
 }

@@ -2,6 +2,7 @@
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/controller.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod_claims.h"
 
@@ -65,15 +66,23 @@ void devices_suppose_end(struct scheduler *s, const struct pending *p, struct po
 }
 
 /* Returns the node that the pod would get without its movable allocations, or NULL. */
-static const struct object *node_after_move(struct scheduler *s, const struct pending *p,
+static const struct object *node_after_move(struct scheduler *s, struct pending *p,
                                             bool may_preempt)
 {
+    enum { NETWORK_MOVE_MS = 30000 };
+    uint64_t now_ms = controller_now_ms(s->system);
+    if (now_ms < p->move_due_ms[may_preempt]) return NULL;
     struct pod_devices *moved = devices_suppose_moved(s, p);
+    if (moved->need) moved->need->refs++;
+    device_need_unref(&s->devices.index, p->moved_need);
+    p->moved_need = moved->need;
     devices_need_another_search(s, &moved->view, -1); /* This discards outdated verdicts. */
     int64_t index = may_preempt ? preemption_best(&s->preemption, &moved->view)
                                 : placer_best(&s->placer, &moved->view);
     s->helped |= devices_resume(s);
     devices_suppose_end(s, p, moved);
+    /* Supposing that network-attached devices are free outdates all nodes, so it must be rare. */
+    if (index < 0 && s->devices.is_stale) p->move_due_ms[may_preempt] = now_ms + NETWORK_MOVE_MS;
     return index < 0 ? NULL : s->placer.nodes.rows[index].object;
 }
 

@@ -11,7 +11,7 @@ struct scheduler_devices {
     struct device_index index;
     /* Counts the inventories, because a binding in flight can outlive the one in which it occupies devices. */
     uint64_t generation;
-    /* A class or a device of several nodes has changed, so rankings may have wrong verdicts for any node. */
+    /* A class or a device of several nodes has changed, so any node may have wrong verdicts and counts. */
     bool is_stale;
     bool
         has_freed; /* A claim has lost its allocation since the blocked groups were last retried. */

@@ -79,6 +79,24 @@ void pod_send_binding(struct scheduler *s, struct pending *p)
     system_send(s->system, c);
 }
 
+/* Counts a search that was too slow to check the devices of all nodes. Returns true if the group has had its share. */
+static bool pod_group_is_too_slow(const struct scheduler *s, struct pod_group *group)
+{
+    enum { SLOW_ROUNDS_MAX = 16 };
+    if (!s->devices.index.deferred.len || ++group->slow_rounds < SLOW_ROUNDS_MAX) return false;
+    group->slow_rounds = 0;
+    return true;
+}
+
+/* Lets the other groups go ahead. The search continues with the next retry. */
+static unsigned pod_group_yield(struct scheduler *s, struct pod_group *group)
+{
+    devices_resume(s);
+    queue_block(&s->queue, group);
+    s->helped = true;
+    return 0;
+}
+
 /* Schedules the first pod of a group. It binds the pod to a node, preempts other pods for it, or blocks the group.
  * The group stays ready if an index is not up to date yet. Returns the number of commands sent. */
 static unsigned pod_schedule(struct scheduler *s, struct pending *p)
@@ -97,6 +115,10 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     int64_t index = -1;
     if (!tried || placer_may_fit_now(&s->placer, pod, since))
         index = placer_try_best(&s->placer, pod);
+    if (pod_group_is_too_slow(s, group)) {
+        if (index < 0) return pod_group_yield(s, group);
+        devices_resume(s); /* The best node so far is good enough. */
+    }
     counts->is_searching = devices_need_another_search(s, pod, index) || index == PLACER_UNFINISHED;
     if (counts->is_searching) return 0;
     histogram_add(&counts->searches, controller_now_ms(s->system) - counts->attempt_began_ms);
@@ -112,6 +134,7 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     }
     unsigned moved = devices_abandon(s, p) + devices_move(s, p, false);
     unsigned sent = may && !moved ? evict_for(s, p) : 0;
+    if (!sent && pod_group_is_too_slow(s, group)) return pod_group_yield(s, group);
     if (sent || devices_resume(s)) return sent;
     if (preempts && !moved) moved = devices_move(s, p, true);
     counts->unschedulable++;

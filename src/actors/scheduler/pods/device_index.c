@@ -100,7 +100,6 @@ struct device_outcome device_need_check(struct device_index *x, struct device_ne
                                         struct device_node node, struct buf *why)
 {
     const struct slow_verdict *known = map_get(&need->slow, &node.name, sizeof node.name);
-    x->has_verdicts = true;
     if (known && known->version == node.version) {
         if (why && known->why.len) buf_append(why, known->why.data, known->why.len);
         return known->outcome;

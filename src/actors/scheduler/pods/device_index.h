@@ -14,7 +14,6 @@ struct device_index {
      * names are appended to `deferred`. The scheduler resets both when it has those nodes checked again. */
     uint64_t slow_steps;
     struct buf deferred;
-    bool has_verdicts; /* A node has been checked since all nodes last got new versions. */
 };
 
 /* The name of a ResourceClaim that pending pods use. The claim need not exist. */

@@ -198,6 +198,7 @@ void queue_remove(struct queue *q, struct pending *p)
     queue_leave(q, p);
     map_del(&q->by_uid, &p->uid, sizeof p->uid);
     doc_unref(p->body);
+    if (p->moved_need) device_need_unref(p->devices->index, p->moved_need);
     pod_devices_free(p->devices);
     pod_with_claims_free(p->with_claims);
     mem_free(p);

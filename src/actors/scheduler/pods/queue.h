@@ -30,8 +30,9 @@ struct pod_group {
     uint64_t order;   /* The order of the group's first pod, valid while the group is ready. */
     struct tree pods; /* The group's pods, sorted by order. A group is never empty. */
     /* These two fields describe the last scheduling attempt, for placer_may_fit_now. */
-    bool tried;        /* The last attempt found no node. */
-    uint64_t tried_at; /* The node table's sequence number at the last attempt. */
+    bool tried;           /* The last attempt found no node. */
+    uint64_t tried_at;    /* The node table's sequence number at the last attempt. */
+    uint32_t slow_rounds; /* Counts the searches that were too slow to check all devices. */
     /* The remaining fields track the FailedScheduling message and how far it has been reported (report.c). */
     struct buf message; /* The reason why no node fits, or empty if it is not known yet. */
     size_t first_half;  /* The length of the message without the part about preemption. */
@@ -61,7 +62,10 @@ struct pending {
     struct pod_devices *devices;
     /* The devices that are kept for the pod while it waits for victims or volumes, or NULL. */
     struct device_hold *hold;
-    bool awaits_claim; /* The pod is in queue.later only until a ResourceClaim changes. */
+    /* What the pod would need without its unused allocations, or NULL. It is kept so that a slow search continues. */
+    struct device_need *moved_need;
+    uint64_t move_due_ms[2]; /* The earliest next such search, without and with preemption. */
+    bool awaits_claim;       /* The pod is in queue.later only until a ResourceClaim changes. */
     /* The node that was chosen for the pod, while the binding is in flight or the pod's claims are getting their
      * volumes there. It is NULL otherwise. */
     istr assumed;

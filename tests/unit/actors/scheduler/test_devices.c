@@ -323,25 +323,51 @@ static void full_nodes_and_nodes_without_devices_are_not_examined(void **state)
 static void slow_selectors_are_spread_over_turns(void **state)
 {
     (void)state;
-    enum { NODES = 30 };
+    enum { NODES = 100 };
     struct sched_fixture p = dra_open(NODES, 0);
     for (unsigned i = 1; i <= NODES; i++) {
         mem_auto char *name = mem_printf("n%u", i),
                       *more = mem_printf(",'attributes':{'n':{'int':%u}}", i);
-        dra_create_slice(&p, name, 4, more);
+        dra_create_slice(&p, name, 1, more);
     }
 #define TEN "[0,1,2,3,4,5,6,7,8,9]"
     fixture_edit(p.fixture, kind_deviceclass, "gpu", "spec.selectors",
-                 "[{'cel':{'expression':'" TEN ".all(a," TEN ".all(b," TEN ".all(c,a+b+c>=0)))"
-                 "&&device.attributes[device.driver].n==17'}}]");
+                 "[{'cel':{'expression':'" TEN ".all(a," TEN ".all(b," TEN
+                 ".all(c,[0,1,2,3].all(d,a+b+c+d>=0))))"
+                 "&&device.attributes[device.driver].n==0'}}]");
     dra_create_claim(&p, "x", 1);
     sched_create_pod(&p, "a", USES("x"));
-    p.fixture->has_short_turns = true;
-    fixture_turn(p.fixture);
-    assert_string_equal(sched_node_of(&p, "a"), "");
-    sched_advance(&p, 2000);
-    assert_string_equal(sched_node_of(&p, "a"), "n17");
+    sched_create_pod(&p, "plain", NULL);
+    fixture_settle(p.fixture);
+    assert_string_not_equal(sched_node_of(&p, "plain"), "");
     assert_int_equal(sched_count_events(&p, "a", "FailedScheduling"), 0);
+    sched_advance(&p, 15000);
+    dra_assert_waits(&p, "a", "100 cannot allocate all claims");
+    dra_create_node(&p, 0, 0);
+    dra_create_slice(&p, "n0", 1, ",'attributes':{'n':{'int':0}}");
+    sched_advance(&p, 1100);
+    assert_string_equal(sched_node_of(&p, "a"), "n0");
+    sched_close(&p);
+}
+
+static void devices_may_name_their_nodes(void **state)
+{
+    (void)state;
+    struct sched_fixture p = dra_open(50, 0);
+    for (unsigned i = 0; i < 5; i++) { /* Pods of several shapes make the ranking a shared one. */
+        mem_auto char *name = mem_printf("p%u", i), *cpu = mem_printf("%um", i + 1);
+        sched_create_cpu_pod(&p, name, cpu, NULL);
+    }
+    dra_create(
+        &p, kind_resourceslice,
+        "{'metadata':{'name':'s'},'spec':{'driver':'gpu.example.com',"
+        "'perDeviceNodeSelection':true,'pool':{'name':'p','generation':1,'resourceSliceCount':1},"
+        "'devices':[{'name':'a','nodeName':'n7'},{'name':'b','nodeName':'n8'}]}}");
+    sched_advance(&p, 10);
+    sched_create_pod(&p, "a", USES_TEMPLATE);
+    sched_create_pod(&p, "b", USES_TEMPLATE);
+    sched_advance(&p, 100);
+    assert_int_equal(dra_count_bound(&p), 7);
     sched_close(&p);
 }
 
@@ -362,6 +388,7 @@ int main(void)
         cmocka_unit_test(binding_conditions_delay_the_binding),
         cmocka_unit_test(a_replayed_pod_is_not_tied_to_its_recorded_allocation),
         cmocka_unit_test(full_nodes_and_nodes_without_devices_are_not_examined),
+        cmocka_unit_test(devices_may_name_their_nodes),
         cmocka_unit_test(slow_selectors_are_spread_over_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
