@@ -1,5 +1,6 @@
 #include "actors/remote_nodes/remotes_internal.h"
 #include "base/intern.h"
+#include "proto/node/network_providers.h"
 #include "proto/object/condition.h"
 #include "proto/object/pod.h"
 
@@ -259,7 +260,7 @@ const struct object *remotes_find_networked_pod(struct remotes *r, istr node)
     for (size_t i = 0; remote && (id = map_next(&remote->pods, &i));) {
         const struct object *pod = remotes_pod(r, id);
         if (pod && !pod_is_finished(pod) && status_path(pod->status, "podIP").type != MP_END &&
-            !mp_bool(doc_path(pod->body, "spec.hostNetwork"), false))
+            network_providers_bind_pod(pod->body))
             return pod;
     }
     return NULL;

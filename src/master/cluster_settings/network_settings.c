@@ -111,15 +111,15 @@ int network_settings_check_change(const struct cluster_settings *c, const struct
         return 0;
     const struct object *pod = find_pod_to_move(c, providers);
     if (!pod) return 0;
-    return error_set(
-        err, E_CONFLICT,
-        "pod-network cannot change to %s while pods use the current network. Drain all nodes, "
-        "delete "
-        "DaemonSets without hostNetwork, %s, and uncordon the nodes. One such pod is %s/%.*s",
-        settings_get(next, SETTING_POD_NETWORK),
-        providers & PROVIDERS_EXTERNAL_PODS ? "apply the setting, install the plugin"
-                                            : "remove the plugin, reboot, apply the setting",
-        pod->id->ns, STR_ARGS(object_name(pod)));
+    return error_set(err, E_CONFLICT,
+                     "pod-network cannot change to %s while pods use the current network. Drain "
+                     "all nodes, delete DaemonSets that use it or cluster DNS, %s, and uncordon "
+                     "the nodes. One such pod is %s/%.*s",
+                     settings_get(next, SETTING_POD_NETWORK),
+                     providers & PROVIDERS_EXTERNAL_PODS
+                         ? "apply the setting, install the plugin"
+                         : "remove the plugin, reboot, apply the setting",
+                     pod->id->ns, STR_ARGS(object_name(pod)));
 }
 
 /* --- Problems --- */

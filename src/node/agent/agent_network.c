@@ -369,8 +369,10 @@ void agent_network_follow(struct agent *a)
 
 void agent_network_retry(struct agent *a)
 {
-    const struct agent_network *n = &a->network;
-    if (n->refused[0] && n->told.range_count && a->link.welcomed && ranges_try(a)) ranges_serve(a);
+    struct agent_network *n = &a->network;
+    if (!n->refused[0] || !n->told.range_count || !a->link.welcomed) return;
+    n->told.providers = agent_providers_choose(a);
+    if (ranges_try(a)) ranges_serve(a);
 }
 
 /* Points the Service `kubernetes` at the shared API address if the node reaches only that, and at the masters' own
@@ -411,9 +413,12 @@ bool agent_network_ip_is_stale(const struct agent_pod *p)
     const struct pod_network *pods = &p->agent->network.pods;
     struct ip ip;
     /* A plugin may assign any address. */
-    if (pods->providers & PROVIDERS_STANDARD_CNI) return false;
+    if (pods->providers & PROVIDERS_EXTERNAL_PODS) return false;
     if (!pods->range_count || !ip_parse(str_of(p->brief.ip), &ip)) return false;
     for (unsigned i = 0; i < pods->range_count; i++)
         if (ip_range_contains(pods->ranges[i], ip)) return false;
-    return true;
+    /* Multus can give a pod another default network, but addresses of the cluster's ranges are always built in. */
+    const struct ip_range *all = p->agent->network.all_pods;
+    return !(pods->providers & PROVIDERS_STANDARD_CNI) || ip_range_contains(all[0], ip) ||
+           ip_range_contains(all[1], ip);
 }

@@ -15,10 +15,23 @@ static int check_no_pod_is_attached(const struct agent *a, struct error *err)
 {
     const struct agent_pod *p;
     for (size_t i = 0; a->network.pods.range_count && (p = map_next(&a->pods, &i));)
-        if ((p->worker.sandbox == SANDBOX_READY || p->worker.busy) && needs_pod_network(&p->brief))
+        if ((p->worker.sandbox == SANDBOX_READY || p->worker.busy) &&
+            network_providers_bind_pod(p->brief.body))
             return error_set(err, E_BUSY,
                              "pods still use its previous network. Drain the node, and remove its "
-                             "other pods without hostNetwork");
+                             "other pods that use that network or cluster DNS");
+    return 0;
+}
+
+/* A restart of containerd would fail a container that is just starting. */
+static int check_runtime_is_idle(const struct agent *a, struct error *err)
+{
+    const struct agent_pod *p;
+    for (size_t i = 0; a->network.pods.range_count && (p = map_next(&a->pods, &i));)
+        if (p->worker.busy)
+            return error_set(err, E_BUSY,
+                             "it waits until no container is starting or stopping. If that lasts, "
+                             "cordon the node");
     return 0;
 }
 
@@ -31,6 +44,8 @@ unsigned agent_providers_choose(struct agent *a)
     p->obstacle = (struct error){0};
     if ((p->wanted ^ current) & PROVIDERS_EXTERNAL_PODS)
         rc = check_no_pod_is_attached(a, &p->obstacle);
+    if (!rc && (p->wanted ^ current) & PROVIDERS_STANDARD_CNI)
+        rc = check_runtime_is_idle(a, &p->obstacle);
     if (!rc && p->wanted & PROVIDERS_STANDARD_CNI) rc = standard_cni_claim(a->dir, &p->obstacle);
     return rc ? (p->wanted & ~(unsigned)POD_NETWORK) | (current & POD_NETWORK) : p->wanted;
 }
@@ -75,8 +90,8 @@ void agent_providers_changed(struct agent *a)
 {
     const unsigned providers = a->network.pods.providers;
     if (pod_settings_need_bridge_filter(providers)) pod_settings_load_bridge_filter();
-    /* The next poll would come too late for the first status and the first pods. */
-    if (providers & PROVIDERS_EXTERNAL_PODS) {
+    /* The next poll would come too late for the first status and the first pods. Only one thread may check. */
+    if (!a->polling && providers & PROVIDERS_EXTERNAL_PODS) {
         buf_auto struct buf problem = BUF_INIT, advice = BUF_INIT;
         (void)runtime_check(a->runtime, &problem, &advice);
         snprintf(a->problem, sizeof a->problem, "%s", str_not_null(problem.data));

@@ -49,3 +49,9 @@ unsigned network_providers_of(const struct object *node, struct str *obstacle)
     const struct mp condition = status_condition(node->status, PROVIDERS_CONDITION);
     return network_providers_read(mp_str(mp_get(condition, "message")), obstacle);
 }
+
+bool network_providers_bind_pod(const struct doc *body)
+{
+    return !mp_bool(doc_path(body, "spec.hostNetwork"), false) ||
+           mp_is(doc_path(body, "spec.dnsPolicy"), "ClusterFirstWithHostNet");
+}

@@ -34,3 +34,8 @@ unsigned network_providers_read(struct str text, struct str *obstacle);
 struct object;
 /* Returns the mask that a Node reports. */
 unsigned network_providers_of(const struct object *node, struct str *obstacle);
+
+struct doc;
+/* Returns whether a running pod with this body would lose its address or its DNS server if another pod network took
+ * over. */
+bool network_providers_bind_pod(const struct doc *body);
