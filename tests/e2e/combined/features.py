@@ -207,6 +207,36 @@ class NodeBehindNat(Feature):
         self.node.start("node")
 
 
+class Devices(Feature):
+    """Each new pod gets a device that no other has, and the history of both sites names every holder."""
+    API, PODS = "/apis/resource.k8s.io/v1", "/api/v1/namespaces/devices/pods"
+
+    def set_up(self) -> None:
+        master = self.installation.voter
+        self.pods: list[str] = []
+        master.put("/api/v1/namespaces", "devices")
+        master.put(f"{self.API}/deviceclasses", "gpu", spec={})
+        master.put(f"{self.API}/resourceslices", "gpus", spec={
+            "driver": "gpu.example.com", "allNodes": True, "devices": [{"name": f"gpu-{k}"} for k in range(128)],
+            "pool": {"name": "rack", "generation": 1, "resourceSliceCount": 1}})
+        master.put(f"{self.API}/namespaces/devices/resourceclaimtemplates", "gpu", spec={
+            "spec": {"devices": {"requests": [{"name": "gpu", "exactly": {"deviceClassName": "gpu"}}]}}})
+
+    def check(self) -> None:
+        i = self.installation
+        if i.voter.program != LOGSHIP:  # The last release stores the objects above, but refuses such pods.
+            return
+        self.pods.append(f"pod-{i.step}")
+        i.voter.put(self.PODS, self.pods[-1], spec={
+            "containers": [{"name": "c", "image": "i"}],
+            "resourceClaims": [{"name": "gpu", "resourceClaimTemplateName": "gpu"}]})
+
+        def holders(master: Host) -> list[str]:
+            return sorted({row["device"]: row["pod"] for row in master.get("/logship/past/devices")["items"]}.values())
+        for master in i.voter, i.follower:
+            eventually(lambda: holders(master), every=POLL_SECONDS, equals=sorted(self.pods))
+
+
 class ClusterSet(Feature):
     """A change of an exported Service reaches the other cluster, in both directions."""
     API = "/apis/multicluster.x-k8s.io/v1beta1/namespaces/default"
@@ -395,4 +425,4 @@ def first_key(file: pathlib.Path) -> str:
 
 # The features are set up in this order. Retention comes early, so that compression begins during the other setups.
 FEATURES = [Erasure, Retention, Compression, Sites, Settings, Logins, Audit, FloatingAddress, NodeBehindNat, ClusterSet,
-            Backups, Writes]
+            Devices, Backups, Writes]
