@@ -1,5 +1,6 @@
 #include "node/runtime/runtime_features.h"
 
+#include "base/clock.h"
 #include "base/intern.h"
 #include "base/mem.h"
 #include "node/host/paths.h"
@@ -54,11 +55,14 @@ uint32_t runtime_features_of_handler(struct mp features, const char *handler)
 void runtime_features_note(struct runtime *r, const Cri__StatusResponse *status)
 {
     buf_auto struct buf features = BUF_INIT;
-    if (status->n_runtime_handlers && !r->has_probed_id_maps) {
+    /* The probe can also fail for a passing lack of memory or processes. */
+    enum { PROBE_AGAIN_MS = 60 * 1000 };
+    if (status->n_runtime_handlers && !r->kernel_maps_ids &&
+        clock_now_ms() >= r->id_maps_probe_ms) {
         /* Nearly every pod has a token on this tmpfs, the last common file system to get ID mappings. */
         mem_auto char *tmpfs = mem_printf("%s/run", r->dir);
         r->kernel_maps_ids = user_ids_can_map(tmpfs);
-        r->has_probed_id_maps = true;
+        r->id_maps_probe_ms = clock_now_ms() + PROBE_AGAIN_MS;
     }
     runtime_features_put(status, r->kernel_maps_ids, &features);
     r->features = istr_get(buf_str(&features));

@@ -37,7 +37,8 @@ struct runtime {
     struct node_offer offer;
     struct buf huge_pages; /* The storage for offer.huge_pages. */
     _Atomic istr features; /* The encoded result of runtime_features, or NULL. */
-    bool has_probed_id_maps, kernel_maps_ids;
+    atomic_bool kernel_maps_ids;
+    _Atomic uint64_t id_maps_probe_ms; /* When a failed probe of ID mappings is repeated. */
     struct node_amounts allocatable;
     int64_t pods_memory; /* This is as in struct runtime_options. */
     struct pid_policy pids;
