@@ -34,10 +34,10 @@ enum feature {
     FEATURE_SITES,
     FEATURE_DELTAS,
     FEATURE_COMPRESSED_TRANSFER,
-        FEATURE_DEVICES,
+    FEATURE_DEVICES,
     FEATURE_NODE_FEATURES,
     FEATURE_NETWORK_PROVIDERS,
-FEATURE_COUNT
+    FEATURE_COUNT
 };
 
 /* Three features were released without a level of their own, so masters announce them by name in their peer status.
@@ -87,13 +87,13 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     /* An entry may store a document as its difference from an earlier one (listed_doc.h). */
     [FEATURE_DELTAS] = {.level = 8},
     /* Masters accept history and keyframes in compressed form. */
-    [FEATURE_COMPRESSED_TRANSFER] = {.level = 8},    /* Pods may have resource claims. An older leader would bind such a pod without allocating its devices. */
+    [FEATURE_COMPRESSED_TRANSFER] = {.level = 8},
+    /* Pods may have resource claims. An older leader would bind such a pod without allocating its devices. */
     [FEATURE_DEVICES] = {.level = 9},
     /* Pods may use fields that only some nodes support. An older leader would bind such a pod to any node. */
     [FEATURE_NODE_FEATURES] = {.level = 9},
     /* Parts of the cluster network may be left to other programs. An older master would not tell the nodes. */
     [FEATURE_NETWORK_PROVIDERS] = {.level = 9},
-
 };
 
 static inline uint64_t feature_level(enum feature f)

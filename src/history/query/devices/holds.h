@@ -36,8 +36,8 @@ bool holds_pod_needs_devices(const struct doc *body);
 /* Returns the version that was last applied, or NULL. */
 struct object *holds_object(struct holds *h, const struct kind *kind, struct str ns,
                             struct str name);
-/* Applies the next version of a pod or a claim, which is NULL after its removal. For the state at which a period starts,
- * `at` has no revision, and the pods must come before the claims. */
+/* Applies the next version of a pod or a claim, which is NULL after its removal. For the state at which a period
+ * starts, `at` has no revision, and the pods must come before the claims. */
 void holds_apply(struct holds *h, const struct ident *id, struct object *after,
                  struct hold_moment at);
 
