@@ -6,7 +6,6 @@
 #include "actors/admission/admission_cache.h"
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/admission/plugins/account_volume.h"
-#include "actors/admission/plugins/cluster_level.h"
 #include "actors/admission/plugins/device_admin.h"
 #include "actors/admission/plugins/node_taint.h"
 #include "actors/admission/plugins/plugin.h"
@@ -46,6 +45,11 @@ struct admission {
     struct rule_index rules;
     struct role_journal roles;
 };
+
+static uint64_t admission_level(const struct admission *a)
+{
+    return a->world->format > a->supported_level ? a->world->format : a->supported_level;
+}
 
 /* These flags say when a plugin runs. A plugin with MUTATES also runs before mutating webhooks, so that they see its
  * changes. The other plugins validate the final object or allocate something for it. */
@@ -166,6 +170,7 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     doc_auto struct doc *whole = doc_whole(body);
     struct admission_request r = {.world = w,
                                   .issuer = all->issuer,
+                                  .level = admission_level(all),
                                   .token_secrets = all->older_nodes > 0 && all->has_legacy_behavior,
                                   .has_legacy_behavior = all->has_legacy_behavior,
                                   .security_waits = all->security_waits,
@@ -362,11 +367,6 @@ void admission_set_security(struct admission *a, bool enforced)
     a->rules.is_enforced = enforced;
     rule_index_restored(&a->rules);
     admission_cache_clear(&a->cache);
-}
-
-uint64_t admission_level(const struct admission *a)
-{
-    return a->world->format > a->supported_level ? a->world->format : a->supported_level;
 }
 
 void admission_set_supported_level(struct admission *a, uint64_t level)

@@ -51,6 +51,8 @@ struct doc *admission_taint_node(const struct admission *a, struct doc *body,
 /* Sets whether Pod Security is enforced and admission webhooks and policies are called. They are switched off while a
  * master of an older version also accepts writes. */
 void admission_set_security(struct admission *a, bool enforced);
+/* Sets the level that all masters support. It starts as LEVEL_NEWEST. */
+void admission_set_supported_level(struct admission *a, uint64_t level);
 
 /* Returns a new reference to the initial status of an object with this admitted body, or NULL if it has no status. */
 typedef struct doc *initial_status_fn(const struct command *c, const struct doc *body);

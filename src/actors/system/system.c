@@ -1,6 +1,5 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
-#include "actors/admission/plugins/cluster_level.h"
 #include "actors/admission/quotas/quota.h"
 #include "actors/objects/world/world_bases.h"
 #include "actors/system/reserved_secrets.h"

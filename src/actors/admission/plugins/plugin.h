@@ -13,6 +13,7 @@ struct admission_request {
     const struct token_issuer *issuer; /* The token issuer, or NULL if there is none. */
     /* Pods mount a token Secret instead of a bound token (see account_volume.h). */
     bool token_secrets;
+    uint64_t level; /* The cluster level that all masters support. */
     /* The cluster runs with legacy behavior (see proto/object/legacy_behavior.h). */
     bool has_legacy_behavior;
     bool security_waits; /* Pod Security is not enforced yet (see admission_set_security). */

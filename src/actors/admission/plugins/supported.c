@@ -1,7 +1,6 @@
 /* Rejects a pod that uses features which no node supports, so that no part of a pod's spec is silently ignored.
  * rules.tsv lists those features. Pods from clients are checked before they reach admission, so this plugin covers pods
  * from controllers and ephemeral containers. It also rejects fields that older masters would not honor. */
-#include "actors/admission/plugins/cluster_level.h"
 #include "actors/admission/plugins/plugin.h"
 #include "base/mem.h"
 #include "kube/validation/validate.h"
@@ -29,7 +28,7 @@ static unsigned put_causes(const struct causes *causes, const char *prefix, stru
 
 static bool masters_know_features(struct admission_request *r)
 {
-    uint64_t level = admission_level(r->world->admission);
+    uint64_t level = r->level;
     if (level >= LEVEL_NEWEST) return true;
     uint32_t early =
         node_features_above_level(node_features_needed(mp_get(r->body, "spec")), level);
