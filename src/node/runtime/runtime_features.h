@@ -21,6 +21,7 @@ struct mp runtime_features(const struct runtime *r);
 int sandbox_offer_make(const struct runtime_pod *p, const char *handler, struct sandbox_offer *out,
                        struct error *err);
 /* Determines the same for the pod's existing sandbox. */
-int sandbox_offer_read(const struct runtime_pod *p, struct sandbox_offer *out, struct error *err);
+MUST_CHECK int sandbox_offer_read(const struct runtime_pod *p, struct sandbox_offer *out,
+                                  struct error *err);
 /* Frees the user IDs of a pod that has no processes left. */
 void sandbox_offer_release(const struct runtime_pod *p);

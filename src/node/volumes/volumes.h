@@ -53,8 +53,8 @@ char *volumes_path(const struct volumes *v, struct str name);
 
 /* Appends a regular file of an emptyDir volume, without following links that lead out of the volume. Returns
  * E_NOTFOUND only if the file is missing. */
-int volumes_read_env_file(const struct volumes *v, struct str volume, struct str path,
-                          struct buf *out, struct error *err);
+MUST_CHECK int volumes_read_env_file(const struct volumes *v, struct str volume, struct str path,
+                                     struct buf *out, struct error *err);
 
 /* The host side of a container's volume mount. */
 struct volume_mount {
