@@ -151,7 +151,7 @@
     health, and `fieldRef` in policy status
   group: deliberate
   logship: Not validated
-  reason: Logship does not read them
+  reason: Malformed values have no effect
 
 - what: A node's Lease
   group: deliberate

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import yaml
 
 from advice import until_well
-from cluster import eventually
+from cluster import LOGSHIP, eventually
 from combined.installation import Document, Feature, Host, Installation
 from hosts import ROUTER
 from identity_provider import Key, Provider
