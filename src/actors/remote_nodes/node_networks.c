@@ -6,15 +6,16 @@
 static struct map *network_group_of(struct node_networks *n, const struct object *node)
 {
     const bool is_agent = node && node_runs_agent(node);
-    if (!node || (!is_agent && !node_runs_kubelet(node)) ||
-        mp_is(mp_get(doc_path(node->body, "metadata.annotations"), PROVIDERS_ANNOTATION), "true"))
-        return NULL;
-    if (!is_agent) return &n->groups[NODE_NETWORK_KUBELET];
+    if (!node || (!is_agent && !node_runs_kubelet(node))) return NULL;
+    /* The annotation may be left over, so it does not excuse a node in the cluster's own network. */
+    const bool is_accepted =
+        mp_is(mp_get(doc_path(node->body, "metadata.annotations"), PROVIDERS_ANNOTATION), "true");
+    if (!is_agent) return is_accepted ? NULL : &n->groups[NODE_NETWORK_KUBELET];
     /* An older agent with its own network has no such condition, but it does not ask for a pod range either. */
     if (mp_is(mp_get(status_condition(node->status, PROVIDERS_CONDITION), "reason"),
               PROVIDERS_OWN_NETWORK) ||
         !doc_path(node->body, "spec.podCIDRs").count)
-        return &n->groups[NODE_NETWORK_OWN];
+        return is_accepted ? NULL : &n->groups[NODE_NETWORK_OWN];
     return &n->groups[network_providers_of(node, NULL)];
 }
 
