@@ -122,7 +122,7 @@ static void fit_change(struct undo_steps *s, struct undo_step *step)
         return;
     }
     if (protects_allocation(step->now) && !protects_allocation(wanted)) {
-        undo_step_skip(step, "its devices are allocated: delete its pods to free them", false);
+        undo_step_skip(step, "its devices are allocated: delete its pods to free them", true);
         return;
     }
     record_write(&body,
