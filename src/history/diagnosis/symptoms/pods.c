@@ -52,7 +52,8 @@ static struct failure placement_failure(const struct object *pod)
         why.n ? memmem(why.p, why.n, " preemption:", strlen(" preemption:")) : NULL;
     if (advice) why.n = (size_t)(advice - why.p);
     struct failure f = {.reason = SYMPTOM_PLACEMENT, .message = why};
-    if (text_has(why, "Insufficient|Too many pods|are in use|is in use")) f.reason = SYMPTOM_FULL;
+    if (text_has(why, "Insufficient|Too many pods|are in use|is in use|capacity left|used up"))
+        f.reason = SYMPTOM_FULL;
     if (text_has(why, "persistent|Persistent")) f.reason = SYMPTOM_CLAIM;
     return f;
 }

@@ -248,6 +248,8 @@ static enum evidence judge_start_field(const struct symptom *s, const struct cha
     const char *fields = by_reason[s->reason] ? by_reason[s->reason] : PLACEMENT_FIELDS;
     if (s->reason == SYMPTOM_CONFIG && text_has(s->message, "image"))
         fields = ".image|securityContext";
+    if (s->reason == SYMPTOM_CONFIG && text_has(s->message, "dynamic resources|device plugin"))
+        fields = "resources|resourceClaims";
     bool is_whole = text_has(path, "ontainers") && f->after.type != MP_STR && !text_has(path, "].");
     if (!text_has(path, fields) && !is_whole) return EVIDENCE_NONE;
     if (field_is_named(f, s->message)) return EVIDENCE_NAMED;
