@@ -105,8 +105,13 @@ const char *check_format_value(struct checker *c, struct mp v)
 
 static void collect_texts(struct mp v, struct map *out)
 {
-    if (v.type == MP_STR && v.s.n) map_put(out, v.s.p, v.s.n, out);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) collect_texts(it.value, out);
+    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+        struct str key = it.map ? it.key : STR(""), text = mp_str(it.value);
+        if (text.n && (str_is(key, "expression") || str_ends(key, "Expression")))
+            map_put(out, text.p, text.n, out);
+        /* Users choose the keys in these two maps, and their values are never compiled. */
+        if (!str_is(key, "metadata") && !str_is(key, "parameters")) collect_texts(it.value, out);
+    }
 }
 
 const struct map *check_old_texts(struct checker *c)

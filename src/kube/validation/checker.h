@@ -106,7 +106,7 @@ void check_custom_scale(struct checker *c);
 bool check_is_update(const struct checker *c);
 /* Returns whether the request writes the status subresource, or the approval of a CertificateSigningRequest. */
 bool check_writes_status(const struct checker *c);
-/* Returns the set of all strings in the object before the update. Rules use it to keep accepting an expression that is
+/* Returns the set of all CEL expressions in the object before the update. Rules use it to keep accepting one that is
  * already stored. */
 const struct map *check_old_texts(struct checker *c);
 /* Returns whether `v` is missing, null, 0, or an empty string, list or map. */
