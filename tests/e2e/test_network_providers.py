@@ -111,6 +111,7 @@ class Reports(unittest.TestCase):
         self.create(f"{NETWORKING}/networkpolicies", policy("web", "friend"))
         advised(c, "ACCEPT_OWN_NETWORK", "not enforced on node own").follow("kubectl annotate")
         eventually(self.warning, equals="")
+        c.kubectl("annotate", "node", "old", "node.logship/own-network=true")  # It has no network of its own.
         apply(c, {"pod-network": "external"})
         eventually(lambda: "not in effect on node old" in status(c).stdout)
         self.assertNotIn("--cni-conf", status(c).stdout)

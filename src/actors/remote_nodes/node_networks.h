@@ -12,8 +12,8 @@ enum {
     NODE_NETWORK_GROUPS,
 };
 
-/* Each map has the interned names of a group's nodes. Simulated nodes, and those with PROVIDERS_ANNOTATION, are in no
- * group. A zeroed struct is empty. */
+/* Each map has the interned names of a group's nodes. Simulated nodes, and those of the last two groups that have
+ * PROVIDERS_ANNOTATION, are in no group. A zeroed struct is empty. */
 struct node_networks {
     struct map groups[NODE_NETWORK_GROUPS];
 };

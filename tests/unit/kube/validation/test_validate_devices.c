@@ -74,7 +74,7 @@ static void selectors_are_typed_and_limited_unless_stored(void **state)
     assert_cause(claims, mistyped, mistyped, "");
     assert_cause("deviceclasses.resource.k8s.io",
                  META "'spec':{'selectors':[{'cel':{'expression':'device.model'}}]}}",
-                 "{'metadata':{'name':'a','annotations':{'expression':'device.model'}},'spec':{}}",
+                 "{'metadata':{'name':'x','annotations':{'expression':'device.model'}},'spec':{}}",
                  "undefined field 'model'");
     assert_cause(claims, CLAIM(SELECTED("device.driver"), ""), NULL, "must evaluate to bool");
     assert_cause(claims, CLAIM(SELECTED("cel.bind(a, device.attributes.d, a.x.contains(a.y))"), ""),
