@@ -99,7 +99,7 @@ static void any_order_of_events_writes_all_or_nothing(void **state)
         s->seed = seed;
         int http = 0;
         send_both(s, &http);
-        for (unsigned step = 0; !http; step++) {
+        for (unsigned step = 0; !http && step <= 1000; step++) {
             unsigned what = (unsigned)(fixture_random64(s) >> 20) % 50;
             if (what < 10)
                 interfere(s, what);
@@ -112,8 +112,8 @@ static void any_order_of_events_writes_all_or_nothing(void **state)
             else
                 fixture_turn(s);
             assert_int_equal(count_written(s), http == 200 ? 2 : 0);
-            assert_true(step < 1000);
         }
+        assert_int_not_equal(http, 0);
         allow_for(s, &asked, 500);
         if (http != 200) assert_int_equal(count_written(s), 0);
         successes += http == 200;
