@@ -106,7 +106,8 @@ class Callers(ClusterTest):
         self.assertEqual(event["involvedObject"]["name"], "mallory")
         # The robot of another test may have been refused before its binding took effect.
         recorded = eventually(lambda: [e for e in self.log("--kind", "events") if e["who"] == "system:audit"
-                                       and e["body"]["reason"] == "Forbidden" and ":robot " not in e["body"]["message"]])
+                                       and e["body"]["reason"] == "Forbidden"
+                                       and ":robot " not in e["body"]["message"]])
         self.assertEqual({e["body"]["involvedObject"]["name"] for e in recorded}, {"mallory"})  # none of the reads
         # If the first refusal happened to be recorded alone, a second record says that it repeats.
         self.assertIn([e["body"]["count"] for e in recorded[:-1]], ([], [1]))
