@@ -109,9 +109,22 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
 
 /* --- calling plugins, without the lock --- */
 
+static uint64_t socket_made_ns(const struct stat *st)
+{
+    return (uint64_t)st->st_mtim.tv_sec * 1000000000 + (uint64_t)st->st_mtim.tv_nsec;
+}
+
+/* A successor may have answered at the path. The next scan would unregister it, and then register it again. */
+static bool plugin_is_replaced(const struct csi_plugin *p)
+{
+    struct stat st;
+    return stat(p->path, &st) < 0 || p->inode != st.st_ino || p->made_ns != socket_made_ns(&st);
+}
+
 static int plugin_hand_over(struct csi_plugin *p, const struct plugin_handler *handler,
                             const Csi__PluginInfo *info, struct error *err)
 {
+    if (plugin_is_replaced(p)) return error_set(err, E_GONE, "its socket was replaced");
     pthread_mutex_lock(&p->csi->lock);
     int rc = p->gone ? error_set(err, E_GONE, "its socket was removed") : 0;
     if (rc == 0 && !handler->validates) rc = plugin_identify(info, p->path, &p->driver, err);
@@ -328,7 +341,7 @@ void csi_registry_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
 
 static void socket_found(struct csi *c, const char *path, const struct stat *st)
 {
-    uint64_t made_ns = (uint64_t)st->st_mtim.tv_sec * 1000000000 + (uint64_t)st->st_mtim.tv_nsec;
+    uint64_t made_ns = socket_made_ns(st);
     pthread_mutex_lock(&c->lock);
     struct csi_plugin *p = map_get(&c->plugins, path, strlen(path));
     if (p && (p->inode != st->st_ino || p->made_ns != made_ns)) {
