@@ -9,7 +9,8 @@ struct scheduler;
 
 struct scheduler_devices {
     struct device_index index;
-    /* Counts the inventories, because a binding in flight can outlive the one in which it occupies devices. */
+    /* This increases whenever the inventory is rebuilt, so that a binding that was sent earlier does not release
+     * devices in the new inventory. */
     uint64_t generation;
     /* A class or a device of several nodes has changed, so any node may have wrong verdicts and counts. */
     bool is_stale;

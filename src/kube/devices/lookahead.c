@@ -121,7 +121,7 @@ static bool bin_make_room(struct device_attempt *a, struct device_bin *bin)
     return false;
 }
 
-/* Gives the request one more edge, preferably without moving others. */
+/* Matches one more device to the request, preferably without reassigning the devices of other requests. */
 static bool request_augment(struct device_attempt *a, struct device_request *r)
 {
     if (r->visit == a->stamp || device_attempt_is_spent(a)) return false;

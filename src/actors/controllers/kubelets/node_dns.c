@@ -26,7 +26,8 @@ static const struct dns_family {
 
 struct node_dns {
     struct reconciler reconciler;
-    /* The number of nodes on which kube-proxy or a plugin serves Services. While it is 0, there are no slices. */
+    /* The number of nodes on which kube-proxy or a plugin serves Services. While it is 0, this controller keeps no
+     * EndpointSlices for cluster DNS. */
     size_t proxies;
     struct sorted_index
         servers; /* The nodes that serve DNS, by the address type of each pod CIDR. */

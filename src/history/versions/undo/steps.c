@@ -81,7 +81,7 @@ static bool may_be_replaced(const struct undo_step *step)
         "jobs.batch",        "customresourcedefinitions.apiextensions.k8s.io"};
     for (size_t i = 0; i < COUNT_OF(kept); i++)
         if (undo_step_is_of(step, kept[i])) return false;
-    /* A ResourceClaim that is in use would stay until its pods have ended. */
+    /* An allocated ResourceClaim cannot be recreated, because its finalizer keeps it until its pods have ended. */
     if (protects_allocation(step->now)) return false;
     return !undo_step_is_of(step, "pods") ||
            mp_is(mp_path(step->wanted, "spec.restartPolicy"), "Always");
