@@ -141,8 +141,9 @@ def damage_and_expect_refusal(run, victim, damage, *expected):
 def flip_segment(run):
     victim = run.random.choice(run.cluster.names())
     newest = run.revision_of(victim)
+    # An update may be stored as a delta, which holds only the changed part of its id. A creation is stored whole.
     written = [r["id"].encode() for r in run.load.history
-               if r["outcome"] == "ok" and "id" in r and r["revision"] <= newest]
+               if r["outcome"] == "ok" and r["op"] == "create" and r["revision"] <= newest]
 
     def damage(dir):
         text = run.random.choice(written)
