@@ -125,8 +125,9 @@ class Check:
         expect(new, old)
 
     def copy_the_objects(self):
-        self.shell(documented("migration.md", "shop --dry-run"))
-        self.confirm("new shop\n")
+        preview = documented("migration.md", "shop --dry-run")
+        self.shell(preview)
+        print(self.shell(preview.replace(" --dry-run", ""), stdin="y\n"))
         expect(self.get("namespace shop")["metadata"]["labels"]["pod-security.kubernetes.io/enforce"], "baseline")
         expect(self.get("-n shop serviceaccount default")["imagePullSecrets"], [{"name": "login"}])
         expect(self.get("-n shop secret login")["data"], {"a": "Yg=="})
