@@ -76,7 +76,8 @@ def collection(manifest: Json) -> str:
     """Returns the path at which the object is created."""
     version, namespace = manifest["apiVersion"], manifest["metadata"].get("namespace")
     scope = f"namespaces/{namespace}/" if namespace else ""
-    return f"/api{'s' if '/' in version else ''}/{version}/{scope}{manifest['kind'].lower()}s"
+    plural = manifest["kind"].lower() + ("es" if manifest["kind"].endswith("s") else "s")
+    return f"/api{'s' if '/' in version else ''}/{version}/{scope}{plural}"
 
 
 def wait_for(what: str, condition: Callable[[], object], seconds: float = 600) -> None:

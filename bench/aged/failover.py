@@ -20,7 +20,7 @@ import time
 from collections.abc import Callable, Iterator
 
 from api_client import MASTERS, Client, Json, RequestError, running_cluster, start_processes, wait_for
-from generator import SHARED, Generator, application_place, manifest
+from generator import DEVICE_API, SHARED, Generator, application_place, manifest
 
 STATUS = "/logship/status"
 METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
@@ -32,7 +32,7 @@ def names(client: Client, path: str, master: str = "") -> set[str]:
 
 
 class Load:
-    """Up to 150 writes, 20 Lease renewals, 2 rollouts and 2 replaced pods of the StatefulSet per second."""
+    """Up to 150 writes, 20 Lease renewals, 2 rollouts and 4 replaced pods of StatefulSets per second."""
 
     def __init__(self, cluster: Generator) -> None:
         self.cluster, self.client = cluster, cluster.client
@@ -52,7 +52,8 @@ class Load:
     def disturb(self, master: str, chance: random.Random) -> None:
         number = chance.randrange(self.cluster.size)
         roll_out(self.client, number, master)
-        self.client.request("DELETE", f"/api/v1/namespaces/{SHARED}/pods/cache-{number}", master=master)
+        for pod in f"cache-{number}", f"inference-{number // 2}":
+            self.client.request("DELETE", f"/api/v1/namespaces/{SHARED}/pods/{pod}", master=master)
 
     def repeat(self, action: Callable[[str, random.Random], None], pause: float, master: str) -> None:
         chance = random.Random(f"{self.cluster.seed} {master}")
@@ -102,6 +103,17 @@ def wait_for_pods(cluster: Generator, nodes: int) -> None:
         running = names(cluster.client, "/api/v1/pods?fieldSelector=status.phase%3DRunning")
         return len(running) == cluster.running_pods(nodes)
     wait_for("all pods to run", all_run)
+
+
+def wait_for_gpus(cluster: Generator) -> None:
+    """Waits until the claims of deleted pods have released their GPUs. Fails if two claims have the same one."""
+    def all_released() -> bool:
+        claims = cluster.client.get(f"/apis/{DEVICE_API}/resourceclaims")["items"]
+        held = [(result["pool"], result["device"]) for claim in claims if "allocation" in claim.get("status", {})
+                for result in claim["status"]["allocation"]["devices"]["results"]]
+        assert len(held) == len(set(held)), "a GPU is allocated twice"
+        return len(held) == cluster.share(2)
+    wait_for("one allocated GPU for each pod that claims one", all_released)
 
 
 def longest_turns(client: Client, unit: str) -> dict[str, float]:
@@ -158,6 +170,7 @@ def measure(cluster: Generator, kills: int, restart: Callable[[], object]) -> No
             print(f"kill {kill}: {result.leaders} new leader, writes paused for {result.pause:.2f} s, nodes back after "
                   f"{result.nodes:.1f} s; {describe_turns(client)}", flush=True)
     wait_for_pods(cluster, cluster.size)
+    wait_for_gpus(cluster)
     lost = load.lost()
     print(f"{len(lost)} of {len(load.acknowledged)} acknowledged writes were lost")
     sys.exit(bool(lost))

@@ -6,6 +6,8 @@ A cluster of size N needs at least N / 8 simulated nodes, and gets:
   2 N Helm release Secrets, and N / 10 each of disruption budgets, autoscalers, CronJobs and finished Jobs
   a Deployment and a StatefulSet of N pods, each behind a Service, and a DaemonSet
   2 N finished pods without an owner, and N / 5 pods that wait for a GPU
+  ResourceSlices of 8 GPUs on N / 10 nodes, a StatefulSet of N / 2 pods that claim one each, and N / 50 pods
+    whose claims no node can satisfy
   N / 10 CustomResourceDefinitions with an object each, and N / 50 Leases
 """
 import argparse
@@ -21,6 +23,7 @@ from typing import Any
 from api_client import Client, Json, RequestError, collection, wait_for
 
 SHARED = "production"  # Costs that are the product of two counts show only within one namespace.
+DEVICE_API, GPU_DRIVER, GPUS_PER_NODE = "resource.k8s.io/v1", "gpu.example.com", 8
 OLD_REVISIONS, MEAN_REPLICAS, APPLICATIONS_PER_TEAM, THREADS = 10, 7, 50, 32
 
 
@@ -84,7 +87,7 @@ class Generator:
         return MEAN_REPLICAS + (offset if number % 2 else -offset)
 
     def running_pods(self, nodes: int) -> int:
-        return sum(map(self.replicas, range(self.size))) + 2 * self.size + nodes
+        return sum(map(self.replicas, range(self.size))) + 2 * self.size + self.share(2) + nodes
 
     def workload(self, kind: str, namespace: str, name: str, **spec: Any) -> Json:
         self.client.create(manifest("v1", "ConfigMap", namespace, name, data={"name": name}))
@@ -158,12 +161,34 @@ class Generator:
         self.client.create(manifest("coordination.k8s.io/v1", "Lease", SHARED, f"operator-{number}", spec={
             "holderIdentity": chance.randbytes(8).hex(), "leaseDurationSeconds": 15}))
 
+    def gpus(self) -> None:
+        path = f"/api/v1/nodes?limit={self.share(10)}"
+        wait_for("nodes for the GPUs", lambda: len(self.client.get(path)["items"]) == self.share(10))
+        devices = [{"name": f"gpu-{k}", "capacity": {"memory": {"value": "80Gi"}}} for k in range(GPUS_PER_NODE)]
+        self.client.create(manifest(DEVICE_API, "DeviceClass", "", GPU_DRIVER, spec={
+            "selectors": [{"cel": {"expression": f"device.driver == '{GPU_DRIVER}'"}}]}))
+        for name in (node["metadata"]["name"] for node in self.client.get(path)["items"]):
+            self.client.create(manifest(DEVICE_API, "ResourceSlice", "", name, spec={
+                "driver": GPU_DRIVER, "nodeName": name, "devices": devices,
+                "pool": {"name": name, "generation": 1, "resourceSliceCount": 1}}))
+
+    def gpu_workload(self, name: str, replicas: int, gpus: int) -> None:
+        large = f"device.capacity['{GPU_DRIVER}'].memory.isGreaterThan(quantity('40Gi'))"
+        request = {"deviceClassName": GPU_DRIVER, "count": gpus, "selectors": [{"cel": {"expression": large}}]}
+        self.client.create(manifest(DEVICE_API, "ResourceClaimTemplate", SHARED, name, spec={
+            "spec": {"devices": {"requests": [{"name": "gpu", "exactly": request}]}}}))
+        template = chart_template(name)
+        template["spec"]["resourceClaims"] = [{"name": "gpu", "resourceClaimTemplateName": name}]
+        self.workload("StatefulSet", SHARED, name, replicas=replicas, serviceName=name, template=template,
+                      podManagementPolicy="Parallel")
+
     def repeat(self, make: Callable[[int, random.Random], None], count: int) -> None:
         """Each call has its own random numbers, so that the order in which the threads run changes no object."""
         with ThreadPoolExecutor(THREADS) as pool:
             list(pool.map(lambda k: make(k, random.Random(f"{self.seed} {make.__name__} {k}")), range(count)))
 
     def run(self) -> None:
+        self.gpus()
         for make, count in ((self.namespace, self.share(APPLICATIONS_PER_TEAM) + 1), (self.definition, self.share(10)),
                             (self.lease, self.share(50)), (self.finished_pod, 2 * self.size),
                             (self.waiting_pod, self.share(5)), (self.application, self.size),
@@ -173,6 +198,8 @@ class Generator:
         self.workload("StatefulSet", SHARED, "cache", replicas=self.size, serviceName="cache",
                       podManagementPolicy="Parallel")
         self.workload("DaemonSet", SHARED, "log-shipper")
+        self.gpu_workload("inference", self.share(2), 1)
+        self.gpu_workload("oversized", self.share(50), GPUS_PER_NODE + 1)
 
 
 def main() -> None:

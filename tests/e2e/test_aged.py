@@ -36,5 +36,6 @@ class Aged(unittest.TestCase):
                 client.request("GET", "/openapi/v2")
                 self.assert_short_turns(client)
         failover.wait_for_pods(aged, NODES)
+        failover.wait_for_gpus(aged)
         self.assertTrue(load.acknowledged)
         self.assertEqual(load.lost(), set())
