@@ -1,5 +1,6 @@
 #include "store/state/horizon.h"
 
+#include "base/trace.h"
 #include "store/state/state_internal.h"
 
 static const char horizon_name[] = "horizon";
@@ -16,7 +17,13 @@ int store_horizon_get(struct store *s, struct store_horizon *out, struct error *
     size_t n = 0;
     int rc = files_read(path, &file, sizeof file, &n, err);
     const struct digest check = digest_of(&file.horizon, sizeof file.horizon);
-    *out = digest_equal(&check, &file.check) ? file.horizon : (struct store_horizon){0};
+    const bool is_intact = digest_equal(&check, &file.check);
+    if (!rc && !is_intact)
+        trace_warn("store",
+                   "%s is damaged and is ignored. If this master was catching up after an erasure, "
+                   "replace it with 'logship master replace'",
+                   path);
+    *out = is_intact ? file.horizon : (struct store_horizon){0};
     return rc == E_IO ? rc : 0;
 }
 

@@ -12,6 +12,6 @@ struct store_horizon {
     uint64_t source; /* The master whose log is known to continue this one consistently, or 0. */
     uint64_t branch; /* The branch of the log to which the index refers. */
 };
-/* A missing or damaged file yields zeros. */
+/* A missing file yields zeros. So does a damaged one, with a warning in the log. */
 MUST_CHECK int store_horizon_get(struct store *s, struct store_horizon *out, struct error *err);
 MUST_CHECK int store_horizon_set(struct store *s, struct store_horizon horizon, struct error *err);
