@@ -64,7 +64,8 @@ static uint64_t stage_end_ms(const struct shutdown_plan *plan, uint64_t now_ms)
     case SHUTDOWN_REGULAR:
         return plan->began_ms + regular_ms;
     case SHUTDOWN_CRITICAL:
-        return least(now_ms + plan->periods.critical_ms, end_ms);
+        /* A busy machine may need the time that regular pods have left to clean up after killed containers. */
+        return end_ms;
     default:
         return least(now_ms + REPORT_MS, end_ms);
     }
@@ -86,5 +87,6 @@ unsigned shutdown_plan_grace_ms(const struct shutdown_plan *plan, unsigned spec_
                                 uint64_t now_ms)
 {
     uint64_t left_ms = plan->stage_end_ms > now_ms ? plan->stage_end_ms - now_ms : 0;
+    if (plan->stage == SHUTDOWN_CRITICAL) left_ms = least(left_ms, plan->periods.critical_ms);
     return (unsigned)least(spec_grace_ms, left_ms - least(KILL_MARGIN_MS, left_ms / 2));
 }

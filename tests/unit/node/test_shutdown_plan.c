@@ -44,10 +44,12 @@ static void simulate(struct shutdown_periods periods, unsigned regular_ms, unsig
                 assert_true(!left.regular ||
                             now >= START_MS + periods.total_ms - periods.critical_ms);
                 assert_true(plan.stage_end_ms + TICK_MS >= now + periods.critical_ms);
+                assert_true(grace_ms <= periods.critical_ms);
             }
         }
     }
     assert_true(now <= START_MS + regular_ms + critical_ms + 3000);
+    assert_true(now >= critical_end || now >= START_MS + periods.total_ms);
 }
 
 static void critical_pods_go_last_and_the_period_is_kept(void **state)
