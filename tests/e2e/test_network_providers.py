@@ -40,6 +40,11 @@ class Bridge(plugin_hosts.PluginTest):
         self.assertIn("DROPPED", self.explain("stranger"))
         self.assertIn("Drain all nodes", self.apply({}, check=False))
 
+        direct = "/etc/cni/net.d/05-direct.conf"
+        host.run("tee", direct, stdin=json.dumps({"cniVersion": "0.4.0", "name": "direct", "type": "macvlan"}))
+        eventually(lambda: "not enforced on node h1: the CNI plugin macvlan" in "".join(self.concerns()), every=0.2)
+        host.run("rm", direct)
+
         self.apply({"pod-network": "external", "network-policy": "none"})
         self.expect("stranger", "web/name", "web")
         self.assertNotIn("DROPPED", self.explain("stranger"))

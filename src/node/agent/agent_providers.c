@@ -1,5 +1,6 @@
 #include "node/agent/agent.h"
 
+#include "node/host/pod_network/cni_plugin.h"
 #include "node/host/pod_network/pod_settings.h"
 #include "node/host/pod_network/standard_cni.h"
 
@@ -50,6 +51,18 @@ unsigned agent_providers_choose(struct agent *a)
     return rc ? (p->wanted & ~(unsigned)POD_NETWORK) | (current & POD_NETWORK) : p->wanted;
 }
 
+/* Returns a new string if the built-in policies do not see the plugin's packets, and NULL otherwise. */
+static char *describe_policy_bypass(unsigned providers)
+{
+    if (!(providers & PROVIDERS_STANDARD_CNI) || providers & PROVIDERS_EXTERNAL_POLICIES)
+        return NULL;
+    const char *type = cni_plugin_find(STANDARD_CNI_CONF).bypass;
+    if (!type) return NULL;
+    return mem_printf("the CNI plugin %s bypasses the built-in NetworkPolicies. Use another "
+                      "plugin, or set network-policy to a DaemonSet that enforces them, or to none",
+                      type);
+}
+
 /* Updates the Node's condition, and returns whether it has changed. */
 static bool providers_describe(struct agent *a)
 {
@@ -59,7 +72,11 @@ static bool providers_describe(struct agent *a)
     struct buf now = BUF_INIT;
     a->info.has_own_network = a->options.cri || a->options.cni_conf;
     unsigned providers = a->info.has_own_network ? PROVIDERS_ALL : a->network.pods.providers;
-    if (pod_settings_need_bridge_filter(providers) && pod_settings_bridges_bypass_filter()) {
+    mem_auto char *bypass = describe_policy_bypass(providers);
+    if (bypass) {
+        providers |= PROVIDERS_EXTERNAL_POLICIES;
+        if (!*obstacle) obstacle = bypass;
+    } else if (pod_settings_need_bridge_filter(providers) && pod_settings_bridges_bypass_filter()) {
         providers = PROVIDERS_ALL;
         obstacle = "packets between pods on a bridge bypass Services and NetworkPolicies. Load the "
                    "kernel module br_netfilter";
