@@ -14,7 +14,8 @@ struct poll {
     uv_work_t work;
     struct agent *agent;
     uint64_t began_ms;
-    bool check; /* This poll also checks the health of the runtime. */
+    bool check;         /* This poll also checks the health of the runtime. */
+    unsigned providers; /* The network providers when the poll began. */
     int rc;
     struct runtime_list list;
     /* The running containers and the ready sandboxes, keyed by ID. */
@@ -122,7 +123,8 @@ static void poll_done(uv_work_t *work, int status)
     a->polling = false;
     a->jobs--;
     if (!a->stopping) {
-        if (l->check) {
+        /* A check of the previous network must not end the wait for a plugin. */
+        if (l->check && l->providers == a->network.pods.providers) {
             poll_note_features(a);
             poll_note_problem(a, l);
             poll_note_advice(a, l);
@@ -154,6 +156,7 @@ void agent_poll(struct agent *a)
     l->agent = a;
     l->began_ms = now_ms;
     l->check = check;
+    l->providers = a->network.pods.providers;
     if (check) a->checked_ms = now_ms;
     a->polling = true;
     a->jobs++;

@@ -107,11 +107,10 @@ void agent_providers_changed(struct agent *a)
 {
     const unsigned providers = a->network.pods.providers;
     if (pod_settings_need_bridge_filter(providers)) pod_settings_load_bridge_filter();
-    /* The next poll would come too late for the first status and the first pods. Only one thread may check. */
-    if (!a->polling && providers & PROVIDERS_EXTERNAL_PODS) {
-        buf_auto struct buf problem = BUF_INIT, advice = BUF_INIT;
-        (void)runtime_check(a->runtime, &problem, &advice);
-        snprintf(a->problem, sizeof a->problem, "%s", str_not_null(problem.data));
+    /* The next poll would come too late for the first status and the first pods. */
+    if (providers & PROVIDERS_EXTERNAL_PODS && !cni_plugin_find(STANDARD_CNI_CONF).is_configured) {
+        snprintf(a->problem, sizeof a->problem,
+                 PROVIDERS_AWAITED ": " STANDARD_CNI_CONF " has no valid configuration");
         agent_update_readiness(a);
     }
     plugin_wait_update(a);
