@@ -107,6 +107,18 @@ class Reports(unittest.TestCase):
         until_well(c)
         self.assertEqual(self.warning(), "")
 
+        group, plural, kind = "k8s.cni.cncf.io", "network-attachment-definitions", "NetworkAttachmentDefinition"
+        version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+        self.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+            "metadata": {"name": f"{plural}.{group}"}, "spec": {
+                "group": group, "scope": "Namespaced", "names": {"plural": plural, "kind": kind},
+                "versions": [version]}})
+        eventually(lambda: self.create(f"/apis/{group}/v1/namespaces/default/{plural}",
+                                       {"apiVersion": f"{group}/v1", "kind": kind, "metadata": {"name": "second"}}))
+        apply(c, {"pod-network": "extensible"})
+        eventually(lambda: "do not cover the interfaces" in self.warning())
+        until_well(c)
+
     def test_nodes_that_do_not_follow(self) -> None:
         c = self.cluster
         self.add_older_agent("own")

@@ -5,6 +5,7 @@
 #include "actors/remote_nodes/remotes.h"
 #include "api/server/advice.h"
 #include "api/write/policy_warning.h"
+#include "proto/schema/schema_custom.h"
 
 #define NEEDS_LEVEL                                                                                \
     "pod-network, service-proxy and network-policy need log format 9: upgrade all masters, and "   \
@@ -75,13 +76,24 @@ static const char *find_policy_gap(const struct cluster_settings *c)
     return NULL;
 }
 
+/* Kubernetes has the same gap and no setting closes it, so it is not a problem in the cluster's status. */
+static const char *find_interface_gap(const struct cluster_settings *c)
+{
+    const struct str key = STR("network-attachment-definitions.k8s.cni.cncf.io");
+    if (!schema_custom_known(key) || !world_count(c->core->world, schema_custom(key))) return NULL;
+    return "NetworkPolicies do not cover the interfaces that pods get from "
+           "NetworkAttachmentDefinitions; filter that traffic separately";
+}
+
 void network_settings_publish(const struct cluster_settings *c)
 {
     if (c->core->options.is_recording) return;
     remotes_set_network(c->core->remotes, c->unreadable.code && !c->file.revision
                                               ? PROVIDERS_UNKNOWN
                                               : network_settings_providers(&c->merged));
-    policy_warning_set(find_policy_gap(c));
+    const char *gap = find_policy_gap(c);
+    if (!gap && providers_in_effect(c) & PROVIDERS_STANDARD_CNI) gap = find_interface_gap(c);
+    policy_warning_set(gap);
 }
 
 /* --- Changes --- */
