@@ -109,7 +109,9 @@ static struct doc *status_complete(const struct actor *a, const struct command *
  * agent that runs beside one. Takes over the reference to `reported`. */
 static struct doc *with_plugin_condition(const struct object *node, struct doc *reported)
 {
-    if (doc_condition(reported, PROVIDERS_CONDITION).type == MP_END) return reported;
+    const struct mp providers = mp_get(doc_condition(reported, PROVIDERS_CONDITION), "message");
+    if (!(network_providers_read(mp_str(providers), NULL) & PROVIDERS_EXTERNAL_PODS))
+        return reported;
     record_list_auto struct record_list all = {0};
     const struct mp kept = status_condition(node->status, "NetworkUnavailable");
     if (kept.type == MP_END || doc_condition(reported, "NetworkUnavailable").type != MP_END)

@@ -1,5 +1,6 @@
 /* Extended resources of a node: entered by clients, kept when its agent reports. */
 #include "actors/fixture.h"
+#include "proto/object/condition.h"
 
 #define RESOURCES(capacity, allocatable)                                                           \
     "{'capacity':{'cpu':'4'" capacity "},'allocatable':{'cpu':'3'" allocatable "}}"
@@ -79,6 +80,29 @@ static void the_resource_of_a_plugin_belongs_to_the_agent(void **state)
     fixture_close(s);
 }
 
+static bool is_unavailable_after(struct fixture *s, const char *providers)
+{
+    mem_auto char *status =
+        mem_printf("{'conditions':[{'type':'NetworkProviders','message':'%s'}]}", providers);
+    struct command *c =
+        command_new(COMMAND_STATUS, kind_node, NULL, STR("n1"), istr_of("system:node:n1"));
+    c->node = istr_of("n1");
+    c->status = fixture_doc(status);
+    assert_int_equal(fixture_send(s, c).http, 200);
+    return status_condition_is_true(fixture_get(s, kind_node, "n1")->status, "NetworkUnavailable");
+}
+
+static void the_condition_of_a_network_plugin_ends_with_its_network(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    set_status(s, "admin", "{'conditions':[{'type':'NetworkUnavailable','status':'True'}]}");
+    assert_true(is_unavailable_after(s, "pods=external"));
+    assert_false(is_unavailable_after(s, "pods=extensible services=external"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -86,6 +110,7 @@ int main(void)
         cmocka_unit_test(an_agents_report_keeps_extended_resources),
         cmocka_unit_test(a_kubelet_reports_the_amounts_of_its_devices),
         cmocka_unit_test(the_resource_of_a_plugin_belongs_to_the_agent),
+        cmocka_unit_test(the_condition_of_a_network_plugin_ends_with_its_network),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
