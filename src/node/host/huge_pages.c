@@ -88,16 +88,21 @@ bool huge_pages_can_limit(const struct cgroups *c)
     return root != NULL;
 }
 
-/* systemd does not manage this controller, so it is enabled here in every ancestor. */
+/* systemd does not manage this controller, so it is enabled here in every ancestor. The kernel refuses that in a
+ * cgroup with processes, except in the machine's root. The root of a container is no such exception. */
 static int hugetlb_enable(const char *root, const char *path, struct error *err)
 {
-    int rc = 0;
-    for (const char *end = path; rc == 0 && end; end = strchr(end + 1, '/')) {
+    for (const char *end = path; end; end = strchr(end + 1, '/')) {
         mem_auto char *file =
             mem_printf("%s%.*s/cgroup.subtree_control", root, (int)(end - path), path);
-        rc = path_write(file, STR("+hugetlb"), 0644, err);
+        struct error cause = {0};
+        int rc = path_write(file, STR("+hugetlb"), 0644, &cause);
+        if (rc < 0)
+            return error_set(err, rc,
+                             "%s; that cgroup must be writable and have no processes of its own",
+                             cause.text);
     }
-    return rc;
+    return 0;
 }
 
 int huge_pages_limit(const struct cgroups *c, const char *path, int64_t page, int64_t limit,

@@ -33,15 +33,20 @@ int runtime_limit_huge_pages(const struct runtime *r, const struct pod_context *
                              struct error *err)
 {
     struct buf buf_auto path = BUF_INIT;
-    int rc = 0;
     runtime_pod_cgroup(r, pod, &path);
-    for (struct mp_iter it = mp_items(r->offer.huge_pages); rc == 0 && mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(r->offer.huge_pages); mp_iter_next(&it);) {
         if (mp_is(it.value, "0")) continue;
         int64_t page = huge_page_size(it.key);
-        rc = huge_pages_limit(&r->cgroups, path.data, page,
-                              pod_huge_pages(mp_get(pod->body, "spec"), page), err);
+        int64_t limit = pod_huge_pages(mp_get(pod->body, "spec"), page);
+        struct error cause = {0};
+        int rc = huge_pages_limit(&r->cgroups, path.data, page, limit, &cause);
+        if (rc == 0) continue;
+        if (limit) return error_set(err, rc, "cannot limit the pod's huge pages: %s", cause.text);
+        /* Otherwise, reserving a single page on such a machine would keep all pods from starting. */
+        trace_warn("node", "cannot keep pod %.*s/%.*s from using huge pages: %s", STR_ARGS(pod->ns),
+                   STR_ARGS(pod->name), cause.text);
     }
-    return rc;
+    return 0;
 }
 
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err)

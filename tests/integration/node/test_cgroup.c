@@ -9,6 +9,7 @@
 #include "node/runtime/allocatable.h"
 #include "node/runtime/pod_stats.h"
 #include "node/runtime/runtime_internal.h"
+#include "proto/codec/json.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -262,6 +263,34 @@ static void huge_pages_are_counted_by_size(void **state)
     assert_true(mp_is(mp_get(mp_read_buf(&sizes), "hugepages-1Gi"), "0"));
 }
 
+static int limit_huge_pages(const char *root, const char *amount, struct error *err)
+{
+    buf_auto struct buf sizes = BUF_INIT, body = BUF_INIT;
+    mem_auto char *json = mem_printf(
+        "{\"spec\":{\"containers\":[{\"resources\":{\"limits\":{\"hugepages-2Mi\":\"%s\"}}}]}}",
+        amount);
+    assert_int_equal(json_parse(json, strlen(json), &body, err), 0);
+    huge_pages_put(root, &sizes);
+    const struct runtime r = {.cgroups.root = root, .offer.huge_pages = mp_read_buf(&sizes)};
+    const struct pod_context pod = {.body = mp_read_buf(&body), .uid = STR("1")};
+    return runtime_limit_huge_pages(&r, &pod, err);
+}
+
+static void only_pods_with_huge_pages_need_the_controller(void **state)
+{
+    struct error err = {0};
+    mem_auto char *control = mem_printf("%s/unified/cgroup.subtree_control", (char *)*state);
+    put(*state, "hugepages-2048kB/nr_hugepages", "8\n");
+    put(*state, "unified/cgroup.controllers", "hugetlb\n");
+    put(control, "x", ""); /* A directory makes the write fail, even for root. */
+    assert_int_equal(limit_huge_pages(*state, "0", &err), 0);
+    assert_int_equal(limit_huge_pages(*state, "4Mi", &err), E_IO);
+    assert_non_null(strstr(err.text, "no processes of its own"));
+    path_remove_tree(control);
+    assert_int_equal(limit_huge_pages(*state, "0", &err), 0);
+    assert_file(*state, "unified/kubepods/besteffort/pod1/hugetlb.2MB.max", "0");
+}
+
 static void shares_become_weights(void **state)
 {
     static const int cases[][2] = {{2, 1}, {1024, 39}, {262144, 10000}, {1, 1}, {300000, 10000}};
@@ -385,6 +414,7 @@ int main(void)
         TEST(the_largest_reservation_of_process_ids_counts),
         TEST(swap_accounting_is_detected_in_a_child_cgroup),
         TEST(huge_pages_are_counted_by_size),
+        TEST(only_pods_with_huge_pages_need_the_controller),
         TEST(shares_become_weights),
         TEST(groups_exist_where_limits_cannot_be_set),
         TEST(removal_takes_what_is_below),
