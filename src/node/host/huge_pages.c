@@ -74,7 +74,9 @@ static char *hugetlb_root(const struct cgroups *c, bool *unified)
     mem_auto char *v1 = mem_printf("%s/hugetlb", c->root);
     mem_auto char *v2 = mem_printf("%s%s", c->root, c->unified ? "" : "/unified");
     mem_auto char *list = mem_printf("%s/cgroup.controllers", v2);
-    *unified = c->unified || !path_exists(v1);
+    /* systemd leaves an empty mount point behind if it cannot mount the controller, as in a container. */
+    mem_auto char *v1_mark = mem_printf("%s/cgroup.procs", v1);
+    *unified = c->unified || !path_exists(v1_mark);
     if (c->no_limits) return NULL;
     if (!*unified) return mem_strdup(v1);
     path_read_optional(list, &controllers);

@@ -291,6 +291,19 @@ static void only_pods_with_huge_pages_need_the_controller(void **state)
     assert_file(*state, "unified/kubepods/besteffort/pod1/hugetlb.2MB.max", "0");
 }
 
+static void an_empty_mount_point_is_not_a_hierarchy(void **state)
+{
+    const struct cgroups c = {.root = *state};
+    put(*state, "hugetlb/x", "");
+    assert_false(huge_pages_can_limit(&c));
+    put(*state, "unified/cgroup.controllers", "hugetlb\n");
+    assert_int_equal(huge_pages_limit(&c, "/pod", 2 << 20, 0, NULL), 0);
+    assert_file(*state, "unified/pod/hugetlb.2MB.max", "0");
+    put(*state, "hugetlb/cgroup.procs", "");
+    assert_int_equal(huge_pages_limit(&c, "/pod", 2 << 20, 0, NULL), 0);
+    assert_file(*state, "hugetlb/pod/hugetlb.2MB.limit_in_bytes", "0");
+}
+
 static void shares_become_weights(void **state)
 {
     static const int cases[][2] = {{2, 1}, {1024, 39}, {262144, 10000}, {1, 1}, {300000, 10000}};
@@ -415,6 +428,7 @@ int main(void)
         TEST(swap_accounting_is_detected_in_a_child_cgroup),
         TEST(huge_pages_are_counted_by_size),
         TEST(only_pods_with_huge_pages_need_the_controller),
+        TEST(an_empty_mount_point_is_not_a_hierarchy),
         TEST(shares_become_weights),
         TEST(groups_exist_where_limits_cannot_be_set),
         TEST(removal_takes_what_is_below),
