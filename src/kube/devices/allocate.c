@@ -3,6 +3,9 @@
 
 /* One call evaluates selectors for about a millisecond. */
 enum { SELECTION_STEPS = 100000 };
+/* A node can reach thousands of network-attached devices, of which the first few nearly always do. With this many
+ * slices, a short search among those comes first. */
+enum { MANY_SLICES = 64, SHORT_SEARCH_STEPS = ATTEMPT_STEPS_MAX / 20 };
 
 static void attempt_begin(struct device_inventory *inv, struct device_demand *demand,
                           const struct object *node)
@@ -13,6 +16,8 @@ static void attempt_begin(struct device_inventory *inv, struct device_demand *de
     a->demand = demand;
     a->node = node;
     a->steps = 10 * (demand->option_count + (uint64_t)1);
+    a->steps_max = ATTEMPT_STEPS_MAX;
+    a->has_skipped_slices = false;
     a->candidate_count = a->failure_count = a->pick_count = 0;
     a->has_counters = a->has_shares = a->ignores_counters = a->ignores_shares = false;
     a->outcome = (struct device_outcome){0};
@@ -188,6 +193,7 @@ static enum device_verdict attempt_run(struct device_inventory *inv)
     enum device_verdict verdict = each_option(inv, step_find_class);
     if (verdict == DEVICES_FIT) verdict = each_option(inv, step_find_candidates);
     if (verdict != DEVICES_FIT) return verdict;
+    if (a->has_skipped_slices) a->steps_max = a->steps + SHORT_SEARCH_STEPS;
     verdict = attempt_check_requests(a);
     if (verdict == DEVICES_FIT && device_search(a)) return attempt_accept(inv);
     enum device_verdict failure = each_option(inv, step_report_reached_failure);
@@ -195,12 +201,14 @@ static enum device_verdict attempt_run(struct device_inventory *inv)
     return verdict == DEVICES_FIT ? attempt_diagnose(a) : verdict;
 }
 
-struct device_outcome device_allocate(struct device_inventory *inv, struct device_demand *demand,
-                                      const struct object *node)
+static struct device_outcome attempt_make(struct device_inventory *inv,
+                                          struct device_demand *demand, const struct object *node,
+                                          bool may_skip_slices)
 {
     struct device_attempt *a = &inv->attempt;
     uint64_t before = inv->steps;
     attempt_begin(inv, demand, node);
+    a->may_skip_slices = may_skip_slices && a->parts.count >= MANY_SLICES;
     a->outcome.verdict = attempt_run(inv);
     for (uint32_t i = 0; i < demand->constraint_count; i++) {
         map_free(&demand->constraints[i].by_bytes);
@@ -209,4 +217,13 @@ struct device_outcome device_allocate(struct device_inventory *inv, struct devic
     inv->steps += a->steps + inv->selection.steps;
     work_add((inv->steps - before) * WORK_STEP);
     return a->outcome;
+}
+
+struct device_outcome device_allocate(struct device_inventory *inv, struct device_demand *demand,
+                                      const struct object *node)
+{
+    struct device_outcome o = attempt_make(inv, demand, node, true);
+    bool is_best = o.verdict == DEVICES_FIT && !o.fallbacks;
+    if (is_best || o.verdict == DEVICES_UNFINISHED || !inv->attempt.has_skipped_slices) return o;
+    return attempt_make(inv, demand, node, false);
 }

@@ -6,7 +6,8 @@
  *         device_inventory_occupy(inv, mp_read_buf(&out));
  *     }
  *
- * Like Kubernetes, it takes the first solution in the order of requests, subrequests, pools, slices and devices. */
+ * Like Kubernetes, it takes the first solution in the order of requests, subrequests, pools, slices and devices.
+ * On a node that reaches many slices, it prefers a solution within the first of them. */
 #pragma once
 
 #include "kube/devices/demand.h"

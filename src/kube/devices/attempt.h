@@ -131,7 +131,7 @@ struct search_position {
 };
 
 struct device_attempt {
-    uint64_t steps;
+    uint64_t steps, steps_max;
     struct arena *memory;
     struct device_demand *demand;
     const struct object *node;
@@ -142,6 +142,8 @@ struct device_attempt {
     struct selector_failure *failures;
     uint32_t failure_count, failure_cap;
     bool has_counters, has_shares;
+    /* Whether options may skip the remaining slices once they have plenty of candidates, and whether one has. */
+    bool may_skip_slices, has_skipped_slices;
 
     /* To find out what is to blame, the search can ignore amounts, and the constraints from this one on. */
     bool ignores_counters, ignores_shares;
@@ -178,7 +180,7 @@ struct device_inventory {
 
 static inline bool device_attempt_is_spent(const struct device_attempt *a)
 {
-    return a->steps > ATTEMPT_STEPS_MAX;
+    return a->steps > a->steps_max;
 }
 
 static inline enum device_verdict device_pool_verdict(const struct device_pool *bad)

@@ -5,6 +5,7 @@
 
 /* Reading a slice's results costs enough that an attempt ends before it has pushed its own out of the cache. */
 enum { SLICE_STEPS = 2 * ATTEMPT_STEPS_MAX / SELECTED_SLICES_MAX, FIELD_STEPS = 20 };
+enum { SPARE_CANDIDATES = 32 };
 
 struct device_selectors device_option_selectors(const struct device_option *o)
 {
@@ -192,6 +193,11 @@ bool device_option_find_candidates(struct device_inventory *inv, struct device_o
     f->first = a->candidate_count;
     f->first_failure = a->failure_count;
     for (uint32_t i = 0; i < a->parts.count && wanted && !device_attempt_is_spent(a); i++) {
+        if (a->may_skip_slices && o->count &&
+            a->candidate_count - f->first >= a->demand->maximum + SPARE_CANDIDATES) {
+            a->has_skipped_slices = true;
+            break;
+        }
         struct slice_part part = a->parts.items[i];
         a->steps += SLICE_STEPS;
         if (!part.devices || !device_slice_is_usable(part.slice)) continue;

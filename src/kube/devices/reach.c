@@ -140,9 +140,18 @@ static const struct matched_parts *reach_network(struct device_reach *r, const s
     struct matched_parts *m = device_cache_find(&r->matched, &key);
     if (m) return m;
     r->merged.count = 0;
+    struct slice_part last = {0};
     for (uint32_t i = 0; i < r->network.count; i++) {
         struct slice_part part = r->network.items[i];
-        part.devices = slice_reached_by(part.slice, node, steps);
+        /* The slices of a driver usually have the same selector, which is then evaluated once. */
+        struct mp selector = part.slice->node_selector;
+        if (last.slice && selector.type == MP_MAP &&
+            str_eq(selector.raw, last.slice->node_selector.raw))
+            part.devices = last.devices ? part.devices : 0;
+        else
+            part.devices = slice_reached_by(part.slice, node, steps);
+        last = part;
+        ++*steps;
         if (part.devices) parts_append(&r->merged, part);
     }
     m = device_cache_add(&r->matched, &key, sizeof *m + r->merged.count * sizeof *m->items);

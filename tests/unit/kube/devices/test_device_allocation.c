@@ -264,6 +264,31 @@ static void results_survive_a_full_cache(void **state)
     }
 }
 
+static void a_search_reads_only_as_many_slices_as_it_needs(void **state)
+{
+#define SAME_GROUP "'constraints':[{'matchAttribute':'d/group'}],"
+    struct fixture *f = *state;
+    use_node(f, "n", "'labels':{'near':''}");
+    /* The node does not reach the first two slices. Only g102 and g599 are in the same group. */
+    for (unsigned i = 100; i < 600; i++) {
+        mem_auto char *name = mem_printf("s%u", i);
+        mem_auto char *spec = mem_printf(
+            POOL("p%u", 1, 1) "'nodeSelector':{'nodeSelectorTerms':[{'matchExpressions':["
+                              "{'key':'%s','operator':'Exists'}]}]},'devices':[{'name':'g%u',"
+                              "'allowMultipleAllocations':true,'attributes':{'group':{'int':%u}}}]",
+            i, i < 102 ? "far" : "near", i, i == 102 ? 599 : i);
+        put_slice(f, name, spec);
+    }
+    expect(f, ONE(""), DEVICES_FIT, "r=g102");
+    assert_true(f->longest < 5000);
+    expect(f, SAME_GROUP ONE(",'count':2"), DEVICES_FIT, "r=g102 r=g599");
+    expect(f,
+           SAME_GROUP
+           "'requests':[{'name':'r','firstAvailable':["
+           "{'name':'two','deviceClassName':'c','count':2},{'name':'one','deviceClassName':'c'}]}]",
+           DEVICES_FIT, "r/two=g102 r/two=g599");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -277,6 +302,7 @@ int main(void)
         FIXTURE_TEST(a_late_request_gets_the_devices_that_only_it_can_use),
         FIXTURE_TEST(expensive_selectors_take_turns_and_run_once),
         FIXTURE_TEST(results_survive_a_full_cache),
+        FIXTURE_TEST(a_search_reads_only_as_many_slices_as_it_needs),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
