@@ -162,8 +162,11 @@ static int hold_steady_state(struct run *r, const struct plan_step *step, struct
     }
     job->count = job->started;
     while (!r->api.err.code && job->finished < job->count) api_turn(&r->api);
-    if (!r->bound.count) api_fail(&r->api, E_TIMEOUT, "no pod was scheduled within its duration");
-    return r->api.err.code;
+    if (r->bound.count || r->api.err.code) return r->api.err.code;
+    buf_auto struct buf why = BUF_INIT;
+    explain_waiting_pod(r, run_namespace(r, str_of(step->ns)), &why);
+    return api_fail(&r->api, E_TIMEOUT, "no pod was scheduled within its duration%.*s",
+                    STR_ARGS(buf_str(&why)));
 }
 
 static int await_created_pods(struct run *r, const struct plan_step *step, struct api_job *job)
