@@ -28,6 +28,20 @@ TEMPLATES = {
     "class.yaml": "{apiVersion: resource.k8s.io/v1, kind: DeviceClass, metadata: {name: any}, spec: {}}",
     "device.yaml": "{apiVersion: resource.k8s.io/v1, kind: ResourceClaim, metadata: {generateName: c-},"
                    " spec: {devices: {requests: [{name: r, exactly: {deviceClassName: any}}]}}}",
+    "beta.yaml": """
+{apiVersion: resource.k8s.io/v1beta2, kind: DeviceClass, metadata: {name: fast},
+ spec: {extendedResourceName: d.example/gpu, selectors: [{cel: {expression: 'device.attributes["d.example"].fast'}}]}}
+---
+{apiVersion: resource.k8s.io/v1beta1, kind: ResourceSlice, metadata: {name: s},
+ spec: {driver: d.example, allNodes: true, pool: {name: p, generation: 1, resourceSliceCount: 1},
+        devices: [{name: d, basic: {attributes: {fast: {bool: true}}}}]}}
+---
+{apiVersion: resource.k8s.io/v1beta1, kind: ResourceClaimTemplate, metadata: {name: t},
+ spec: {spec: {devices: {requests: [{name: r, deviceClassName: fast}]}}}}""",
+    "claiming.yaml": "{metadata: {name: p}, spec: {containers: [{name: c, image: i}],"
+                     " resourceClaims: [{name: r, resourceClaimTemplateName: t}]}}",
+    "extended.yaml": "{metadata: {name: p},"
+                     " spec: {containers: [{name: c, image: i, resources: {limits: {d.example/gpu: 1}}}]}}",
 }
 
 WORKLOADS = """
@@ -45,6 +59,15 @@ WORKLOADS = """
   - {opcode: allocResourceClaims, namespace: claims}
   - {opcode: createResourceClaims, count: 1, namespace: claims, templatePath: device.yaml}
   - {opcode: allocResourceClaims}
+  workloads: *one
+- name: Beta
+  workloadTemplate:
+  - {opcode: createNodes, count: 1}
+  - &beta {opcode: createAny, namespace: beta, templatePath: beta.yaml}
+  - {opcode: createPods, count: 1, namespace: beta, podTemplatePath: claiming.yaml, collectMetrics: true}
+  workloads: *one
+- name: Extended
+  workloadTemplate: [*beta, {opcode: createPods, count: 1, podTemplatePath: extended.yaml, collectMetrics: true}]
   workloads: *one
 - name: Misspelled
   workloadTemplate: [{opcode: createPods, count: 1, podTemplatePath: wrong.yaml, collectMetrics: true}]
@@ -128,7 +151,8 @@ class BenchRun(unittest.TestCase):
         self.assertEqual({name: result["result"] for name, result in results.items()},
                          {"Gangs": "unsupported", "Misspelled": "unsupported", "Trespassing": "failed",
                           "Replacing": "failed", "Patching": "failed", "Dropped": "failed", "Devices": "failed",
-                          "Steps": "misses threshold"}, results)
+                          "Beta": "ok", "Extended": "unsupported", "Steps": "misses threshold"}, results)
+        self.assertIn("request d.example/gpu, but Logship does not", results["Extended"]["error"])
         self.assertIn("step 1 (waitForPodGroups)", results["Gangs"]["error"])
         self.assertRegex(results["Devices"]["error"], "step 9 .* fits on no node")
         self.assertEqual(results["Devices"]["operations"][0]["operations"], 2)

@@ -1,5 +1,6 @@
 /* Input: a workload file, which is also used as a template. Every rejection has a message, a plan is consistent, and
  * every object that a template produces stays valid msgpack when it is adapted. */
+#include "bench/workload/workload_devices.h"
 #include "bench/workload/workload_objects.h"
 #include "proto/schema/schema.h"
 
@@ -22,6 +23,7 @@ static void check_template(const struct go_template *t, const struct plan_step *
         buf_auto struct buf object = BUF_INIT, classes = BUF_INIT, name = BUF_INIT;
         mp_put(&object, it.value);
         workload_object_name(it.value, 1, &name);
+        workload_upgrade_device_api(&object);
         workload_adapt_pod(&object, (struct pod_adaptation){true, true}, &classes);
         workload_adapt_node(&object, step, 7, STR("node"));
         assert(mp_valid(object.data, object.len));

@@ -168,7 +168,7 @@ int operations_open(struct operations *o)
 {
     struct run *r = o->run;
     const struct plan_step *step = o->step;
-    struct mp objects = r->workload->templates[step->index].items->first;
+    struct mp objects = r->templates[step->index]->kept[0];
     struct mp last = mp_at(objects, objects.count - 1);
     /* These two operations need one more watch, which shows their outcome. */
     const char *kind = step->operation == OPERATION_ROLLOUT    ? "Deployment"

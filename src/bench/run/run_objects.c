@@ -1,6 +1,7 @@
 /* Turns the objects of templates into requests, and records what a run has created. */
 #include "bench/run/run_internal.h"
 
+#include "bench/workload/workload_devices.h"
 #include "net/http_client/http_client.h"
 #include "proto/schema/schema.h"
 
@@ -94,6 +95,7 @@ int run_expand(struct run *r, const struct plan_step *step, const struct step_te
     for (struct mp_iter it = mp_items(objects); mp_iter_next(&it);) {
         buf_clear(&object);
         mp_put(&object, it.value);
+        if (!known_resource(r, it.value)) workload_upgrade_device_api(&object);
         workload_adapt_pod(&object, r->adaptation, classes);
         if (r->adaptation.confined) workload_reserve_node(&object);
         record_list_add(&adapted, FIELD_VALUE(NULL, &object));

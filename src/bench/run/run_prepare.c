@@ -197,9 +197,12 @@ static int prepare_step(struct run *r, const struct plan_step *step, struct prep
      * sets share their template. */
     bool validates = step->opcode != STEP_UPDATE_ANY && step->opcode != STEP_OPERATIONS &&
                      !step->claim_path && (!step->index || step[-1].number != step->number);
-    int rc = 0;
+    int rc = step->opcode == STEP_CREATE_PODS ? run_check_extended_resources(r, step) : 0;
     for (size_t i = 0; !rc && i < sources->count; i++) {
         all[i].source = &sources->items[i];
+        /* The expansion converts objects only if the cluster does not serve their version. */
+        for (struct mp_iter it = mp_items(all[i].source->first); mp_iter_next(&it);)
+            run_discover(r, it.value);
         rc = expand_template(r, step, &all[i], p);
         if (rc || !validates) continue;
         for (struct mp_iter it = mp_items(all[i].kept[0]); !rc && mp_iter_next(&it);)

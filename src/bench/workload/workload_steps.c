@@ -119,7 +119,7 @@ static int find_opcode(struct mp name, enum step_opcode *out, struct error *err)
         *out = (enum step_opcode)i;
         return 0;
     }
-    if (mp_is(name, "waitForPodGroups"))
+    if (mp_is(name, "createPodGroups") || mp_is(name, "waitForPodGroups"))
         return error_set(err, E_UNSUPPORTED, "the benchmark does not implement gang scheduling");
     if (!mp_str(name).n) return error_set(err, E_INVALID, "it needs an opcode");
     return error_set(err, E_UNSUPPORTED, "this opcode is not supported");
