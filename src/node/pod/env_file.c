@@ -19,21 +19,21 @@ static struct str without_indent(struct str text)
     return text;
 }
 
-/* A shell takes # for the start of a comment only after a blank. */
 static bool is_line_end(struct str text)
 {
     struct str rest = without_indent(text);
-    return !rest.n || (rest.n < text.n && rest.p[0] == '#');
+    return !rest.n || rest.p[0] == '#';
 }
 
-/* Reads the assignment that starts in the current line. Returns what is wrong with it, or NULL. */
+/* Reads the assignment that starts in the current line, and leaves the rest of its last line. Returns what is wrong
+ * with it, or NULL. As in a shell, a blank after '=' ends the assignment. */
 static const char *env_assignment(struct env_reader *r, struct str *name, struct buf *value)
 {
     str_split(&r->line, '=', name);
     if (!r->line.p) return "it has no '='";
     if (!name->n) return "it has no name";
     if (str_ends(*name, " ") || str_ends(*name, "\t")) return "there is a blank before '='";
-    if (r->line.n && is_line_end(r->line)) return NULL;
+    if (without_indent(r->line).n < r->line.n) return NULL;
     if (!str_starts(r->line, "'")) return "no single quote follows '='";
     r->line.p++, r->line.n--;
     for (;;) {
@@ -58,7 +58,10 @@ int env_file_find(struct str text, struct str key, struct buf *value, struct err
         if (wrong)
             return error_set(err, E_INVALID, "line %u is invalid: %s; write NAME='value'", number,
                              wrong);
-        if (str_eq(name, key)) return 0;
+        if (!str_eq(name, key)) continue;
+        if (is_line_end(r.line)) return 0;
+        return error_set(err, E_NOTFOUND, "line %u assigns no value: remove the blank after '='",
+                         number);
     }
     return error_set(err, E_NOTFOUND, "environment variable key \"%.*s\" not found", STR_ARGS(key));
 }
