@@ -41,6 +41,7 @@ static void annotate(struct buf *doc, const char *const (*pairs)[2], size_t coun
 static const char *foreign_reference(struct mp spec)
 {
     if (mp_str(mp_get(spec, "serviceAccountName")).n) return "a service account";
+    if (mp_items(mp_get(spec, "resourceClaims")).left) return "resourceClaims";
     for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);) {
         static const char *const kinds[] = {"configMap", "secret", "projected",
                                             "persistentVolumeClaim", "ephemeral"};

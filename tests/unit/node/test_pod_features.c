@@ -1,4 +1,4 @@
-/* The parts of env files, huge pages and user namespaces that need no container. */
+/* The parts of env files, static pods, huge pages and user namespaces that need no container. */
 #include "pod_fixture.h"
 
 #include "base/mem.h"
@@ -6,10 +6,12 @@
 #include "node/host/paths.h"
 #include "node/host/user_ids.h"
 #include "node/pod/env_file.h"
+#include "node/pod/manifest.h"
 #include "node/pod/pod_huge_pages.h"
 #include "node/pod/reservation.h"
 #include "node/runtime/runtime_features.h"
 #include "proto/node/node_features.h"
+#include "proto/schema/schema.h"
 
 #include <stdlib.h>
 
@@ -42,6 +44,19 @@ static void env_files_have_quoted_values(void **state)
         if (rc != rows[i].rc || (!rc && !str_is(buf_str(&value), rows[i].value)))
             fail_msg("%s: %d", rows[i].text, rc);
     }
+}
+
+static void a_static_pod_has_no_resource_claims(void **state)
+{
+    (void)state;
+    const struct str text = STR("{apiVersion: v1, kind: Pod, metadata: {name: a}, "
+                                "spec: {containers: [{name: a, image: a}], "
+                                "resourceClaims: [{name: a, resourceClaimName: a}]}}");
+    struct manifest manifest;
+    struct error err = {0};
+    schema_init();
+    assert_int_equal(manifest_read(text, "n1", "a.yaml", &manifest, &err), E_INVALID);
+    assert_non_null(strstr(err.text, "may not reference resourceClaims"));
 }
 
 static void huge_pages_are_counted_for_each_size(void **state)
@@ -114,6 +129,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(env_files_have_quoted_values),
+        cmocka_unit_test(a_static_pod_has_no_resource_claims),
         cmocka_unit_test(huge_pages_are_counted_for_each_size),
         cmocka_unit_test(pods_keep_distinct_ranges_of_user_ids),
         cmocka_unit_test(user_namespaces_need_the_handler_and_the_kernel),
