@@ -25,13 +25,14 @@ class PastDevices(unittest.TestCase):
     def revision(self):
         return self.cluster.get("/api/v1/pods")["metadata"]["resourceVersion"]
 
-    def stage(self, name, devices):
+    def stage(self, name, devices, **reach):
         """A namespace with the template `gpu`, for a class and a driver of its own."""
         s, driver = Stage(self.cluster, name), f"{name}.example.com"
         s.create("setup", "DeviceClass", name,
                  spec={"selectors": [{"cel": {"expression": f"device.driver == '{driver}'"}}]})
         s.create("setup", "ResourceSlice", name, spec={
-            "driver": driver, "nodeName": s.node(0), "pool": {"name": "pool", "generation": 1, "resourceSliceCount": 1},
+            "driver": driver, **(reach or {"nodeName": s.node(0)}),
+            "pool": {"name": "pool", "generation": 1, "resourceSliceCount": 1},
             "devices": [{"name": f"gpu-{i}"} for i in range(devices)]})
         self.add_template(s, name)
         return s
@@ -87,6 +88,17 @@ class PastDevices(unittest.TestCase):
         self.assertEqual((answer["items"], answer["incomplete"]), ([], True))
         self.assertIn("resourceclaims", answer["notes"][0])
         self.assertEqual(ask("since=1")[0], 403)
+
+    def test_a_network_attached_device_is_listed_with_the_node_of_its_pod(self) -> None:
+        s = self.stage("fabric", 1, allNodes=True)
+        start, node = self.revision(), f"node/{s.node(0)}"
+        self.run_pod(s, "user", **self.CLAIMS)
+        s.wait_ready("user", 1)
+        for period in (), ("--since", start):
+            self.assertEqual(self.holders(node, "-n", s.ns, *period), [("pool/gpu-0", "user", False)])
+            self.assertEqual(self.holders("node/other", "-n", s.ns, *period), [])
+        s.delete("setup", "Pod", "user")
+        eventually(lambda: self.holders(node, "-n", s.ns, "--since", start), equals=[("pool/gpu-0", "user", True)])
 
     def test_the_ids_of_a_device_plugin_replace_the_count(self):
         s = Stage(self.cluster, "plugin")

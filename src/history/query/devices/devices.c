@@ -160,7 +160,7 @@ static void add_holds(const struct device_query *d, struct record_list *items)
     mem_auto struct hold *sorted = mem_alloc((holds_count(d->holds) + 1) * sizeof *sorted);
     size_t count = 0;
     for (const struct hold *h = holds_newest(d->holds); h; h = h->older)
-        if (h->count) sorted[count++] = *h;
+        if (holds_is_listed(d->holds, h)) sorted[count++] = *h;
     qsort(sorted, count, sizeof *sorted, compare_holds);
     for (const struct hold *h = sorted; h < sorted + count; h++)
         record_list_add_json(

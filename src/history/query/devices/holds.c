@@ -15,6 +15,7 @@ struct open_hold {
     struct hold hold;
     struct str key;
     uint64_t seen; /* The last round whose version still had this hold. */
+    struct open_hold *next_unplaced;
 };
 
 struct holder {
@@ -27,6 +28,8 @@ struct holds {
     struct hold_filter filter;
     struct arena *arena;
     struct map holders;
+    /* Maps a pod's UID to a list of its holds that await its node. A claim is reserved before its pod is bound. */
+    struct map unplaced;
     const struct hold *newest;
     size_t count;
     uint64_t round; /* Counts the calls of holds_apply. */
@@ -55,6 +58,7 @@ void holds_free(struct holds *h)
     struct holder *holder;
     for (size_t i = 0; (holder = map_next(&h->holders, &i));) holder_free(holder);
     map_free(&h->holders);
+    map_free(&h->unplaced);
     arena_free(h->arena);
     buf_free(&h->key);
     mem_free(h);
@@ -78,11 +82,16 @@ struct object *holds_object(struct holds *h, const struct kind *kind, struct str
 
 /* --- single holds --- */
 
+static bool hold_awaits_node(const struct hold *hold)
+{
+    return !hold->node.n && hold->uid.n;
+}
+
 static bool hold_is_selected(const struct hold_filter *f, const struct hold *hold, struct str title)
 {
     return (!f->pod.n || str_eq(f->pod, hold->pod)) &&
            (!f->claim.n || str_eq(f->claim, hold->claim)) &&
-           (!f->node.n || str_eq(f->node, hold->node)) &&
+           (!f->node.n || str_eq(f->node, hold->node) || hold_awaits_node(hold)) &&
            (!f->device.n || memmem(title.p, title.n, f->device.p, f->device.n));
 }
 
@@ -99,6 +108,8 @@ static struct open_hold *hold_open(struct holds *h, struct holder *holder, const
     h->newest = &o->hold;
     h->count++;
     map_put(&holder->open, o->key.p, o->key.n, o);
+    if (hold_awaits_node(hold))
+        o->next_unplaced = map_put(&h->unplaced, o->hold.uid.p, o->hold.uid.n, o);
     return o;
 }
 
@@ -126,6 +137,7 @@ static void hold_describe_pod(struct hold *hold, const struct object *pod, struc
         buf_printf(owner, "%.*s/%.*s", STR_ARGS(mp_str(mp_get(reference, "kind"))),
                    STR_ARGS(mp_str(mp_get(reference, "name"))));
     hold->owner = buf_str(owner);
+    if (!hold->node.n) hold->node = istr_str(pod->node);
     if (!hold->from.revision && pod->node &&
         time_parse(mp_str(status_value(pod->status, placed)), &placed_us))
         hold->from = (struct hold_moment){.time_ms = placed_us / 1000};
@@ -200,8 +212,10 @@ static void see_pod(struct holds *h, struct holder *holder, struct hold hold)
     struct doc *status = status_whole(pod->status);
     hold.pod = object_name(pod);
     hold.uid = uid_str(&pod->id->uid, uid);
-    hold.node = istr_str(pod->node);
     hold_describe_pod(&hold, pod, &owner);
+    for (struct open_hold *o = map_del(&h->unplaced, hold.uid.p, hold.uid.n); o;
+         o = o->next_unplaced)
+        if (!o->hold.to.revision) o->hold.node = str_of(arena_text(h->arena, hold.node));
     list_extended_resources(spec, &names);
     /* The claim has the holds of an extended resource that a DRA driver serves. */
     struct mp mappings = doc_path(status, "extendedResourceClaimStatus.requestMappings");
@@ -296,6 +310,11 @@ void holds_apply(struct holds *h, const struct ident *id, struct object *after,
     }
     if (!after) holder_free(map_del(&h->holders, holder->key.data, holder->key.len));
     object_unref(before);
+}
+
+bool holds_is_listed(const struct holds *h, const struct hold *hold)
+{
+    return hold->count && (!h->filter.node.n || str_eq(h->filter.node, hold->node));
 }
 
 const struct hold *holds_newest(const struct holds *h)

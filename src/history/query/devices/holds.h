@@ -42,6 +42,8 @@ void holds_apply(struct holds *h, const struct ident *id, struct object *after,
                  struct hold_moment at);
 
 const struct hold *holds_newest(const struct holds *h);
+/* Returns false for a hold that was replaced, or whose node was unknown at first and is not the selected one. */
+bool holds_is_listed(const struct holds *h, const struct hold *hold);
 size_t holds_count(const struct holds *h);
 /* Iterates in arbitrary order over the objects that still exist. *cursor starts at 0. */
 const struct object *holds_next_object(const struct holds *h, size_t *cursor);
