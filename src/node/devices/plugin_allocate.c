@@ -270,13 +270,27 @@ static int allocation_edit(struct allocation *a, struct device_edits *edits, str
     return g->pre_start ? allocation_call(a, &method_pre_start, &ids, NULL, err) : 0;
 }
 
+/* Returns whether the pod got its sandbox without devices for this need, because the resource has no plugin. Its
+ * containers then start whatever the Node says by now. */
+static bool need_is_waived(struct device_plugins *m, const char *uid,
+                           const struct device_need *need)
+{
+    pthread_mutex_lock(&m->lock);
+    bool waived = !ledger_grant(&m->ledger, uid, need) &&
+                  map_get(&m->ledger.unmanaged, need->resource, strlen(need->resource));
+    pthread_mutex_unlock(&m->lock);
+    return waived;
+}
+
 int device_plugins_edit(void *manager, const struct device_pod *pod, struct mp container,
                         struct device_edits *edits, struct error *err)
 {
     mem_auto struct device_need *needs = NULL;
     size_t all = device_needs_of(pod->spec, &needs), count = 0;
     for (size_t i = 0; i < all; i++)
-        if (mp_is(mp_get(container, "name"), needs[i].container)) needs[count++] = needs[i];
+        if (mp_is(mp_get(container, "name"), needs[i].container) &&
+            !need_is_waived(manager, pod->uid, &needs[i]))
+            needs[count++] = needs[i];
     if (!count) return 0;
     struct allocation a = {.manager = manager, .pod = pod};
     int rc = device_plugins_recover(manager, err);

@@ -115,6 +115,21 @@ static void a_pod_never_starts_without_the_devices_of_a_missing_plugin(void **st
     expect_prepare(m, NULL, "WaitingForDevices", "cannot ask the masters");
 }
 
+static void a_container_restarts_after_a_resource_without_a_plugin_is_set_to_zero(void **state)
+{
+    static const char none[] = "{'status':{'capacity':{'" GPU "':'0'}}}";
+    struct machine *m = *state;
+    const struct device_source source = device_plugins_source(m->manager);
+    struct mp container = mp_at(mp_get(m->pod.spec, "containers"), 0);
+    struct device_edits edits = {.arena = m->arena};
+    m->annotations = "[]";
+    m->node = none;
+    assert_int_equal(source.edit(m->manager, &m->pod, container, &edits, NULL), E_BUSY);
+    expect_prepare(m, "{'status':{'capacity':{'" GPU "':'2'}}}", "", "");
+    m->node = none;
+    assert_int_equal(source.edit(m->manager, &m->pod, container, &edits, NULL), 0);
+}
+
 static void the_resource_of_a_plugin_that_stays_away_is_withdrawn(void **state)
 {
     struct machine *m = *state;
@@ -192,6 +207,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_pod_never_starts_without_the_devices_of_a_missing_plugin),
+        TEST(a_container_restarts_after_a_resource_without_a_plugin_is_set_to_zero),
         TEST(the_resource_of_a_plugin_that_stays_away_is_withdrawn),
         TEST(the_socket_of_a_kubelet_is_told_from_ours),
         TEST(claimed_devices_are_reported),
