@@ -179,6 +179,8 @@ class DevicePlugins(unittest.TestCase):
     def check_restart_with_damaged_checkpoint(self) -> None:
         eventually(lambda: self.status("plain")["phase"], equals="Succeeded")
         eventually(lambda: self.status("first")["containerStatuses"][0]["restartCount"], equals=1)
+        # The runtime kills a container whose start has not returned when the agent dies.
+        eventually(lambda: all(self.status(pod)["containerStatuses"][0]["ready"] for pod in ("first", "second")))
         self.plugin.server.kill()
         eventually(lambda: (self.health("first"), self.amounts()), equals=({"c": "Unknown"}, ("4", "0")))
         self.cluster.kill(["n1", "m1"])

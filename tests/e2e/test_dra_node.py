@@ -24,9 +24,12 @@ class Driver(Server):
         self.calls: list[str] = []  # The successful calls, such as "prepare CLAIM".
         self.cdi_names: dict[str, str] = {}  # The CDI device of each claim that has one.
         self.busy: set[str] = set()  # The claims that cannot be unprepared.
+        self.registered = False
         super().__init__(kubelet_dir / "plugins_registry/gpu.sock", lambda *call: [self.answer(*call)])
 
     def answer(self, method: str, request: Message) -> Message:
+        if method == "NotifyRegistrationStatus":
+            self.registered = True
         if not method.endswith("Resources"):
             return {1: "DRAPlugin", 2: NAME, 4: "v1.DRAPlugin"} if method == "GetInfo" else {}
         claim = unpack(request[1][0])
@@ -51,6 +54,7 @@ class Claims(unittest.TestCase):
         c.wait_for_nodes(1)
         cls.driver = Driver(c.dir / "n1/kubelet")
         cls.addClassCleanup(cls.driver.kill)
+        eventually(lambda: cls.driver.registered)  # The agent deletes the slices of drivers that it does not know.
         c.create(resource("DeviceClass", "gpu", {}), None)
         c.create(resource("ResourceSlice", "n1", {
             "driver": NAME, "nodeName": "n1", "pool": {"name": "n1", "generation": 1, "resourceSliceCount": 1},
