@@ -14,6 +14,7 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <sys/eventfd.h>
+#include <utime.h>
 
 #include <cmocka.h>
 
@@ -33,8 +34,8 @@ static struct {
     struct device_source source;
     struct grpc_server driver;
     const char *_Atomic service, *_Atomic failure;
-    atomic_int accepted, refused, prepares, unprepares, beta_calls, lists;
-    atomic_bool prepared[CLAIMS], masters_away;
+    atomic_int accepted, refused, prepares, unprepares, beta_calls, lists, infos;
+    atomic_bool prepared[CLAIMS], masters_away, refuses_deletion, replaces_socket;
     struct buf claims[CLAIMS], deleted;
     struct error err;
     int cancel;
@@ -61,6 +62,7 @@ int node_api_call(struct node_api *api, const char *method, const char *path, st
     (void)api, (void)body, (void)timeout_ms;
     if (node.masters_away) return error_set(err, E_CLOSED, "no master answers");
     if (strcmp(method, "DELETE") == 0) {
+        if (node.refuses_deletion) return 403;
         buf_puts(&node.deleted, strrchr(path, '/'));
     } else if (strstr(path, "/resourceslices?fieldSelector=spec.nodeName%3Dn1")) {
         node.lists++;
@@ -137,6 +139,10 @@ static void driver_serve(struct grpc_server *s)
         char *versions[] = {(char *)"v1alpha1.DRAResourceHealth", (char *)node.service};
         info.type = (char *)"DRAPlugin", info.name = (char *)"gpu.example";
         info.versions = versions, info.n_versions = 2;
+        node.infos++;
+        /* To the agent, a socket with another modification time is a new one. */
+        if (atomic_exchange(&node.replaces_socket, false))
+            (void)utime(node.socket, &(struct utimbuf){0});
         respond(&info);
     } else if (strstr(s->headers, "/NotifyRegistrationStatus")) {
         enum { REGISTERED_TAG = 8 };
@@ -182,7 +188,7 @@ static void agent_restart(void)
     static const struct csi_times times = {.scan_ms = 5, .call_ms = 60000, .retry_ms = 60000};
     const struct dra_options options = {
         .dir = node.dir, .node = "n1", .api = (struct node_api *)&node, .changed = ignore_change};
-    assert_true(csi_close(node.csi));
+    eventually(csi_close(node.csi));
     dra_close(node.dra);
     int before = node.accepted;
     assert_int_equal(dra_open(&node.dra, &options, NULL), 0);
@@ -214,7 +220,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    assert_true(csi_close(node.csi));
+    eventually(csi_close(node.csi));
     dra_close(node.dra);
     driver_kill();
     path_remove_tree(node.dir);
@@ -402,6 +408,25 @@ static void slices_are_deleted_when_their_driver_stays_absent(void **state)
     assert_int_equal(node.lists, 2);
 }
 
+static void a_refused_deletion_of_a_slice_is_repeated(void **state)
+{
+    (void)state;
+    for (uint64_t i = 1; i <= 3; i++) {
+        node.refuses_deletion = i < 3;
+        dra_wipe_slices(node.dra, i * DRA_ABSENCE_MS);
+    }
+    assert_true(str_is(buf_str(&node.deleted), "/old"));
+}
+
+static void a_socket_that_is_replaced_during_the_first_call_registers_once(void **state)
+{
+    (void)state;
+    node.infos = node.accepted = 0;
+    node.replaces_socket = true;
+    agent_restart();
+    assert_true(node.infos >= 2 && prepare(0, 0) && node.accepted == 1);
+}
+
 /* Pod k uses claim k % CLAIMS, and claims of the same parity have the same device. */
 static void no_device_is_prepared_twice_in_any_order(void **state)
 {
@@ -442,6 +467,8 @@ int main(void)
         CASE(a_pod_without_its_driver_holds_nothing),
         CASE(a_pod_that_was_deleted_by_force_keeps_its_device),
         CASE(slices_are_deleted_when_their_driver_stays_absent),
+        CASE(a_refused_deletion_of_a_slice_is_repeated),
+        CASE(a_socket_that_is_replaced_during_the_first_call_registers_once),
         CASE(no_device_is_prepared_twice_in_any_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
