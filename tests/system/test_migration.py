@@ -66,7 +66,11 @@ class Check:
         return json.loads(self.shell(f"kubectl --context {context} get {what} -o json"))
 
     def wait_for(self, what, context="new"):
-        until(lambda: self.shell(f"kubectl --context {context} wait --for condition=Ready --timeout 10s {what}"))
+        try:
+            until(lambda: self.shell(f"kubectl --context {context} wait --for condition=Ready --timeout 10s {what}"))
+        except AssertionError:
+            print(self.shell(f"kubectl --context {context} get nodes,pods,events -A -o wide"))
+            raise
 
     def add_route(self):
         """Does what a network plugin would do that routes by the Nodes' pod ranges."""
