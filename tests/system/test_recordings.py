@@ -53,7 +53,13 @@ class Kubelet(unittest.TestCase):
     def check(self, observer):
         """Waits for the observation to match, because a kubelet measures and cleans up periodically."""
         recorded = data.read(comparison.recording_file(observer))["observation"]
-        eventually(lambda: comparison.differences(recorded, self.machine.observe(observer)), 120, 5, equals={})
+
+        def differences():
+            found = comparison.differences(recorded, self.machine.observe(observer))
+            # A kubelet has this metric only after a call to its runtime has failed, which is a matter of timing.
+            found.pop(("extra", "/metrics kubelet_runtime_operations_errors_total"), None)
+            return found
+        eventually(differences, 120, 5, equals={})
 
 
 for each in scenarios.names():
