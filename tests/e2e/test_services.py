@@ -63,6 +63,20 @@ class Services(unittest.TestCase):
         address = self.cluster.get("/api/v1/namespaces/default/services/web")["spec"]["clusterIP"]
         self.assertEqual(self.logs("client").split(), ["first", "second", address, "end"])
 
+    def test_the_masters_are_not_needed_to_restart_a_container(self):
+        shared = self.cluster.dir / "shared"
+        shared.mkdir()
+        self.apply(pod("crasher", box(
+            "echo $KUBERNETES_SERVICE_HOST >>/shared/starts; until rm /shared/exit 2>/dev/null; do sleep 0.1; done",
+            volumeMounts=[{"name": "shared", "mountPath": "/shared"}]),
+            restartPolicy="Always", volumes=[{"name": "shared", "hostPath": {"path": str(shared)}}]))
+        address = self.cluster.get("/api/v1/namespaces/default/services/kubernetes")["spec"]["clusterIP"]
+        eventually(lambda: (shared / "starts").read_text().split(), equals=[address])
+        self.addCleanup(self.cluster.up)
+        self.cluster.kill(["m1", "m2", "m3"])
+        (shared / "exit").touch()
+        eventually(lambda: (shared / "starts").read_text().split(), equals=[address, address])
+
 
 if __name__ == "__main__":
     unittest.main()

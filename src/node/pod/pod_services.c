@@ -1,6 +1,17 @@
 #include "node/pod/pod_services.h"
 
 #include "kube/multicluster/clusterset.h"
+#include "proto/record/record.h"
+
+void pod_services_add(struct mp service, struct record_list *out)
+{
+    const struct mp meta = mp_get(service, "metadata"), spec = mp_get(service, "spec");
+    const struct mp labels = mp_get(meta, "labels");
+    record_list_add(
+        out, RECORD(FIELD_MAP("metadata", FIELD_COPY("namespace", meta), FIELD_COPY("name", meta),
+                              FIELD_MAP("labels", FIELD_COPY(CLUSTERSET_IMPORTED_LABEL, labels))),
+                    FIELD_MAP("spec", FIELD_COPY("clusterIP", spec), FIELD_COPY("ports", spec))));
+}
 
 struct listener {
     void (*add)(void *arg, struct str name, struct str value);

@@ -3,8 +3,11 @@
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
+#include "base/trace.h"
 #include "node/api/node_api.h"
+#include "node/host/paths.h"
 #include "node/host/relocate.h"
+#include "node/pod/pod_services.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>
@@ -85,10 +88,20 @@ static int services_get(struct node_api *api, const char *path, struct record_li
         struct str why = mp_str(mp_get(root, "message"));
         return error_set(err, E_IO, "%.*s", (int)why.n, why.n ? why.p : "no answer");
     }
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
-        record_list_add(out, FIELD_VALUE(NULL, it.value));
-    if (items.type != MP_ARRAY) record_list_add(out, FIELD_VALUE(NULL, root));
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) pod_services_add(it.value, out);
+    if (items.type != MP_ARRAY) pod_services_add(root, out);
     return 0;
+}
+
+/* Replaces `services` with the content of the file, unless that is missing or incomplete. */
+static bool services_load(const char *file, struct buf *services)
+{
+    buf_auto struct buf saved = BUF_INIT;
+    path_read_optional(file, &saved);
+    if (!saved.len || !mp_valid(saved.data, saved.len)) return false;
+    buf_clear(services);
+    buf_append(services, saved.data, saved.len);
+    return true;
 }
 
 int pod_environment_read_services(const struct runtime_pod *p, struct pod_environment *v,
@@ -104,6 +117,12 @@ int pod_environment_read_services(const struct runtime_pod *p, struct pod_enviro
         rc = services_get(api, "/api/v1/namespaces/default/services/kubernetes", &services, err);
     }
     record_write(&v->services, FIELD_LIST(NULL, &services));
+    /* A container must be able to restart while the masters are unavailable. */
+    mem_auto char *file = mem_printf("%s/services", v->dir);
+    struct error unsaved;
+    if (rc == 0 && path_replace(file, buf_str(&v->services), 0600, &unsaved) < 0)
+        trace_warn("node", "cannot save the Services of a pod: %s", unsaved.text);
+    if (rc < 0 && services_load(file, &v->services)) rc = 0;
     v->context.services = mp_read_buf(&v->services);
     /* The masters have not granted API access (older versions never do), so continue without Services. */
     if (rc == E_BUSY) return 0;

@@ -63,7 +63,8 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
 /* Returns DIR/logs/NS_POD_UID, which is the directory of the pod's logs or a link to it. The caller frees the result
  * with mem_free. */
 char *pod_logs_entry(const struct runtime_pod *p);
-/* Fetches the Services from which the pod's environment variables are generated. */
+/* Fetches the Services from which the pod's environment variables are generated. If that fails, it uses those
+ * that it last fetched for this pod. */
 MUST_CHECK int pod_environment_read_services(const struct runtime_pod *p, struct pod_environment *v,
                                              struct error *err);
 /* Sets the pod's addresses. `more` holds any additional addresses, separated by spaces. */

@@ -1,5 +1,7 @@
 /* Tests of containers' environments; those of Kubernetes' conformance tests are among them. */
+#include "node/pod/pod_services.h"
 #include "pod_fixture.h"
+#include "proto/record/record.h"
 
 #include "base/mem.h"
 
@@ -213,6 +215,10 @@ static void services_give_variables(void **state)
         "'ports':[{'port':80}]}},"
         "{'metadata':{'name':'kubernetes','namespace':'default'},'spec':{'clusterIP':"
         "'10.96.0.1','ports':[{'name':'https','port':443}]}}]");
+    record_list_auto struct record_list reduced = {0};
+    for (struct mp_iter it = mp_items(p.services); mp_iter_next(&it);)
+        pod_services_add(it.value, &reduced);
+    p.services = record_list_end(&reduced);
     struct pod_env env = env_of(&p, json_of(*state, "{}"));
     assert_variable(&env, "FOOSERVICE_SERVICE_HOST", "10.96.0.7");
     assert_variable(&env, "FOOSERVICE_SERVICE_PORT", "8765");
