@@ -8,7 +8,8 @@ enum { ENTRIES = 1500, BATCH = 50 };
 
 static long resident_kib_of_segments(void)
 {
-    FILE *smaps = fopen("/proc/self/smaps", "re");
+    /* QEMU replaces /proc/self/smaps with a file in which all sizes are 0. */
+    FILE *smaps = fopen("/proc/thread-self/smaps", "re");
     char line[512];
     bool of_segment = false;
     long sum = 0;
