@@ -41,8 +41,8 @@ static bool has_key(struct mp value, const char *key)
     return false;
 }
 
-/* A mirror pod already runs on its node, so nothing is added to it. It may not refer to ServiceAccounts, Secrets or
- * tokens, which only the API could provide. */
+/* A mirror pod already runs on its node, so nothing is added to it. It may not refer to ServiceAccounts, Secrets,
+ * tokens or ResourceClaims, which only the API could provide. */
 static bool admit_mirror(struct admission_request *r)
 {
     struct mp spec = mp_get(r->body, "spec");
@@ -56,6 +56,8 @@ static bool admit_mirror(struct admission_request *r)
     if (has_key(mp_get(spec, "volumes"), "serviceAccountToken"))
         return admission_forbid(r, "a mirror pod may not use ServiceAccountToken volume "
                                    "projections");
+    if (mp_items(mp_get(spec, "resourceClaims")).left)
+        return admission_forbid(r, "a mirror pod may not reference resource claims");
     return true;
 }
 

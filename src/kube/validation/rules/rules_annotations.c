@@ -176,9 +176,6 @@ void check_pod_annotations(struct checker *c, const struct check_scope *at)
         check_immutable_annotations(c, annotations, old, "add");
     } else {
         check_profiles_match(c, annotations, check_get(at, "spec"));
-        if (mp_get(annotations, MIRROR).type != MP_END &&
-            !check_empty(mp_path(at->object, "spec.resourceClaims")))
-            check_forbidden(c, "spec.resourceClaims", "static pods do not support resource claims");
     }
 }
 

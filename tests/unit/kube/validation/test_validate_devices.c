@@ -114,23 +114,10 @@ static void a_request_policy_agrees_with_its_capacity(void **state)
     }
 }
 
-static void a_mirror_pod_has_no_claims(void **state)
-{
-#define CLAIMING(annotation)                                                                       \
-    "{'metadata':{'name':'x','annotations':{'" annotation "':''}},'spec':{'nodeName':'n',"         \
-    "'containers':[{'name':'a','image':'i'}],"                                                     \
-    "'resourceClaims':[{'name':'a','resourceClaimName':'b'}]}}"
-    (void)state;
-    assert_cause("pods", CLAIMING("other"), NULL, "");
-    assert_cause("pods", CLAIMING("kubernetes.io/config.mirror"), NULL,
-                 "static pods do not support resource claims");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_claim_asks_for_devices_of_a_class),
-        cmocka_unit_test(a_mirror_pod_has_no_claims),
         cmocka_unit_test(a_count_fits_the_mode),
         cmocka_unit_test(selectors_know_the_device),
         cmocka_unit_test(selectors_are_typed_and_limited_unless_stored),

@@ -159,6 +159,10 @@ static void a_mirror_pod_has_no_account(void **state)
                            MIRROR("b", ",'volumes':[{'name':'v','secret':{'secretName':'s'}}]"));
     assert_string_equal(o.message,
                         "pods \"b\" is forbidden: a mirror pod may not reference secrets");
+    o = fixture_try_create(s, kind_pod,
+                           MIRROR("b", ",'resourceClaims':[{'name':'a','resourceClaimName':'c'}]"));
+    assert_string_equal(o.message,
+                        "pods \"b\" is forbidden: a mirror pod may not reference resource claims");
     fixture_close(s);
 }
 
