@@ -38,7 +38,7 @@ static const struct {
 static void each_fact_is_judged_for_both_uses_and_families(void **state)
 {
     (void)state;
-    struct cluster_ranges r;
+    struct cluster_ranges r = {0};
     assert_true(
         ip_ranges_parse(STR("10.244.0.0/16,fd00:1::/48"), r.of[RANGE_PODS], &r.count[RANGE_PODS]));
     assert_true(ip_ranges_parse(STR("fd00:2::/108,10.96.0.0/12"), r.of[RANGE_SERVICES],
