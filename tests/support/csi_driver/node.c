@@ -102,9 +102,14 @@ static bool bind_mount(const char *from, const char *to, bool readonly)
            (!readonly || mount(NULL, to, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY, NULL) == 0);
 }
 
+/* Any lookup of the path keeps the mount busy for a moment. A file that stays open is still an error. */
 static bool unbind(const char *path)
 {
-    return !mount_points_has(path) || umount(path) == 0;
+    for (unsigned waits = 0; mount_points_has(path) && umount(path) != 0; waits++) {
+        if (errno != EBUSY || waits == 50) return false;
+        usleep(10 * 1000);
+    }
+    return true;
 }
 
 /* The mark of a staged block volume has its loop device. */
