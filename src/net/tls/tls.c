@@ -152,6 +152,17 @@ static int tls_load_pair(SSL_CTX *ctx, const char *cert_file, const char *key_fi
     return rc;
 }
 
+void tls_decode_trusted(SSL_CTX *ctx)
+{
+    STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ctx));
+    for (int i = 0; i < sk_X509_OBJECT_num(all); i++) {
+        X509 *ca = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i));
+        if (ca) X509_get_extension_flags(ca);
+    }
+    /* An invalid extension is reported by the handshake that needs this CA. */
+    ERR_clear_error();
+}
+
 static int tls_load_ca(SSL_CTX *ctx, const char *ca_file, struct error *err)
 {
     struct pem_file ca;
@@ -162,6 +173,7 @@ static int tls_load_ca(SSL_CTX *ctx, const char *ca_file, struct error *err)
     if (!names) return tls_file_error(err, ca_file, "certificate");
     /* The server announces these CA names so that clients can choose a certificate. */
     SSL_CTX_set_client_CA_list(ctx, names);
+    tls_decode_trusted(ctx);
     return 0;
 }
 

@@ -7,6 +7,9 @@
 
 /* Creates an OpenSSL context with the options that all configurations share. */
 SSL_CTX *tls_context(void);
+/* Decodes the extensions of the trusted CAs before threads share them. OpenSSL would do so in the first handshake, and
+ * publish the result with an atomic flag that ThreadSanitizer cannot see in a library. */
+void tls_decode_trusted(SSL_CTX *ctx);
 /* Creates a configuration that takes ownership of `ctx`. */
 struct tls_config *tls_config_of(SSL_CTX *ctx, enum tls_verify verify);
 SSL *tls_new_session(struct tls_config *c, bool server);

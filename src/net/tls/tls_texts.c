@@ -28,6 +28,7 @@ static int texts_use_ca(SSL_CTX *ctx, struct str text, struct error *err)
     BIO_free(bio);
     /* Reaching the end of the text also leaves an error in OpenSSL's queue. */
     ERR_clear_error();
+    tls_decode_trusted(ctx);
     return count ? 0
                  : error_set(err, E_INVALID, "the certificate authority is not a PEM certificate");
 }
