@@ -89,6 +89,18 @@ class Import(unittest.TestCase):
         self.assertEqual(self.old.get(login)["data"], self.new.get(login)["data"])
         self.assertEqual(shop.managers(self.old.get(login)), shop.managers(self.new.get(login)))
 
+    def test_a_node_has_its_resources_but_is_not_ready(self):
+        capacity, allocatable, gpu = {"cpu": "4", "pods": "110"}, {"cpu": "3", "pods": "110"}, {"example.com/gpu": "1"}
+        self.old.create(make("v1", "Node", "moving", spec={"podCIDR": "10.244.77.0/24", "unschedulable": True}, status={
+            "capacity": capacity | gpu, "allocatable": allocatable | gpu,
+            "conditions": [{"type": "Ready", "status": "True"}]}), namespace=None)
+        for cluster in self.old, self.new:
+            self.addCleanup(cluster.call, "DELETE", "/api/v1/nodes/moving")
+        self.run_import("--include", "nodes/moving", "--yes")
+        status = self.new.get("/api/v1/nodes/moving")["status"]
+        self.assertEqual((status.get("capacity"), status.get("allocatable")), (capacity, allocatable))
+        self.assertNotIn("True", [condition["status"] for condition in status.get("conditions", [])])
+
     def test_an_import_in_two_parts_links_the_owners(self):
         [owner] = self.populate(self.old, "parts",
                                 shop.workload("StatefulSet", "db", namespace="parts", serviceName="db"))

@@ -47,6 +47,25 @@ static void adapt_storage_class(struct import_plan *p, const struct import_item 
     body_put(body, "volumeBindingMode", FIELD_TEXT(NULL, "WaitForFirstConsumer"));
 }
 
+static void list_native_resources(struct mp amounts, struct record_list *out)
+{
+    for (struct mp_iter it = mp_items(amounts); it.map && mp_iter_next(&it);)
+        if (!it.key.n || !memchr(it.key.p, '/', it.key.n))
+            record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
+}
+
+/* A kubelet admits pods against its cached copy of the Node. That can still be the imported version when the first pods
+ * arrive, and without resources it would make them fail for good. Extended resources are left to their plugins. */
+static void adapt_node(const struct import_item *i, struct buf *body)
+{
+    record_list_auto struct record_list capacity = {0}, allocatable = {0};
+    list_native_resources(mp_path(i->source, "status.capacity"), &capacity);
+    list_native_resources(mp_path(i->source, "status.allocatable"), &allocatable);
+    body_put(body, "status",
+             RECORD(FIELD_MAP("capacity", FIELD_PAIRS(&capacity)),
+                    FIELD_MAP("allocatable", FIELD_PAIRS(&allocatable))));
+}
+
 /* --- all types --- */
 
 /* Returns whether each cluster has its own value for this annotation. An import changes no default of the target. */
@@ -100,6 +119,7 @@ void import_create_body(struct import_plan *p, const struct import_item *i, stru
     if (import_is(i, TYPE_CLAIMS)) adapt_claim(p, i, out);
     if (import_is(i, TYPE_VOLUMES)) adapt_volume(out);
     if (import_is(i, TYPE_STORAGE_CLASSES)) adapt_storage_class(p, i, out);
+    if (import_is(i, "nodes")) adapt_node(i, out);
 }
 
 void import_update_body(struct import_plan *p, const struct import_item *i, struct mp live,
