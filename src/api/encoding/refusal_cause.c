@@ -11,6 +11,8 @@ static const struct {
                                       .older_wording = "is not kept (--keep-past "},
     [REFUSAL_GENERATING_KEY] = {.code = "GeneratingKey",
                                 .older_wording = "this master is still generating a key"},
+    [REFUSAL_VERSION_TOO_LARGE] = {.code = "ResourceVersionTooLarge",
+                                   .older_wording = "Too large resource version"},
 };
 
 void refusal_cause_add(struct causes *list, enum refusal_cause cause)

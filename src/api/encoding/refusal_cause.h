@@ -11,6 +11,7 @@ enum refusal_cause {
     REFUSAL_NAMESPACE_NOT_IN_HISTORY,
     REFUSAL_DROPPED_BY_RETENTION,
     REFUSAL_GENERATING_KEY,
+    REFUSAL_VERSION_TOO_LARGE, /* Kubernetes defines this code. */
 };
 
 /* Adds the cause to the list for a Status, unless it is REFUSAL_UNSPECIFIED. */

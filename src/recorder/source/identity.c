@@ -1,6 +1,7 @@
 /* Knows which cluster and which of its namespaces are recorded, and keeps the object that says so. */
 #include "recorder/source/source_internal.h"
 
+#include "api/encoding/refusal_cause.h"
 #include "base/printable.h"
 
 enum { IDENTITY_LIMIT_MS = 20 * 1000, NAMESPACE_TRIES_MAX = 500 };
@@ -200,7 +201,7 @@ void identity_check_history(struct recorder *r)
     bool is_exact = !rc && observation_version(mp_get(list, "metadata")) == version;
     if (is_exact
             ? observation_version(mp_get(mp_at(mp_get(list, "items"), 0), "metadata")) == version
-            : !rc || !strstr(err.text, "Too large resource version"))
+            : !rc || !refusal_has_cause(list, REFUSAL_VERSION_TOO_LARGE))
         return;
     each_collection(c, r) {
         if (c->received.len) collection_lose(r, c, LOSS_RESTORED);
