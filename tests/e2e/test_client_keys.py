@@ -1,5 +1,6 @@
 """Every kubeconfig that Logship writes has an RSA key, which is the only kind that all Java clients can load."""
 import base64
+import pathlib
 import re
 import subprocess
 import tempfile
@@ -16,12 +17,22 @@ def has_rsa_key(kubeconfig):
 
 class ClientKeys(unittest.TestCase):
     def test_a_local_cluster_and_its_users(self):
-        cluster = Cluster("--nodes", "0", masters=1, dir=tempfile.mkdtemp())  # It gets no prepared keys.
+        cluster = Cluster("--nodes", "0", masters=1)
         self.addCleanup(cluster.close)
         self.assertTrue(has_rsa_key(cluster.kubeconfig))
         made = cluster.dir / "alice.conf"
         cluster.logship("kubeconfig", "alice", "--role", "view", "--kubeconfig", cluster.kubeconfig, "--out", made)
         self.assertTrue(has_rsa_key(made))
+
+    def test_a_local_cluster_keeps_the_keys_that_it_finds(self):
+        folder = pathlib.Path(tempfile.mkdtemp())
+        (folder / "pki").mkdir(mode=0o700)
+        files = [folder / "pki" / name for name in ("accounts.key", "admin.key")]
+        for file in files:
+            subprocess.run(["openssl", "genrsa", "-out", file, "2048"], capture_output=True, check=True)
+        given = [file.read_text() for file in files]
+        self.addCleanup(Cluster("--nodes", "0", masters=1, dir=folder).close)
+        self.assertEqual([file.read_text() for file in files], given)
 
     def test_an_installed_master_replaces_the_key_of_an_earlier_version(self):
         machines = Machines()
