@@ -16,7 +16,6 @@ import time
 import unittest
 import zlib
 
-import account_keys
 from connections import Connections, client_context
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -128,12 +127,10 @@ def exchange(connection, method, path, body=None, headers=None):
 class Cluster:
     """`logship up` in a temporary directory. close() stops all processes and removes the directory."""
     election_ms = STEADY_ELECTION_MS
-    wants_account_key = False
 
     def __init__(self, *options, masters=3, dir=None, program=LOGSHIP):
         self.program = program
         self.dir = pathlib.Path(dir or tempfile.mkdtemp(prefix="logship-e2e-"))
-        self.wants_account_key = not dir and program == LOGSHIP
         self.port, self.port_sockets = reserve_ports()
         self.masters = masters
         self.options = list(options)
@@ -149,9 +146,6 @@ class Cluster:
 
     def up(self, *args, settle=True):
         """Starts the processes that do not run, and waits until the cluster has settled."""
-        if self.wants_account_key:
-            account_keys.provide(self.dir)
-            self.wants_account_key = False
         options = [*self.options, *args]
         if "--election-ms" not in options:
             options += ["--election-ms", self.election_ms]

@@ -9,10 +9,8 @@ import threading
 import time
 import urllib.parse
 
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec, padding, utils
-
-import account_keys
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
 
 CURVES = {"ES256": ("P-256", ec.SECP256R1), "ES384": ("P-384", ec.SECP384R1), "ES512": ("P-521", ec.SECP521R1)}
 
@@ -30,7 +28,7 @@ class Key:
         if algorithm in CURVES:
             self.private = ec.generate_private_key(CURVES[algorithm][1]())
         else:
-            self.private = serialization.load_pem_private_key(account_keys.next_key().encode(), None)
+            self.private = rsa.generate_private_key(65537, 2048)
         self.size = (self.private.key_size + 7) // 8
 
     def public(self):

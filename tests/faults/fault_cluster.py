@@ -5,7 +5,6 @@ import shutil
 import signal
 import subprocess
 
-import account_keys
 from cluster import LOGSHIP, Cluster, alive, eventually
 from system import die_with_parent
 
@@ -53,7 +52,6 @@ class FaultCluster(Cluster):
         self.network, self.processes = network, {}
         self.tls_context = None
         dir.mkdir(mode=0o700)
-        account_keys.provide(dir)
         super().__init__("--nodes", nodes, "--runtime", "sim", *options, dir=dir)
         self.slots = [f"m{k}" for k in range(1, self.masters + 1)]  # the master in each member slot
         self.argv = self.stop_and_take_command_lines()

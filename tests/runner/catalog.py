@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 
 from job import TOP, Job, Kind, read_table
-from steps import RELEASE_FOLDER_IDLE
+from steps import FAST_KEYS, RELEASE_FOLDER_IDLE
 
 MODULES = ("base", "proto", "kube", "store", "raft", "net", "actors", "api", "node", "history", "master",
            "terminal", "client", "setup", "transfer", "recorder", "bench", "cli")
@@ -63,6 +63,12 @@ def in_build(job: Job, build: str) -> Job:
 def under_sanitizer(job: Job, build: str) -> Job:
     job = in_build(job, build)
     return dataclasses.replace(job, command=("tests/runner/report-findings", *job.command))
+
+
+def with_fast_keys(job: Job) -> Job:
+    if "real-keys" in traits(job.name):
+        return job
+    return dataclasses.replace(job, needs=(*job.needs, "setup/fast-keys"), preload=FAST_KEYS)
 
 
 def style_jobs() -> Iterator[Job]:
@@ -211,7 +217,7 @@ def fault_job(name: str, seed: str) -> Job:
 def mutant_job(seed: int) -> Job:
     programs = "release:logship", "release:logship-sim", "release:unit_tests", "sanitized:unit_tests"
     return Job(f"mutant/{seed}", (sys.executable, "tests/runner/mutation.py", str(seed)), Kind.REAL_TIME,
-               (*programs, "coverage:logship", "reach:all", "setup/kubectl", "setup/kubectl-1.20"),
+               (*programs, "coverage:logship", "reach:all", "setup/fast-keys", "setup/kubectl", "setup/kubectl-1.20"),
                seconds=30, cpu_seconds=25, limit_seconds=3600)
 
 
@@ -238,7 +244,7 @@ def with_times(jobs: list[Job]) -> list[Job]:
 
 
 def cluster_jobs() -> list[Job]:
-    return [*e2e_jobs(), *(fault_job(name, FIXED_SEED) for name in faults())]
+    return [*map(with_fast_keys, [*e2e_jobs(), *(fault_job(name, FIXED_SEED) for name in faults())])]
 
 
 def all_jobs() -> list[Job]:

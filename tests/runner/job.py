@@ -24,6 +24,7 @@ class Job:
     is_test: bool = True  # a step that succeeds is not counted as a test
     isolated: bool = True  # in network and mount namespaces of its own
     in_memory: bool = False  # its temporary directory is a tmpfs, if it is isolated
+    preload: str | None = None  # a library that all of its processes load
     quick: bool = False  # part of scripts/test without options
     full: bool = True  # part of scripts/test --full
     system: bool = False  # part of scripts/test --system

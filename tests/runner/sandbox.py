@@ -8,6 +8,7 @@ import fcntl
 import functools
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import struct
@@ -90,6 +91,17 @@ def wait_for(pid: int, timeout: float) -> int:
     return TIMED_OUT if received == signal.SIGALRM else 128 + received
 
 
+def environment(job: Job, scratch: str, isolated: bool) -> dict[str, str]:
+    """A job that can reach only its own servers gets OpenSSL's defaults, so that it takes as long on every system. A
+    system may prefer the curve P-384, with which a handshake costs several times as much."""
+    variables = {**os.environ, "TMPDIR": scratch, **dict(job.env)}
+    if isolated:
+        variables["OPENSSL_CONF"] = os.devnull
+    if job.preload:  # Some processes run as a user who may not read the checkout.
+        variables["LD_PRELOAD"] = shutil.copy(job.preload, scratch)
+    return variables
+
+
 def supervise(job: Job, log: pathlib.Path, scratch: str, isolated: bool) -> NoReturn:
     status = 1
     try:
@@ -107,7 +119,7 @@ def supervise(job: Job, log: pathlib.Path, scratch: str, isolated: bool) -> NoRe
         if job.kind is Kind.COMPUTE:
             os.nice(COMPUTE_NICENESS)
         # Linux divides CPU time between sessions first, so a session of its own protects a test from the builds.
-        pid = os.posix_spawnp(job.command[0], job.command, {**os.environ, "TMPDIR": scratch, **dict(job.env)},
+        pid = os.posix_spawnp(job.command[0], job.command, environment(job, scratch, isolated),
                               setsid=job.kind is Kind.REAL_TIME, setsigmask=(),
                               setsigdef=(signal.SIGPIPE, signal.SIGXFSZ, signal.SIGINT))
         status = wait_for(pid, job.timeout)
