@@ -1,13 +1,12 @@
-"""Installs npm's @kubernetes/client-node next to the binary under test, outside the source tree."""
+"""Installs npm's @kubernetes/client-node in the build folder."""
 import fcntl
 import functools
 import os
-import pathlib
 import shutil
 import subprocess
 import unittest
 
-from cluster import HERE, LOGSHIP
+from cluster import HERE
 
 SOURCE = HERE / "node_client"
 
@@ -17,8 +16,8 @@ def install():
     """Returns the directory with the packages and the scripts. Skips the test if they cannot be installed."""
     if not shutil.which("node") or not shutil.which("npm"):
         raise unittest.SkipTest("node or npm is not installed")
-    home = pathlib.Path(LOGSHIP).resolve().parent / "node_client"
-    home.mkdir(exist_ok=True)
+    home = HERE.parents[1] / "build/node_client"
+    home.mkdir(parents=True, exist_ok=True)
     with open(home / ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         wanted = (SOURCE / "package-lock.json").read_text()

@@ -260,5 +260,6 @@ def product_jobs() -> list[Job]:
     corpus. Coverage and mutation testing give these tests other programs."""
     corpora = (Job(f"fuzz/{name}", (f"build/tests/fuzz_{name}", f"tests/fuzz/corpus/{name}"),
                    needs=(f"release:fuzz_{name}",)) for name in fuzzers())
-    return with_times([*c_unit_jobs("release", with_root=True), *corpora, *cluster_jobs(),
+    clusters = (job for job in cluster_jobs() if "uncounted" not in traits(job.name))
+    return with_times([*c_unit_jobs("release", with_root=True), *corpora, *clusters,
                        *(job for job in sim_jobs() if job.name.startswith("sim/"))])
