@@ -257,9 +257,11 @@ def all_jobs() -> list[Job]:
 
 def product_jobs() -> list[Job]:
     """Each test of CI that runs code of src, once, and with the programs of the release build. A fuzzer only runs its
-    corpus. Coverage and mutation testing give these tests other programs."""
+    corpus. Coverage and mutation testing give these tests other programs. A seed may take another course with those,
+    so the simulation's tests of itself are left out."""
     corpora = (Job(f"fuzz/{name}", (f"build/tests/fuzz_{name}", f"tests/fuzz/corpus/{name}"),
                    needs=(f"release:fuzz_{name}",)) for name in fuzzers())
+    seeds = (seed_job(found[1], int(found[2])) for job in sim_jobs()
+             if (found := re.fullmatch(r"sim/([\w-]+)/(\d+)", job.name)))
     clusters = (job for job in cluster_jobs() if "uncounted" not in traits(job.name))
-    return with_times([*c_unit_jobs("release", with_root=True), *corpora, *clusters,
-                       *(job for job in sim_jobs() if job.name.startswith("sim/"))])
+    return with_times([*c_unit_jobs("release", with_root=True), *corpora, *clusters, *seeds])
