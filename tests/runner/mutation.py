@@ -27,14 +27,18 @@ from line_coverage import compile_commands
 
 EQUIVALENT = "tests/equivalent_mutants.tsv"
 PASSED = TOP / "build/mutation-controls"  # an empty file for each test that has passed without a mutant
+REACH = line_coverage.FOLDER / "reach"  # for each source, the lines that each test reaches
+# These files only assert, so a change to them cannot change what a correct product does.
+ASSERTIONS = "src/actors/system/system_check.c", "src/raft/state/invariants.c"
 # Nearly every test reaches some lines. A mutant counts as missed if it survives the most promising ones.
-CPU_SECONDS_MAX = 120
+CPU_SECONDS_MAX = float(os.environ.get("MUTANT_SECONDS", 120))
 TARGET, SAMPLE_MIN = 90, 100
 VERDICT = re.compile(r"^(caught|missed|equivalent) .*", re.MULTILINE)
 
 
 def core_files() -> list[pathlib.Path]:
-    return sorted(file for part in line_coverage.CORE for file in (TOP / "src" / part).rglob("*.c"))
+    return sorted(file for part in line_coverage.CORE for file in (TOP / "src" / part).rglob("*.c")
+                  if str(file.relative_to(TOP)) not in ASSERTIONS)
 
 
 def unit_of(file: pathlib.Path, folder: pathlib.Path) -> str:
@@ -49,13 +53,9 @@ def reach_file(name: str) -> pathlib.Path:
 
 
 def candidate_tests() -> list[Job]:
-    """The simulation's tests of itself are left out, because they fail whenever a seed takes another course. So are
-    tests that need other programs than those that a mutant gets."""
-    def plain(job: Job) -> Job:
-        seed = re.fullmatch(r"sim/([\w-]+)/(\d+)", job.name)
-        return dataclasses.replace(job, command=catalog.seed_job(seed[1], int(seed[2])).command) if seed else job
-    return [plain(job) for job in catalog.product_jobs()
-            if not re.fullmatch(r"sim/\w+|fuzz/.*", job.name) and not catalog.needs_of(job.name)]
+    """Tests that need other programs than those that a mutant gets are left out."""
+    return [job for job in catalog.product_jobs()
+            if not job.name.startswith("fuzz/") and not catalog.needs_of(job.name)]
 
 
 def prepare() -> None:
@@ -73,6 +73,16 @@ def prepare() -> None:
                                          if (lines := [number for number, ran in source.lines.items() if ran])}))
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         list(pool.map(write_reach, candidate_tests()))
+    index_by_source()
+
+
+def index_by_source() -> None:
+    """Reading the files of all tests would take a mutant longer than most of them survive."""
+    reach = {job.name: json.loads(reach_file(job.name).read_text()) for job in candidate_tests()
+             if reach_file(job.name).exists()}
+    for path in (str(file.relative_to(TOP / "src")) for file in core_files()):
+        (REACH / path).parent.mkdir(parents=True, exist_ok=True)
+        (REACH / f"{path}.json").write_text(json.dumps({name: of[path] for name, of in reach.items() if path in of}))
 
 
 def tests_for(file: pathlib.Path, line: int) -> list[Job]:
@@ -80,10 +90,10 @@ def tests_for(file: pathlib.Path, line: int) -> list[Job]:
     most of the file in the least time come first. Each C test also runs under the sanitizers, which find leaks."""
     path = str(file.relative_to(TOP / "src"))
     sanitized = {job.name.partition("/")[2]: job for job in catalog.with_times(list(catalog.c_unit_jobs("sanitized")))}
-    reach = {job: json.loads(reach_file(job.name).read_text()).get(path, []) for job in candidate_tests()
-             if reach_file(job.name).exists()}
+    by_name = json.loads((REACH / f"{path}.json").read_text())
+    reach = {job: by_name[job.name] for job in candidate_tests() if job.name in by_name}
     ranked = []
-    for job in [job for job, lines in reach.items() if line in lines] or [job for job, lines in reach.items() if lines]:
+    for job in [job for job, lines in reach.items() if line in lines] or reach:
         is_own = job.name.split("/")[1] == path.partition("/")[0]
         promise = len(reach[job]) * (4 if is_own else 1)
         ranked.append((job.cpu_seconds / promise, job))
@@ -108,7 +118,7 @@ class Programs:
             text = f'#include "{unit}"' if unit == str(self.file) else pathlib.Path(unit).read_text()
             new.write_text(text.replace(f'"{self.file}"', f'"{self.copy}"'))
             command = compile_commands(folder)[unit].partition(" -o ")[0]
-            subprocess.run([*shlex.split(command), "-w", "-o", made, "-c", new], cwd=folder, check=True)
+            subprocess.run([*shlex.split(command), "-w", "-O0", "-o", made, "-c", new], cwd=folder, check=True)
         return made
 
     def link(self, build: str, target: str) -> None:
@@ -128,8 +138,10 @@ class Programs:
         self.link(build, target)
         command = tuple(word.replace(catalog.BUILD_FOLDERS[build], "build") for word in job.command)
         job = catalog.in_folder(dataclasses.replace(job, command=command, needs=()), str(self.scratch / build))
-        limit = max(60.0, (3 if job.kind is Kind.REAL_TIME else 15) * job.seconds)  # Many mutants hang.
-        result, = execute.run([dataclasses.replace(job, limit_seconds=limit)], 1, self.scratch / "logs")
+        limit = max(60.0, (3 if job.kind is Kind.REAL_TIME else 15) * job.seconds)  # Many mutants hang or spin.
+        command = "prlimit", f"--cpu={max(20, round(5 * job.cpu_seconds))}", "--core=0", *job.command
+        job = dataclasses.replace(job, command=command, limit_seconds=limit)
+        result, = execute.run([job], 1, self.scratch / "logs")
         return result
 
 
@@ -144,16 +156,21 @@ def passes_unchanged(job: Job, unchanged: Programs) -> bool:
     return True
 
 
+def cpu_seconds_of_children() -> float:
+    times = os.times()
+    return times.children_user + times.children_system
+
+
 def run_tests(tests: list[Job], mutated: Programs, unchanged: Programs) -> tuple[str, str]:
     """Returns the verdict and its reason."""
-    began = os.times()
+    began = cpu_seconds_of_children()
     for count, job in enumerate(tests):
-        now = os.times()
-        if now.children_user + now.children_system - began.children_user - began.children_system > CPU_SECONDS_MAX:
+        spent = cpu_seconds_of_children() - began
+        if spent > CPU_SECONDS_MAX:
             return "missed", f"{count} of {len(tests)} tests ran"
         if failed := mutated.run(job).counts.failed:
             if passes_unchanged(job, unchanged):
-                return "caught", f"{job.name}: {failed[0]}"
+                return "caught", f"after {spent:.0f} s, {job.name}: {failed[0]}"
             print(f"[  FAILED  ] {job.name}: it also fails without the mutant")
     return "missed", f"all {len(tests)} tests ran"
 
