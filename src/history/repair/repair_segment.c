@@ -146,11 +146,19 @@ enum repair_step segment_repair(struct repair *r)
 
 /* --- An erasure that has lost the base of a delta --- */
 
+/* This master cannot drop those entries by itself, because that needs a replay of their deltas. Its log has no gap, so
+ * the doubt keeps a failed transfer from being reported as lost history. */
+static enum repair_step erasure_adopt_base(struct repair *r)
+{
+    error_set(&r->unsure, E_BUSY, "the base keyframe of the other masters has not been copied yet");
+    return beginning_adopt(r);
+}
+
 static enum repair_step erasure_write(struct repair *r)
 {
     assert(r->is_locked);
     struct error why = {0};
-    if (r->entries.lost_count) return REPAIR_DONE;
+    if (r->entries.lost_count) return sources_have_dropped(r) ? erasure_adopt_base(r) : REPAIR_DONE;
     if (entries_patch(r, r->segment.scope, r->segment.generation, &why)) return REPAIR_DONE;
     report_segment(r, r->segment.scope.first);
     r->has_rolled = false;
