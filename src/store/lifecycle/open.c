@@ -110,7 +110,7 @@ bool store_is_in_place(struct store *s)
 static int store_count_segments(struct store *s, size_t *n, struct error *err)
 {
     *n = 0;
-    if (!files_exists(s->log_dir)) return 0;
+    if (!store_has(s, "log")) return 0;
     int rc = segments_scan(s, err);
     *n = s->count;
     return rc;
