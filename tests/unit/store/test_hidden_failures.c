@@ -14,10 +14,23 @@ static void a_log_directory_that_cannot_be_examined_is_not_started_again(void **
     expect_log(t, 1, 30);
 }
 
+static void entries_that_follow_a_failed_roll_survive_a_restart(void **state)
+{
+    struct scratch *t = *state;
+    small_log(t);
+    t->store->no_sync = false;
+    fail_once("fsync */log", ENOSPC);
+    assert_fails(t, store_roll(t->store, &t->err), E_FULL, "cannot sync");
+    scratch_append(t, 31, 32, 1, 2);
+    small_reopen(t);
+    expect_log(t, 1, 32);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         repair_story(a_log_directory_that_cannot_be_examined_is_not_started_again),
+        small_story(entries_that_follow_a_failed_roll_survive_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
