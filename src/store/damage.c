@@ -3,6 +3,8 @@
 #include "store/repair.h"
 #include "store/store_internal.h"
 
+#include <errno.h>
+
 /* --- Notes --- */
 
 static struct store_damage *note_find(struct store *s, enum damage_place place, uint64_t number)
@@ -98,7 +100,7 @@ int store_struct_set(struct store *s, const char *name, const void *value, size_
 static int struct_remove(struct store *s, const char *name, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%s", s->dir, name);
-    if (!files_exists(path)) return 0;
+    if (!files_exists(path) && errno == ENOENT) return 0;
     int rc = files_remove(path, err);
     return rc || s->no_sync ? rc : files_sync_dir(s->dir, err);
 }
@@ -106,7 +108,7 @@ static int struct_remove(struct store *s, const char *name, struct error *err)
 int store_text_get(struct store *s, const char *name, struct buf *out, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%s", s->dir, name);
-    return files_exists(path) ? files_read_all(path, out, err) : 0;
+    return files_exists(path) || errno != ENOENT ? files_read_all(path, out, err) : 0;
 }
 
 int store_text_set(struct store *s, const char *name, struct str text, struct error *err)

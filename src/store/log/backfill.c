@@ -5,6 +5,7 @@
 #include "store/store_internal.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <inttypes.h>
 
 static const char backfill_name[] = "backfill";
@@ -20,7 +21,7 @@ int store_backfill_begin(struct store *s, uint64_t last, struct error *err)
 int store_backfill_end(struct store *s, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%s", s->dir, backfill_name);
-    if (!files_exists(path)) return 0;
+    if (!files_exists(path) && errno == ENOENT) return 0;
     int rc = files_remove(path, err);
     if (!rc && !s->no_sync) rc = files_sync_dir(s->dir, err);
     return rc;

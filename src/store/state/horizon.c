@@ -14,7 +14,7 @@ int store_horizon_get(struct store *s, struct store_horizon *out, struct error *
                    "%s/%s is damaged and is ignored. If this master was catching up after an "
                    "erasure, replace it with 'logship master replace'",
                    s->dir, horizon_name);
-    return rc == E_IO ? rc : 0;
+    return rc == E_NOTFOUND || rc == E_CORRUPT ? 0 : rc;
 }
 
 int store_horizon_set(struct store *s, struct store_horizon horizon, struct error *err)

@@ -26,11 +26,27 @@ static void entries_that_follow_a_failed_roll_survive_a_restart(void **state)
     expect_log(t, 1, 32);
 }
 
+static void a_file_that_cannot_be_examined_is_not_taken_for_missing(void **state)
+{
+    struct scratch *t = *state;
+    buf_auto struct buf text = BUF_INIT;
+    empty_log(t);
+    assert_ok(t, store_backfill_begin(t->store, 1, &t->err));
+    assert_ok(t, store_text_set(t->store, "text", STR("words"), &t->err));
+    fail_always("@(stat|open|unlink) *", EACCES);
+    assert_fails(t, store_backfill_end(t->store, &t->err), E_DENIED, "backfill");
+    assert_fails(t, store_text_get(t->store, "text", &text, &t->err), E_DENIED, "text");
+    assert_fails(t, store_text_set(t->store, "text", STR(""), &t->err), E_DENIED, "text");
+    assert_fails(t, store_horizon_get(t->store, &(struct store_horizon){0}, &t->err), E_DENIED,
+                 "horizon");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         repair_story(a_log_directory_that_cannot_be_examined_is_not_started_again),
         small_story(entries_that_follow_a_failed_roll_survive_a_restart),
+        small_story(a_file_that_cannot_be_examined_is_not_taken_for_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
