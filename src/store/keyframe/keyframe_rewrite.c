@@ -24,9 +24,10 @@ int keyframe_rewrite(struct store *s, uint64_t revision, keyframe_rewrite_fn *fn
     if (!rc) rc = keyframe_file_size(k, &size, err);
     if (!rc) rc = store_check_room(s, size, purpose, err);
     if (!rc) rc = keyframe_create(s, keyframe_meta(k), &w, err);
-    while (!rc && !(rc = keyframe_next(k, &record, err))) rc = fn(ctx, record, w, err);
+    int next = 0;
+    while (!rc && !(rc = next = keyframe_next(k, &record, err))) rc = fn(ctx, record, w, err);
     keyframe_close(k);
-    if (rc == E_NOTFOUND)
+    if (next == E_NOTFOUND)
         rc = keyframe_finish(w, err);
     else
         keyframe_abandon(w);

@@ -41,12 +41,33 @@ static void a_file_that_cannot_be_examined_is_not_taken_for_missing(void **state
                  "horizon");
 }
 
+static int find_nothing(void *ctx, struct str record, struct keyframe_writer *w, struct error *err)
+{
+    (void)ctx, (void)record, (void)w;
+    return error_set(err, E_NOTFOUND, "no such object");
+}
+
+static void only_the_last_record_completes_the_rewrite_of_a_keyframe(void **state)
+{
+    struct scratch *t = *state;
+    empty_log(t);
+    assert_ok(t, write_keyframe(t, 5));
+    assert_fails(t, keyframe_rewrite(t->store, 50, find_nothing, NULL, &t->err), E_NOTFOUND,
+                 "no such object");
+    failing_calls_begin(
+        (struct failing_calls){.pattern = "open *50.mdb", .after = 1, .error = ENOENT});
+    assert_fails(t, keyframe_rewrite(t->store, 50, keep_records, NULL, &t->err), E_NOTFOUND,
+                 "cannot open");
+    assert_ok(t, read_keyframe(t, 5));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         repair_story(a_log_directory_that_cannot_be_examined_is_not_started_again),
         small_story(entries_that_follow_a_failed_roll_survive_a_restart),
         small_story(a_file_that_cannot_be_examined_is_not_taken_for_missing),
+        small_story(only_the_last_record_completes_the_rewrite_of_a_keyframe),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
