@@ -4,12 +4,19 @@
 #include "store/log/log_internal.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <unistd.h>
 
 /* The lower index must be durable before the log shrinks, or the next store_open would report lost entries. */
 static int lower_committed(struct store *s, uint64_t index, struct error *err)
 {
-    if (store_committed_get(s) > index) store_committed_set(s, index);
+    if (store_committed_get(s) > index) {
+        /* The file is written here because store_committed_set ignores a failure. */
+        const uint64_t pair[2] = {index, ~index};
+        if ((errno = -files_write_at(s->committed_fd, pair, sizeof pair, 0)))
+            return files_errno(err, "write the committed index in", s->dir);
+        s->committed = index;
+    }
     if (s->no_sync || !fdatasync(s->committed_fd)) return 0;
     return files_errno(err, "sync the committed index in", s->dir);
 }

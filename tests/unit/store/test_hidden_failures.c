@@ -61,6 +61,18 @@ static void only_the_last_record_completes_the_rewrite_of_a_keyframe(void **stat
     assert_ok(t, read_keyframe(t, 5));
 }
 
+static void a_rewind_stops_if_it_cannot_lower_the_committed_index(void **state)
+{
+    struct scratch *t = *state;
+    small_log(t);
+    fail_always("pwrite */committed", EIO);
+    assert_fails(t, store_rewind(t->store, 3, &t->err), E_IO, "committed");
+    failing_calls_end();
+    assert_ok(t, store_rewind(t->store, 3, &t->err));
+    small_reopen(t);
+    expect_log(t, 1, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -68,6 +80,7 @@ int main(void)
         small_story(entries_that_follow_a_failed_roll_survive_a_restart),
         small_story(a_file_that_cannot_be_examined_is_not_taken_for_missing),
         small_story(only_the_last_record_completes_the_rewrite_of_a_keyframe),
+        small_story(a_rewind_stops_if_it_cannot_lower_the_committed_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
