@@ -111,12 +111,18 @@ int store_find_revision(struct store *s, uint64_t revision, uint64_t *out_index,
     return 0;
 }
 
+static int find_clock_steps(struct store *s, uint64_t steps[], size_t *count, struct error *err)
+{
+    int rc = clock_steps_read(s, steps, CLOCK_STEPS_MAX, count);
+    return rc ? error_set(err, rc, "cannot read %s/clock-steps: %s", s->dir, error_string(rc)) : 0;
+}
+
 int store_find_time(struct store *s, int64_t time_ms, uint64_t *out_index, struct error *err)
 {
     struct log_bounds b = store_bounds(s);
     uint64_t steps[CLOCK_STEPS_MAX], last = 0, next, end = b.last_index + 1;
     size_t n = 0;
-    int rc = clock_steps_read(s, steps, CLOCK_STEPS_MAX, &n);
+    int rc = find_clock_steps(s, steps, &n, err);
     /* Between two clock steps, timestamps do not decrease, so each such range is searched separately, newest first. The
      * last entry that is old enough is the result, because the log had that state at the given time, whatever
      * timestamps a wrong clock gave to earlier entries. */
@@ -137,7 +143,7 @@ int store_find_older(struct store *s, int64_t time_ms, uint64_t *out_index, stru
     struct log_bounds b = store_bounds(s);
     uint64_t steps[CLOCK_STEPS_MAX], begin = b.first_index, last, next;
     size_t n = 0, i = 0;
-    int rc = clock_steps_read(s, steps, CLOCK_STEPS_MAX, &n);
+    int rc = find_clock_steps(s, steps, &n, err);
     *out_index = 0;
     while (!rc && begin <= b.last_index) {
         while (i < n && steps[i] <= begin) i++;

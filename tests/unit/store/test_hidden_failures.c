@@ -73,6 +73,16 @@ static void a_rewind_stops_if_it_cannot_lower_the_committed_index(void **state)
     expect_log(t, 1, 3);
 }
 
+static void a_search_by_time_names_the_file_that_it_cannot_read(void **state)
+{
+    struct scratch *t = *state;
+    uint64_t index;
+    small_log(t);
+    fail_always("open */clock-steps", EIO);
+    assert_fails(t, store_find_time(t->store, 1, &index, &t->err), E_IO, "clock-steps");
+    assert_fails(t, store_find_older(t->store, 1, &index, &t->err), E_IO, "clock-steps");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -81,6 +91,7 @@ int main(void)
         small_story(a_file_that_cannot_be_examined_is_not_taken_for_missing),
         small_story(only_the_last_record_completes_the_rewrite_of_a_keyframe),
         small_story(a_rewind_stops_if_it_cannot_lower_the_committed_index),
+        small_story(a_search_by_time_names_the_file_that_it_cannot_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
