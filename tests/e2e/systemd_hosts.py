@@ -47,9 +47,9 @@ units=/run/systemd/system.control:/run/systemd/transient:/etc/systemd/system:/ru
 exec env -i container=test SYSTEMD_UNIT_PATH=$units {systemd} --system \
   --unit=multi-user.target --log-target=null --show-status=no {environment}
 """
-# The settings of sanitizers, coverage and OpenSSL are the only variables that a host inherits.
+# The settings of sanitizers and of coverage are the only variables that a host inherits.
 INHERITED = [f"{name}={os.environ[name]}" for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS",
-                                                       "LLVM_PROFILE_FILE", "OPENSSL_CONF") if name in os.environ]
+                                                       "LLVM_PROFILE_FILE") if name in os.environ]
 
 
 def missing():

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 
 from job import TOP, Job, Kind, read_table
-from steps import FAST_KEYS, RELEASE_FOLDER_IDLE
+from steps import RELEASE_FOLDER_IDLE
 
 MODULES = ("base", "proto", "kube", "store", "raft", "net", "actors", "api", "node", "history", "master",
            "terminal", "client", "setup", "transfer", "recorder", "bench", "cli")
@@ -65,10 +65,10 @@ def under_sanitizer(job: Job, build: str) -> Job:
     return dataclasses.replace(job, command=("tests/runner/report-findings", *job.command))
 
 
-def with_fast_keys(job: Job) -> Job:
-    if "real-keys" in traits(job.name):
+def with_fast_crypto(job: Job) -> Job:
+    if "real-crypto" in traits(job.name):
         return job
-    return dataclasses.replace(job, needs=(*job.needs, "setup/fast-keys"), preload=FAST_KEYS)
+    return dataclasses.replace(job, needs=(*job.needs, "setup/fast-keys"), fast_crypto=True)
 
 
 def style_jobs() -> Iterator[Job]:
@@ -244,7 +244,7 @@ def with_times(jobs: list[Job]) -> list[Job]:
 
 
 def cluster_jobs() -> list[Job]:
-    return [*map(with_fast_keys, [*e2e_jobs(), *(fault_job(name, FIXED_SEED) for name in faults())])]
+    return [*map(with_fast_crypto, [*e2e_jobs(), *(fault_job(name, FIXED_SEED) for name in faults())])]
 
 
 def all_jobs() -> list[Job]:

@@ -4,6 +4,7 @@ import enum
 import pathlib
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
+FAST_KEYS = "build/fast_keys.so"
 
 
 class Kind(enum.Enum):
@@ -24,7 +25,7 @@ class Job:
     is_test: bool = True  # a step that succeeds is not counted as a test
     isolated: bool = True  # in network and mount namespaces of its own
     in_memory: bool = False  # its temporary directory is a tmpfs, if it is isolated
-    preload: str | None = None  # a library that all of its processes load
+    fast_crypto: bool = False  # its processes get fast_keys.c and openssl.cnf of tests/support
     quick: bool = False  # part of scripts/test without options
     full: bool = True  # part of scripts/test --full
     system: bool = False  # part of scripts/test --system

@@ -16,7 +16,7 @@ import sys
 import traceback
 from typing import NoReturn
 
-from job import TOP, Job, Kind
+from job import FAST_KEYS, TOP, Job, Kind
 
 CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x00020000, 0x10000000, 0x40000000
 MS_REC, MS_PRIVATE, MS_SHARED = 1 << 14, 1 << 18, 1 << 20
@@ -92,13 +92,13 @@ def wait_for(pid: int, timeout: float) -> int:
 
 
 def environment(job: Job, scratch: str, isolated: bool) -> dict[str, str]:
-    """A job that can reach only its own servers gets OpenSSL's defaults, so that it takes as long on every system. A
-    system may prefer the curve P-384, with which a handshake costs several times as much."""
+    """The files are copied, because some processes run as a user who may not read the checkout. A job that can reach
+    other machines keeps the system's settings for TLS."""
     variables = {**os.environ, "TMPDIR": scratch, **dict(job.env)}
-    if isolated:
-        variables["OPENSSL_CONF"] = os.devnull
-    if job.preload:  # Some processes run as a user who may not read the checkout.
-        variables["LD_PRELOAD"] = shutil.copy(job.preload, scratch)
+    if job.fast_crypto:
+        variables["LD_PRELOAD"] = shutil.copy(FAST_KEYS, scratch)
+    if job.fast_crypto and isolated:
+        variables["OPENSSL_CONF"] = shutil.copy("tests/support/openssl.cnf", scratch)
     return variables
 
 

@@ -5,12 +5,11 @@ import platform
 import sys
 
 import system_needs
-from job import Job, Kind
+from job import FAST_KEYS, Job, Kind
 
 # The Debian release that has the versions of libraft and of the HTTP/1.1 parser that this machine lacks.
 OTHER_RELEASE = "trixie" if platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm" else "bookworm"
 OTHER_LIBRARIES = "libraft-dev", {"trixie": "libllhttp-dev", "bookworm": "libhttp-parser-dev"}[OTHER_RELEASE]
-FAST_KEYS = "build/fast_keys.so"
 SETUPS = [
     Job("setup/packages", ("scripts/setup", "scripts/packages", "scripts/packages-test")),
     Job("setup/clang", ("scripts/setup", "scripts/packages-clang"), needs=("setup/packages",)),
