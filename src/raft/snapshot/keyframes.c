@@ -194,7 +194,7 @@ static int keyframes_check_log(struct quorum *q, const struct keyframe_meta *met
         if (rc) return rc;
     } else if (empty && bounds.last_index == meta->index) {
         return 0;
-    } else if (!empty && meta->index < bounds.first_index) {
+    } else if (meta->index < bounds.first_index) {
         return error_set(err, E_CORRUPT,
                          "log entries are missing: the log begins at index %llu, but the keyframe "
                          "(snapshot) ends at %llu",
@@ -269,8 +269,11 @@ int keyframes_restore_at_start(struct quorum *q, struct error *err)
             return keyframes_start_from_log(q, rc, damaged == 0, err);
         if (rc) return rc;
         uint64_t revision = keyframe_meta(k)->revision;
+        bool is_too_old =
+            keyframe_meta(k)->index + 1 < store_bounds(q->options.disk->store).first_index;
         rc = keyframes_check_log(q, keyframe_meta(k), err);
         keyframe_close(k);
+        if (is_too_old && beyond) return keyframes_start_beyond_log(q, beyond, damaged == 0, err);
         if (rc == E_GONE && revision > 0) {
             beyond = beyond ? beyond : revision;
             at_most = revision - 1;
