@@ -15,7 +15,10 @@ static bool next_field(struct str *rest, char separator, struct str *field)
     size_t n = 0;
     if (!rest->p) return false;
     for (; n < rest->n && (quoted || rest->p[n] != separator); n++) {
-        if (rest->p[n] == '"' && (quoted || begins)) quoted = !quoted;
+        if (quoted && str_starts((struct str){rest->p + n, rest->n - n}, "\"\""))
+            n++; /* A doubled quote is text. */
+        else if (rest->p[n] == '"' && (quoted || begins))
+            quoted = !quoted;
         if (rest->p[n] != ' ') begins = false;
     }
     *field = (struct str){rest->p, n};

@@ -89,6 +89,14 @@ static void a_user_is_called_authenticated_unless_that_is_settled(void **state)
     }
 }
 
+static void a_doubled_quote_does_not_end_a_quoted_field(void **state)
+{
+    (void)state;
+    assert_string_equal(fields_of("\"a\"\"b,c\",bob"), "a\"b,c|bob||");
+    assert_string_equal(fields_of("t,u,\"\",\"a\"\"b,c\""), "t|u||a\"b,c");
+    assert_string_equal(fields_of("\"t\"x\",u"), "t|u||");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, NULL, documents_free)
 
 int main(void)
@@ -98,6 +106,7 @@ int main(void)
         TEST(a_line_has_a_user_nobody_or_an_error),
         TEST(a_token_is_identified_by_its_line),
         TEST(a_user_is_called_authenticated_unless_that_is_settled),
+        TEST(a_doubled_quote_does_not_end_a_quoted_field),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
