@@ -61,13 +61,15 @@ static void refuse_unknown(struct request *r)
     reply_error(r, 503, NULL, "this master has not read the roles yet; try again");
 }
 
-static void answer_access(struct request *r, const struct rbac_user *u)
+/* The groups do not imply `is_admin` on a server without TLS, whose clients have no credentials. */
+static void answer_access(struct request *r, const struct rbac_user *u, bool is_admin)
 {
     buf_auto struct buf status = BUF_INIT, why = BUF_INIT;
     struct field_selector *selector = NULL;
     struct rbac_access a = access_of_spec(review_spec(r));
     a.of_node = reviewed_node(mp_get(review_spec(r), "resourceAttributes"), &selector);
-    enum verdict verdict = authorizer_decide(review_choose_authorizer(r), u, &a, &why);
+    const struct authorizer *z = review_choose_authorizer(r);
+    enum verdict verdict = is_admin ? ACCESS_ALLOWED : authorizer_decide(z, u, &a, &why);
     field_selector_free(selector);
     if (verdict == ACCESS_UNKNOWN) {
         refuse_unknown(r);
@@ -98,7 +100,7 @@ void review_own_access(struct request *r)
     }
     struct request_user u;
     request_user_init(&u, r);
-    answer_access(r, &u.user);
+    answer_access(r, &u.user, r->masters);
     request_user_free(&u);
 }
 
@@ -107,7 +109,7 @@ void review_access(struct request *r)
     struct mp spec = review_spec(r), groups = mp_get(spec, "groups");
     /* The field is called "group" in v1beta1. */
     if (groups.type == MP_END) groups = mp_get(spec, "group");
-    answer_access(r, &(struct rbac_user){mp_str(mp_get(spec, "user")), groups});
+    answer_access(r, &(struct rbac_user){mp_str(mp_get(spec, "user")), groups}, false);
 }
 
 /* --- SelfSubjectRulesReview --- */

@@ -136,6 +136,23 @@ static void a_rules_review_lists_the_rules_of_one_namespace(void **state)
     assert_document(status_for(RULES, "namespace: a"), everything);
 }
 
+static void the_administrator_of_a_replay_without_tls_may_read_everything(void **state)
+{
+    (void)state;
+    turn_authorization_off();
+    grant_to("system:authenticated", NULL,
+             "verbs: [create], apiGroups: ['*'], resources: [selfsubjectaccessreviews]");
+    load_past_roles();
+    struct mp doc =
+        request(cluster, "POST", ACCESS "selfsubjectaccessreviews", JSON("{spec: {" GET_PODS "}}"));
+    assert_document(mp_get(doc, "status"), "{allowed: true}");
+    doc = request(cluster, "POST", OTHERS, JSON("{spec: {user: joe, " GET_PODS "}}"));
+    assert_document(mp_get(doc, "status"), "{allowed: false}");
+    doc = request_with(cluster, "POST", ACCESS "selfsubjectaccessreviews",
+                       "Impersonate-User: joe\r\n", str_of(JSON("{spec: {" GET_PODS "}}")));
+    assert_document(mp_get(doc, "status"), "{allowed: false}");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, held_setup, held_teardown)
 
 int main(void)
@@ -147,6 +164,7 @@ int main(void)
         TEST(a_user_of_another_authenticator_sees_its_description),
         TEST(an_access_review_reads_every_form_of_its_spec),
         TEST(a_rules_review_lists_the_rules_of_one_namespace),
+        TEST(the_administrator_of_a_replay_without_tls_may_read_everything),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
