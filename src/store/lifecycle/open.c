@@ -165,7 +165,8 @@ static int store_prepare(struct store *s, bool create, struct error *err)
 }
 
 /* Checks the segment that `ctx` points to, and that the next newer segment continues it. *newer holds the result for
- * that newer segment, and is replaced by the result for this one. */
+ * that newer segment, and is replaced by the result for this one. After an error, `damaged` is set and `base`
+ * tells where the faulty segment begins. For a broken boundary, that is the newer one. */
 static int store_check_one(struct store *s, const void *ctx, struct check_result *newer,
                            struct error *err)
 {
@@ -178,8 +179,9 @@ static int store_check_one(struct store *s, const void *ctx, struct check_result
                                   .at_rest = s->no_fork || (newest && !s->read_only)};
     struct check_result result = {0};
     int rc = check_segment(s, &job, &result, err);
+    const struct segment *faulty = rc || newest ? *at : at[1];
     if (!rc && !newest) rc = check_segment_boundary(at[1], &result.last, &newer->base, err);
-    *newer = result;
+    *newer = rc ? (struct check_result){.base.index = faulty->first - 1, .damaged = 1} : result;
     return rc;
 }
 
@@ -194,18 +196,24 @@ static int store_check_joints(struct store *s, const void *ctx, struct check_res
 }
 
 /* Checks the end of the log and the boundaries of the newest segments in a child process, because a damaged page may
- * crash LMDB. If that finds damage or crashes, each segment is checked in a separate child to locate the damage. */
-static int store_check_end(struct store *s, struct error *err)
+ * crash LMDB. If that finds damage or crashes, each segment is checked in a separate child to locate the damage.
+ * After E_CORRUPT, *suspect is the first index of the faulty segment, or 0 if that is unknown. */
+static int store_check_end(struct store *s, uint64_t *suspect, struct error *err)
 {
     struct check_result newer = {0};
     /* A single segment has no boundaries to check. */
     if (s->check_later && s->count == 1) return 0;
-    if (s->no_sync || s->no_fork) return store_check_joints(s, NULL, &newer, err);
-    int all = store_probe_run(s, "log", store_check_joints, NULL, &newer, err), rc = 0;
+    const bool forks = !s->no_sync && !s->no_fork;
+    int rc = 0, all = forks ? store_probe_run(s, "log", store_check_joints, NULL, &newer, err)
+                            : store_check_joints(s, NULL, &newer, err);
+    *suspect = newer.damaged ? newer.base.index + 1 : 0;
+    if (!forks) return all;
     newer = (struct check_result){0};
     for (size_t i = 0; all == E_CORRUPT && !rc && i < JOINTS_CHECKED && i < s->count; i++) {
         struct segment **at = &s->segments[s->count - 1 - i];
         rc = store_probe_run(s, (*at)->name, store_check_one, at, &newer, err);
+        /* A child that has crashed returns no result. */
+        if (rc) *suspect = newer.damaged ? newer.base.index + 1 : (*at)->first;
         rc = check_disk(*at, rc, err);
     }
     return rc ? rc : all;
@@ -218,7 +226,7 @@ int store_finish_check(struct store *s, uint64_t first, uint64_t last, struct er
     s->good_first = first;
     s->good_last = last;
     bool all = first <= s->segments[s->count - 1]->first && last >= store_bounds(s).last_index;
-    return all ? 0 : store_check_end(s, err);
+    return all ? 0 : store_check_end(s, &(uint64_t){0}, err);
 }
 
 /* A killed process may have left its last writes only in the page cache. This process will acknowledge those entries to
@@ -235,15 +243,11 @@ static int store_sync_found(struct store *s, struct error *err)
     return rc;
 }
 
-/* Notes the segment that the error names, and the one before it, whose end may be what is missing. */
-static void store_suspect_newest(struct store *s, const struct error *why)
+/* Notes the segment that starts at `first`, and the one before it, whose end may be what is missing. */
+static void store_suspect_newest(struct store *s, uint64_t first, const struct error *why)
 {
-    for (size_t i = 0; i < JOINTS_CHECKED && i < s->count; i++)
-        if (strstr(why->text, s->segments[s->count - 1 - i]->name)) {
-            store_note_damage(s, DAMAGE_SEGMENT, s->segments[s->count - 1 - i]->first, why);
-            if (i + 1 < s->count)
-                store_note_damage(s, DAMAGE_SEGMENT, s->segments[s->count - 2 - i]->first, why);
-        }
+    log_note_damage(s, first, why);
+    log_note_damage(s, first - 1, why);
 }
 
 static int store_load_for_repair(struct store *s, struct error *err)
@@ -254,9 +258,10 @@ static int store_load_for_repair(struct store *s, struct error *err)
     if (!rc && s->read_only) (void)hard_state_open(s, NULL); /* A restore needs only the log. */
     if (!rc && !s->read_only) rc = hard_state_open(s, err);
     if (rc) return rc;
-    int checked = store_check_end(s, &why);
+    uint64_t suspect = 0;
+    int checked = store_check_end(s, &suspect, &why);
     if (checked && checked != E_CORRUPT) return error_set(err, checked, "%s", why.text);
-    if (checked) store_suspect_newest(s, &why);
+    if (suspect) store_suspect_newest(s, suspect, &why);
     if ((rc = damaged_end_load(s, checked != 0, err)) || s->read_only) return rc;
     store_refresh_damage(s);
     if (!s->end_is_damaged && s->noted_newest != s->segments[s->count - 1]->first)
@@ -273,7 +278,7 @@ static int store_load_log(struct store *s, struct error *err)
     int rc = committed_open(s, err);
     if (!rc) rc = segments_scan(s, err);
     if (!rc) rc = store_sync_found(s, err);
-    if (!rc) rc = store_check_end(s, err);
+    if (!rc) rc = store_check_end(s, &(uint64_t){0}, err);
     if (!rc) rc = store_load_bounds(s, err);
     if (!rc) rc = hard_state_open(s, err);
     if (!rc) rc = check_agreement(s, s->committed, s->hard_state.term, err);
