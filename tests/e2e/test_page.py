@@ -15,6 +15,8 @@ from machines import Machines
 from site_machines import add_site, create_leading_site
 
 UI = HERE.parent.parent / "ui"
+# The headless shell is the same engine without the browser's own user interface, which costs much CPU time.
+CHROMIUM = shutil.which("chromium-headless-shell") or shutil.which("chromium")
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
 OPERATOR = "system:serviceaccount:shop:operator"
 WORKLOADS = {"shop": {"web": 8, "cart": 5, "checkout": 14, "images": 24, "stock": 18, "mail": 3},
@@ -37,7 +39,7 @@ class Page(ClusterTest):
 
     @classmethod
     def setUpClass(cls):
-        if not shutil.which("chromium") or not shutil.which("node"):
+        if not CHROMIUM or not shutil.which("node"):
             raise unittest.SkipTest("chromium or node is not installed")
         installed = subprocess.run([UI / "install-packages"], capture_output=True, text=True)
         if installed.returncode:
@@ -142,7 +144,7 @@ class Page(ClusterTest):
     def test_page(self):
         token, pods = self.make_token(), self.make_history()
         port = self.cluster.port + self.cluster.entry - 1  # links name the master of the kubeconfig
-        facts = {"chromium": shutil.which("chromium"), "page": self.cluster.serve_page(self),
+        facts = {"chromium": CHROMIUM, "page": self.cluster.serve_page(self),
                  "master": f"https://127.0.0.1:{port}/logship/ui/", "token": token,
                  "viewer": self.viewer, "markup": MARKUP,
                  "now": "3 problems", "before": f"· {pods} pods"}
@@ -171,7 +173,7 @@ class Page(ClusterTest):
         for name in names:
             write("POST", name, "hunter-1")
         c.call("DELETE", f"{secrets}/gone")
-        facts = {"chromium": shutil.which("chromium"), "page": c.serve_page(self),
+        facts = {"chromium": CHROMIUM, "page": c.serve_page(self),
                  "helm": [write("POST", f"{record}2", "hunter-2"),
                           write("PUT", f"{record}1", "hunter-1", status="superseded")],
                  "changed": write("PUT", "db", "hunter-2")}
@@ -194,7 +196,7 @@ class Page(ClusterTest):
         status, refusal = c.call("POST", "/logship/login", {"code": "x", "verifier": "y", "redirectUri": "z"})
         self.assertEqual(status, 400)
         self.assertEqual(refusal["message"], "the provider refuses the login: invalid_grant: unknown code")
-        done = subprocess.run(["node", UI / "tests/login.mjs", shutil.which("chromium"),
+        done = subprocess.run(["node", UI / "tests/login.mjs", CHROMIUM,
                                f"https://127.0.0.1:{c.port}/logship/ui/"], capture_output=True, text=True, timeout=300)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
@@ -213,7 +215,7 @@ class Page(ClusterTest):
             tokens.append(east.call("POST", f"{accounts}/{role}/token", {"spec": {}})[1]["status"]["token"])
         add_site(east, [west], "west", "--leading-site", "east")
         east.kill()
-        done = subprocess.run(["node", UI / "tests/sites.mjs", shutil.which("chromium"),
+        done = subprocess.run(["node", UI / "tests/sites.mjs", CHROMIUM,
                                f"https://{west.address}:6443/logship/ui/", *tokens],
                               capture_output=True, text=True, timeout=300)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
