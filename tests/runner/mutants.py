@@ -6,7 +6,7 @@ from collections.abc import Iterator
 LITERAL = re.compile(r'/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\])*"|\'(?:\\.|[^\'\\])*\'|^#(?:\\\n|[^\n])*', re.S | re.M)
 FUNCTION_BODY = re.compile(r"^\{$.*?^\}$", re.S | re.M)
 # A changed assertion or log message changes no behavior.
-UNCHANGED_CALL = re.compile(r"\b(?:assert\w*|trace_\w+)\(")
+UNCHANGED_CALL = re.compile(r"\b(?:assert\w*|run_expensive|trace_\w+)\(")
 REPLACEMENTS = {"==": "!=", "!=": "==", "<": "<=", "<=": "<", ">": ">=", ">=": ">", "&&": "||", "||": "&&",
                 "+": "-", "-": "+", "+=": "-=", "-=": "+=", "true": "false", "false": "true", "!": ""}
 TOKEN = re.compile(r"(?<= )(?:[=!<>+-]=|&&|\|\||[<>+-])(?=\s)|\b(?:true|false)\b|!(?!=)")

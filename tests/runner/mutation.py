@@ -175,6 +175,14 @@ def run_tests(tests: list[Job], mutated: Programs, unchanged: Programs) -> tuple
     return "missed", f"all {len(tests)} tests ran"
 
 
+def machine_code(file: pathlib.Path, text: str) -> bytes:
+    """The text comes from standard input, so that the file's name in assertions is always the same."""
+    folder = TOP / catalog.BUILD_FOLDERS["release"]
+    command = shlex.split(compile_commands(folder)[unit_of(file, folder)].partition(" -o ")[0])
+    return subprocess.check_output([*command, "-w", "-g0", "-S", "-o", "-", "-x", "c", "-"], input=text.encode(),
+                                   cwd=folder)
+
+
 def try_mutant(seed: int, scratch: pathlib.Path) -> str:
     """Each possible mutant is equally likely. One that does not compile is replaced by the seed's next."""
     texts = {file: file.read_text() for file in core_files()}
@@ -189,6 +197,8 @@ def try_mutant(seed: int, scratch: pathlib.Path) -> str:
             continue
         path, line, change = str(file.relative_to(TOP)), mutant.line_number(texts[file]), mutant.describe(texts[file])
         reasons = [row[2] for row in read_table(EQUIVALENT) if row[:2] == [path, change]]
+        if machine_code(file, mutant.apply(texts[file])) == machine_code(file, texts[file]):
+            reasons.append("this build compiles it to the same code")
         verdict, reason = ("equivalent", reasons[0]) if reasons else run_tests(
             tests_for(file, line), mutated, Programs(scratch / "unchanged", file, texts[file]))
         return f"{verdict} {path}:{line}: {change} ({reason})"
@@ -205,7 +215,7 @@ def score(results: Iterable[Result]) -> tuple[list[str], bool]:
         return [], False
     lines = [f"{name} {found[0]}" for name, found in sorted(verdicts.items()) if found[1] == "missed"]
     lines.append(f"The tests caught {counts['caught']} of {total} mutants, or {100 * counts['caught'] // total}%; the "
-                 f"target is {TARGET}%. {counts['equivalent']} more are listed as equivalent.")
+                 f"target is {TARGET}%. {counts['equivalent']} more are equivalent.")
     return lines, total >= SAMPLE_MIN and 100 * counts["caught"] < TARGET * total
 
 
