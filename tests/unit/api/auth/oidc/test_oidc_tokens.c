@@ -297,6 +297,16 @@ static void a_body_is_read_for_either_kind_of_signed_token(void **state)
     }
 }
 
+static void an_instance_without_a_configuration_offers_no_login(void **state)
+{
+    (void)state;
+    oidc_close(api->oidc);
+    api->oidc = NULL;
+    tick();
+    assert_failure(log_in("GET", "ui"), 503, "no OIDC issuer");
+    assert_true(oidc_allows_anonymous(NULL, STR("/livez")));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -313,6 +323,7 @@ int main(void)
         TEST(removing_the_issuer_rejects_its_waiting_requests),
         TEST(the_web_ui_uses_the_issuer_that_lists_its_client),
         TEST(a_body_is_read_for_either_kind_of_signed_token),
+        TEST(an_instance_without_a_configuration_offers_no_login),
     };
     return cmocka_run_group_tests(tests, keys_setup, keys_teardown);
 }
