@@ -358,6 +358,16 @@ static void the_log_can_begin_after_damaged_entries(void **state)
     assert_fails(t, store_begin_after(t->store, &inside, &t->err), E_GONE, "begins at 21");
 }
 
+static void a_wrong_entry_after_a_damaged_one_joins_its_hole(void **state)
+{
+    struct scratch *t = *state;
+    small_log(t);
+    damage_entry(t, 12, BAD_CHECKSUM);
+    damage_entry(t, 19, BAD_CHECKSUM);
+    damage_entry(t, 20, OTHER_PAYLOAD);
+    assert_string_equal(examine(t, 11), "12-12 19-20 rewrite");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +385,7 @@ int main(void)
         small_story(reading_backward_skips_damage_only_at_its_start),
         repair_story(a_rewrite_leaves_out_only_what_is_lost_for_good),
         repair_story(the_log_can_begin_after_damaged_entries),
+        repair_story(a_wrong_entry_after_a_damaged_one_joins_its_hole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

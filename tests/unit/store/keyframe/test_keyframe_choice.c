@@ -267,6 +267,22 @@ static void a_writer_commits_after_each_mebibyte(void **state)
     keyframe_close(k);
 }
 
+static void a_keyframe_with_a_later_index_stays_only_if_it_is_intact(void **state)
+{
+    struct scratch *t = *state;
+    empty_log(t);
+    for (int is_damaged = 0; is_damaged < 2; is_damaged++) {
+        file_put(keyframe_file(t, 50), "ab", 2);
+        assert_ok(t, keyframe_trailer_add(keyframe_file(t, 50), &(struct keyframe_meta){.index = 6},
+                                          &t->err));
+        if (is_damaged) scratch_flip(keyframe_file(t, 50), 0, 1);
+        record_calls("rename *");
+        assert_ok(t, write_keyframe(t, 5));
+        assert_int_equal(recorded_calls(), is_damaged);
+    }
+    assert_ok(t, read_keyframe(t, 5));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +294,7 @@ int main(void)
         small_story(each_field_of_the_head_and_the_trailer_is_checked),
         small_story(a_peer_must_keep_to_a_possible_size),
         small_story(a_writer_commits_after_each_mebibyte),
+        small_story(a_keyframe_with_a_later_index_stays_only_if_it_is_intact),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
