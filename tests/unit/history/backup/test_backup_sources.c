@@ -81,6 +81,7 @@ static void damaged_logs_complete_each_other(void **state)
     leader_damage(l, "old/m1/log", 1, "<value 3>");
     leader_damage(l, "old/m8/log", 1, "<value 2>");
     leader_damage(l, "old/m2/log", 1, "<value 2>");
+    leader_put_file(l, "old/m2/slots", "The term and the vote are not needed.");
     assert_ok(l->t, open_source(l, "old", &s));
     assert_printed(l, "found damage in");
     assert_null(strstr(l->report.data, "warning"));

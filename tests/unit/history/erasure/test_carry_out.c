@@ -242,6 +242,24 @@ static void a_copy_is_erased_or_refused(void **state)
     recorded_free(&e);
 }
 
+static void a_status_keeps_a_field_that_an_equal_body_loses(void **state)
+{
+    struct leader_log *l = *state;
+    doc_auto struct doc *request = quoted_doc("{'fields':['data.v']}");
+    leader_write(
+        l, kind_node, "n",
+        (struct event){.body = padded_doc("<same>", 0), .status = padded_doc("<same>", 0)});
+    leader_write(l, kind_node, "n",
+                 (struct event){.type = EVENT_STATUS,
+                                .body = padded_doc("new", 0),
+                                .status = padded_doc("new", 0)});
+    leader_change(l, 1);
+    leader_drop(l, "1s,no=1y");
+    leader_erase(l,
+                 PLAN(.kind = kind_node, .name = STR("n"), .fields = doc_path(request, "fields")));
+    assert_true(leader_stores(l, ERASED_VALUE) && leader_stores(l, "<same>"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +271,7 @@ int main(void)
         leader_story(other_objects_keep_an_equal_document_in_a_keyframe),
         leader_story(a_second_erasure_takes_what_the_first_has_left_in_keyframes),
         leader_story(a_copy_is_erased_or_refused),
+        leader_story(a_status_keeps_a_field_that_an_equal_body_loses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
