@@ -18,6 +18,9 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
+/* A segment has this inode number after an I/O error, until its file is opened. */
+#define INODE_UNKNOWN ((ino_t)-1)
+
 #define STORE_DBI 1 /* LMDB's main database, the only one in our environments. */
 
 struct block_file;

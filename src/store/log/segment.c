@@ -39,7 +39,7 @@ static struct segment *segment_new(struct store *s, uint64_t first, const char *
     seg->path = mem_printf("%s/%020" PRIu64 "%s", s->log_dir, first, suffix);
     snprintf(seg->name, sizeof seg->name, "log/%020" PRIu64 "%s", first, suffix);
     struct stat st;
-    if (stat(seg->path, &st) == 0) seg->inode = st.st_ino;
+    seg->inode = stat(seg->path, &st) == 0 ? st.st_ino : errno == ENOENT ? 0 : INODE_UNKNOWN;
     return seg;
 }
 

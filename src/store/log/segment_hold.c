@@ -29,32 +29,43 @@ static void segment_close(struct segment *seg)
     atomic_store(&seg->in_map, 0);
 }
 
-static bool segment_is_replaced(const struct segment *seg)
+static void segment_adopt_file(struct segment *seg, ino_t inode)
 {
-    struct stat st;
-    return seg->removed || stat(seg->path, &st) || st.st_ino != seg->inode;
+    seg->inode = inode;
+    seg->is_damaged = false;
+    if (seg->deleted_fd >= 0) close(seg->deleted_fd);
+    seg->deleted_fd = -1;
+}
+
+/* Returns E_NOTFOUND only if the file was really deleted or replaced, because callers conclude from that code that the
+ * log does not have these entries. */
+static int segment_check_file(struct segment *seg, struct stat *st, struct error *err)
+{
+    if (stat(seg->path, st)) return files_errno(err, "open", seg->name);
+    if (seg->inode == INODE_UNKNOWN) segment_adopt_file(seg, st->st_ino);
+    if (!seg->removed && st->st_ino == seg->inode) return 0;
+    return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
 }
 
 /* Completes the opening of a segment. In a read-only store, the master may have replaced the file at any moment. */
 static int segment_opened(struct store *s, struct segment *seg, struct error *err)
 {
     s->may_trim = true;
-    if (!segment_is_replaced(seg)) return 0;
-    segment_close(seg);
-    return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
+    int rc = segment_check_file(seg, &(struct stat){0}, err);
+    if (rc) segment_close(seg);
+    return rc;
 }
 
 static int segment_open(struct store *s, struct segment *seg, struct error *err)
 {
     struct stat st;
-    if (stat(seg->path, &st)) return files_errno(err, "open", seg->name);
-    if (seg->removed || st.st_ino != seg->inode) /* The file was deleted or replaced. */
-        return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
+    int rc = segment_check_file(seg, &st, err);
+    if (rc) return rc;
     if (st.st_size == 0) return error_set(err, E_CORRUPT, "%s: the file is empty", seg->name);
     size_t data = (size_t)st.st_size > s->segment_bytes ? (size_t)st.st_size : s->segment_bytes;
     size_t map = ((data + SEGMENT_ROOM) >> 16) << 16;
     unsigned flags = s->read_only ? MDB_RDONLY : s->no_sync ? MDB_NOSYNC : 0;
-    int rc = s->read_only || s->no_sync ? 0 : segment_reserve_lock_file(seg->path, err);
+    rc = s->read_only || s->no_sync ? 0 : segment_reserve_lock_file(seg->path, err);
     if (!rc) rc = segment_env_open(seg->path, flags, map, &seg->env, err);
     /* A reader may be unable to write the lock file, but it needs no lock while no process is writing. */
     if ((rc == E_DENIED || rc == E_FULL) && s->read_only && store_is_stopped(s))
@@ -114,7 +125,8 @@ static int segment_check_and_open(struct store *s, struct segment *seg, struct e
         seg->blocks = blocks;
         return segment_opened(s, seg, err);
     }
-    if (rc && (seg->removed || (s->read_only && segment_is_replaced(seg))))
+    if (rc && (seg->removed ||
+               (s->read_only && segment_check_file(seg, &(struct stat){0}, NULL) == E_NOTFOUND)))
         return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
     if (!rc && !seg->env) rc = segment_open(s, seg, err);
     return rc;
@@ -374,12 +386,9 @@ void segment_yield(struct store *s, struct segment *seg)
     struct stat st;
     pthread_mutex_lock(&s->lock);
     assert(seg->checking && seg->refs > 0);
-    if (stat(seg->path, &st) == 0 && seg->inode != st.st_ino) {
-        seg->inode = st.st_ino;
-        seg->is_damaged = false;
-        if (seg->deleted_fd >= 0) close(seg->deleted_fd);
-        seg->deleted_fd = -1;
-    }
+    bool is_found = stat(seg->path, &st) == 0;
+    if (!is_found && errno != ENOENT) seg->inode = INODE_UNKNOWN;
+    if (is_found && seg->inode != st.st_ino) segment_adopt_file(seg, st.st_ino);
     seg->unchecked = true;
     seg->checked = seg->checking = false;
     seg->uncompressed_bytes = 0;

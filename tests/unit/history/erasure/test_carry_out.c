@@ -102,7 +102,9 @@ static void an_erasure_is_found_only_at_its_revision(void **state)
 static void an_erasure_that_fails_anywhere_says_so_and_can_be_repeated(void **state)
 {
     struct leader_log *l = *state;
-    for (struct call_sweep s = {.pattern = STORE_STEPS}; sweep_next(&s);) {
+    for (struct call_sweep s = {.pattern = "@(stat */log/*.mdb|" STORE_STEPS ")",
+                               .tolerated = "stat *"};
+         sweep_next(&s);) {
         leader_reset(l);
         leader_write(l, kind_node, "n",
                      (struct event){.body = padded_doc("<old body>", 600),
