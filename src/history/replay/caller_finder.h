@@ -9,6 +9,8 @@ struct store;
 struct caller_finder {
     struct store *store;
     struct map found; /* A cache that maps revisions to struct found_caller. */
+    /* The last error that may have hidden a caller which the log has, or 0. */
+    int read_error;
 };
 
 /* Returns the transaction's caller document, which is valid until the next call. Returns MP_END if there is none, or if

@@ -235,6 +235,10 @@ int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record
     k->time_ms = r->time_ms;
     int rc = attributions_read_entry(&k->attributions, &k->documents, k->store, r, is_kept,
                                      add_event, k, k->err);
+    /* The dropped entries are the only record of who made these changes. */
+    if (!rc && k->callers.read_error)
+        rc = error_set(k->err, k->callers.read_error, "the author of a change cannot be read: %s",
+                       error_string(k->callers.read_error));
     k->next = (struct mp_cursor){0};
     if (k->entries.len)
         k->next = (struct mp_cursor){k->entries.data, k->entries.data + k->entries.len};

@@ -180,7 +180,6 @@ static void the_size_limit_cuts_the_oldest_change_that_does_not_fit(void **state
                  "does not know the kind novelties");
 }
 
-/* Each entry holds its caller, because the lookup of an earlier one cannot report a failure. */
 static void write_after_a_drop(struct leader_log *l)
 {
     leader_change(l, 1);
@@ -227,6 +226,27 @@ static void a_drop_that_fails_anywhere_loses_nothing_and_can_be_repeated(void **
         assert_int_equal(leader_count_files(l, "keyframes/*"), 1);
         assert_string_equal(retained(l), "carol@1 dave@2 system:keep-past@3 erin@4 1> <2> <4> ");
         leader_expect_replay(l, 4);
+    }
+}
+
+/* Only the first entry holds the caller, and the drop must look it up for the second. */
+static void a_failed_read_costs_no_kept_change_its_author(void **state)
+{
+    struct leader_log *l = *state;
+    for (struct call_sweep s = {.pattern = "mdb_txn_begin */log/*", .tolerated = "*"};
+         sweep_next(&s);) {
+        struct kept_past base;
+        struct kept_change c;
+        leader_reset(l);
+        leader_change(l, 3);
+        leader_decide_drop(l, "1s,cm=1y");
+        if (SWEEP(&s, leader_apply_drop(l))) assert_ok(l->t, leader_apply_drop(l));
+        assert_ok(l->t, kept_past_open(&base, l->t->store, &l->t->err));
+        for (uint64_t revision = 1; revision <= 2; revision++) {
+            assert_ok(l->t, kept_past_next(&base, &c, &l->t->err));
+            assert_true(mp_is(mp_get(entry_caller(c.entry, revision), "user"), "carol"));
+        }
+        kept_past_close(&base);
     }
 }
 
@@ -348,6 +368,7 @@ int main(void)
         leader_story(the_size_limit_cuts_the_oldest_change_that_does_not_fit),
         leader_story(a_failed_read_gives_no_other_plan_or_verdict),
         leader_story(a_drop_that_fails_anywhere_loses_nothing_and_can_be_repeated),
+        leader_story(a_failed_read_costs_no_kept_change_its_author),
         leader_story(an_ordinary_keyframe_at_the_cut_is_replaced_even_if_damaged),
         leader_story(a_lost_base_is_reported_and_nothing_more_is_dropped),
         leader_story(a_base_must_match_its_decision_if_the_log_has_that),
