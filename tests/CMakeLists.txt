@@ -3,7 +3,7 @@ pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 # Hundreds of programs are linked: mold takes a tenth of the time of the usual linker.
 find_program(MOLD mold)
 if(MOLD AND NOT CMAKE_CROSSCOMPILING)
-  add_link_options(-fuse-ld=mold)
+  add_link_options(-fuse-ld=mold -Wl,--build-id=none) # The ID is a hash of the whole program, and takes a quarter.
 endif()
 
 if(LOGSHIP_FUZZ)
@@ -120,7 +120,16 @@ endforeach()
 
 function(add_fuzzer_program target fuzzer)
   add_executable(${target} ${ARGN} fuzz/${fuzzer}.c)
-  target_link_libraries(${target} PRIVATE module_cli)
+  # The linker reads every library that it is given, so a fuzzer gets only the modules whose headers it includes.
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS fuzz/${fuzzer}.c)
+  file(STRINGS fuzz/${fuzzer}.c modules REGEX "^#include \"")
+  list(TRANSFORM modules REPLACE "^#include .([a-z]*).*" "module_\\1")
+  foreach(module IN LISTS modules)
+    if(NOT TARGET ${module})
+      set(module module_cli)
+    endif()
+    target_link_libraries(${target} PRIVATE ${module})
+  endforeach()
   if(fuzzer IN_LIST port_fuzzers)
     target_link_libraries(${target} PRIVATE fuzzed_ports)
   endif()
