@@ -175,6 +175,7 @@ def main():
             report(path, len(lines), f"file of {len(lines)} lines; at most {LINES_MAX} are allowed")
         check_function_lengths(path, lines, report)
         check_table_rows(path, "\n".join(lines), report)
+        has_banned = path not in ALLOWED and re.search("|".join(BANNED), "\n".join(lines))
         for n, line in enumerate(lines, 1):
             if len(line) > COLUMNS_MAX:
                 report(path, n, f"line of {len(line)} columns; at most {COLUMNS_MAX} are allowed")
@@ -182,8 +183,8 @@ def main():
                 report(path, n, "use the masters' clock: gate_wall_s (actors/system/gate.h)")
             if path not in OWN_SEARCHES and BINARY_SEARCH.search(line):
                 report(path, n, "use search_partition (base/search.h)")
-            for pattern, better in BANNED.items():
-                if path not in ALLOWED and re.search(pattern, line):
+            for pattern, better in BANNED.items() if has_banned else ():
+                if re.search(pattern, line):
                     report(path, n, f"use {better}")
     check_file_names(report)
     check_tables(report)
