@@ -104,7 +104,7 @@ def c_unit_jobs(build: str, with_root: bool = False) -> Iterator[Job]:
         target, arguments = (f"{module}_{topic}", ()) if "own-program" in has else (f"{module}_tests", (topic,))
         yield Job(name if quick else f"{build}/{module}/{topic}", (f"{TOP}/{folder}/tests/{target}", *arguments),
                   Kind.REAL_TIME if level == "integration" else Kind.COMPUTE,
-                  (f"{build}:{target}", *needs_of(name)), quick=quick, full=not quick)
+                  (f"{build}:{target}", *needs_of(name)), quick=quick and "long" not in has, full=not quick)
     group = "unit" if quick else build
     yield Job(f"{group}/kube/cel_table", (f"{folder}/tests/cel_table", "tests/unit/kube/cel/cases.tsv"),
               needs=(f"{build}:cel_table",), quick=quick, full=not quick)

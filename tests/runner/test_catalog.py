@@ -46,7 +46,7 @@ class Tables(unittest.TestCase):
 
     def test_every_trait_has_a_meaning(self):
         meanings = {"own-program", "root", "seeded", "quick", "sanitized", "threads", "in-memory", "http1",
-                    *catalog.NEEDS}
+                    "long", "real-crypto", "uncounted", *catalog.NEEDS}
         self.assertEqual(set().union(*catalog.all_traits().values()) - meanings, set())
 
     def test_only_integration_tests_need_root(self):
