@@ -11,7 +11,8 @@ def damage_logs(i: Installation) -> None:
         return f"damaged-in-step-{i.step}-on-{name}"
 
     def repairs(master: Host) -> int:
-        return master.log("master").count("repaired log/")
+        """The damaged entries are the log's end unless another write happened to follow them."""
+        return sum(map(master.log("master").count, ("repaired log/", "repaired the end of the log")))
 
     site, unlucky = i.chance.choice(i.sites), i.chance.choice(i.masters)
     texts = {owner.name: text_of(owner.name) for owner in (*i.masters, site)}
