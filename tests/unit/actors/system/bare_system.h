@@ -148,7 +148,7 @@ static inline struct doc *body_of_size(size_t size, char last)
     return doc_from_buf(&b);
 }
 
-/* Takes a turn, and leaves its entry in flight. */
+/* Runs one turn of the system, and leaves the log entry that it proposes uncommitted. */
 static inline void propose_entry(struct fixture *s)
 {
     system_turn(s->system, s->now_ms);

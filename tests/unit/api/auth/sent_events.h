@@ -1,4 +1,4 @@
-/* Catches the Events that record accesses, on a clock that only the test moves. */
+/* Collects the Events in which the API server records accesses. The test controls the clock. */
 #pragma once
 
 #include "api/auth/access_events.h"
