@@ -132,6 +132,7 @@ int receiver_post(const struct notice_receiver *r, struct str notice, uint64_t *
     int rc = payload_put(r->format, notice, &body, err);
     if (rc) return rc;
     struct http_fetcher *fetcher = http_fetcher_new(r->url.address, r->tls);
+    http_fetcher_set_host(fetcher, str_of(r->url.host));
     http_fetcher_limit_body(fetcher, RESPONSE_MAX);
     if (r->has_proxy) http_fetcher_set_dialer(fetcher, &r->proxy.dialer);
     int status = http_fetcher_call(fetcher, "POST", r->target.data, r->headers.data, body.data,

@@ -2,6 +2,7 @@
 
 #include "net/conn/conn.h"
 #include "net/http_client/http_client_internal.h"
+#include "net/http_client/proxy_handshake.h"
 
 #include <assert.h>
 
@@ -13,10 +14,9 @@ struct http_dial {
     uint64_t end; /* The deadline for all attempts together, in loop time. */
     /* The in-process connection that carries the client's ciphertext, or NULL if the client has closed it. */
     struct conn *inner;
-    struct buf early;    /* Ciphertext that the client sent before a route was open. */
-    struct conn *direct; /* The direct connection that is being opened, or NULL. */
-    /* The CONNECT request that is to be sent over `direct`, and then the response to it. */
-    struct buf proxy_text;
+    struct buf early;             /* Ciphertext that the client sent before a route was open. */
+    struct conn *direct;          /* The direct connection that is being opened, or NULL. */
+    struct proxy_handshake proxy; /* It is used if `direct` leads to a proxy. */
     unsigned proxy_ms;
     struct http_client *other;
     struct http_call *call; /* The upgrade request to the intermediate server, or NULL. */
@@ -39,7 +39,7 @@ static void dial_free(struct http_dial *d)
 {
     mem_free(d->address);
     buf_free(&d->early);
-    buf_free(&d->proxy_text);
+    proxy_handshake_free(&d->proxy);
     mem_free(d);
 }
 
@@ -109,12 +109,17 @@ static void direct_on_closed(struct conn *c, const struct error *reason)
     dial_settle(d);
 }
 
+static void proxy_send(struct http_dial *d)
+{
+    conn_write(d->direct, d->proxy.output.data, d->proxy.output.len);
+    buf_clear(&d->proxy.output);
+}
+
 static void proxy_on_open(struct conn *c)
 {
     struct http_dial *d = conn_owner(c);
     conn_set_deadline(c, d->proxy_ms);
-    conn_write(c, d->proxy_text.data, d->proxy_text.len);
-    buf_clear(&d->proxy_text);
+    proxy_send(d);
 }
 
 static void proxy_on_timeout(struct conn *c)
@@ -122,29 +127,20 @@ static void proxy_on_timeout(struct conn *c)
     conn_abort(c, E_TIMEOUT, "no response to CONNECT");
 }
 
-/* Only the status line matters. A successful response has no body, and any other ends the connection. */
 static void proxy_on_data(struct conn *c, const char *bytes, size_t n)
 {
-    enum { HEAD_MAX = 32 << 10, STATUS_AT = sizeof "HTTP/1.1 " - 1 };
     struct http_dial *d = conn_owner(c);
-    struct buf *text = &d->proxy_text;
-    buf_append(text, bytes, n);
-    const char *end = memmem(text->data, text->len, "\r\n\r\n", 4);
-    if (!end && text->len < HEAD_MAX) return;
-    if (!end || !str_starts(buf_str(text), "HTTP/1.") || end < text->data + STATUS_AT + 3) {
-        conn_abort(c, E_INVALID, "the response to CONNECT is not HTTP");
-    } else if (text->data[STATUS_AT] != '2') {
-        long status = strtol(text->data + STATUS_AT, NULL, 10);
-        /* Callers take E_DENIED for a certificate that one side does not trust. */
-        conn_abort(c, E_IO, "CONNECT is refused with status %ld%s", status,
-                   status == 407 ? "; check the user and password in the proxy's URL" : "");
-    } else {
-        end += 4;
-        conn_set_deadline(c, 0);
-        d->direct = NULL;
-        dial_join(d, c, (struct str){end, (size_t)(text->data + text->len - end)});
-        dial_settle(d);
+    struct error err;
+    if (proxy_handshake_read(&d->proxy, (struct str){bytes, n}, &err)) {
+        conn_abort(c, err.code, "%s", err.text);
+        return;
     }
+    proxy_send(d);
+    if (d->proxy.state != PROXY_OPEN) return;
+    conn_set_deadline(c, 0);
+    d->direct = NULL;
+    dial_join(d, c, buf_str(&d->proxy.input));
+    dial_settle(d);
 }
 
 static void dial_proxy(struct http_dial *d, const struct http_route *way, unsigned ms)
@@ -153,9 +149,7 @@ static void dial_proxy(struct http_dial *d, const struct http_route *way, unsign
                                               .data = proxy_on_data,
                                               .timeout = proxy_on_timeout,
                                               .closed = direct_on_closed};
-    buf_clear(&d->proxy_text);
-    buf_printf(&d->proxy_text, "CONNECT %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", d->address, d->address,
-               way->proxy_headers);
+    proxy_handshake_begin(&d->proxy, way->proxy, d->address);
     d->proxy_ms = ms;
     d->direct = conn_connect(
         d->loop, &(struct conn_target){.address = way->address, .handshake_ms = ms}, &events, d);
@@ -223,7 +217,7 @@ void http_dial_try(struct http_dial *d, const struct http_route *way,
     d->then = then;
     d->arg = arg;
     d->result = (struct http_dial_result){.open = false};
-    if (way->proxy_headers) {
+    if (way->proxy) {
         dial_proxy(d, way, ms);
         return;
     }

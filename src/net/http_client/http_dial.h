@@ -28,8 +28,8 @@ bool http_dial_is_wanted(const struct http_dial *d);
 /* One route to the server, either direct or through an intermediate server. */
 struct http_route {
     const char *address; /* The "host:port" to connect to. */
-    /* If not NULL, `address` is an HTTP proxy, which is sent a CONNECT request with these header lines. */
-    const char *proxy_headers;
+    /* If not NULL, `address` is a proxy, which is asked for a tunnel (proxy_handshake.h). */
+    const struct proxy_login *proxy;
     /* If NULL, `address` is the server itself. Otherwise `address` is an intermediate server, which is sent a GET
      * request for this path with "Upgrade: tcp". */
     const char *through;

@@ -6,6 +6,7 @@
 #include "proto/node/join_token.h"
 #include "proto/scalar/address.h"
 
+#include <stdio.h>
 #include <strings.h>
 
 static void proxy_give_up(void *dial, const struct http_dial_result *result)
@@ -35,8 +36,7 @@ static void proxy_go_direct(void *dial, const struct http_dial_result *result)
 static void proxy_dial(void *ctx, struct http_dial *d)
 {
     const struct http_proxy *p = ctx;
-    const struct http_route route = {.address = p->url.address,
-                                     .proxy_headers = p->headers.len ? p->headers.data : ""};
+    const struct http_route route = {.address = p->url.address, .proxy = &p->login};
     http_dial_try(d, &route, p->is_optional ? proxy_go_direct : proxy_report, d);
 }
 
@@ -46,21 +46,24 @@ int http_proxy_parse(struct http_proxy *out, struct str url, struct error *err)
     mem_auto char *text = mem_strndup(str_not_null(url.p), url.n);
     const char *scheme_end = strstr(text, "://"), *start = scheme_end ? scheme_end + 3 : text;
     const char *at = strrchr(start, '@');
-    if (!server_url_is_plain(text) || (scheme_end && strncasecmp(text, "http://", 7) != 0) ||
+    bool is_socks = !strncasecmp(text, "socks5://", 9) || !strncasecmp(text, "socks5h://", 10);
+    if (!server_url_is_plain(text) ||
+        (scheme_end && !is_socks && strncasecmp(text, "http://", 7) != 0) ||
         server_url_parse(at ? at + 1 : start, &out->url, NULL) || out->url.secure)
         return error_set(err, E_INVALID,
-                         "a proxy must have the form http://[USER:PASSWORD@]HOST:PORT");
-    buf_clear(&out->headers);
-    if (at)
-        server_url_put_login("Proxy-Authorization", (struct str){start, (size_t)(at - start)},
-                             &out->headers);
+                         "a proxy must have the form http://[USER:PASSWORD@]HOST:PORT, or the same "
+                         "with socks5://");
+    bool has_port = !strcmp(out->url.host, out->url.address);
+    if (is_socks && !has_port)
+        snprintf(out->url.address, sizeof out->url.address, "%.280s:1080", out->url.host);
     out->dialer = (struct http_dialer){proxy_dial, out};
-    return 0;
+    return proxy_login_set(&out->login, is_socks,
+                           at ? (struct str){start, (size_t)(at - start)} : (struct str){0}, err);
 }
 
 void http_proxy_free(struct http_proxy *p)
 {
-    buf_free(&p->headers);
+    buf_free(&p->login.credentials);
 }
 
 static bool proxy_domain_matches(struct str domain, struct str host)

@@ -1,20 +1,20 @@
-/* Lets an HTTPS client reach its server through an HTTP proxy, with the CONNECT method. TLS runs end to end, so the
- * proxy sees only the server's address. */
+/* Lets an HTTPS client reach its server through an HTTP or SOCKS5 proxy. TLS runs end to end, so the proxy sees only
+ * the server's address. */
 #pragma once
 
-#include "base/buf.h"
 #include "net/http_client/http_dial.h"
+#include "net/http_client/proxy_handshake.h"
 #include "net/http_client/server_url.h"
 
 struct http_proxy {
     struct http_dialer
         dialer; /* The dialer for http_client_set_dialer. It points to this struct. */
     struct server_url url;
-    struct buf headers; /* The Proxy-Authorization line, if the URL has a user name. */
-    bool is_optional;   /* If the proxy fails, the client connects directly. */
+    struct proxy_login login;
+    bool is_optional; /* If the proxy fails, the client connects directly. */
 };
-/* Sets up a proxy from a URL such as http://ann:secret@proxy:3128, whose scheme may be left out. `out` must be zeroed
- * or have been set up before. Errors do not quote the URL, because of its password. */
+/* Sets up a proxy from a URL such as http://ann:secret@proxy:3128 or socks5://proxy. The default scheme is http. `out`
+ * must be zeroed or have been set up before. Errors do not quote the URL, because of its password. */
 MUST_CHECK int http_proxy_parse(struct http_proxy *out, struct str url, struct error *err);
 void http_proxy_free(struct http_proxy *p);
 

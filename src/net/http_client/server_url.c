@@ -25,6 +25,7 @@ int server_url_parse(const char *text, struct server_url *out, struct error *err
              has_port      ? ""
              : out->secure ? ":443"
                            : ":80");
+    snprintf(out->host, sizeof out->host, "%.*s", (int)host, rest);
     size_t prefix = strcspn(rest + host, "?#");
     while (prefix && rest[host + prefix - 1] == '/') prefix--;
     if (prefix >= sizeof out->prefix)
@@ -45,16 +46,26 @@ bool server_url_is_plain(const char *text)
     return !*text;
 }
 
-void server_url_put_login(const char *header, struct str login, struct buf *headers)
+void server_url_split_login(struct str login, struct buf *user, struct buf *password)
 {
-    buf_auto struct buf plain = BUF_INIT;
+    struct buf *out = user;
     for (size_t i = 0; i < login.n; i++) {
         const char *c = login.p + i;
         bool escaped = *c == '%' && i + 2 < login.n && isxdigit(c[1]) && isxdigit(c[2]);
-        buf_putc(&plain, (char)(escaped ? strtol((char[]){c[1], c[2], 0}, NULL, 16) : *c));
+        if (*c == ':' && out == user)
+            out = password;
+        else
+            buf_putc(out, (char)(escaped ? strtol((char[]){c[1], c[2], 0}, NULL, 16) : *c));
         if (escaped) i += 2;
     }
-    if (!memchr(login.p, ':', login.n)) buf_putc(&plain, ':');
+}
+
+void server_url_put_login(const char *header, struct str login, struct buf *headers)
+{
+    buf_auto struct buf plain = BUF_INIT, password = BUF_INIT;
+    server_url_split_login(login, &plain, &password);
+    buf_putc(&plain, ':');
+    buf_append(&plain, password.data, password.len);
     buf_printf(headers, "%s: Basic ", header);
     base64_encode(buf_str(&plain), headers);
     buf_puts(headers, "\r\n");

@@ -31,12 +31,12 @@ struct http_client *provider_client_new(struct uv_loop_s *loop, const char *url,
                                         struct buf *target)
 {
     struct server_url parts;
-    const char *host = url + strlen("https://"), *rest = server_url_target(url);
+    const char *rest = server_url_target(url);
     if (server_url_parse(url, &parts, NULL)) parts.address[0] = '\0'; /* Every call then fails. */
     buf_printf(target, "%s%.*s", *rest == '/' ? "" : "/", (int)strcspn(rest, "#"), rest);
     struct http_client *client = http_client_new(loop, parts.address, tls);
     provider_use_proxy(client, parts.address, proxy);
     /* Providers select their tenant by the Host header, and some do not expect the default port in it. */
-    http_client_set_host(client, (struct str){host, (size_t)(rest - host)});
+    http_client_set_host(client, str_of(parts.host));
     return client;
 }
