@@ -61,9 +61,10 @@ static int exec_spawn(struct exec_child *c, const char *const *argv, const struc
     }
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, in[0], 0);
+    if (!o->shares_stdin) posix_spawn_file_actions_adddup2(&actions, in[0], 0);
     posix_spawn_file_actions_adddup2(&actions, out[1], 1);
-    posix_spawn_file_actions_adddup2(&actions, err[1], 2);
+    if (!o->shares_stderr) posix_spawn_file_actions_adddup2(&actions, err[1], 2);
+    posix_spawn_file_actions_addclosefrom_np(&actions, 3);
     posix_spawnattr_t attr;
     posix_spawnattr_init(&attr);
     sigset_t none, all;
@@ -156,6 +157,7 @@ int exec_run(const char *const *argv, const struct exec_options *options, struct
     }
     if (cut == E_GONE) return error_set(err, cut, "%s was cancelled", argv[0]);
     if (cut) return error_set(err, cut, "%s did not finish in time", argv[0]);
+    if (o->shares_stderr) out = &noise;
     if (WIFSIGNALED(status)) {
         return exec_fail(argv[0], "ended by signal", WTERMSIG(status), &noise, out, err);
     }

@@ -17,6 +17,9 @@ struct exec_options {
     /* A descriptor that kills the program and its whole process group when it becomes readable, or 0 for none. */
     int cancel;
     struct buf *errors; /* Receives the program's stderr, up to about 4 MiB. It may be NULL. */
+    /* These give the program the stdin or stderr of this process, so that it can talk to the user. With a shared
+     * stderr, errors quote none of its output. */
+    bool shares_stdin, shares_stderr;
 };
 /* Runs the program and appends its stdout to `out`. `out` and `options` may be NULL. Returns 0 if the exit code is 0,
  * E_TIMEOUT if the time limit passed, and E_GONE if the run was canceled. Any other failure is E_IO, and the error text
