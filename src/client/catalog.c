@@ -21,14 +21,21 @@ static const char *short_names(struct catalog *c, struct mp resource)
     return arena_text(c->texts, buf_str(&all));
 }
 
-void catalog_add(struct catalog *c, struct mp list)
+/* The aggregated form of discovery has other names for some members. */
+static struct mp either(struct mp resource, const char *plain, const char *aggregated)
+{
+    struct mp value = mp_get(resource, plain);
+    return value.type ? value : mp_path(resource, aggregated);
+}
+
+void catalog_add_version(struct catalog *c, struct str group_version, struct mp list)
 {
     if (!c->texts) c->texts = arena_new();
-    const char *api_version = copy(c, mp_get(list, "groupVersion"));
+    const char *api_version = arena_text(c->texts, group_version.n ? group_version : STR(""));
     const char *slash = strchr(api_version, '/');
     struct str group = {api_version, slash ? (size_t)(slash - api_version) : 0};
     for (struct mp_iter it = mp_items(mp_get(list, "resources")); mp_iter_next(&it);) {
-        const char *name = copy(c, mp_get(it.value, "name"));
+        const char *name = copy(c, either(it.value, "name", "resource"));
         struct mp verbs = mp_get(it.value, "verbs");
         if (!*name || strchr(name, '/')) continue;
         buf_auto struct buf key = BUF_INIT;
@@ -39,15 +46,21 @@ void catalog_add(struct catalog *c, struct mp list)
             .group = arena_text(c->texts, group),
             .api_version = api_version,
             .resource = name,
-            .kind = copy(c, mp_get(it.value, "kind")),
-            .singular = copy(c, mp_get(it.value, "singularName")),
+            .kind = copy(c, either(it.value, "kind", "responseKind.kind")),
+            .singular = copy(c, either(it.value, "singularName", "singularResource")),
             .short_names = short_names(c, it.value),
-            .namespaced = mp_bool(mp_get(it.value, "namespaced"), false),
+            .namespaced = mp_bool(mp_get(it.value, "namespaced"),
+                                  mp_is(mp_get(it.value, "scope"), "Namespaced")),
             .listed = mp_list_has(verbs, STR("list")),
             .created = mp_list_has(verbs, STR("create")),
             .watched = mp_list_has(verbs, STR("watch")),
         };
     }
+}
+
+void catalog_add(struct catalog *c, struct mp list)
+{
+    catalog_add_version(c, mp_str(mp_get(list, "groupVersion")), list);
 }
 
 /* Returns whether `word` names the type, in a form such as "deployments", "deployments.apps" or

@@ -20,6 +20,8 @@ struct catalog {
 
 /* Adds the types in an APIResourceList, except for subresources. It does no I/O. */
 void catalog_add(struct catalog *c, struct mp list);
+/* Does the same for one version of a group, which may also come from an APIGroupDiscoveryList. */
+void catalog_add_version(struct catalog *c, struct str group_version, struct mp list);
 /* Finds a type by a name that a user enters, such as "po", "Pod", "pods", "deployments.apps" or "deployments.v1.apps".
  * Returns NULL if the name is unknown. */
 const struct api_type *catalog_find_by_name(const struct catalog *c, const char *word);

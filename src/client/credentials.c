@@ -1,97 +1,12 @@
 #include "client/credentials.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "node/host/exec.h"
 #include "proto/codec/base64.h"
-#include "proto/codec/json.h"
-#include "proto/record/record.h"
 
-enum { EXEC_MS = 120 * 1000 };
-
-int exec_answer_parse(struct str json, struct buf *packed, struct exec_answer *out,
-                      struct error *err)
-{
-    if (json_parse(json.p ? json.p : "", json.n, packed, NULL))
-        return error_set(err, E_INVALID, "it did not print an ExecCredential in JSON");
-    struct mp status = mp_get(mp_read_buf(packed), "status");
-    *out = (struct exec_answer){mp_str(mp_get(status, "token")),
-                                mp_str(mp_get(status, "clientCertificateData")),
-                                mp_str(mp_get(status, "clientKeyData"))};
-    if (!out->token.n && !(out->cert.n && out->key.n))
-        return error_set(err, E_INVALID, "it printed neither a token nor a certificate and key");
-    return 0;
-}
-
-/* A NULL-terminated list of the exec plugin's arguments or environment variables. */
-struct exec_words {
-    const char *items[128];
-    size_t count;
-};
-
-static void add_word(struct exec_words *w, char *text)
-{
-    if (w->count + 1 < COUNT_OF(w->items))
-        w->items[w->count++] = text;
-    else
-        mem_free(text);
-}
-
-static void free_words(struct exec_words *w)
-{
-    for (size_t i = 0; i < w->count; i++) mem_free((char *)w->items[i]);
-}
-
-static char *text_copy(struct mp v)
-{
-    return mem_strndup(mp_str(v).p ? mp_str(v).p : "", mp_str(v).n);
-}
-
-static char *exec_info(const struct kube_access *a)
-{
-    buf_auto struct buf info = BUF_INIT;
-    bool cluster = mp_bool(mp_get(a->exec, "provideClusterInfo"), false);
-    buf_puts(&info, "KUBERNETES_EXEC_INFO=");
-    record_write_json(
-        &info, RECORD(FIELD_TEXT("kind", "ExecCredential"),
-                      FIELD_TEXT("apiVersion", mp_get(a->exec, "apiVersion")),
-                      FIELD_MAP("spec", FIELD_BOOL("interactive", false),
-                                FIELD_IF(cluster,
-                                         FIELD_MAP("cluster", FIELD_TEXT("server", a->server))))));
-    return buf_detach(&info);
-}
-
-/* Returns the exec plugin's command. As in kubectl, a relative path is relative to the kubeconfig, and a bare name is
- * looked up in PATH. */
-static char *exec_command(const struct kube_access *a)
-{
-    struct str command = mp_str(mp_get(a->exec, "command"));
-    bool relative = command.n && command.p[0] != '/' && memchr(command.p, '/', command.n);
-    return mem_printf("%s%.*s", relative ? a->exec_dir : "", STR_ARGS(command));
-}
-
-static int run_program(const struct kube_access *a, struct buf *printed, struct error *err)
-{
-    struct exec_words words = {0}, env = {0};
-    add_word(&words, exec_command(a));
-    for (struct mp_iter it = mp_items(mp_get(a->exec, "args")); mp_iter_next(&it);)
-        add_word(&words, text_copy(it.value));
-    add_word(&env, exec_info(a));
-    for (struct mp_iter it = mp_items(mp_get(a->exec, "env")); mp_iter_next(&it);) {
-        mem_auto char *name = text_copy(mp_get(it.value, "name")),
-                      *value = text_copy(mp_get(it.value, "value"));
-        add_word(&env, mem_printf("%s=%s", name, value));
-    }
-    const struct exec_options options = {.env = env.items, .timeout_ms = EXEC_MS};
-    mem_auto char *found = exec_find(words.items[0]);
-    struct str hint = mp_str(mp_get(a->exec, "installHint"));
-    int rc = found ? exec_run(words.items, &options, printed, err)
-                   : error_set(err, E_NOTFOUND, "'%s' is not installed%s%.*s", words.items[0],
-                               hint.n ? ": " : "", STR_ARGS(hint));
-    free_words(&words);
-    free_words(&env);
-    return rc;
-}
+/* A kubelet replaces a pod's token long before it expires, so client-go reads a token file this often. */
+enum { TOKEN_FILE_MS = 60 * 1000 };
 
 static int read_text(const struct kube_text *from, struct buf *storage, struct str *out,
                      struct error *err)
@@ -132,40 +47,39 @@ static int put_authorization(const struct kube_access *a, struct str token, stru
     return rc;
 }
 
-static int check_supported(const struct kube_access *a, struct error *err)
+static int read_texts(const struct kube_access *a, struct plugin_demand demand,
+                      struct credential_texts *out, struct error *err)
 {
-    static const char remedy[] = "run 'kubectl proxy' and add --server http://127.0.0.1:8001";
-    if (a->proxy_url)
-        return error_set(err, E_UNSUPPORTED,
-                         "cluster '%s' is behind a proxy (proxy-url), which this tool does not "
-                         "use: %s",
-                         a->cluster, remedy);
+    *out = (struct credential_texts){.tls.insecure = a->insecure};
     if (a->auth_provider && !a->token.text.p && !a->token.file)
         return error_set(err, E_UNSUPPORTED,
                          "user '%s' has the auth-provider '%s', which Logship does not support: "
-                         "use --token, or %s",
-                         a->user, a->auth_provider, remedy);
+                         "use --token, or " KUBECTL_PROXY_REMEDY,
+                         a->user, a->auth_provider);
+    int rc = read_text(&a->ca, &out->ca, &out->tls.ca, err);
+    if (!rc) rc = read_text(&a->cert, &out->cert, &out->tls.cert, err);
+    if (!rc) rc = read_text(&a->key, &out->key, &out->tls.key, err);
+    if (!rc) rc = read_text(&a->token, &out->token, &out->bearer, err);
+    if (rc || a->exec.type != MP_MAP || out->bearer.p || out->tls.cert.p) return rc;
+    demand.ca = out->tls.ca;
+    rc = credential_plugin_ask(a, &demand, &out->packed, &out->plugin, err);
+    if (rc) return error_wrap(err, rc, "the exec credential plugin");
+    if (out->plugin.cert.n) out->tls.cert = out->plugin.cert, out->tls.key = out->plugin.key;
+    out->bearer = out->plugin.token;
     return 0;
 }
 
 int credential_texts_read(const struct kube_access *a, struct credential_texts *out,
                           struct error *err)
 {
-    buf_auto struct buf printed = BUF_INIT;
-    struct exec_answer answer;
-    *out = (struct credential_texts){.tls.insecure = a->insecure};
-    int rc = check_supported(a, err);
-    if (!rc) rc = read_text(&a->ca, &out->ca, &out->tls.ca, err);
-    if (!rc) rc = read_text(&a->cert, &out->cert, &out->tls.cert, err);
-    if (!rc) rc = read_text(&a->key, &out->key, &out->tls.key, err);
-    if (!rc) rc = read_text(&a->token, &out->token, &out->bearer, err);
-    if (rc || a->exec.type != MP_MAP || out->bearer.p || out->tls.cert.p) return rc;
-    rc = run_program(a, &printed, err);
-    if (!rc) rc = exec_answer_parse(buf_str(&printed), &out->packed, &answer, err);
-    if (rc) return error_wrap(err, rc, "the exec credential plugin");
-    if (answer.cert.n) out->tls.cert = answer.cert, out->tls.key = answer.key;
-    out->bearer = answer.token;
-    return 0;
+    if (!a->proxy_url)
+        return read_texts(a, (struct plugin_demand){.rejected_run = UINT64_MAX}, out, err);
+    *out = (struct credential_texts){0};
+    return error_set(
+        err, E_UNSUPPORTED,
+        "cluster '%s' is behind a proxy (proxy-url), which cannot be used here: remove "
+        "proxy-url, and name a server that can be reached directly",
+        a->cluster);
 }
 
 void credential_texts_free(struct credential_texts *t)
@@ -192,23 +106,70 @@ static int load_for_plain_http(const struct kube_access *a, struct credentials *
     return put_authorization(&anonymous, token, &out->headers, err);
 }
 
-int credentials_load(const struct kube_access *a, bool secure, struct credentials *out,
-                     struct error *err)
+struct client_tls *client_tls_ref(struct client_tls *tls)
 {
-    if (!secure) return load_for_plain_http(a, out, err);
+    if (tls) tls->references++;
+    return tls;
+}
+
+void client_tls_unref(struct client_tls *tls)
+{
+    if (!tls || --tls->references) return;
+    tls_config_free(tls->config);
+    mem_free(tls);
+}
+
+static int load_tls(const struct tls_client_texts *texts, struct client_tls *earlier,
+                    struct client_tls **out, struct error *err)
+{
+    const struct digest parts[] = {digest_of(str_not_null(texts->ca.p), texts->ca.n),
+                                   digest_of(str_not_null(texts->cert.p), texts->cert.n),
+                                   digest_of(str_not_null(texts->key.p), texts->key.n)};
+    struct client_tls tls = {.texts = digest_of(parts, sizeof parts)};
+    bool is_same = earlier && digest_equal(&earlier->texts, &tls.texts);
+    int rc = is_same ? 0 : tls_config_from_texts(&tls.config, texts, err);
+    if (!rc) *out = client_tls_ref(is_same ? earlier : mem_copy(&tls, sizeof tls));
+    return rc;
+}
+
+static int load_for_https(const struct kube_access *a, enum plugin_wait wait,
+                          const struct credentials *earlier, struct credentials *out,
+                          struct error *err)
+{
+    const struct plugin_demand demand = {
+        .rejected_run = earlier->is_rejected ? earlier->plugin_run : 0, .wait = wait};
     struct credential_texts texts;
-    int rc = credential_texts_read(a, &texts, err);
-    if (!rc) rc = tls_config_from_texts(&out->tls, &texts.tls, err);
+    int rc = read_texts(a, demand, &texts, err);
+    if (!rc) rc = load_tls(&texts.tls, earlier->tls, &out->tls, err);
     if (rc && a->user && a->cluster)
         error_wrap(err, rc, "user '%s' of cluster '%s'", a->user, a->cluster);
     if (!rc) rc = put_authorization(a, texts.bearer, &out->headers, err);
+    out->plugin_run = texts.plugin.run;
+    out->expires_ms = a->token.file ? clock_wall_ms() + TOKEN_FILE_MS : texts.plugin.expires_ms;
     credential_texts_free(&texts);
+    return rc;
+}
+
+int credentials_load(const struct kube_access *a, bool secure, enum plugin_wait wait,
+                     struct credentials *c, struct error *err)
+{
+    struct credentials fresh = {0};
+    int rc = secure ? load_for_https(a, wait, c, &fresh, err) : load_for_plain_http(a, &fresh, err);
+    /* A token file that is being replaced may be missing or empty for a moment, while its last token still works. */
+    bool is_routine = c->expires_ms && !c->plugin_run && !c->is_rejected;
+    if (is_routine && (rc || !str_starts(buf_str(&fresh.headers), "Authorization:"))) {
+        c->expires_ms = fresh.expires_ms;
+        credentials_free(&fresh);
+        return 0;
+    }
+    credentials_free(rc ? &fresh : c);
+    if (!rc) *c = fresh;
     return rc;
 }
 
 void credentials_free(struct credentials *c)
 {
-    tls_config_free(c->tls);
+    client_tls_unref(c->tls);
     buf_free(&c->headers);
 }
 

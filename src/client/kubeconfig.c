@@ -153,6 +153,9 @@ static int choose_cluster(struct kubeconfig *k, struct kube_access *out, struct 
     out->tls_server_name = text_of(k, mp_get(c, "tls-server-name"));
     out->proxy_url = text_of(k, mp_get(c, "proxy-url"));
     out->insecure = mp_bool(mp_get(c, "insecure-skip-tls-verify"), false);
+    for (struct mp_iter it = mp_items(mp_get(c, "extensions")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "name"), "client.authentication.k8s.io/exec"))
+            out->exec_config = mp_get(it.value, "extension");
     for (struct mp_iter it = mp_items(mp_get(file_root(from), "extensions")); mp_iter_next(&it);) {
         if (!mp_is(mp_get(it.value, "name"), KUBECONFIG_SOURCE_EXTENSION)) continue;
         out->source_kubeconfig = text_of(k, mp_path(it.value, "extension.kubeconfig"));

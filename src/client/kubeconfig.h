@@ -41,6 +41,7 @@ struct kube_access {
     const char *auth_provider;
     /* The configuration of the exec credential plugin. Its type is MP_END if there is none. */
     struct mp exec;
+    struct mp exec_config; /* What the cluster's entry has for the plugin, in any form. */
     /* The directory against which a relative path of the exec plugin is resolved. */
     const char *exec_dir;
 };

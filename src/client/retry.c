@@ -11,6 +11,8 @@ enum retry_action retry_decide(const struct retry_attempt *a)
     /* An eviction that a disruption budget forbids gets 429 without Retry-After. */
     if (a->status == 429) return a->has_retry_after || is_repeatable ? RETRY_LATER : RETRY_NEVER;
     if (a->status == 504 && is_repeatable) return RETRY_ELSEWHERE;
+    if (a->status >= 500 && a->status != 503 && a->has_retry_after && is_repeatable)
+        return RETRY_ELSEWHERE_OR_LATER;
     if (a->status != 503) return RETRY_NEVER;
     /* With Retry-After, the server promises that nothing was written. This happens during elections. */
     if (a->has_retry_after || a->is_idempotent) return RETRY_ELSEWHERE_OR_LATER;

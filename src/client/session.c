@@ -2,8 +2,9 @@
 #include "client/session_internal.h"
 
 #include "base/arena.h"
+#include "base/clock.h"
 #include "base/mem.h"
-#include "net/http_client/http2_client.h"
+#include "version.h"
 
 #include <assert.h>
 
@@ -15,9 +16,9 @@ static int session_new(const char *agent, struct session **out, struct error *er
         mem_free(s);
         return error_set(err, E_IO, "cannot create an event loop: %s", uv_strerror(failed));
     }
-    uv_timer_init(&s->loop, &s->deadline);
     uv_timer_init(&s->loop, &s->progress);
-    s->agent = agent;
+    s->agent = mem_printf("%s/%s", agent, LOGSHIP_VERSION);
+    s->engine = engine_new(s, &s->loop, s->agent);
     *out = s;
     return 0;
 }
@@ -34,10 +35,13 @@ static int session_choose_proxy(struct session_master *m, enum access_proxy use,
     const char *url = own ? own : http_proxy_from_environment(m->url.address);
     bool is_optional = !own && use == ACCESS_PROXY_PREFERRED;
     if (!url) return 0;
-    m->has_proxy = !http_proxy_parse(&m->proxy, str_of(url), is_optional ? NULL : err);
+    struct error why;
+    m->has_proxy = !http_proxy_parse(&m->proxy, str_of(url), &why);
     m->proxy.is_optional = is_optional;
     if (m->has_proxy || is_optional) return 0;
-    return error_wrap(err, E_UNSUPPORTED, "%s", own ? "proxy-url" : "HTTPS_PROXY");
+    return error_set(err, E_UNSUPPORTED,
+                     "%s: %s\n  For another kind of proxy, " KUBECTL_PROXY_REMEDY,
+                     own ? "proxy-url" : "HTTPS_PROXY", why.text);
 }
 
 static int session_add_master(struct session *s, const struct kube_access *access,
@@ -77,65 +81,52 @@ static void session_add_other_masters(struct session *s, enum access_proxy use)
     s->has_logship_ca = s->master_count > 1 && credentials_have_logship_ca(chosen);
 }
 
-struct http_client *session_new_http_client(struct session *s, struct uv_loop_s *loop)
+struct http_client *session_connect(const struct session *s, size_t master, struct uv_loop_s *loop)
 {
-    const struct session_master *m = &s->masters[s->current];
-    struct http_client *client = http_client_new(loop, m->url.address, s->credentials.tls);
+    const struct session_master *m = &s->masters[master];
+    const struct client_tls *tls = s->credentials.tls;
+    struct http_client *client = http_client_new(loop, m->url.address, tls ? tls->config : NULL);
+    http_client_set_host(client, str_of(m->url.host));
     if (m->has_proxy) http_client_set_dialer(client, &m->proxy.dialer);
     if (m->access.tls_server_name) http_client_set_tls_name(client, m->access.tls_server_name);
-    s->has_other_clients |= loop != &s->loop;
     return client;
 }
 
-struct http2_client *session_new_http2_client(struct session *s, struct uv_loop_s *loop)
+struct http_client *session_new_http_client(struct session *s, struct uv_loop_s *loop)
 {
-    const struct session_master *m = &s->masters[s->current];
-    s->has_other_clients = true;
-    return http2_client_new(loop, m->url.address, s->credentials.tls, m->access.tls_server_name,
-                            m->has_proxy ? &m->proxy.dialer : NULL);
-}
-
-static void session_disconnect(struct session *s)
-{
-    if (!s->client) return;
-    http_client_close(s->client);
-    s->client = NULL;
-    uv_run(&s->loop, UV_RUN_DEFAULT);
-}
-
-void session_use_master(struct session *s, size_t index)
-{
-    if (s->client && index == s->current) return;
-    session_disconnect(s);
-    s->current = index;
-    s->client = session_new_http_client(s, &s->loop);
+    if (!s->lent_count || s->lent[s->lent_count - 1] != s->credentials.tls) {
+        s->lent = mem_resize(s->lent, (s->lent_count + 1) * sizeof(struct client_tls *));
+        s->lent[s->lent_count++] = client_tls_ref(s->credentials.tls);
+    }
+    return session_connect(s, s->current, loop);
 }
 
 void session_next_master(struct session *s)
 {
-    session_use_master(s, (s->current + 1) % s->master_count);
+    s->current = (s->current + 1) % s->master_count;
+}
+
+bool session_needs_login(const struct session *s)
+{
+    const struct credentials *c = &s->credentials;
+    return c->is_rejected || (c->expires_ms && clock_wall_ms() >= c->expires_ms);
+}
+
+/* All masters share the credentials, so the plugin always learns of the same one. */
+int session_log_in(struct session *s, enum plugin_wait wait, struct error *err)
+{
+    const struct session_master *m = &s->masters[0];
+    int rc = credentials_load(&m->access, m->url.secure, wait, &s->credentials, err);
+    if (rc != E_BUSY) s->credentials.is_rejected = false;
+    s->logins += !rc;
+    return rc;
 }
 
 int session_renew_credentials(struct session *s, struct error *err)
 {
-    struct credentials fresh = {0};
-    struct kube_access direct = *session_access(s);
     if (!s->files) return 0;
-    direct.proxy_url = NULL;
-    int rc = credentials_load(&direct, session_url(s)->secure, &fresh, err);
-    if (rc) {
-        credentials_free(&fresh);
-        return rc;
-    }
-    session_disconnect(s);
-    if (s->has_other_clients)
-        buf_append(&s->expired, &s->credentials, sizeof s->credentials);
-    else
-        credentials_free(&s->credentials);
-    s->has_other_clients = false;
-    s->credentials = fresh;
-    session_use_master(s, s->current);
-    return 0;
+    s->credentials.is_rejected = true;
+    return session_log_in(s, PLUGIN_WAIT, err);
 }
 
 int session_open(const struct access_options *o, const char *agent, struct session **out,
@@ -148,7 +139,7 @@ int session_open(const struct access_options *o, const char *agent, struct sessi
     s->files = kubeconfig_new();
     rc = access_find(o, s->files, &chosen, err);
     if (!rc) rc = session_add_master(s, &chosen, o->proxy, err);
-    if (!rc) rc = session_renew_credentials(s, err);
+    if (!rc) rc = session_log_in(s, PLUGIN_WAIT, err);
     if (rc) return rc;
     s->writes_only_to_first = (o->context || o->cluster) && !o->writes_to_any_master;
     if (!o->server && !o->no_failover) session_add_other_masters(s, o->proxy);
@@ -167,8 +158,8 @@ int session_open_at(const char *address, struct tls_config *tls, const char *age
         rc = session_add_master(s, &(struct kube_access){.server = istr_of(server)},
                                 ACCESS_PROXY_IGNORED, err);
     if (rc) return rc;
-    s->credentials.tls = tls;
-    session_use_master(s, 0);
+    s->borrowed = (struct client_tls){.config = tls, .references = 1};
+    s->credentials.tls = client_tls_ref(&s->borrowed);
     *out = s;
     s = NULL;
     return 0;
@@ -177,20 +168,17 @@ int session_open_at(const char *address, struct tls_config *tls, const char *age
 void session_close(struct session *s)
 {
     if (!s) return;
-    uv_close((uv_handle_t *)&s->deadline, NULL);
     uv_close((uv_handle_t *)&s->progress, NULL);
-    session_disconnect(s);
+    engine_close(s->engine);
     uv_run(&s->loop, UV_RUN_DEFAULT);
     int busy = uv_loop_close(&s->loop);
     assert(busy == 0);
-    struct credentials *expired = (void *)s->expired.data;
-    for (size_t i = 0; i < s->expired.len / sizeof *expired; i++) credentials_free(&expired[i]);
+    for (size_t i = 0; i < s->lent_count; i++) client_tls_unref(s->lent[i]);
     for (size_t i = 0; i < SESSION_MASTERS_MAX; i++) http_proxy_free(&s->masters[i].proxy);
-    if (s->files) {
-        credentials_free(&s->credentials);
-        kubeconfig_free(s->files);
-    }
-    buf_free(&s->expired);
+    credentials_free(&s->credentials);
+    kubeconfig_free(s->files);
+    mem_free(s->lent);
+    mem_free(s->agent);
     buf_free(&s->coverage_warnings);
     buf_free(&s->headers);
     mem_free(s);
@@ -206,8 +194,20 @@ bool session_shares_master(const struct session *a, const struct session *b)
 
 void session_stop_failover(struct session *s)
 {
-    session_use_master(s, 0);
+    s->current = 0;
     s->master_count = 1;
+}
+
+bool session_is_pinned_write(const struct session *s, const struct session_call *call)
+{
+    return s->writes_only_to_first && call->method && strcmp(call->method, "GET") != 0;
+}
+
+/* Kubernetes clusters of one company may share a CA and a user, so an equal CA identifies only a Logship cluster. */
+size_t session_usable_masters(const struct session *s, const struct session_call *call)
+{
+    bool is_logship = s->has_logship_ca || str_starts(str_of(call->path), "/logship/");
+    return is_logship && !call->once && !session_is_pinned_write(s, call) ? s->master_count : 1;
 }
 
 size_t session_master_count(const struct session *s)

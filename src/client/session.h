@@ -1,6 +1,7 @@
 /* The API client of all commands. A session sends one request at a time and waits for the response. It applies the
  * kubeconfig's credentials, impersonation and proxy, renews expired credentials, fails over to the other masters of the
- * kubeconfig, and retries as retry.h decides. A response that cannot be read is always an error. */
+ * kubeconfig, and retries as retry.h decides. A response that cannot be read is always an error. engine.h sends
+ * many requests at once in the same way. */
 #pragma once
 
 #include "client/access.h"
@@ -78,7 +79,7 @@ struct session_call {
     unsigned total_ms;
     size_t body_max;
     /* How long the request is retried while the masters are busy or elect a leader. 0 means 30 seconds, or 10 for a
-     * read that finds no leader. */
+     * read that finds no leader. The last pause of a throttled request may end later. */
     unsigned retry_ms;
     /* session_fetch uses these texts in its errors, and both may be NULL. `permission_hint` says how to grant a missing
      * permission, and `feature` names what a server without this path lacks, such as "cluster settings". */
@@ -131,11 +132,10 @@ bool session_lacks_path(const struct session_answer *a);
 void session_answer_free(struct session_answer *a);
 #define session_answer_auto __attribute__((cleanup(session_answer_free)))
 
-/* These functions serve callers that send many requests at once on their own event loop. */
+/* These functions serve callers that forward the requests of others, as a proxy does. */
 struct uv_loop_s;
 /* Returns a new client for the server in use, with its TLS settings and proxy. The session must outlive it. */
 struct http_client *session_new_http_client(struct session *s, struct uv_loop_s *loop);
-struct http2_client *session_new_http2_client(struct session *s, struct uv_loop_s *loop);
 /* Returns the header lines with the credentials and the impersonation. */
 struct str session_credential_headers(const struct session *s);
 const struct server_url *session_url(const struct session *s);

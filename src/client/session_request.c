@@ -1,157 +1,202 @@
-/* Repeats a request on the masters of a session, and turns error responses into messages. */
+/* Sends one request and waits for it, while it shows the user its progress and its warnings. */
 #include "client/session_internal.h"
 
-#include "base/printable.h"
-#include "base/text_file.h"
-#include "client/polling.h"
+#include "api/server/coverage.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "proto/codec/json.h"
+#include "terminal/local_time.h"
 #include "terminal/print.h"
 
-enum {
-    RETRY_MS = 30 * 1000,
-    LEADERLESS_READ_MS = 10 * 1000,
-    RETRY_PAUSE_MS = 250,
-    /* A machine that is switched off does not refuse connections, so the wait for it is short if others remain. */
-    FAILOVER_CONNECT_MS = 5000,
+#include <strings.h>
+#include <unistd.h>
+
+enum { PROGRESS_MS = 1000 };
+
+struct session_exchange {
+    struct engine_request request;
+    struct session *session;
+    bool progress_shown;
 };
 
-/* The result of trying each master at most once. A response of any status is preferred to an error. */
-struct session_round {
-    struct session_answer answer;
-    struct session_outcome outcome;
-    enum retry_action action;
-    size_t master;
-    struct error first_error;
-};
-
-static bool session_is_pinned_write(const struct session *s, const struct session_call *call)
+void session_set_zone(struct session *s, const struct time_zone *zone)
 {
-    return s->writes_only_to_first && call->method && strcmp(call->method, "GET") != 0;
+    s->zone = zone;
 }
 
-/* Kubernetes clusters of one company may share a CA and a user, so an equal CA identifies only a Logship cluster. */
-size_t session_usable_masters(const struct session *s, const struct session_call *call)
+bool session_lacks_history(const struct session *s)
 {
-    bool is_logship = s->has_logship_ca || str_starts(str_of(call->path), "/logship/");
-    return is_logship && !call->once && !session_is_pinned_write(s, call) ? s->master_count : 1;
+    return s->coverage_warnings.len;
 }
 
-static enum retry_action session_try_master(struct session *s, const struct session_call *call,
-                                            struct session_answer *answer,
-                                            struct session_outcome *outcome)
+/* A recording repeats several warnings with every response, so each is shown only once. */
+static void session_show_coverage(struct session *s, struct str warning)
 {
-    session_attempt(s, call, answer, outcome);
-    enum retry_action action = retry_decide(&outcome->attempt);
-    if (action != RETRY_WITH_NEW_CREDENTIALS) return action;
-    if (!s->files || session_renew_credentials(s, &outcome->err)) return RETRY_NEVER;
-    session_attempt(s, call, answer, outcome);
-    action = retry_decide(&outcome->attempt);
-    return action == RETRY_WITH_NEW_CREDENTIALS ? RETRY_NEVER : action;
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *line = mem_printf("%.*s\n", STR_ARGS(warning));
+    if (s->coverage_warnings.len && strstr(s->coverage_warnings.data, line)) return;
+    buf_puts(&s->coverage_warnings, line);
+    put_local_sentence(s->zone, warning, &text);
+    print_line(stderr, "Warning: %s", text.data);
 }
 
-/* An optional proxy gets half of this time, so that the direct connection has the rest. */
-static unsigned session_connect_limit(const struct session *s, const struct session_call *call,
-                                      bool is_last)
+/* Prints the response's Warning headers as kubectl does. */
+static void session_show_warnings(struct str headers, const struct session_call *call,
+                                  struct session *s)
 {
-    if (is_last && !s->masters[s->current].proxy.is_optional) return 0;
-    return call->total_ms && call->total_ms < FAILOVER_CONNECT_MS ? call->total_ms
-                                                                  : FAILOVER_CONNECT_MS;
-}
-
-static void session_try_masters(struct session *s, const struct session_call *call,
-                                struct session_round *best)
-{
-    size_t count = session_usable_masters(s, call);
-    for (size_t i = 0; i < count; i++) {
-        session_answer_auto struct session_answer answer = {0};
-        struct session_outcome outcome;
-        if (i) session_next_master(s);
-        http_client_limit_connect(s->client, session_connect_limit(s, call, i + 1 == count));
-        enum retry_action action = session_try_master(s, call, &answer, &outcome);
-        bool is_final = action == RETRY_NEVER || action == RETRY_LATER;
-        if (!best->first_error.code) best->first_error = outcome.err;
-        if (!i || is_final || action > best->action ||
-            (!best->answer.status && (answer.status || outcome.err.code == E_UNKNOWN))) {
-            session_answer_free(&best->answer);
-            *best = (struct session_round){answer, outcome, action, s->current, best->first_error};
-            answer = (struct session_answer){0};
+    buf_auto struct buf text = BUF_INIT;
+    while (engine_next_warning(&headers, &text)) {
+        struct str shown = buf_str(&text);
+        if (call->quiet && strstr(text.data, " is deprecated")) continue;
+        if (call->warnings) {
+            buf_printf(call->warnings, "%.*s\n", STR_ARGS(shown));
+            continue;
         }
-        if (is_final) break;
+        if (str_starts(shown, COVERAGE_WARNING)) {
+            session_show_coverage(s, shown);
+            continue;
+        }
+        struct digest said = digest_of(shown.p, shown.n);
+        /* Each page of a paginated response repeats the warning. */
+        if (digest_equal(&said, &s->last_warning)) continue;
+        s->last_warning = said;
+        print_line(stderr, "Warning: %.*s", STR_ARGS(shown));
     }
-    session_use_master(s, best->master);
+}
+
+static void session_read_times(struct session *s, struct str headers)
+{
+    enum { LAG_MAX_S = 1000 * 1000 * 1000 };
+    for (struct str name, value; http_header_next(&headers, &name, &value);) {
+        mem_auto char *key = mem_strndup(name.p, name.n), *text = mem_strndup(value.p, value.n);
+        struct tm date = {0};
+        if (!strcasecmp(key, "Date") && strptime(text, "%a, %d %b %Y %H:%M:%S GMT", &date))
+            s->clock_offset_ms = (int64_t)timegm(&date) * 1000 + 500 - clock_wall_ms();
+        double lag_s = strcasecmp(key, "Logship-Lag-Seconds") ? 0 : strtod(text, NULL);
+        if (lag_s > LAG_MAX_S) lag_s = LAG_MAX_S;
+        if (lag_s * 1000 > (double)s->lag_ms) s->lag_ms = (int64_t)(lag_s * 1000);
+    }
+}
+
+int64_t session_lag_ms(const struct session *s)
+{
+    return s->lag_ms;
+}
+
+int64_t session_clock_offset_ms(const struct session *s)
+{
+    return s->clock_offset_ms;
+}
+
+void session_show_progress(struct session *s, const char *text)
+{
+    const char *terminal = getenv("TERM");
+    if (isatty(STDERR_FILENO) && terminal && strcmp(terminal, "dumb") != 0) s->progress_text = text;
+}
+
+static void session_on_progress(uv_timer_t *timer)
+{
+    struct session_exchange *x = timer->data;
+    /* A credential plugin or the response may be using the terminal. */
+    if (!engine_is_in_flight(&x->request) || x->request.answer.status) return;
+    fprintf(stderr, "\r%s... %u s", x->session->progress_text,
+            (unsigned)((clock_now_ms() - x->request.sent_ms + PROGRESS_MS / 2) / 1000));
+    x->progress_shown = true;
+}
+
+static void session_end_progress(struct session_exchange *x)
+{
+    if (x->progress_shown) fputs("\r\x1b[K", stderr);
+    x->progress_shown = false;
+}
+
+static void session_on_head(struct engine_request *r, struct str headers)
+{
+    struct session_exchange *x = container_of(r, struct session_exchange, request);
+    session_end_progress(x);
+    session_show_warnings(headers, &r->call, x->session);
+    session_read_times(x->session, headers);
+}
+
+/* A successful response must be a JSON document, so that a truncated body or a gateway's login page cannot pass for an
+ * empty list. An error response may be any text. */
+static void session_parse_body(struct engine_request *r)
+{
+    struct session_answer *a = &r->answer;
+    struct error err = {0};
+    int rc = json_parse_response(buf_str(&a->text), &a->packed, &err);
+    if (a->status / 100 != 2 || r->call.is_text || (r->call.consume && a->status == 200)) return;
+    if (a->status == 204 && r->attempt.is_write) return;
+    if (!rc && mp_read_buf(&a->packed).type != MP_MAP)
+        error_set(&err, E_INVALID, "it is not a JSON object");
+    r->err = err;
+}
+
+static void session_explain_failure(const struct session_master *m, struct engine_request *r)
+{
+    const struct error failure = r->err;
+    const char *server = m->access.server, *cause = failure.text;
+    struct error *err = &r->err;
+    int code = failure.code;
+    if (r->attempt.is_write && r->was_sent)
+        error_set(err, E_UNKNOWN,
+                  "no complete response from %s: %s\n  The request may have taken effect. Check "
+                  "that before you repeat it.",
+                  server, cause);
+    else if (r->answer.status)
+        error_set(err, code, "cannot read the response of %s: %s", server, cause);
+    else if (code == E_DENIED)
+        error_set(err, code,
+                  "%s cannot be trusted: %s\n  The kubeconfig's certificate-authority must be "
+                  "that of this cluster, and the master's certificate must name the host.",
+                  server, cause);
+    else if (code == E_CLOSED && !m->url.secure)
+        error_set(err, code, "%s does not answer plain HTTP; use https://", server);
+    else
+        error_set(err, code,
+                  "%s does not answer: %s\n  Check that the master is running, or choose another "
+                  "with --context or --server.",
+                  server, cause);
+}
+
+static enum retry_action session_review(struct engine_request *r)
+{
+    struct session_exchange *x = container_of(r, struct session_exchange, request);
+    session_end_progress(x);
+    if (!r->err.code) session_parse_body(r);
+    if (r->err.code && !r->is_rejected) session_explain_failure(&x->session->masters[r->master], r);
+    if (r->err.code) session_answer_free(&r->answer);
+    r->attempt.error = r->err.code;
+    return retry_decide(&r->attempt);
+}
+
+static void session_on_done(struct engine_request *r)
+{
+    uv_stop(&container_of(r, struct session_exchange, request)->session->loop);
 }
 
 int session_request(struct session *s, const struct session_call *call, struct session_answer *out,
                     struct error *err)
 {
-    struct session_round round = {0};
-    if (session_is_pinned_write(s, call)) session_use_master(s, 0);
-    size_t first = s->current;
-    for (struct polling p = polling_start(0, 0); polling_next(&p);) {
-        session_try_masters(s, call, &round);
-        bool is_throttled = round.action == RETRY_LATER;
-        if (call->once || (!is_throttled && round.action != RETRY_ELSEWHERE_OR_LATER)) break;
-        p.timeout_ms = call->retry_ms                                   ? call->retry_ms
-                       : is_throttled || round.outcome.attempt.is_write ? RETRY_MS
-                                                                        : LEADERLESS_READ_MS;
-        p.interval_ms =
-            round.outcome.retry_after_ms ? round.outcome.retry_after_ms : RETRY_PAUSE_MS;
-    }
+    static const struct engine_events events = {
+        .head = session_on_head, .review = session_review, .done = session_on_done};
+    struct session_exchange x = {.request = {.call = *call, .events = &events}, .session = s};
+    /* The loop has not run since the last request. It must learn the time, and whether the server has closed the idle
+     * connection, because a write on a closed connection would have an unknown outcome. */
+    uv_run(&s->loop, UV_RUN_NOWAIT);
+    uv_update_time(&s->loop);
+    s->progress.data = &x;
+    if (s->progress_text)
+        uv_timer_start(&s->progress, session_on_progress, PROGRESS_MS, PROGRESS_MS);
+    engine_start(s->engine, &x.request);
+    uv_run(&s->loop, UV_RUN_DEFAULT);
+    uv_timer_stop(&s->progress);
+    s->progress.data = NULL;
     /* The earlier response is freed only now, because the call may point into it. */
     session_answer_free(out);
-    *out = round.answer;
-    const char *failure = round.first_error.text;
-    if (out->status && s->current != first && *failure)
-        print_line(stderr, "Warning: %.*s; using %s instead", (int)strcspn(failure, "\n"), failure,
-                   session_server(s));
-    if (err && round.outcome.err.code) *err = round.outcome.err;
-    return round.outcome.err.code;
-}
-
-int session_fetch(struct session *s, const struct session_call *call, struct session_answer *out,
-                  struct error *err)
-{
-    session_answer_auto struct session_answer unused = {0};
-    if (!out) out = &unused;
-    int rc = session_request(s, call, out, err);
-    if (rc || out->status / 100 == 2) return rc;
-    if (call->feature && session_lacks_path(out))
-        return error_set(
-            err, E_UNSUPPORTED,
-            "%s does not support %s: it runs an older version, or is not a Logship master",
-            session_server(s), call->feature);
-    return session_refusal(s, out, call->permission_hint, err);
-}
-
-bool session_lacks_path(const struct session_answer *a)
-{
-    struct mp message = mp_get(mp_read_buf(&a->packed), "message");
-    return a->status == 404 &&
-           (!message.s.n || mp_is(message, "the server could not find the requested resource"));
-}
-
-int session_refusal(const struct session *s, const struct session_answer *a,
-                    const char *permission_hint, struct error *err)
-{
-    struct str why = mp_str(mp_get(mp_read_buf(&a->packed), "message"));
-    if (!why.n) why = (struct str){a->text.data, a->text.len < 300 ? a->text.len : 300};
-    buf_auto struct buf shown = BUF_INIT;
-    /* Sanitize the message, because it may quote object names or text from a webhook. */
-    printable_put(text_trim(why), &shown);
-    why = buf_str(&shown);
-    const char *user = session_access(s)->user;
-    if (a->status == 401)
-        return error_set(err, E_DENIED,
-                         "%s rejected the credentials (401): the %s%s%s has expired or belongs to "
-                         "another cluster",
-                         session_server(s),
-                         user ? "certificate or token of user '" : "given certificate or token",
-                         user ? user : "", user ? "'" : "");
-    if (a->status == 403 && permission_hint)
-        return error_set(err, E_DENIED, "%.*s\n  %s", STR_ARGS(why), permission_hint);
-    int code = a->status == 403 ? E_DENIED : a->status == 404 ? E_NOTFOUND : E_INVALID;
-    if (why.n) return error_set(err, code, "%.*s", STR_ARGS(why));
-    return error_set(err, code, "%s responded with HTTP status %d and no message",
-                     session_server(s), a->status);
+    *out = x.request.answer;
+    if (err && x.request.err.code) *err = x.request.err;
+    return x.request.err.code;
 }
 
 void session_answer_free(struct session_answer *a)

@@ -1,6 +1,7 @@
 /* Input: lines that a recorded cluster might send as watch events or as pages of a list. Whatever they contain, an
  * accepted object has a name and a time, and its heartbeats can be thinned out. */
 #include "client/list_pager.h"
+#include "client/watch_stream.h"
 #include "recorder/source/heartbeats.h"
 #include "recorder/source/responses.h"
 
@@ -27,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         list_pager_auto struct list_pager pager = {0};
         struct list_page page;
         struct error err;
-        if (!response_read_event(line, &packed, &event, &err) && event.type != WATCH_LINE_BOOKMARK)
+        if (!watch_stream_parse(line, &packed, &event, &err) && event.type != WATCH_LINE_BOOKMARK)
             take_object(&h, event.object, event.type == WATCH_LINE_DELETED);
         if (list_pager_take(&pager, mp_read_buf(&packed), &page, &err)) continue;
         for (struct mp_iter it = mp_items(page.items); mp_iter_next(&it);)

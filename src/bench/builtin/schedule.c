@@ -120,11 +120,12 @@ static int load_start_watch(struct load *l)
     map_put(&r->tracker.namespaces, l->ns.name, strlen(l->ns.name), &l->ns);
     if (!l->disrupts) r->tracker.skimmed = &l->ns;
     int rc = builtin_track_pods(r, &events, l);
-    if (rc || !r->api.http2 || http2_client_calls_max(r->api.http2) > l->job.parallel) return rc;
+    unsigned streams = engine_streams_max(r->api.engine);
+    if (rc || !streams || streams > l->job.parallel) return rc;
     return api_fail(&r->api, E_INVALID,
                     "the server takes %u requests at a time over one HTTP/2 connection, including "
                     "the watch; lower --connections, or omit --http2",
-                    http2_client_calls_max(r->api.http2));
+                    streams);
 }
 
 static void load_await_pods(struct load *l)

@@ -148,7 +148,7 @@ static void replay_write_node(struct api_task *t, struct replay_run *r,
     buf_auto struct buf before = BUF_INIT, after = BUF_INIT;
     record_list_auto struct record_list changes = {0};
     if (t->stage > 1 ||
-        (t->stage && !node->state && !strstr(str_not_null(t->response.data), "/not-ready"))) {
+        (t->stage && !node->state && !strstr(str_not_null(t->response.p), "/not-ready"))) {
         node->state = e->state;
         pacer_node_written(r->pacer, e->index);
         return;

@@ -45,15 +45,15 @@ int operation_read_response(struct operations *o, struct operation_client *c,
     struct api_client *api = &o->run->api;
     if (api->err.code || o->step->operation == OPERATION_LIST) return api->err.code;
     /* A server skips a write that changes nothing, which would look like a very fast update. */
-    if (!t->response.len ||
-        !memmem(t->response.data, t->response.len, c->timestamp.data, c->timestamp.len))
+    if (!t->response.n ||
+        !memmem(t->response.p, t->response.n, c->timestamp.data, c->timestamp.len))
         return api_fail(api, E_INVALID,
                         "%s %s (HTTP status %d) has not stored the timestamp in %s; the field must "
                         "keep microseconds, and a status may need 'subresources: [status]'",
                         t->method, c->path.data, t->status, o->step->field);
     if (o->step->operation != OPERATION_UPDATE) return 0;
     buf_clear(&c->object);
-    return json_parse_response(buf_str(&t->response), &c->object, &api->err);
+    return json_parse_response(t->response, &c->object, &api->err);
 }
 
 /* --- watches --- */

@@ -12,7 +12,7 @@ static void delete_and_release(struct api_task *t, const char *path)
         api_request(t, "DELETE", TOLERATE_MISSING | TOLERATE_CONFLICT, FIELD_NONE,
                     "%s?gracePeriodSeconds=0&propagationPolicy=Background", path);
     /* The finalizer of a CRD belongs to the API server, which must delete the custom resources. */
-    else if (t->stage == 1 && t->response.len && strstr(t->response.data, "\"finalizers\":[") &&
+    else if (t->stage == 1 && t->response.n && strstr(t->response.p, "\"finalizers\":[") &&
              !strstr(path, "/customresourcedefinitions/"))
         api_request(t, "PATCH", TOLERATE_MISSING | TOLERATE_CONFLICT,
                     RECORD(FIELD_MAP("metadata", FIELD_NULL("finalizers"))), "%s", path);
@@ -39,8 +39,7 @@ static void check_uncertain_next(struct api_task *t)
     char *path = r->uncertain.items[t->index];
     if (!t->stage)
         api_request(t, "GET", TOLERATE_MISSING, FIELD_NONE, "%s", path);
-    else if (t->status == 200 && t->response.len &&
-             strstr(t->response.data, "\"" BENCH_LABEL "\":"))
+    else if (t->status == 200 && t->response.n && strstr(t->response.p, "\"" BENCH_LABEL "\":"))
         pointers_add(&r->created, path);
 }
 
@@ -84,8 +83,7 @@ static void poll_namespace_next(struct api_task *t)
     }
     ns->removed = t->status == 404;
     poll->remaining += !ns->removed;
-    poll->controlled |=
-        ns->removed || (t->response.len && strstr(t->response.data, "\"conditions\":["));
+    poll->controlled |= ns->removed || (t->response.n && strstr(t->response.p, "\"conditions\":["));
 }
 
 static void finalize_namespace_next(struct api_task *t)

@@ -35,7 +35,7 @@ static void create_node_next(struct api_task *t)
         run_keep_node_alive(r, name);
         if (step->runs_pods) map_put(&r->kubelet_nodes, name, t->name.len, name);
         /* Admission taints a new node until a controller sees that it is ready, and a cluster may have none. */
-        if (!t->response.len || !strstr(t->response.data, not_ready))
+        if (!t->response.n || !strstr(t->response.p, not_ready))
             t->stage++;
         else if (run_object(r, step, 0, t->index, 0, &object))
             api_request(t, "PATCH", 0,
@@ -58,8 +58,8 @@ struct node_registration {
 
 static bool is_registered(const struct api_task *t)
 {
-    return t->status == 200 && t->response.len &&
-           !strstr(t->response.data, "node.kubernetes.io/not-ready");
+    return t->status == 200 && t->response.n &&
+           !strstr(t->response.p, "node.kubernetes.io/not-ready");
 }
 
 static void await_node_next(struct api_task *t)

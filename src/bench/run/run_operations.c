@@ -47,7 +47,7 @@ static void operation_next(struct api_task *t)
         t->data = c;
         operation_request(o, c, t);
     } else if (!operation_read_response(o, t->data, t)) {
-        o->response_bytes += t->response.len;
+        o->response_bytes += t->response.n;
         operation_confirm(o, t->data);
     }
 }

@@ -111,7 +111,10 @@ static int start_logship(struct test_cluster *c, struct error *err)
 static int connect_to_kubeconfig(struct test_cluster *c, const struct access_options *options,
                                  struct error *err)
 {
-    int rc = session_open(options, BENCH_AGENT, &c->session, err);
+    /* A benchmark changes only its own objects, and has to outlast the loss of a master. */
+    struct access_options access = *options;
+    access.writes_to_any_master = true;
+    int rc = session_open(&access, BENCH_AGENT, &c->session, err);
     if (rc) return rc;
     const char *names = c->choice->processes;
     if (!names || control_plane_add_named(&c->control_plane, names)) return 0;

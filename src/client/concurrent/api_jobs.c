@@ -1,13 +1,10 @@
 #include "client/concurrent/api_jobs.h"
 
-#include "client/retry.h"
-#include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
 
 enum {
     API_SILENCE_MS = 5 * 60 * 1000, /* Deleting a large collection takes Kubernetes minutes. */
-    API_RETRIES_MAX = 20,
-    API_RESPONSE_MAX = 64 << 20,
+    API_RESPONSE_MAX = 1 << 30,
 };
 
 void api_request(struct api_task *t, const char *method, unsigned tolerance,
@@ -22,14 +19,14 @@ void api_request(struct api_task *t, const char *method, unsigned tolerance,
     t->path = path;
     t->method = method;
     t->tolerance = tolerance;
-    t->retries = 0;
+    t->retries = t->attempts = 0;
     buf_clear(&t->body);
     if (body.type != RECORD_ABSENT) record_write_json(&t->body, body);
 }
 
 char *api_rejection(const struct api_task *t)
 {
-    return api_status_text(t->status, buf_str(&t->response));
+    return engine_failure_text(&t->request);
 }
 
 static void task_send(struct api_task *t);
@@ -47,15 +44,19 @@ static void task_advance(struct api_task *t)
         return;
     }
     t->job->finished++;
-    api->running--;
-    list_push(api->idle.next, &t->channel.link);
+    list_remove(&t->link);
+    list_push(api->idle.next, &t->link);
 }
 
-static void task_body(struct api_channel *c, struct str bytes)
+static int task_drop_body(void *ctx, struct str bytes, struct error *err)
 {
-    struct api_task *t = container_of(c, struct api_task, channel);
-    if (t->job->drops_responses && c->status / 100 == 2) return;
-    if (t->response.len < API_RESPONSE_MAX) buf_append(&t->response, bytes.p, bytes.n);
+    (void)ctx, (void)bytes, (void)err;
+    return 0;
+}
+
+static void task_on_head(struct engine_request *r, struct str headers)
+{
+    api_note_warnings(container_of(r, struct api_task, request)->job->api, headers);
 }
 
 static bool task_is_tolerated(const struct api_task *t)
@@ -65,57 +66,63 @@ static bool task_is_tolerated(const struct api_task *t)
            (t->status == 409 && t->tolerance & TOLERATE_CONFLICT);
 }
 
-/* Every request of a task is idempotent, because it names its object. Besides what a session would repeat, a task
- * repeats internal errors, which an overloaded server reports, so that one of them does not end a long job. */
-static bool task_may_retry(const struct api_task *t, int error)
+static enum retry_action task_review(struct engine_request *r)
 {
-    if (t->job->api->err.code || t->retries == API_RETRIES_MAX) return false;
-    if ((error && t->channel.is_multiplexed) || (error == E_TIMEOUT && t->retries)) return false;
-    const struct retry_attempt attempt = {
-        .is_idempotent = true, .error = error, .status = t->status};
-    return retry_decide(&attempt) != RETRY_NEVER || t->status >= 500 ||
-           (t->status == 404 && t->tolerance & RETRY_MISSING);
+    struct api_task *t = container_of(r, struct api_task, request);
+    t->retries = t->attempts++;
+    /* After a request with an unknown outcome, a conflict means that it has succeeded. */
+    if (r->err.code || r->answer.status >= 500) t->tolerance |= TOLERATE_CONFLICT;
+    return api_review(t->job->api, r, r->answer.status == 404 && t->tolerance & RETRY_MISSING);
 }
 
-static void task_done(struct api_channel *c, const struct error *err)
+static void task_on_done(struct engine_request *r)
 {
-    struct api_task *t = container_of(c, struct api_task, channel);
+    struct api_task *t = container_of(r, struct api_task, request);
     struct api_job *job = t->job;
-    struct api_client *api = job->api;
-    t->status = c->status;
-    /* After a request with an unknown outcome, a conflict means that it has succeeded. */
-    if (err->code || t->status >= 500) t->tolerance |= TOLERATE_CONFLICT;
-    if (task_may_retry(t, err->code)) {
-        api_channel_retry(c, ++t->retries);
-        return;
-    }
-    if (err->code || !task_is_tolerated(t)) {
-        mem_auto char *why = err->code ? mem_strdup(err->text) : api_rejection(t);
-        api_fail(api, E_IO, "%s %.*s: %s", t->method, (int)strcspn(t->path.data, "?"), t->path.data,
-                 why);
+    t->status = r->answer.status;
+    t->response = buf_str(&r->answer.text);
+    if (r->err.code || !task_is_tolerated(t)) {
+        mem_auto char *why = engine_failure_text(r);
+        api_fail(job->api, E_IO, "%s %.*s: %s", t->method, (int)strcspn(t->path.data, "?"),
+                 t->path.data, why);
     }
     task_advance(t);
     job_fill(job);
 }
 
+/* Every request of a task is idempotent, because it names its object. */
 static void task_send(struct api_task *t)
 {
-    const char *headers = strcmp(t->method, "PATCH")
-                              ? "Content-Type: application/json\r\n"
-                              : "Content-Type: application/merge-patch+json\r\n";
-    if (t->job->prefers_protobuf && !strcmp(t->method, "GET"))
-        headers = "Accept: application/vnd.kubernetes.protobuf, application/json\r\n";
-    t->status = 0;
-    buf_clear(&t->response);
-    api_channel_send(
-        &t->channel,
-        (struct http2_call_request){t->method, t->path.data, headers, buf_str(&t->body)},
-        API_SILENCE_MS);
+    static const struct engine_events events = {
+        .head = task_on_head, .review = task_review, .done = task_on_done};
+    const struct api_job *job = t->job;
+    bool is_protobuf = job->prefers_protobuf && !strcmp(t->method, "GET");
+    t->request.events = &events;
+    t->request.protocol = job->is_multiplexed ? ENGINE_HTTP2 : ENGINE_HTTP1;
+    t->request.call = (struct session_call){
+        .method = t->method,
+        .path = t->path.data,
+        .content_type = strcmp(t->method, "PATCH") ? NULL : "application/merge-patch+json",
+        .body = buf_str(&t->body),
+        .headers = is_protobuf ? "Accept: application/vnd.kubernetes.protobuf, application/json\r\n"
+                               : NULL,
+        .consume = job->drops_responses ? task_drop_body : NULL,
+        .is_idempotent = true,
+        .silence_ms = API_SILENCE_MS,
+        .body_max = API_RESPONSE_MAX,
+        .retry_ms = UINT_MAX};
+    engine_start(job->api->engine, &t->request);
 }
 
-static void task_resend(struct api_channel *c)
+void api_cancel_tasks(struct api_client *api, bool is_all)
 {
-    (c->api->err.code ? task_advance : task_send)(container_of(c, struct api_task, channel));
+    list_each_safe(it, &api->running)
+    {
+        struct api_task *t = container_of(it, struct api_task, link);
+        if (!is_all && !t->job->is_multiplexed && engine_is_in_flight(&t->request)) continue;
+        engine_cancel(&t->request);
+        task_on_done(&t->request);
+    }
 }
 
 static bool job_is_due(struct api_job *job)
@@ -134,17 +141,13 @@ static void job_fill(struct api_job *job)
     while (job_is_due(job)) {
         struct list *idle = list_shift(&api->idle);
         struct api_task *t =
-            idle ? container_of(idle, struct api_task, channel.link) : mem_new(struct api_task);
-        if (!idle)
-            t->channel = (struct api_channel){
-                .api = api, .body = task_body, .done = task_done, .resend = task_resend};
-        t->channel.is_multiplexed = job->is_multiplexed;
+            idle ? container_of(idle, struct api_task, link) : mem_new(struct api_task);
         t->job = job;
         t->index = job->started++;
         t->stage = 0;
         t->status = 0;
         buf_clear(&t->name);
-        api->running++;
+        list_push(&api->running, &t->link);
         task_advance(t);
     }
 }
@@ -167,7 +170,7 @@ void api_job_start(struct api_client *api, struct api_job *job)
 void api_stop_jobs(struct api_client *api)
 {
     while (list_shift(&api->jobs)) continue;
-    while (api->running) api_turn(api);
+    while (!list_empty(&api->running)) api_turn(api);
 }
 
 int api_job_run(struct api_client *api, struct api_job *job)
@@ -193,8 +196,7 @@ static void single_call_next(struct api_task *t)
     call->status = t->status;
     if (!t->stage)
         api_request(t, call->method, TOLERATE_REJECTION, call->body, "%s", call->path);
-    else if (call->out && json_parse_response(buf_str(&t->response), call->out, &err) &&
-             t->status / 100 == 2)
+    else if (call->out && json_parse_response(t->response, call->out, &err) && t->status / 100 == 2)
         api_fail(t->job->api, err.code, "cannot read the response to %s %s: %s", call->method,
                  call->path, err.text);
 }
@@ -222,12 +224,11 @@ void api_free_tasks(struct api_client *api)
 {
     list_each_safe(it, &api->idle)
     {
-        struct api_task *t = container_of(it, struct api_task, channel.link);
-        if (t->channel.client) http_client_close(t->channel.client);
+        struct api_task *t = container_of(it, struct api_task, link);
+        engine_free_request(&t->request);
         buf_free(&t->name);
         buf_free(&t->path);
         buf_free(&t->body);
-        buf_free(&t->response);
         mem_free(t);
     }
 }

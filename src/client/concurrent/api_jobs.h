@@ -21,11 +21,15 @@ struct api_task {
     void *data;      /* The job may keep anything else here. */
     /* The latest request and its response. */
     const char *method;
-    struct buf path, body, response;
+    struct buf path, body;
+    struct str response; /* A NUL byte follows it, unless it is empty. */
     unsigned tolerance;
     int status;
     unsigned retries;
-    struct api_channel channel; /* It belongs to api_jobs.c. */
+    /* The remaining fields belong to api_jobs.c. */
+    struct engine_request request;
+    struct list link;
+    unsigned attempts;
 };
 
 struct api_job {
@@ -71,4 +75,6 @@ char *api_rejection(const struct api_task *t);
 
 /* Only api_client.c calls these functions. */
 void api_fill_jobs(struct api_client *api);
+/* Ends the tasks that wait or have no timeout, or else all of them. */
+void api_cancel_tasks(struct api_client *api, bool is_all);
 void api_free_tasks(struct api_client *api);

@@ -1,16 +1,16 @@
 #include "client/concurrent/api_watch.h"
 
-#include "net/http_client/http_client.h"
-#include "proto/codec/json.h"
+#include "client/watch_stream.h"
 
-enum { WATCH_FAILURES_MAX = 10, WATCH_REJECTION_MAX = 1 << 20 };
+enum { WATCH_FAILURES_MAX = 10, WATCH_RETRY_STEP_MS = 100, WATCH_REJECTION_MAX = 1 << 20 };
 
 struct api_watch {
-    struct api_channel channel;
+    struct engine_request request;
+    struct api_client *api;
     struct api_watch_options options;
     struct list link;
-    struct buf text; /* The incomplete last line, or the body of an error response. */
-    struct buf version;
+    struct buf path, version;
+    struct buf text; /* The incomplete last line. */
     unsigned failures;
     bool stopped;
 };
@@ -18,9 +18,8 @@ struct api_watch {
 static void watch_fail(struct api_watch *w, const char *why)
 {
     const char *path = w->options.path;
-    w->stopped = true;
-    api_fail(w->channel.api, E_CLOSED, "the watch of %.*s failed: %s", (int)strcspn(path, "?"),
-             path, why);
+    api_watch_stop(w);
+    api_fail(w->api, E_CLOSED, "the watch of %.*s failed: %s", (int)strcspn(path, "?"), path, why);
 }
 
 static void watch_expire(struct api_watch *w)
@@ -32,103 +31,107 @@ static void watch_expire(struct api_watch *w)
         watch_fail(w, "it fell behind, and the server no longer has the missed events");
 }
 
-static void watch_parse_line(struct api_watch *w, struct str line)
+static int watch_take_line(void *watch, struct str line, struct error *err)
 {
-    struct buf *packed = &w->channel.api->packed;
-    buf_clear(packed);
-    if (json_parse_response(line, packed, NULL)) {
-        watch_fail(w, "an event is not valid JSON");
-        return;
+    struct api_watch *w = watch;
+    struct watch_line event;
+    if (w->stopped) return 0;
+    if (w->options.line) {
+        w->options.line(w->options.ctx, line);
+        return 0;
     }
-    struct mp event = mp_whole(packed->data, packed->len), type = mp_get(event, "type"),
-              object = mp_get(event, "object");
-    if (mp_is(type, "ERROR")) {
-        if (mp_i64(mp_get(object, "code"), 0) == 410) watch_expire(w);
-        return;
-    }
-    struct str version = mp_str(mp_get(mp_get(object, "metadata"), "resourceVersion"));
+    int rc = watch_stream_parse(line, &w->api->packed, &event, err);
+    if (rc) return rc;
     w->failures = 0;
     buf_clear(&w->version);
-    buf_append(&w->version, version.p, version.n);
-    w->options.event(w->options.ctx, object, mp_is(type, "DELETED"));
+    buf_append(&w->version, event.version.p, event.version.n);
+    w->options.event(w->options.ctx, event.object, event.type == WATCH_LINE_DELETED);
+    return 0;
 }
 
-static void watch_on_body(struct api_channel *c, struct str bytes)
+static int watch_consume(void *watch, struct str bytes, struct error *err)
 {
-    struct api_watch *w = container_of(c, struct api_watch, channel);
-    if (w->stopped || !bytes.n || (c->status != 200 && w->text.len > WATCH_REJECTION_MAX)) return;
+    struct api_watch *w = watch;
     buf_append(&w->text, bytes.p, bytes.n);
-    if (c->status != 200) return;
-    char *from = w->text.data, *end = from + w->text.len, *cut;
-    for (; !w->stopped && (cut = memchr(from, '\n', (size_t)(end - from))); from = cut + 1) {
-        struct str line = {from, (size_t)(cut - from)};
-        if (w->options.line)
-            w->options.line(w->options.ctx, line);
-        else if (line.n)
-            watch_parse_line(w, line);
-    }
-    buf_consume(&w->text, (size_t)(from - w->text.data));
-    /* The empty buffer is freed, because thousands of watches may each have one. */
-    if (!w->text.len) buf_free(&w->text);
+    return watch_stream_read(&w->text, watch_take_line, w, err);
 }
 
-static void watch_on_done(struct api_channel *c, const struct error *err)
+static void watch_prepare(struct api_watch *w)
 {
-    struct api_watch *w = container_of(c, struct api_watch, channel);
-    if (!w->stopped && c->status == 410) watch_expire(w);
+    buf_clear(&w->text);
+    buf_clear(&w->path);
+    buf_puts(&w->path, w->options.path);
+    session_put_param(&w->path, "watch", "true");
+    session_put_param(&w->path, "timeoutSeconds", "86400");
+    session_put_param(&w->path, "resourceVersion", w->version.len ? w->version.data : NULL);
+    w->request.call.path = w->path.data;
+}
+
+static void watch_on_head(struct engine_request *r, struct str headers)
+{
+    api_note_warnings(container_of(r, struct api_watch, request)->api, headers);
+}
+
+static enum retry_action watch_review(struct engine_request *r)
+{
+    struct api_watch *w = container_of(r, struct api_watch, request);
+    if (r->answer.status != 200) return api_review(w->api, r, r->answer.status == 404);
+    if (r->err.code == E_GONE || r->err.code == E_INVALID || w->options.line ||
+        w->failures >= WATCH_FAILURES_MAX)
+        return RETRY_NEVER;
+    watch_prepare(w);
+    r->rounds = 0;
+    r->pause_ms = w->failures++ * WATCH_RETRY_STEP_MS;
+    return RETRY_LATER;
+}
+
+static void watch_on_done(struct engine_request *r)
+{
+    struct api_watch *w = container_of(r, struct api_watch, request);
+    bool has_expired = r->answer.status == 410 || r->err.code == E_GONE;
+    if (has_expired) watch_expire(w);
     if (w->stopped) return;
-    /* The HTTP/2 client does not reconnect. */
-    if (!w->options.line && !c->is_multiplexed && c->status != 403 &&
-        w->failures < WATCH_FAILURES_MAX) {
-        api_channel_retry(c, w->failures++);
+    if (has_expired && w->failures++ < WATCH_FAILURES_MAX) {
+        watch_prepare(w);
+        engine_start(w->api->engine, r);
         return;
     }
-    mem_auto char *rejection = api_status_text(c->status, buf_str(&w->text));
-    watch_fail(w, err->code ? err->text : c->status == 200 ? "the server ended it" : rejection);
-}
-
-static void watch_send(struct api_channel *c)
-{
-    struct api_watch *w = container_of(c, struct api_watch, channel);
-    buf_auto struct buf path = BUF_INIT;
-    if (w->stopped || (c->is_multiplexed && c->api->err.code)) return;
-    buf_puts(&path, w->options.path);
-    session_put_param(&path, "watch", "true");
-    session_put_param(&path, "timeoutSeconds", "86400");
-    session_put_param(&path, "resourceVersion", w->version.len ? w->version.data : NULL);
-    buf_clear(&w->text);
-    api_channel_send(c, (struct http2_call_request){.method = "GET", .target = path.data}, 0);
+    mem_auto char *why = engine_failure_text(r);
+    watch_fail(w, r->err.code || r->answer.status != 200 ? why : "the server ended it");
 }
 
 struct api_watch *api_watch_start(struct api_client *api, struct api_watch_options options,
                                   struct str version)
 {
+    static const struct engine_events events = {
+        .head = watch_on_head, .review = watch_review, .done = watch_on_done};
     struct api_watch *w = mem_new(struct api_watch);
     w->options = options;
-    w->channel = (struct api_channel){.api = api,
-                                      .body = watch_on_body,
-                                      .done = watch_on_done,
-                                      .resend = watch_send,
-                                      .is_multiplexed = options.is_multiplexed};
+    w->api = api;
+    w->request =
+        (struct engine_request){.call = {.consume = watch_consume,
+                                         .ctx = w,
+                                         .body_max = WATCH_REJECTION_MAX,
+                                         .retry_ms = UINT_MAX},
+                                .events = &events,
+                                .protocol = options.is_multiplexed ? ENGINE_HTTP2 : ENGINE_HTTP1};
     if (version.n) buf_append(&w->version, version.p, version.n);
     list_push(&api->watches, &w->link);
     uv_update_time(&api->loop);
-    watch_send(&w->channel);
+    watch_prepare(w);
+    engine_start(api->engine, &w->request);
     return w;
 }
 
 bool api_watch_is_open(const struct api_watch *w)
 {
-    return w->channel.status == 200;
+    return w->request.answer.status == 200;
 }
 
 void api_watch_stop(struct api_watch *w)
 {
     w->stopped = true;
-    if (!w->channel.client) return;
-    list_remove(&w->channel.link);
-    http_client_close(w->channel.client);
-    w->channel.client = NULL;
+    engine_cancel(&w->request);
 }
 
 void api_stop_watches(struct api_client *api)
@@ -141,6 +144,8 @@ void api_free_watches(struct api_client *api)
     list_each_safe(it, &api->watches)
     {
         struct api_watch *w = container_of(it, struct api_watch, link);
+        engine_free_request(&w->request);
+        buf_free(&w->path);
         buf_free(&w->text);
         buf_free(&w->version);
         mem_free(w);

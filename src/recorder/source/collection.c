@@ -5,9 +5,10 @@
 #include "proto/schema/kind_holds.h"
 
 enum {
-    LISTS_AT_ONCE = 4,
-    /* A list that takes longer, perhaps because a conversion webhook is down, does not hold up the others. */
-    LIST_PATIENCE_MS = 5000,
+    LISTS_AT_ONCE = 8,
+    WATCH_STARTS_AT_ONCE = 64,
+    /* A request that takes longer, perhaps because a conversion webhook is down, does not hold up the others. */
+    START_PATIENCE_MS = 5000,
     RETRY_FIRST_MS = 250,
     RETRY_MAX_MS = 30 * 1000,
     RETRY_DENIED_MAX_MS = 5 * 60 * 1000,
@@ -76,7 +77,6 @@ bool collection_is_settled(const struct collection *c)
 void collection_stop(struct collection *c)
 {
     transport_end(&c->call);
-    transport_end(&c->bookmark);
     listing_discard(c->listing);
     c->listing = NULL;
     c->is_current = false;
@@ -85,7 +85,9 @@ void collection_stop(struct collection *c)
 
 void collection_fail(struct recorder *r, struct collection *c, const struct error *err)
 {
-    bool is_lasting = err->code == E_UNSUPPORTED ||
+    /* The engine has already repeated a throttled request for a long time. */
+    unsigned throttled_ms = c->call.status == 429 ? c->call.request.pause_ms : 0;
+    bool is_lasting = err->code == E_UNSUPPORTED || throttled_ms ||
                       (!c->listed_ms && (err->code == E_DENIED || err->code == E_TIMEOUT));
     uint64_t max_ms = err->code == E_DENIED ? RETRY_DENIED_MAX_MS : RETRY_MAX_MS;
     if (c->call.status == 404 && !collection_is_failing(c)) kinds_refresh_soon(r);
@@ -93,7 +95,7 @@ void collection_fail(struct recorder *r, struct collection *c, const struct erro
     /* Messages may differ with each attempt, and each new one would be written to the log. */
     if (!collection_is_failing(c) || err->code != c->problem.code) c->problem = *err;
     if (++c->failures < SOURCE_FAILURES_QUIET && is_lasting) c->failures = SOURCE_FAILURES_QUIET;
-    c->due_ms = clock_now_ms() + backoff_delay(RETRY_FIRST_MS, max_ms, c->failures);
+    c->due_ms = clock_now_ms() + throttled_ms + backoff_delay(RETRY_FIRST_MS, max_ms, c->failures);
     if (!collection_is_failing(c)) return;
     c->has_own_gap = true;
     if (!c->received.len) c->loss = LOSS_UNREAD;
@@ -108,6 +110,12 @@ void collection_lose(struct recorder *r, struct collection *c, const char *reaso
     c->loss = reason;
     if (c->kind == kind_crd) kinds_forget_crds(r);
     r->must_save = true;
+}
+
+void collection_set_position(struct collection *c, uint64_t version)
+{
+    buf_clear(&c->received);
+    buf_put_uint(&c->received, version);
 }
 
 void collection_put_exact(struct buf *path, uint64_t version, const char *name)
@@ -160,12 +168,18 @@ static void collection_start(struct recorder *r, struct collection *c)
 
 static bool collection_holds_up_lists(const struct recorder *r, const struct collection *c)
 {
-    return c->state == COLLECTION_LISTING && r->now_ms - c->call.heard_ms < LIST_PATIENCE_MS;
+    return c->state == COLLECTION_LISTING && r->now_ms - c->call.heard_ms < START_PATIENCE_MS;
+}
+
+static bool collection_holds_up_watches(const struct recorder *r, const struct collection *c)
+{
+    return (c->state == COLLECTION_CHECKING || c->state == COLLECTION_WATCHING) &&
+           !c->call.status && r->now_ms - c->call.sent_ms < START_PATIENCE_MS;
 }
 
 void collections_step(struct recorder *r)
 {
-    unsigned lists = 0;
+    unsigned lists = 0, watches = 0;
     const struct collection *listed = NULL;
     uint64_t now_ms = clock_now_ms();
     each_collection(c, r) {
@@ -174,14 +188,16 @@ void collections_step(struct recorder *r)
         else if (c->state == COLLECTION_CHECKING || c->state == COLLECTION_WATCHING)
             watching_step(r, c);
         lists += collection_holds_up_lists(r, c);
+        watches += collection_holds_up_watches(r, c);
     }
     each_collection(c, r) {
         bool may_list = lists < LISTS_AT_ONCE &&
                         (!listed || collection_rank(listed->kind) == collection_rank(c->kind));
         if (c->state == COLLECTION_WAITING && now_ms >= c->due_ms &&
-            (may_list || !collection_needs_list(c))) {
+            (collection_needs_list(c) ? may_list : watches < WATCH_STARTS_AT_ONCE)) {
             collection_start(r, c);
             lists += c->state == COLLECTION_LISTING;
+            watches += collection_holds_up_watches(r, c);
         }
         if (!listed && collection_holds_up_lists(r, c)) listed = c;
     }

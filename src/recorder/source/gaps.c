@@ -132,9 +132,7 @@ void gaps_update(struct recorder *r)
     const struct collection *c;
     for (size_t at = 0; (c = map_next(&behind, &at));)
         gaps_open(r, c->kind->key, c->complete_ms, c->kind->key, LOSS_UNREAD);
-    /* A connection that is replaced at once, as for new credentials, leaves no trace. */
-    if (r->outage && (!r->transport || !r->is_ready || r->now_ms - r->outage_ms > SOURCE_LAG_MS))
-        gaps_open(r, GAP_OF_OUTAGE, gaps_complete_ms(r), NULL, r->outage);
+    if (r->outage) gaps_open(r, GAP_OF_OUTAGE, gaps_complete_ms(r), NULL, r->outage);
     recorded_list_auto struct recorded_list all =
         recorded_list(r, kind_by_key(STR(RECORDING_GAPS)), NULL);
     int64_t dropped_ms = all.count ? recorded_bounds(r).dropped_ms : 0;

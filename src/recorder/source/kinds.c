@@ -17,7 +17,7 @@ enum {
 
 struct discovery {
     struct catalog catalog;
-    struct option_list versions; /* The first is "", which stands for the list of groups. */
+    struct option_list versions; /* The second is "", which stands for the list of groups. */
     struct arena *memory;        /* It holds the texts of `versions`. */
     size_t requested, finished;
     struct transport_call calls[DISCOVERY_AT_ONCE];
@@ -286,12 +286,31 @@ static void kinds_finish(struct recorder *r, struct discovery *d)
     kinds_stop(r);
 }
 
+/* A version that the server could not refresh is requested by itself, which shows whether its API is down. */
+static void kinds_take_aggregated(struct discovery *d, struct mp groups)
+{
+    for (struct mp_iter group = mp_items(groups); mp_iter_next(&group);)
+        for (struct mp_iter it = mp_items(mp_get(group.value, "versions")); mp_iter_next(&it);) {
+            mem_auto char *name =
+                mem_printf("%.*s/%.*s", STR_ARGS(mp_str(mp_path(group.value, "metadata.name"))),
+                           STR_ARGS(mp_str(mp_get(it.value, "version"))));
+            if (mp_is(mp_get(it.value, "freshness"), "Stale"))
+                option_list_add(&d->versions, arena_text(d->memory, str_of(name)));
+            else
+                catalog_add_version(&d->catalog, str_of(name), it.value);
+        }
+}
+
 static int kinds_take(const struct recorder *r, struct discovery *d,
                       const struct transport_call *call, const char *version, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
     int rc = transport_result(call, &packed, err);
     struct mp answer = mp_read_buf(&packed);
+    if (!rc && !*version && mp_is(mp_get(answer, "kind"), "APIGroupDiscoveryList")) {
+        kinds_take_aggregated(d, mp_get(answer, "items"));
+        return 0;
+    }
     if (!rc && !mp_get(answer, *version ? "resources" : "groups").type)
         rc = error_set(err, E_INVALID, "the response is not a discovery document");
     if (rc && !strchr(version, '/'))
@@ -320,15 +339,21 @@ int kinds_step(struct recorder *r, struct error *err)
         r->discovery_due_ms = UINT64_MAX;
         d->memory = arena_new();
         d->started_ms = r->now_ms;
-        option_list_add(&d->versions, "");
         option_list_add(&d->versions, "v1");
+        option_list_add(&d->versions, "");
     }
     /* The responses are taken in order, because the first of several kinds with one name wins. */
     for (; d->finished < d->requested && d->calls[d->finished % DISCOVERY_AT_ONCE].is_done;
          d->finished++) {
+        int status = d->calls[d->finished % DISCOVERY_AT_ONCE].status;
         int rc = kinds_take(r, d, &d->calls[d->finished % DISCOVERY_AT_ONCE],
                             d->versions.items[d->finished], err);
-        if (rc) return rc;
+        if (rc && (!r->discovered_ms || status != 429)) return rc;
+        if (!rc) continue;
+        /* Starting all watches again would add to the overload. */
+        kinds_stop(r);
+        r->discovery_due_ms = clock_now_ms() + DISCOVERY_LIMIT_MS;
+        return 0;
     }
     for (; d->requested < d->versions.count && d->requested < d->finished + DISCOVERY_AT_ONCE;
          d->requested++) {
@@ -337,7 +362,7 @@ int kinds_step(struct recorder *r, struct error *err)
         buf_puts(&path, !*version ? "/apis" : strchr(version, '/') ? "/apis/" : "/api/");
         http_put_escaped(str_of(version), "/", &path);
         transport_get(r->transport, &d->calls[d->requested % DISCOVERY_AT_ONCE], path.data,
-                      DISCOVERY_LIMIT_MS);
+                      *version ? TRANSPORT_READ : TRANSPORT_DISCOVERY, DISCOVERY_LIMIT_MS);
     }
     if (d->finished == d->versions.count) kinds_finish(r, d);
     return 0;

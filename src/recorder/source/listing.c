@@ -6,6 +6,7 @@
 enum {
     PAGE_ITEMS = 128,
     PAGE_BYTES = 2 << 20,
+    PAGE_EXPIRIES_MAX = 3,
     PAGE_UNLIMITED_BYTES = 256 << 20, /* Some aggregated APIs ignore the limit of a list. */
     /* A watch can start at the version of the first list only while the server's cache reaches back to it. */
     FIRST_VERSION_MS = 45 * 1000,
@@ -124,7 +125,7 @@ static void fill_continue(struct recorder *r, struct collection *c)
         type_path(&c->type, ns, NULL, &path);
         collection_put_exact(&path, listing_version_of(object) - 1, name);
         c->state = COLLECTION_FILLING;
-        transport_get(r->transport, &c->call, path.data, FILL_MS);
+        transport_get(r->transport, &c->call, path.data, TRANSPORT_READ, FILL_MS);
         return;
     }
     while (l->changed_count) fill_end_object(r, c, false);
@@ -191,6 +192,13 @@ static void listing_take_item(struct recorder *r, struct collection *c, struct m
     }
 }
 
+/* A list that has outlasted its continue token would do so again. So its pages grow eightfold each time, where client-go
+ * gives up paging at once. */
+static unsigned listing_scale(const struct collection *c, unsigned size)
+{
+    return size << 3 * c->expiries;
+}
+
 static void listing_request(struct recorder *r, struct collection *c)
 {
     const struct source_listing *l = c->listing;
@@ -198,7 +206,9 @@ static void listing_request(struct recorder *r, struct collection *c)
     type_path(&c->type, c->ns, NULL, &path);
     list_pager_put_params(&l->pager, c->page_size, &path);
     if (l->exact && !list_pager_has_more(&l->pager)) collection_put_exact(&path, l->exact, NULL);
-    transport_get(r->transport, &c->call, path.data, SOURCE_REQUEST_MS);
+    transport_get(r->transport, &c->call, path.data,
+                  list_pager_has_more(&l->pager) ? TRANSPORT_NEXT_PAGE : TRANSPORT_READ,
+                  SOURCE_REQUEST_MS);
 }
 
 static void listing_take_page(struct recorder *r, struct collection *c,
@@ -211,7 +221,9 @@ static void listing_take_page(struct recorder *r, struct collection *c,
         l->listed_ms = l->exact ? r->started_ms : r->now_ms;
         if (!r->first_version && !c->is_apart) r->first_version = response_version(page->version);
     }
-    if (c->call.body.len < PAGE_BYTES / 4 && c->page_size < PAGE_ITEMS) c->page_size *= 2;
+    if (c->call.body.len < listing_scale(c, PAGE_BYTES) / 4 &&
+        c->page_size < listing_scale(c, PAGE_ITEMS))
+        c->page_size *= 2;
     buf_free(&c->call.body);
     for (struct mp_iter it = mp_items(page->items); mp_iter_next(&it);)
         listing_take_item(r, c, it.value, &existing);
@@ -220,6 +232,7 @@ static void listing_take_page(struct recorder *r, struct collection *c,
         listing_request(r, c);
         return;
     }
+    c->expiries = 0;
     l->fill_until_ms = r->now_ms + FILL_MS;
     fill_continue(r, c);
 }
@@ -228,7 +241,7 @@ void listing_start(struct recorder *r, struct collection *c)
 {
     c->listing = listing_new(r, c);
     c->state = COLLECTION_LISTING;
-    c->page_size = PAGE_ITEMS;
+    c->page_size = listing_scale(c, PAGE_ITEMS);
     source_metrics.lists++;
     /* The server builds the cache of a custom resource on first use, so it could not watch from an earlier version. */
     if (!c->loss && !c->is_apart && !c->kind->custom &&
@@ -244,7 +257,8 @@ void listing_step(struct recorder *r, struct collection *c)
     buf_auto struct buf packed = BUF_INIT;
     struct list_page page = {0};
     struct error err;
-    if (c->state == COLLECTION_LISTING && c->call.body.len > PAGE_BYTES && c->page_size > 1) {
+    if (c->state == COLLECTION_LISTING && c->call.body.len > listing_scale(c, PAGE_BYTES) &&
+        c->page_size > 1) {
         c->page_size = (c->page_size + 3) / 4;
         listing_request(r, c);
     }
@@ -260,7 +274,11 @@ void listing_step(struct recorder *r, struct collection *c)
         fill_continue(r, c);
     } else if (!rc) {
         listing_take_page(r, c, &page);
-    } else if (!l->exact || list_pager_has_more(&l->pager) || rc == E_DENIED || c->call.err.code) {
+    } else if (rc == E_GONE && list_pager_has_more(&l->pager) && c->expiries < PAGE_EXPIRIES_MAX) {
+        c->expiries++;
+        collection_stop(c);
+    } else if (!l->exact || list_pager_has_more(&l->pager) || rc == E_DENIED ||
+               c->call.request.err.code || c->call.status == 429) {
         collection_fail(r, c, &err);
     } else if (c->lacks_heartbeats) {
         collection_lose(r, c, r->outage ? r->outage : LOSS_UNREAD);

@@ -1,31 +1,7 @@
 #include "recorder/source/responses.h"
 
-#include "base/mem.h"
-#include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 #include "recorder/changes/observation.h"
-
-int response_read_event(struct str line, struct buf *packed, struct watch_line *out,
-                        struct error *err)
-{
-    static const char *const types[] = {"ADDED", "MODIFIED", "DELETED", "BOOKMARK"};
-    buf_clear(packed);
-    if (json_parse_response(line, packed, NULL))
-        return error_set(err, E_INVALID, "a watch event is not valid JSON");
-    struct mp event = mp_whole(packed->data, packed->len), type = mp_get(event, "type"),
-              object = mp_get(event, "object");
-    if (mp_is(type, "ERROR"))
-        return error_set(err, mp_i64(mp_get(object, "code"), 0) == 410 ? E_GONE : E_IO,
-                         "the watch failed: %.*s", STR_ARGS(mp_str(mp_get(object, "message"))));
-    for (unsigned i = 0; i < COUNT_OF(types); i++) {
-        if (!mp_is(type, types[i])) continue;
-        if (i != WATCH_LINE_BOOKMARK && !mp_str(mp_path(object, "metadata.name")).n) break;
-        *out = (struct watch_line){i, object, mp_str(mp_path(object, "metadata.resourceVersion"))};
-        return 0;
-    }
-    return error_set(err, E_INVALID,
-                     "a watch event has an unknown type, or an object without a name");
-}
 
 uint64_t response_version(struct str text)
 {

@@ -1,5 +1,5 @@
-/* The loop of the thread that reads the source. It connects, catches up, follows, and starts over after any failure of
- * the connection. Each connection has a new session, which reads the kubeconfig and the credentials again. */
+/* The loop of the thread that reads the source. It connects, catches up, follows, and starts over after an outage.
+ * It then opens a new session, which reads the kubeconfig again. */
 #include "recorder/source/source_internal.h"
 
 #include "base/metric_text.h"
@@ -90,9 +90,9 @@ static void source_housekeeping(struct recorder *r)
 {
     struct buf heartbeats = BUF_INIT;
     struct error err;
-    int64_t alive_ms = transport_alive_ms(r->transport), complete_ms = alive_ms - SOURCE_LAG_MS;
     each_collection(c, r) {
         if (r->outage || r->is_blocked || !c->is_current) continue;
+        int64_t complete_ms = transport_alive_ms(&c->call) - SOURCE_LAG_MS;
         if (!c->loss && complete_ms > c->late_ms && complete_ms > c->complete_ms)
             c->complete_ms = complete_ms;
         heartbeats_release(&c->heartbeats, r->now_ms, &heartbeats);
@@ -205,13 +205,11 @@ static int source_connect(struct recorder *r, struct error *err)
 
 static void source_disconnect(struct recorder *r, const char *reason)
 {
-    if (!r->outage || !r->listed_ms) {
-        r->outage = reason;
-        r->outage_ms = r->now_ms;
-    }
+    if (!r->outage || !r->listed_ms) r->outage = reason;
     each_collection(c, r) {
         collection_stop(c);
         c->has_ended = false;
+        c->cut_ms = c->idle_limit_ms = 0;
         /* A first list after the outage no longer shows the state at the start. */
         if (!c->listed_ms && !c->loss && c->state != COLLECTION_GONE) collection_lose(r, c, reason);
         if (!c->listed_ms) continue;
@@ -226,6 +224,8 @@ static void source_disconnect(struct recorder *r, const char *reason)
     r->discovery_due_ms = 0;
     source_metrics.connected = 0;
     output_flush(r, INT64_MAX);
+    /* The next connection may wait long for a login, and answers must not look complete meanwhile. */
+    gaps_update(r);
 }
 
 static void source_report_outage(struct recorder *r, const struct error *err, int *reported_code)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "client/catalog.h"
+#include "client/watch_stream.h"
 #include "proto/record/record.h"
 #include "recorder/source/heartbeats.h"
 #include "recorder/source/reorder.h"
@@ -48,9 +49,13 @@ struct collection {
     const struct kind_version *version; /* The version in which a built-in kind is read, or NULL. */
     bool is_apart;
     enum collection_state state;
-    struct transport_call call, bookmark;
+    struct transport_call call;
     struct source_listing *listing;
     unsigned page_size, watch_ms;
+    unsigned expiries; /* How many lists in a row have outlasted their continue tokens. */
+    /* How long the last quiet watch had run when it was cut off, and the limit that this suggests. Either may be 0. */
+    unsigned cut_ms, idle_limit_ms;
+    bool has_bookmarks;
 
     struct buf
         received; /* The version after which a watch continues. If it is empty, a list is needed. */
@@ -64,7 +69,8 @@ struct collection {
     int64_t complete_ms; /* Each earlier change is in the log or in a closed gap. */
     int64_t listed_ms;   /* The time of the latest complete list, or 0 if there was none. */
     int64_t late_ms;     /* When the watch was accepted, or last delivered a missed change. */
-    int64_t expired_ms;  /* When a watch last reached its time limit. */
+    int64_t backlog_ms; /* Until then, the watch delivers what happened while its request waited. */
+    int64_t expired_ms; /* When a watch last reached its time limit. */
     bool has_progressed; /* This watch has delivered a change. */
     bool is_current;     /* The watch runs and has caught up. */
     bool has_ended;      /* The server has ended the last watch in good order. */
@@ -106,7 +112,7 @@ struct recorder {
     uint64_t first_version; /* The version at which the first lists are read. */
     /* Why the whole recording is behind, or NULL. The queue is held while the collections catch up. */
     const char *outage;
-    int64_t outage_ms, connected_ms;
+    int64_t connected_ms;
     int64_t log_ms; /* The time of a recent entry. No later entry can have an earlier one. */
     bool is_first_start, has_new_namespaces, is_ready, has_reported_outage;
     bool is_blocked; /* A write has waited for disk space since the last connection was made. */
@@ -178,6 +184,7 @@ void collection_stop(struct collection *c);
 void collection_fail(struct recorder *r, struct collection *c, const struct error *err);
 /* Gives up the position, which leads to a list and a gap. */
 void collection_lose(struct recorder *r, struct collection *c, const char *reason);
+void collection_set_position(struct collection *c, uint64_t version);
 /* Appends the parameters for a list at an earlier version, of only one object unless `name` is NULL. */
 void collection_put_exact(struct buf *path, uint64_t version, const char *name);
 void collections_step(struct recorder *r);

@@ -4,75 +4,71 @@
 #include "base/hash.h"
 
 enum {
-    /* A watch lasts up to twice this long, so that they do not all end together. */
-    WATCH_MIN_S = 240,
+    /* A watch lasts between half of this time and all of it, so that they do not all end together. */
+    WATCH_MS = 480 * 1000,
+    /* Without bookmarks, a quiet watch must end well before etcd compacts its version, which takes five minutes. */
+    WATCH_UNMARKED_MS = 90 * 1000,
     WATCH_OVERDUE_MS = 30 * 1000,
-    WATCH_BOOKMARK_MS = 90 * 1000,
-    WATCH_LINE_BYTES = 32 << 20,
+    WATCH_IDLE_MIN_MS = 2500,
 };
 
 static void watching_send(struct recorder *r, struct collection *c)
 {
     buf_auto struct buf path = BUF_INIT;
-    unsigned seconds = WATCH_MIN_S + (unsigned)(hash_bytes(c->id, strlen(c->id)) % WATCH_MIN_S);
+    unsigned most_ms = c->has_bookmarks ? WATCH_MS : WATCH_UNMARKED_MS;
+    if (c->idle_limit_ms && c->idle_limit_ms < most_ms) most_ms = c->idle_limit_ms;
+    unsigned seconds =
+        (most_ms - (unsigned)(hash_bytes(c->id, strlen(c->id)) % (most_ms / 2))) / 1000;
     type_path(&c->type, c->ns, NULL, &path);
     buf_printf(&path, "?watch=true&allowWatchBookmarks=true&timeoutSeconds=%u", seconds);
     session_put_param(&path, "resourceVersion", c->received.data);
     c->state = COLLECTION_WATCHING;
     c->watch_ms = seconds * 1000;
-    c->late_ms = 0;
+    c->late_ms = c->backlog_ms = 0;
     c->has_progressed = false;
-    transport_get(r->transport, &c->call, path.data, c->watch_ms + WATCH_OVERDUE_MS);
-}
-
-static void watching_ask_version(struct recorder *r, const struct collection *c,
-                                 struct transport_call *call)
-{
-    buf_auto struct buf path = BUF_INIT;
-    type_path(&c->type, c->ns, NULL, &path);
-    buf_puts(&path, "?limit=1");
-    transport_get(r->transport, call, path.data, SOURCE_REQUEST_MS);
-}
-
-static int watching_read_version(const struct transport_call *call, uint64_t *version,
-                                 struct error *err)
-{
-    buf_auto struct buf packed = BUF_INIT;
-    int rc = transport_result(call, &packed, err);
-    *version =
-        rc ? 0
-           : response_version(mp_str(mp_path(mp_read_buf(&packed), "metadata.resourceVersion")));
-    return rc;
+    transport_get(r->transport, &c->call, path.data, TRANSPORT_WATCH,
+                  c->watch_ms + WATCH_OVERDUE_MS);
 }
 
 void watching_start(struct recorder *r, struct collection *c)
 {
-    bool is_fresh =
-        r->now_ms - c->listed_ms < SOURCE_HOLD_MS || r->now_ms - c->expired_ms < SOURCE_HOLD_MS;
+    buf_auto struct buf path = BUF_INIT;
     c->late_until = 0;
-    c->state = COLLECTION_CHECKING;
-    if (is_fresh)
+    if (r->now_ms - c->listed_ms < SOURCE_HOLD_MS ||
+        (c->has_bookmarks && r->now_ms - c->expired_ms < SOURCE_HOLD_MS)) {
         watching_send(r, c);
-    else
-        watching_ask_version(r, c, &c->call);
+        return;
+    }
+    c->state = COLLECTION_CHECKING;
+    type_path(&c->type, c->ns, NULL, &path);
+    buf_puts(&path, "?limit=1");
+    transport_get(r->transport, &c->call, path.data, TRANSPORT_READ, SOURCE_REQUEST_MS);
 }
 
 /* A watch from a version that the source has not reached would silently wait for it. */
 static void watching_check(struct recorder *r, struct collection *c)
 {
+    buf_auto struct buf packed = BUF_INIT;
     struct error err;
-    if (watching_read_version(&c->call, &c->late_until, &err))
+    if (transport_result(&c->call, &packed, &err)) {
         collection_fail(r, c, &err);
-    else if (!c->late_until || c->late_until >= response_version(buf_str(&c->received)))
-        watching_send(r, c);
-    else
+        return;
+    }
+    c->late_until =
+        response_version(mp_str(mp_path(mp_read_buf(&packed), "metadata.resourceVersion")));
+    if (c->late_until && c->late_until < response_version(buf_str(&c->received)))
         collection_lose(r, c, LOSS_RESTORED);
+    else
+        watching_send(r, c);
 }
 
 static void watching_take(struct recorder *r, struct collection *c, const struct watch_line *event)
 {
     uint64_t version = response_version(event->version);
-    bool is_late = version && version <= c->late_until;
+    bool is_late =
+        (version && version <= c->late_until && r->now_ms - c->expired_ms >= SOURCE_HOLD_MS) ||
+        r->now_ms < c->backlog_ms;
+    c->has_bookmarks |= event->type == WATCH_LINE_BOOKMARK;
     if (event->type != WATCH_LINE_BOOKMARK) {
         const struct observation seen = {.object = output_prepare(r, c, event->object),
                                          .is_deleted = event->type == WATCH_LINE_DELETED,
@@ -89,60 +85,73 @@ static void watching_take(struct recorder *r, struct collection *c, const struct
     buf_append(&c->received, event->version.p, event->version.n);
 }
 
+struct watch_reader {
+    struct recorder *recorder;
+    struct collection *collection;
+    struct buf packed;
+};
+
+static int watching_take_line(void *reader, struct str line, struct error *err)
+{
+    struct watch_reader *w = reader;
+    struct watch_line event;
+    int rc = watch_stream_parse(line, &w->packed, &event, err);
+    if (!rc) watching_take(w->recorder, w->collection, &event);
+    return rc;
+}
+
 static int watching_read(struct recorder *r, struct collection *c, struct error *err)
 {
-    buf_auto struct buf packed = BUF_INIT;
-    struct buf *text = &c->call.body;
-    size_t at = 0;
-    for (const char *end; (end = memchr(text->data + at, '\n', text->len - at));) {
-        struct str line = {text->data + at, (size_t)(end - text->data) - at};
-        struct watch_line event;
-        at += line.n + 1;
-        if (!line.n) continue;
-        int rc = response_read_event(line, &packed, &event, err);
-        if (rc) return rc;
-        watching_take(r, c, &event);
+    struct watch_reader reader = {r, c, BUF_INIT};
+    if (!c->late_ms) {
+        c->late_ms = r->now_ms;
+        if (r->now_ms - c->call.sent_ms > SOURCE_LAG_MS)
+            c->backlog_ms = r->now_ms + SOURCE_SETTLE_MS;
     }
-    buf_consume(text, at);
-    if (!text->len) buf_free(text);
-    return text->len > WATCH_LINE_BYTES ? error_set(err, E_INVALID, "a watch event is too large")
-                                        : 0;
+    if (!c->call.body.len) return 0;
+    int rc = watch_stream_read(&c->call.body, watching_take_line, &reader, err);
+    buf_free(&reader.packed);
+    return rc;
 }
 
-/* Watches of Events get no bookmarks, so the version of a quiet one would expire. If the watch stays silent for long
- * after a list, the version of that list is as good as a bookmark. */
-static void watching_use_bookmark(const struct recorder *r, struct collection *c)
+/* A proxy with an idle timeout cuts off quiet watches at the same age. Shorter ones end in good order, with a bookmark,
+ * so that their versions stay valid and need no check. */
+static void watching_note_cut(struct collection *c, unsigned age_ms)
 {
-    uint64_t version;
-    if (!c->bookmark.is_done || c->call.heard_ms >= c->bookmark.sent_ms ||
-        r->now_ms - c->bookmark.heard_ms < WATCH_BOOKMARK_MS / 2 ||
-        watching_read_version(&c->bookmark, &version, NULL) ||
-        version <= response_version(buf_str(&c->received)))
-        return;
-    buf_clear(&c->received);
-    buf_put_uint(&c->received, version);
+    if (c->has_progressed || age_ms < WATCH_IDLE_MIN_MS) return;
+    if (llabs((int64_t)age_ms - c->cut_ms) < age_ms / 10 + SOURCE_SETTLE_MS)
+        c->idle_limit_ms = age_ms - age_ms / 8;
+    c->cut_ms = age_ms;
 }
 
-static void watching_continue(struct recorder *r, struct collection *c)
+/* A server also ends a watch whose client is too slow, and the next one then has to catch up. */
+static void watching_end(struct recorder *r, struct collection *c)
 {
-    if (!c->late_ms) c->late_ms = r->now_ms;
-    if (!c->is_current && r->now_ms - c->late_ms >= SOURCE_SETTLE_MS) {
-        c->is_current = true;
-        c->has_ended = false;
-        c->failures = 0;
+    unsigned age_ms = (unsigned)(clock_now_ms() - c->call.request.sent_ms);
+    c->has_ended = !c->call.request.err.code && !c->call.body.len;
+    if (!c->has_ended || age_ms < c->watch_ms) {
+        watching_note_cut(c, age_ms);
+    } else if (c->is_current) {
+        /* Watches of Events get no bookmarks. But one that stayed silent has nothing up to the version of its check. */
+        if (!c->has_bookmarks && !c->has_progressed &&
+            c->late_until > response_version(buf_str(&c->received)))
+            collection_set_position(c, c->late_until);
+        /* A short watch may begin and end between two probes of the server. */
+        if (!c->loss && !r->outage && r->now_ms - SOURCE_LAG_MS > c->complete_ms)
+            c->complete_ms = r->now_ms - SOURCE_LAG_MS;
+        c->expired_ms = r->now_ms;
     }
-    if (!c->bookmark.sent_ms && r->now_ms - c->call.heard_ms > WATCH_BOOKMARK_MS &&
-        r->now_ms - c->call.sent_ms > c->watch_ms - WATCH_BOOKMARK_MS)
-        watching_ask_version(r, c, &c->bookmark);
+    collection_stop(c);
 }
 
 static void watching_fail(struct recorder *r, struct collection *c, const struct error *err)
 {
+    bool is_malformed = err->code == E_INVALID && c->call.status == 200;
     /* The server has not ended the watch in time, so it may have been dead since its last event. */
     if (err->code == E_TIMEOUT && c->call.heard_ms < c->complete_ms)
         c->complete_ms = c->call.heard_ms;
     if (err->code != E_GONE || c->loss) collection_fail(r, c, err);
-    if (err->code == E_INVALID) collection_lose(r, c, "the cluster sent a malformed watch event");
+    if (is_malformed) collection_lose(r, c, "the cluster sent a malformed watch event");
     if (err->code == E_GONE)
         collection_lose(r, c,
                         c->has_own_gap ? LOSS_UNREAD
@@ -159,20 +168,19 @@ void watching_step(struct recorder *r, struct collection *c)
         if (call->is_done) watching_check(r, c);
         return;
     }
-    int rc = call->status == 200 && call->body.len ? watching_read(r, c, &err) : 0;
-    if (!rc && call->is_done && (call->err.code || call->status != 200))
-        rc = transport_result(call, &packed, &err);
-    if (!rc && call->is_done && !c->is_current && !c->has_progressed)
-        rc = error_set(&err, E_CLOSED, "the server ends each watch at once");
+    int rc = call->status == 200 ? watching_read(r, c, &err) : 0, cut = call->request.err.code;
+    bool has_worked = (c->is_current || c->has_progressed) && cut != E_TIMEOUT;
+    if (!rc && call->is_done && !has_worked)
+        rc = cut || call->status != 200
+                 ? transport_result(call, &packed, &err)
+                 : error_set(&err, E_CLOSED, "the server ends each watch at once");
     if (rc) {
         watching_fail(r, c, &err);
     } else if (call->is_done) {
-        /* The server also ends a watch whose client is too slow, and the next one then has to catch up. */
-        if (r->now_ms - call->sent_ms >= c->watch_ms) c->expired_ms = r->now_ms;
-        watching_use_bookmark(r, c);
-        collection_stop(c);
-        c->has_ended = true;
-    } else if (call->status == 200) {
-        watching_continue(r, c);
+        watching_end(r, c);
+    } else if (call->status == 200 && r->now_ms - c->late_ms >= SOURCE_SETTLE_MS) {
+        c->is_current = true;
+        c->has_ended = false;
+        c->failures = 0;
     }
 }

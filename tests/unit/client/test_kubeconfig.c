@@ -145,7 +145,8 @@ static void unsupported_ways_name_the_cure(void **state)
     static const struct {
         const char *text, *message;
     } rows[] = {
-        {CONTEXT CLUSTER "    proxy-url: http://proxy:3128\n" USERS "token: a\n", "kubectl proxy"},
+        {CONTEXT CLUSTER "    proxy-url: http://proxy:3128\n" USERS "token: a\n",
+         "remove proxy-url"},
         {CONTEXT CLUSTER USERS "auth-provider: {name: oidc}\n", "auth-provider 'oidc'"},
         {CONTEXT CLUSTER USERS "exec: {command: no-such-program, installHint: see there}\n",
          "'no-such-program' is not installed: see there"},
@@ -157,8 +158,11 @@ static void unsupported_ways_name_the_cure(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct fixture f;
         struct credentials credentials = {0};
+        struct credential_texts texts;
         assert_int_equal(load(&f, str_of(rows[i].text), "config", NULL), 0);
-        assert_int_not_equal(credentials_load(&f.access, true, &credentials, &f.err), 0);
+        assert_true(credential_texts_read(&f.access, &texts, &f.err) ||
+                    credentials_load(&f.access, true, PLUGIN_WAIT, &credentials, &f.err));
+        credential_texts_free(&texts);
         if (!strstr(f.err.text, rows[i].message)) fail_msg("%s", f.err.text);
         credentials_free(&credentials);
         kubeconfig_free(f.files);
@@ -176,11 +180,50 @@ static void a_program_makes_the_token(void **state)
     struct fixture f;
     struct credentials credentials = {0};
     assert_int_equal(load(&f, str_of(text), "config", NULL), 0);
-    if (credentials_load(&f.access, true, &credentials, &f.err)) fail_msg("%s", f.err.text);
+    if (credentials_load(&f.access, true, PLUGIN_WAIT, &credentials, &f.err))
+        fail_msg("%s", f.err.text);
     assert_string_equal(credentials.headers.data,
                         "Authorization: Bearer x\r\nImpersonate-User: carol\r\n");
     credentials_free(&credentials);
     kubeconfig_free(f.files);
+}
+
+/* The token is the plugin's process ID. */
+static void a_login_is_shared_until_it_is_rejected(void **state)
+{
+    (void)state;
+    static const char text[] = CONTEXT CLUSTER "    insecure-skip-tls-verify: true\n" USERS
+                                               "exec: {command: sh, args: [-c, 'printf \"$0\" $$', "
+                                               "'{\"status\": {\"token\": \"%s\"}}']}\n";
+    struct fixture f;
+    struct credentials both[2] = {{0}};
+    assert_int_equal(load(&f, str_of(text), "config", NULL), 0);
+    for (unsigned i = 0; i < 4; i++) {
+        struct credentials *c = &both[i % 2];
+        const struct client_tls *before = c->tls;
+        c->is_rejected = i >= 2;
+        assert_int_equal(credentials_load(&f.access, true, PLUGIN_WAIT, c, &f.err), 0);
+        assert_int_equal(str_eq(buf_str(&both[0].headers), buf_str(&both[1].headers)), i % 2);
+        assert_true(!before || c->tls == before);
+    }
+    for (unsigned i = 0; i < 2; i++) credentials_free(&both[i]);
+    kubeconfig_free(f.files);
+}
+
+static void a_token_outlasts_the_replacement_of_its_file(void **state)
+{
+    (void)state;
+    struct kube_access access = {.insecure = true, .token.file = "/proc/sys/kernel/ostype"};
+    const char *const replacements[] = {access.token.file, "/dev/null", "/no/such/file"};
+    struct credentials c = {0};
+    for (size_t i = 0; i < sizeof replacements / sizeof *replacements; i++) {
+        access.token.file = replacements[i];
+        assert_int_equal(credentials_load(&access, true, PLUGIN_WAIT, &c, NULL), 0);
+        assert_string_equal(c.headers.data, "Authorization: Bearer Linux\r\n");
+    }
+    c.is_rejected = true;
+    assert_int_equal(credentials_load(&access, true, PLUGIN_WAIT, &c, NULL), E_NOTFOUND);
+    credentials_free(&c);
 }
 
 static void credentials_are_not_sent_over_plain_http(void **state)
@@ -205,7 +248,7 @@ static void credentials_are_not_sent_over_plain_http(void **state)
         f.access.server = rows[i].server;
         f.access.is_token_an_option = rows[i].option != NULL;
         if (rows[i].option) f.access.token.text = str_of(rows[i].option);
-        int rc = credentials_load(&f.access, false, &credentials, &f.err);
+        int rc = credentials_load(&f.access, false, PLUGIN_WAIT, &credentials, &f.err);
         assert_int_equal(rc, rows[i].headers ? 0 : E_INVALID);
         assert_true(str_is(buf_str(&credentials.headers), rows[i].headers ? rows[i].headers : ""));
         credentials_free(&credentials);
@@ -294,6 +337,8 @@ int main(void)
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(unsupported_ways_name_the_cure),
         cmocka_unit_test(a_program_makes_the_token),
+        cmocka_unit_test(a_login_is_shared_until_it_is_rejected),
+        cmocka_unit_test(a_token_outlasts_the_replacement_of_its_file),
         cmocka_unit_test(credentials_are_not_sent_over_plain_http),
         cmocka_unit_test(urls_of_servers),
         cmocka_unit_test(other_masters_of_a_cluster_have_the_same_authority),

@@ -2,6 +2,7 @@
 #include "net/fixture.h"
 
 #include "net/http_client/http2_client.h"
+#include "net/http_client/http_client.h"
 #include "net/http_server/http_server.h"
 
 struct peers {
@@ -46,7 +47,7 @@ static void peers_start(struct peers *p, bool http2)
                                           .ctx = p};
     assert_int_equal(http_server_start(&p->server, &options, NULL), 0);
     p->client =
-        http2_client_new(&p->loop, http_server_address(p->server), p->client_tls, NULL, NULL);
+        http2_client_new(&p->loop, http_server_address(p->server), p->client_tls, NULL, NULL, 0);
 }
 
 static void peers_on_stopped(void *arg)
@@ -69,8 +70,9 @@ static void peers_end(struct peers *p)
     tls_config_free(p->client_tls);
 }
 
-static void answer_status(void *data, int status)
+static void answer_status(void *data, int status, struct str headers)
 {
+    assert_true(str_is(http_headers_find(headers, "Content-Type"), "text/plain"));
     ((struct answer *)data)->status = status;
 }
 
@@ -89,7 +91,7 @@ static void answer_done(void *data, const struct error *err)
 static int ask(struct peers *p, const char *target, struct str body, struct answer *a)
 {
     static const struct http2_call_events events = {answer_status, answer_body, answer_done};
-    const struct http2_call_request request = {"POST", target, "X-Mark: 1\r\n", body};
+    const struct http2_call_request request = {"POST", target, "X-Mark: 1\r\n", body, NULL};
     *a = (struct answer){0};
     return http2_call(p->client, &request, &events, a, NULL);
 }

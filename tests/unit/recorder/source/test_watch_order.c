@@ -1,4 +1,5 @@
 /* Tests how the events of many watches are read, ordered and thinned out. */
+#include "client/watch_stream.h"
 #include "recorder/source/heartbeats.h"
 #include "recorder/source/reorder.h"
 #include "recorder/source/responses.h"
@@ -138,13 +139,13 @@ static void errors_are_never_taken_for_objects(void **state)
     struct watch_line line;
     list_pager_auto struct list_pager pager = {0};
     struct list_page page;
-    assert_int_equal(response_read_event(STR("{\"type\":\"ERROR\",\"object\":{\"code\":410}}"),
-                                         &packed, &line, NULL),
+    assert_int_equal(watch_stream_parse(STR("{\"type\":\"ERROR\",\"object\":{\"code\":410}}"),
+                                        &packed, &line, NULL),
                      E_GONE);
     assert_int_equal(
-        response_read_event(STR("{\"type\":\"ADDED\",\"object\":{}}"), &packed, &line, NULL),
+        watch_stream_parse(STR("{\"type\":\"ADDED\",\"object\":{}}"), &packed, &line, NULL),
         E_INVALID);
-    assert_int_equal(response_read_event(STR("<html>"), &packed, &line, NULL), E_INVALID);
+    assert_int_equal(watch_stream_parse(STR("<html>"), &packed, &line, NULL), E_INVALID);
     assert_int_equal(list_pager_take(&pager, doc_root(status), &page, NULL), E_INVALID);
     assert_int_equal(list_pager_take(&pager, doc_root(nameless), &page, NULL), E_INVALID);
 }
