@@ -105,8 +105,8 @@ void collection_lose(struct recorder *r, struct collection *c, const char *reaso
 {
     collection_stop(c);
     buf_clear(&c->received);
-    c->written = 0;
-    c->lacks_heartbeats = false;
+    c->written = c->bridge_end = 0;
+    c->lacks_heartbeats = c->needs_bridge = false;
     c->loss = reason;
     if (c->kind == kind_crd) kinds_forget_crds(r);
     r->must_save = true;
@@ -150,7 +150,7 @@ static bool collection_retire(struct recorder *r, struct collection *c)
 
 static bool collection_needs_list(const struct collection *c)
 {
-    return !c->received.len || c->lacks_heartbeats;
+    return !c->received.len || c->lacks_heartbeats || c->bridge_end;
 }
 
 static void collection_start(struct recorder *r, struct collection *c)
@@ -160,6 +160,8 @@ static void collection_start(struct recorder *r, struct collection *c)
     if (rc == E_NOTFOUND && collection_retire(r, c)) return;
     if (rc)
         collection_fail(r, c, &err);
+    else if (c->bridge_end && !bridge_is_affordable(r, c))
+        collection_lose(r, c, LOSS_EXPIRED);
     else if (collection_needs_list(c))
         listing_start(r, c);
     else

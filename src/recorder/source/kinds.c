@@ -206,7 +206,7 @@ static void kinds_add_collection(struct recorder *r, const struct kind *kind, is
     if (fresh) fresh->is_discovered = true;
     if (c->state != COLLECTION_GONE) return;
     c->state = COLLECTION_WAITING;
-    c->failures = 0;
+    c->failures = c->bridges = 0;
     c->has_ended = false;
     r->must_save = true;
     if (c->loss) return;

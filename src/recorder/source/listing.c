@@ -87,7 +87,9 @@ static void listing_remove_unseen(struct recorder *r, struct collection *c,
                                       OMIT_EMPTY(FIELD_TEXT("resourceVersion", l->version)))));
         const struct observation seen = {.object = doc_from_buf(&bytes),
                                          .is_deleted = true,
-                                         .how = c->loss ? OBSERVED_AFTER_GAP : OBSERVED_EXISTING,
+                                         .how = c->loss         ? OBSERVED_AFTER_GAP
+                                                : c->bridge_end ? OBSERVED_LATE
+                                                                : OBSERVED_EXISTING,
                                          .time_ms = l->listed_ms};
         output_queue(r, c, seen, response_version(str_of(l->version)), 0);
     }
@@ -133,11 +135,10 @@ static void fill_continue(struct recorder *r, struct collection *c)
     buf_clear(&c->received);
     /* A watch from version 0 starts with all objects, which suits an API whose lists have no version. */
     buf_puts(&c->received, *l->version ? l->version : "0");
-    if (!c->lacks_heartbeats) c->listed_ms = l->listed_ms;
+    if (!c->lacks_heartbeats && !c->bridge_end) c->listed_ms = l->listed_ms;
     c->lacks_heartbeats = false;
-    listing_discard(l);
-    c->listing = NULL;
-    watching_start(r, c);
+    if (l->exact == c->bridge_end) c->bridge_end = 0;
+    collection_stop(c);
 }
 
 static void fill_take(struct recorder *r, struct collection *c, struct mp items)
@@ -218,7 +219,7 @@ static void listing_take_page(struct recorder *r, struct collection *c,
     struct buf existing = BUF_INIT;
     if (!l->version) {
         l->version = arena_text(l->names, page->version.n ? page->version : STR(""));
-        l->listed_ms = l->exact ? r->started_ms : r->now_ms;
+        l->listed_ms = l->exact && !c->bridge_end ? r->started_ms : r->now_ms;
         if (!r->first_version && !c->is_apart) r->first_version = response_version(page->version);
     }
     if (c->call.body.len < listing_scale(c, PAGE_BYTES) / 4 &&
@@ -244,10 +245,12 @@ void listing_start(struct recorder *r, struct collection *c)
     c->page_size = listing_scale(c, PAGE_ITEMS);
     source_metrics.lists++;
     /* The server builds the cache of a custom resource on first use, so it could not watch from an earlier version. */
-    if (!c->loss && !c->is_apart && !c->kind->custom &&
+    if (!c->loss && !c->is_apart && !c->kind->custom && !c->bridges &&
         r->now_ms - r->started_ms < FIRST_VERSION_MS)
         c->listing->exact = r->first_version;
     if (c->lacks_heartbeats) c->listing->exact = response_version(buf_str(&c->received));
+    if (c->bridge_end)
+        c->listing->exact = bridge_next_version(r, c, response_version(buf_str(&c->received)));
     listing_request(r, c);
 }
 
@@ -266,7 +269,9 @@ void listing_step(struct recorder *r, struct collection *c)
     int rc = c->call.is_done ? transport_result(&c->call, &packed, &err)
                              : error_set(&err, E_TOOBIG, "the list is too large, and has no pages");
     if (!rc) rc = list_pager_take(&l->pager, mp_whole(packed.data, packed.len), &page, &err);
-    if (c->state == COLLECTION_FILLING) {
+    if (c->bridge_end && rc != E_NOTFOUND && (rc || response_version(page.version) != l->exact)) {
+        collection_lose(r, c, LOSS_EXPIRED);
+    } else if (c->state == COLLECTION_FILLING) {
         if (rc)
             fill_end_object(r, c, false);
         else
@@ -277,7 +282,7 @@ void listing_step(struct recorder *r, struct collection *c)
     } else if (rc == E_GONE && list_pager_has_more(&l->pager) && c->expiries < PAGE_EXPIRIES_MAX) {
         c->expiries++;
         collection_stop(c);
-    } else if (!l->exact || list_pager_has_more(&l->pager) || rc == E_DENIED ||
+    } else if (!l->exact || c->bridge_end || list_pager_has_more(&l->pager) || rc == E_DENIED ||
                c->call.request.err.code || c->call.status == 429) {
         collection_fail(r, c, &err);
     } else if (c->lacks_heartbeats) {

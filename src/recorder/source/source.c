@@ -216,6 +216,8 @@ static void source_disconnect(struct recorder *r, const char *reason)
         c->due_ms = 0;
         if (!collection_is_failing(c)) c->failures = 0;
     }
+    /* A restored cluster would use the same versions for other changes. */
+    memset(r->watched, 0, sizeof r->watched);
     kinds_stop(r);
     transport_close(r->transport);
     r->transport = NULL;
@@ -268,8 +270,7 @@ int source_run(const struct source_options *options, struct journal *journal, st
         .options = *options, .journal = journal, .store = store, .now_ms = clock_wall_ms()};
     int rc = identity_load(r, err);
     if (rc) return rc;
-    r->outage =
-        r->started_ms ? "the recorder was not running" : "the recorder was reading its first lists";
+    r->outage = r->started_ms ? "the recorder was not running" : LOSS_STARTING;
     if (r->started_ms) {
         positions_load(r);
         gaps_update(r);

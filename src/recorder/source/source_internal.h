@@ -23,11 +23,15 @@ enum {
     SOURCE_REQUEST_MS = 70 * 1000,
     /* A starting API server refuses requests for a moment, so fewer failures than this are not reported. */
     SOURCE_FAILURES_QUIET = 4,
+    SOURCE_BRIDGES_MAX = 3, /* Each API server behind a load balancer has its own cache. */
+    SOURCE_WATCHED_VERSIONS = 1 << 16,
 };
 
 #define LOSS_DISK     "the disk of the recorder was full"
 #define LOSS_UNREAD   "the recorder could not read these resources"
 #define LOSS_NEW      "the recorder had not yet found these resources"
+#define LOSS_STARTING "the recorder was reading its first lists"
+#define LOSS_EXPIRED  "a watch could not be resumed"
 #define LOSS_RESTORED "the cluster was restored from a backup"
 
 enum collection_state {
@@ -65,6 +69,10 @@ struct collection {
     size_t queued;
     struct heartbeats heartbeats;
     bool lacks_heartbeats; /* The previous process had held some back. */
+    bool needs_bridge;     /* The next check finds the version at which a bridge ends. */
+    uint64_t bridge_end; /* Lists lead up to this version before the next watch, unless it is 0. */
+    unsigned bridge_lists; /* The limit on their number. */
+    unsigned bridges;      /* The attempts to avoid a gap since the collection was last current. */
 
     int64_t complete_ms; /* Each earlier change is in the log or in a closed gap. */
     int64_t listed_ms;   /* The time of the latest complete list, or 0 if there was none. */
@@ -109,6 +117,8 @@ struct recorder {
     int64_t unknown_ms; /* Since when a newly discovered kind may have existed. */
 
     struct reorder_queue queue;
+    /* The recent versions that watches have delivered, each at its remainder. */
+    uint64_t watched[SOURCE_WATCHED_VERSIONS];
     uint64_t first_version; /* The version at which the first lists are read. */
     /* Why the whole recording is behind, or NULL. The queue is held while the collections catch up. */
     const char *outage;
@@ -198,6 +208,16 @@ void listing_discard(struct source_listing *l);
 void listing_remove_all(struct recorder *r, struct collection *c);
 void watching_start(struct recorder *r, struct collection *c);
 void watching_step(struct recorder *r, struct collection *c);
+
+/* --- bridge.c leads a collection to a version at which it can be watched, without a gap --- */
+
+void bridge_note_version(struct recorder *r, const struct collection *c, uint64_t version);
+/* Handles a watch whose version is too old. Returns false if no bridge can help. */
+bool bridge_request(const struct recorder *r, struct collection *c);
+void bridge_begin(struct recorder *r, struct collection *c, uint64_t end);
+bool bridge_is_affordable(const struct recorder *r, const struct collection *c);
+/* Returns the next version at which the collection may have changed. */
+uint64_t bridge_next_version(const struct recorder *r, const struct collection *c, uint64_t after);
 
 /* --- kinds.c follows the kinds that the source serves --- */
 

@@ -34,8 +34,9 @@ void watching_start(struct recorder *r, struct collection *c)
 {
     buf_auto struct buf path = BUF_INIT;
     c->late_until = 0;
-    if (r->now_ms - c->listed_ms < SOURCE_HOLD_MS ||
-        (c->has_bookmarks && r->now_ms - c->expired_ms < SOURCE_HOLD_MS)) {
+    bool is_fresh = r->now_ms - c->listed_ms < SOURCE_HOLD_MS ||
+                    (c->has_bookmarks && r->now_ms - c->expired_ms < SOURCE_HOLD_MS);
+    if (is_fresh && !c->needs_bridge) {
         watching_send(r, c);
         return;
     }
@@ -58,6 +59,8 @@ static void watching_check(struct recorder *r, struct collection *c)
         response_version(mp_str(mp_path(mp_read_buf(&packed), "metadata.resourceVersion")));
     if (c->late_until && c->late_until < response_version(buf_str(&c->received)))
         collection_lose(r, c, LOSS_RESTORED);
+    else if (c->needs_bridge)
+        bridge_begin(r, c, c->late_until);
     else
         watching_send(r, c);
 }
@@ -75,6 +78,7 @@ static void watching_take(struct recorder *r, struct collection *c, const struct
                                          .how = is_late ? OBSERVED_LATE : OBSERVED_LIVE};
         if (!c->queued) c->written = response_version(buf_str(&c->received));
         output_queue(r, c, seen, version > c->order ? version : c->order, version);
+        bridge_note_version(r, c, version);
         if (is_late) c->late_ms = r->now_ms;
         c->has_progressed |= version > response_version(buf_str(&c->received));
         if (c->kind == kind_crd) kinds_note_crd(r, event);
@@ -144,8 +148,20 @@ static void watching_end(struct recorder *r, struct collection *c)
     collection_stop(c);
 }
 
+/* The recording begins when its first lists are complete, so until then a later list may replace an earlier one. */
+static bool watching_repeat_first_list(struct recorder *r, struct collection *c)
+{
+    if (c->loss || !str_is(str_of(r->outage), LOSS_STARTING) || c->bridges == SOURCE_BRIDGES_MAX)
+        return false;
+    collection_lose(r, c, NULL);
+    c->bridges++;
+    c->listed_ms = 0;
+    return true;
+}
+
 static void watching_fail(struct recorder *r, struct collection *c, const struct error *err)
 {
+    if (err->code == E_GONE && (watching_repeat_first_list(r, c) || bridge_request(r, c))) return;
     bool is_malformed = err->code == E_INVALID && c->call.status == 200;
     /* The server has not ended the watch in time, so it may have been dead since its last event. */
     if (err->code == E_TIMEOUT && c->call.heard_ms < c->complete_ms)
@@ -153,10 +169,7 @@ static void watching_fail(struct recorder *r, struct collection *c, const struct
     if (err->code != E_GONE || c->loss) collection_fail(r, c, err);
     if (is_malformed) collection_lose(r, c, "the cluster sent a malformed watch event");
     if (err->code == E_GONE)
-        collection_lose(r, c,
-                        c->has_own_gap ? LOSS_UNREAD
-                        : r->outage    ? r->outage
-                                       : "a watch could not be resumed");
+        collection_lose(r, c, c->has_own_gap ? LOSS_UNREAD : r->outage ? r->outage : LOSS_EXPIRED);
 }
 
 void watching_step(struct recorder *r, struct collection *c)
@@ -181,6 +194,6 @@ void watching_step(struct recorder *r, struct collection *c)
     } else if (call->status == 200 && r->now_ms - c->late_ms >= SOURCE_SETTLE_MS) {
         c->is_current = true;
         c->has_ended = false;
-        c->failures = 0;
+        c->failures = c->bridges = 0;
     }
 }
