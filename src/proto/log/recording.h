@@ -25,11 +25,13 @@ enum observed {
     OBSERVED_EXISTING,  /* The version was in the first list of its kind. */
     OBSERVED_AFTER_GAP, /* A later list had the version, so it may be the sum of several changes. */
     OBSERVED_RECONSTRUCTED, /* The version was derived from an old ReplicaSet or Helm record. */
+    OBSERVED_REREAD, /* The source serves the same version with other content, because its CRD has changed. */
 };
 
 static inline const char *observed_name(enum observed how)
 {
-    static const char *const names[] = {"", "late", "existing", "after-gap", "reconstructed"};
+    static const char *const names[] = {"",          "late",          "existing",
+                                        "after-gap", "reconstructed", "reread"};
     return names[how];
 }
 

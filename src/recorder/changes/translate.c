@@ -161,6 +161,14 @@ static const char *verb_of(const struct translation *x)
     return type == EVENT_CREATED || type == EVENT_BOUND ? "create" : "update";
 }
 
+/* The API server applies the defaults of a schema, and prunes unknown fields, whenever it reads an object. */
+static struct author author_of_reread(struct tracked_objects *t, const struct kind *kind)
+{
+    const struct object *crd = tracked_get(t, kind_crd, NULL, str_of(kind->key));
+    return (struct author){.component = "system:apiserver",
+                           .cause = crd ? tracked_of(t, crd)->changed : 0};
+}
+
 static void begin_transaction(struct tracked_objects *t, const struct translation *x,
                               uint64_t revision, struct entry_writer *entry)
 {
@@ -173,9 +181,11 @@ static void begin_transaction(struct tracked_objects *t, const struct translatio
                                 o->time_ms};
     bool existed = o->how == OBSERVED_EXISTING,
          is_derived = existed || o->how == OBSERVED_RECONSTRUCTED;
-    if (!o->program && !is_derived) c.manager = mp_str(mp_get(x->manager, "manager"));
+    if (!o->program && !is_derived && o->how != OBSERVED_REREAD)
+        c.manager = mp_str(mp_get(x->manager, "manager"));
     struct author a = is_derived ? (struct author){.component = existed ? RECORDER_USER : NULL}
-                                 : author_infer(t, &c);
+                      : o->how == OBSERVED_REREAD ? author_of_reread(t, o->kind)
+                                                  : author_infer(t, &c);
     mem_auto char *user = a.component ? mem_printf("%s%.*s", a.component, STR_ARGS(a.node))
                           : c.manager.n
                               ? mem_printf(PROGRAM_USER_PREFIX "%.*s", STR_ARGS(c.manager))

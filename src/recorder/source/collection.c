@@ -200,6 +200,10 @@ void collections_step(struct recorder *r)
             collection_start(r, c);
             lists += c->state == COLLECTION_LISTING;
             watches += collection_holds_up_watches(r, c);
+        } else if (may_list && c->reread_due_ms && now_ms >= c->reread_due_ms && c->is_current &&
+                   !c->loss && !r->outage) {
+            listing_reread(r, c);
+            lists++;
         }
         if (!listed && collection_holds_up_lists(r, c)) listed = c;
     }

@@ -78,6 +78,20 @@ void kinds_note_crd(struct recorder *r, const struct watch_line *event)
                                mp_is(mp_get(it.value, "status"), "True");
 }
 
+void kinds_note_schema(struct recorder *r, struct mp crd)
+{
+    struct str name = mp_str(mp_path(crd, "metadata.name"));
+    struct object *old = recorded_get(r, kind_crd, NULL, name);
+    bool has_changed = old && old->generation != mp_i64(mp_path(crd, "metadata.generation"), 0);
+    object_unref(old);
+    if (!has_changed) return;
+    each_collection(c, r) {
+        /* The API servers learn of the change through watches too. */
+        if (str_is(name, c->kind->key)) c->reread_due_ms = clock_now_ms() + SOURCE_LAG_MS;
+    }
+    r->must_save = true;
+}
+
 /* --- versions --- */
 
 static const char *kinds_version_name(const struct api_type *t)

@@ -14,6 +14,7 @@ enum {
     FILL_REQUESTS = 200,
     FILL_BYTES = 2 << 20,
     FILL_MS = 5000,
+    REREAD_RETRY_MS = 60 * 1000,
 };
 
 struct changed_object {
@@ -27,6 +28,8 @@ struct source_listing {
     struct map unseen; /* The recorded objects that no page has had, by namespace and name. */
     struct arena *names;
     uint64_t exact; /* The version that is requested, or 0 for the current one. */
+    /* For a rereading, the collection's reread_due_ms as long as the schema does not change again. Otherwise 0. */
+    uint64_t reread;
     char *version;
     struct list_pager pager;
     int64_t listed_ms, fill_until_ms;
@@ -173,12 +176,18 @@ static void listing_take_item(struct recorder *r, struct collection *c, struct m
     struct uid uid = observation_uid(metadata);
     /* A restored cluster uses its versions again, for other content. */
     bool is_restored = str_is(str_of(c->loss), LOSS_RESTORED);
-    if (old && c->listed_ms && !is_restored && uid_equal(&uid, &old->id->uid) &&
-        old->source_version == response_version(mp_str(mp_get(metadata, "resourceVersion"))))
-        return;
+    bool is_known =
+        old && c->listed_ms && !is_restored && uid_equal(&uid, &old->id->uid) &&
+        old->source_version == response_version(mp_str(mp_get(metadata, "resourceVersion")));
+    /* A rereading leaves new versions to the watch, which delivers them all. */
+    if (l->reread ? !is_known : is_known) return;
     struct doc *object = output_prepare(r, c, item);
     if (!object) return;
-    if (!c->listed_ms && (!c->loss || response_written_ms(item) < r->started_ms - 1000)) {
+    if (l->reread) {
+        const struct observation seen = {
+            .kind = c->kind, .object = object, .how = OBSERVED_REREAD, .time_ms = c->complete_ms};
+        buf_append(existing, &seen, sizeof seen);
+    } else if (!c->listed_ms && (!c->loss || response_written_ms(item) < r->started_ms - 1000)) {
         const struct observation seen = {
             .kind = c->kind, .object = object, .how = OBSERVED_EXISTING, .time_ms = r->started_ms};
         buf_append(existing, &seen, sizeof seen);
@@ -234,6 +243,11 @@ static void listing_take_page(struct recorder *r, struct collection *c,
         return;
     }
     c->expiries = 0;
+    if (l->reread) {
+        if (c->reread_due_ms == l->reread) c->reread_due_ms = 0;
+        collection_stop(c);
+        return;
+    }
     l->fill_until_ms = r->now_ms + FILL_MS;
     fill_continue(r, c);
 }
@@ -252,6 +266,13 @@ void listing_start(struct recorder *r, struct collection *c)
     if (c->bridge_end)
         c->listing->exact = bridge_next_version(r, c, response_version(buf_str(&c->received)));
     listing_request(r, c);
+}
+
+void listing_reread(struct recorder *r, struct collection *c)
+{
+    collection_stop(c);
+    listing_start(r, c);
+    c->listing->reread = c->reread_due_ms = clock_now_ms() + REREAD_RETRY_MS;
 }
 
 void listing_step(struct recorder *r, struct collection *c)

@@ -79,6 +79,7 @@ void output_queue(struct recorder *r, struct collection *c, struct observation s
 {
     if (!seen.object) return;
     seen.kind = c->kind;
+    if (c->kind == kind_crd && !seen.is_deleted) kinds_note_schema(r, doc_root(seen.object));
     if (seen.how == OBSERVED_LIVE) seen.time_ms = r->now_ms;
     if (!seen.time_ms) {
         /* The offset is known only to within a second. */

@@ -25,6 +25,7 @@ int positions_save(struct recorder *r, struct error *err)
                 FIELD_UINT("version", c->loss ? 0 : c->written),
                 FIELD_INT("completeMs", c->complete_ms), FIELD_INT("listedMs", c->listed_ms),
                 OMIT_EMPTY(FIELD_BOOL("ownGap", c->has_own_gap)),
+                OMIT_EMPTY(FIELD_BOOL("reread", c->reread_due_ms)),
                 OMIT_EMPTY(FIELD_BOOL("heartbeats", c->heartbeats.held || c->lacks_heartbeats))));
     }
     record_write_json(&text, RECORD(FIELD_INT("startedMs", r->started_ms),
@@ -78,6 +79,7 @@ static void positions_add(struct recorder *r, struct mp item)
     c->complete_ms = mp_i64(mp_get(item, "completeMs"), r->started_ms);
     c->listed_ms = mp_i64(mp_get(item, "listedMs"), 0);
     c->has_own_gap = mp_bool(mp_get(item, "ownGap"), false);
+    if (mp_bool(mp_get(item, "reread"), false)) c->reread_due_ms = clock_now_ms() + SOURCE_LAG_MS;
     c->lacks_heartbeats = mp_bool(mp_get(item, "heartbeats"), false);
 }
 

@@ -73,6 +73,8 @@ struct collection {
     uint64_t bridge_end; /* Lists lead up to this version before the next watch, unless it is 0. */
     unsigned bridge_lists; /* The limit on their number. */
     unsigned bridges;      /* The attempts to avoid a gap since the collection was last current. */
+    /* When the objects must be read again because their schema has changed, or 0. */
+    uint64_t reread_due_ms;
 
     int64_t complete_ms; /* Each earlier change is in the log or in a closed gap. */
     int64_t listed_ms;   /* The time of the latest complete list, or 0 if there was none. */
@@ -202,6 +204,8 @@ void collections_step(struct recorder *r);
 /* --- listing.c and watching.c --- */
 
 void listing_start(struct recorder *r, struct collection *c);
+/* Interrupts the watch, and records the content that has changed without a new version. */
+void listing_reread(struct recorder *r, struct collection *c);
 void listing_step(struct recorder *r, struct collection *c);
 void listing_discard(struct source_listing *l);
 /* Records the deletion of all objects of the collection. */
@@ -226,6 +230,8 @@ void kinds_stop(struct recorder *r);
 void kinds_forget_crds(struct recorder *r);
 void kinds_refresh_soon(struct recorder *r);
 void kinds_note_crd(struct recorder *r, const struct watch_line *event);
+/* Makes the objects of a CRD be read again if this version has another spec than the recorded one. */
+void kinds_note_schema(struct recorder *r, struct mp crd);
 /* Chooses the API version for the next request. Returns E_NOTFOUND if the kind has ceased to exist. */
 MUST_CHECK int kinds_choose(struct recorder *r, struct collection *c, struct error *err);
 

@@ -128,6 +128,12 @@ static void watching_note_cut(struct collection *c, unsigned age_ms)
     c->cut_ms = age_ms;
 }
 
+/* A user who may not read a CRD sees its change only as the early end of a watch, or as a new cache. */
+static void watching_suspect_schema(struct collection *c)
+{
+    if (c->kind->custom && c->is_apart) c->reread_due_ms = clock_now_ms() + SOURCE_LAG_MS;
+}
+
 /* A server also ends a watch whose client is too slow, and the next one then has to catch up. */
 static void watching_end(struct recorder *r, struct collection *c)
 {
@@ -135,6 +141,7 @@ static void watching_end(struct recorder *r, struct collection *c)
     c->has_ended = !c->call.request.err.code && !c->call.body.len;
     if (!c->has_ended || age_ms < c->watch_ms) {
         watching_note_cut(c, age_ms);
+        if (c->has_ended && !c->has_progressed) watching_suspect_schema(c);
     } else if (c->is_current) {
         /* Watches of Events get no bookmarks. But one that stayed silent has nothing up to the version of its check. */
         if (!c->has_bookmarks && !c->has_progressed &&
@@ -161,6 +168,7 @@ static bool watching_repeat_first_list(struct recorder *r, struct collection *c)
 
 static void watching_fail(struct recorder *r, struct collection *c, const struct error *err)
 {
+    if (err->code == E_GONE) watching_suspect_schema(c);
     if (err->code == E_GONE && (watching_repeat_first_list(r, c) || bridge_request(r, c))) return;
     bool is_malformed = err->code == E_INVALID && c->call.status == 200;
     /* The server has not ended the watch in time, so it may have been dead since its last event. */
