@@ -22,6 +22,8 @@ enum {
     SETTLE_MS = 1500,
     /* An Event must not precede the change that caused it, which the recorder holds back for a moment. */
     NOTE_DELAY_MS = 3000,
+    /* In a long outage, this many Events are written with an early time. Their bodies have the true one. */
+    NOTES_HELD_MAX = 1000,
     VERDICTS_AN_ENTRY = 512,
 };
 
@@ -345,10 +347,16 @@ static void put_notes(void *ctx, struct world *w, uint64_t revision, struct entr
 static int flush_notes(struct attributor *a, struct error *err)
 {
     const struct access_note *notes = a->notes.waiting;
-    for (a->due_notes = 0; a->due_notes < a->notes.count; a->due_notes++)
-        if (llabs(a->clock.wall_ms - notes[a->due_notes].arrived_ms) < NOTE_DELAY_MS) break;
+    int64_t horizon_ms = a->clock.horizon_ms;
+    for (a->due_notes = 0; a->due_notes < a->notes.count; a->due_notes++) {
+        const struct access_note *note = &notes[a->due_notes];
+        if (llabs(a->clock.wall_ms - note->arrived_ms) < NOTE_DELAY_MS ||
+            (note->time_ms > horizon_ms && a->notes.count < NOTES_HELD_MAX))
+            break;
+    }
     if (!a->due_notes) return 0;
-    int rc = a->write(a->journal, notes[a->due_notes - 1].time_ms, put_notes, a, err);
+    int64_t time_ms = notes[a->due_notes - 1].time_ms;
+    int rc = a->write(a->journal, time_ms < horizon_ms ? time_ms : horizon_ms, put_notes, a, err);
     access_notes_drop(&a->notes, a->due_notes);
     return rc;
 }

@@ -15,6 +15,7 @@ struct attributor_clock {
     int64_t wall_ms;
     /* How long after a record those of simultaneous requests may still arrive. */
     unsigned patience_ms;
+    int64_t horizon_ms; /* The result of journal_horizon. */
 };
 
 /* Has the contract of journal_write. */

@@ -33,6 +33,7 @@ static struct audit_feed {
     uv_timer_t timer;
     struct http_server_options listener;
     struct http_server *server;
+    struct journal *journal;
     struct attributor *attributor;
     struct attributor_clock clock;
     uint64_t checkpoint_ms, records, lost_events, caught_up_ms;
@@ -42,7 +43,8 @@ static struct audit_feed {
 
 static void feed_read_clock(struct audit_feed *f)
 {
-    f->clock = (struct attributor_clock){clock_now_ms(), clock_wall_ms(), FILE_PATIENCE_MS};
+    f->clock = (struct attributor_clock){clock_now_ms(), clock_wall_ms(), FILE_PATIENCE_MS,
+                                         journal_horizon(f->journal)};
     for (size_t i = 0; i < f->input_count; i++)
         if (audit_input_is_open_pipe(f->inputs[i])) f->clock.patience_ms = PIPE_PATIENCE_MS;
     if (f->server) f->clock.patience_ms = WEBHOOK_PATIENCE_MS;
@@ -192,6 +194,7 @@ void audit_feed_start(struct store *s, struct journal *j)
 {
     pthread_t thread;
     if (!the_feed.inputs) return;
+    the_feed.journal = j;
     the_feed.attributor = attributor_new(s, journal_write, j);
     if (pthread_create(&thread, NULL, feed_main, &the_feed))
         trace_fatal("audit", "cannot start a thread");

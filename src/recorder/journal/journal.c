@@ -15,6 +15,7 @@ struct journal {
     struct inbox inbox;
     uv_sem_t woken;
     struct tracked_objects tracked;
+    _Atomic int64_t horizon_ms;
 };
 
 struct journal_call {
@@ -120,6 +121,16 @@ int journal_write(struct journal *j, int64_t time_ms, journal_write_fn *fn, void
 {
     return journal_run_in_turn(
         j, (struct journal_call){.import.time_ms = time_ms, .write = fn, .ctx = ctx}, err);
+}
+
+void journal_set_horizon(struct journal *j, int64_t time_ms)
+{
+    j->horizon_ms = time_ms;
+}
+
+int64_t journal_horizon(const struct journal *j)
+{
+    return j->horizon_ms;
 }
 
 struct observing {

@@ -20,6 +20,11 @@ typedef void journal_write_fn(void *ctx, struct world *w, uint64_t revision,
 MUST_CHECK int journal_write(struct journal *j, int64_t time_ms, journal_write_fn *fn, void *ctx,
                              struct error *err);
 
+/* While the source is behind, an entry with the present time would spoil the times of the changes that are still to
+ * come. So other writers wait with entries that are later than the horizon, which starts at 0. */
+void journal_set_horizon(struct journal *j, int64_t time_ms);
+int64_t journal_horizon(const struct journal *j);
+
 /* Records the observations in their order. One that equals the recorded version adds nothing. *done is the number that
  * are on disk. E_INVALID means that the next one is malformed or too large, and can never be recorded. */
 MUST_CHECK int journal_observe(struct journal *j, const struct observation *items, size_t count,

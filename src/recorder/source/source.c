@@ -144,6 +144,7 @@ static const char *source_follow(struct recorder *r, struct error *err)
         if (r->discovered_ms && r->outage) source_catch_up(r, &progress_due_ms);
         if (!r->outage && clock_now_ms() >= flush_due_ms) {
             output_flush(r, r->now_ms - SOURCE_HOLD_MS);
+            journal_set_horizon(r->journal, r->now_ms - SOURCE_HOLD_MS);
             flush_due_ms = clock_now_ms() + SOURCE_FLUSH_MS;
         }
         if (clock_now_ms() >= housekeeping_due_ms) {
@@ -278,6 +279,7 @@ int source_run(const struct source_options *options, struct journal *journal, st
     if (!options->is_offline) return source_record(r, err);
     if (!r->started_ms)
         return error_set(err, E_NOTFOUND, "nothing has been recorded yet; omit --offline");
+    journal_set_horizon(journal, INT64_MAX);
     source_announce(r);
     return 0;
 }

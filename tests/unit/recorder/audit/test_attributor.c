@@ -81,7 +81,7 @@ static void work(struct attributor *a, struct attributor_clock *clock)
         clock->now_ms += 500;
         clock->wall_ms += 500;
         assert_int_equal(attributor_work(a, clock, NULL), 0);
-    } while (!attributor_counts(a).is_idle);
+    } while (!attributor_counts(a).is_idle && clock->wall_ms - 60000 < clock->horizon_ms);
 }
 
 static struct attributor *fed_attributor(const struct pod_request *r,
@@ -107,7 +107,7 @@ static struct attributor *fed_attributor(const struct pod_request *r,
 
 static void feed(const struct pod_request *requests, int second)
 {
-    struct attributor_clock clock = {1000000, epoch_ms + second * 1000LL, 1000};
+    struct attributor_clock clock = {1000000, epoch_ms + second * 1000LL, 1000, INT64_MAX};
     attributor_free(fed_attributor(requests, &clock));
 }
 
@@ -216,7 +216,7 @@ static void traps_name_the_right_user_or_nobody(void **state)
     for (const struct trap *t = traps; t < traps + COUNT_OF(traps); t++)
         for (int order = RECORDS_FIRST; order <= HOURS_LATER; order++, epoch_ms += 86400000) {
             uint64_t first = recording.revision + 1;
-            struct attributor_clock clock = {1000000, epoch_ms, 1000};
+            struct attributor_clock clock = {1000000, epoch_ms, 1000, INT64_MAX};
             struct attributor *a = order ? NULL : fed_attributor(t->requests, &clock);
             for (const struct pod_change *c = t->changes; c->type; c++) add_change(*c, t->skew_s);
             if (a) {
@@ -291,6 +291,19 @@ static void accesses_become_a_few_events_once(void **state)
     }
 }
 
+static void an_access_waits_until_the_watches_have_caught_up(void **state)
+{
+    const struct pod_request requests[2] = {AT(10, "ann", "get", .object = "'resource':'secrets'")};
+    begin_recording(state);
+    struct attributor_clock clock = {1000000, epoch_ms + 20000, 1000, epoch_ms};
+    struct attributor *a = fed_attributor(requests, &clock);
+    assert_int_equal(recording.revision, 0);
+    clock.horizon_ms = clock.wall_ms;
+    work(a, &clock);
+    assert_int_equal(recording.revision, 2);
+    attributor_free(a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -299,6 +312,7 @@ int main(void)
         story(contradicting_logs_withdraw_a_name),
         story(the_index_finds_changes_that_it_knew_without_their_users),
         story(accesses_become_a_few_events_once),
+        story(an_access_waits_until_the_watches_have_caught_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
