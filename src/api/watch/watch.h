@@ -15,6 +15,7 @@
 enum {
     RING_BATCHES = 4096,
     RING_CHANGES = 65536,
+    RING_RECORDING_BYTES = 2 << 20,
     /* A pulling watch pauses when more than this many bytes are buffered for its client. */
     WATCH_AHEAD = 1024 * 1024,
     /* A live watch goes back to pulling when more than this many bytes are buffered for its client. */
@@ -65,6 +66,7 @@ struct watch_hub {
     /* The ring holds every change with first_after < revision <= last. */
     uint64_t first_after, last;
     struct feed_batch *ring[RING_BATCHES];
+    size_t replaced_bytes;
     size_t head, batches, changes;
     /* The batch that follows the ring while it is being sent to the live watches, or NULL. That can take several
      * iterations of the event loop, and `dispatched` counts its changes that have been sent. */

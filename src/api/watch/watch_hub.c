@@ -22,11 +22,24 @@ static struct feed_batch **hub_slot(struct watch_hub *h, size_t i)
     return &h->ring[(h->head + i) % RING_BATCHES];
 }
 
+/* Returns the size of the versions that only the ring keeps alive. It is limited for a recording, which has few watches
+ * and may run on a laptop. Those that the ring cannot serve read the log. */
+static size_t hub_replaced_bytes(const struct watch_hub *h, const struct feed_batch *b)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; h->api->options.gate->is_recording && i < b->count; i++) {
+        const struct object *old = b->changes[i].before;
+        if (old) bytes += sizeof *old + old->body->len + status_size(old->status);
+    }
+    return bytes;
+}
+
 static void hub_drop_oldest(struct watch_hub *h)
 {
     struct feed_batch *oldest = *hub_slot(h, 0);
     h->first_after = oldest->last;
     h->changes -= oldest->count;
+    h->replaced_bytes -= hub_replaced_bytes(h, oldest);
     h->head = (h->head + 1) % RING_BATCHES;
     h->batches--;
     feed_batch_unref(oldest);
@@ -34,7 +47,9 @@ static void hub_drop_oldest(struct watch_hub *h)
 
 static void hub_keep(struct watch_hub *h, struct feed_batch *b)
 {
-    while (h->batches && (h->batches == RING_BATCHES || h->changes + b->count > RING_CHANGES))
+    h->replaced_bytes += hub_replaced_bytes(h, b);
+    while (h->batches && (h->batches == RING_BATCHES || h->changes + b->count > RING_CHANGES ||
+                          h->replaced_bytes > RING_RECORDING_BYTES))
         hub_drop_oldest(h);
     *hub_slot(h, h->batches++) = b;
     h->changes += b->count;

@@ -109,6 +109,8 @@ static void feed_publisher_changed(struct subscriber *s, const struct change *c)
     if (!f->count) f->first = c->revision;
     f->pending[f->count++] =
         (struct feed_change){c->type, c->revision, object_ref(c->before), object_ref(c->after)};
+    /* Clients do not write recorded objects, so their old versions would only take memory. */
+    if (f->core->options.is_recording && (c->after ? c->after : c->before)->source_version) return;
     size_t slot = c->revision % RECENT_MAX;
     object_unref(f->recent[slot].object);
     f->recent[slot].object = object_ref(c->after ? c->after : c->before);
