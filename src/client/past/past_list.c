@@ -84,17 +84,27 @@ int past_cli_error_never_existed(const struct past_cli *p, const struct past_tar
                                  struct mp answer, struct error *err)
 {
     const char *ns = past_cli_namespace(p, t);
-    if (session_lacks_history(p->session))
-        return error_set(err, E_NOTFOUND, "the recording has no %s/%s%s%s: check the name%s",
-                         t->type, t->name, ns ? " in the namespace " : "", ns ? ns : "",
-                         ns ? " and -n" : "");
     if (mp_get(answer, "notKept").type == MP_STR)
         return error_set(
             err, E_NOTFOUND,
             "%s/%s%s%s has no changes in the retained history; older history has been deleted",
             t->type, t->name, ns ? " in the namespace " : "", ns ? ns : "");
+    if (session_lacks_history(p->session))
+        return error_set(err, E_NOTFOUND, "the recording has no %s/%s%s%s: check the name%s",
+                         t->type, t->name, ns ? " in the namespace " : "", ns ? ns : "",
+                         ns ? " and -n" : "");
     return error_set(err, E_NOTFOUND, "there has never been %s/%s%s%s: check the name%s", t->type,
                      t->name, ns ? " in the namespace " : "", ns ? ns : "", ns ? " and -n" : "");
+}
+
+/* The blame of an object also reads the state with which the retained history begins. */
+static bool is_in_retained_state(struct past_cli *p, const struct past_target *t)
+{
+    buf_auto struct buf target = BUF_INIT, warnings = BUF_INIT;
+    buf_puts(&target, "/logship/past/blame");
+    past_cli_target_params(p, t, &target);
+    return !session_fetch(p->session, SESSION_CALL(.path = target.data, .warnings = &warnings),
+                          NULL, NULL);
 }
 
 int past_cli_check_existed(struct past_cli *p, const struct past_target *t, struct error *err)
@@ -104,5 +114,7 @@ int past_cli_check_existed(struct past_cli *p, const struct past_target *t, stru
     past_cli_target_params(p, t, &target);
     int rc = past_cli_list(p, target.data, 1, &list, err);
     if (rc || mp_get(mp_read_buf(&list), "items").count) return rc;
+    if (mp_get(mp_read_buf(&list), "notKept").type == MP_STR && is_in_retained_state(p, t))
+        return 0;
     return past_cli_error_never_existed(p, t, mp_read_buf(&list), err);
 }
