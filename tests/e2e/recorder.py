@@ -77,6 +77,9 @@ class Recorder(Cluster):
     def gaps(self) -> list[Any]:
         return list(self.get("/logship/recording")["gaps"])
 
+    def metric(self, name: str) -> float:
+        return float(re.findall(rf"(?m)^{name} (\S+)", self.get("/metrics"))[0])
+
     def wait_for(self, source: Cluster, path: str) -> None:
         """Waits until the recording has the source's version of the object at this path, or lacks it too."""
         def version(cluster: Cluster) -> object:
@@ -108,11 +111,11 @@ class RecordingTest(unittest.TestCase):
         self.recorder.wait_for(self.source, path)
 
 
-def definition(plural: str) -> dict[str, Any]:
-    """A CRD in the group example.com whose objects may have any fields."""
+def definition(plural: str, group: str = "example.com") -> dict[str, Any]:
+    """A CRD whose objects may have any fields."""
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-            "metadata": {"name": f"{plural}.example.com"},
-            "spec": {"group": "example.com", "scope": "Namespaced",
+            "metadata": {"name": f"{plural}.{group}"},
+            "spec": {"group": group, "scope": "Namespaced",
                      "names": {"plural": plural, "kind": plural[:-1].title()},
                      "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]}}

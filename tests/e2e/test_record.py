@@ -1,10 +1,13 @@
 """`logship record` follows a cluster, resumes after a crash, and says what it may have missed."""
 import http.server
 import json
+import os
 import re
+import socket
 import threading
 import time
 from typing import Any
+from unittest import mock
 
 from cluster import Cluster, config_map, eventually
 from recorder import Recorder, RecordingTest, definition
@@ -109,6 +112,21 @@ class Record(RecordingTest):
         made = eventually(lambda: self.source.create(widget))
         eventually(lambda: self.recorder.get("/apis/example.com/v1/namespaces/default/widgets/w"), equals=made)
 
+    def test_a_new_default_is_a_consequence_of_its_crd(self) -> None:
+        crd, path = definition("gizmos"), "/apis/example.com/v1/namespaces/default/gizmos"
+        self.source.create(crd, namespace=None)
+        for name, fields in ("plain", {}), ("set", {"tier": "gold"}):
+            gizmo = {"apiVersion": "example.com/v1", "kind": "Gizmo", "metadata": {"name": name}, **fields}
+            eventually(lambda: self.source.create(gizmo))
+        self.wait_for(f"{path}/set")
+        schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
+        schema["properties"] = {"tier": {"type": "string", "default": "basic"}}
+        self.source.apply(json.dumps(crd))
+        eventually(lambda: self.recorder.get(f"{path}/plain")["tier"], equals="basic")
+        self.assertEqual([event["name"] for event in self.recorder.events("--kind", "gizmos.example.com")],
+                         ["plain", "set", "plain"])
+        self.assertIn("gizmos.example.com was changed", self.recorder.past("why", "gizmos/plain").stdout)
+
     def test_a_user_of_one_namespace_is_told_what_is_missing(self) -> None:
         self.source.create({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
                             "metadata": {"name": "ann"}, "roleRef": {"kind": "ClusterRole", "name": "view"},
@@ -145,6 +163,15 @@ class Record(RecordingTest):
         front.groups.append("batch/v1")
         recorder.start()
         self.assertGreater(gap_start("jobs.batch"), started_ms)
+
+    def test_a_silent_proxy_from_the_environment_is_bypassed(self) -> None:
+        """Loopback is exempt from HTTPS_PROXY, but not in the short spelling 127.1."""
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        with mock.patch.dict(os.environ, HTTPS_PROXY=f"http://127.0.0.1:{silent.getsockname()[1]}"):
+            recorder = Recorder(self.source.kubeconfig, "--server", f"https://127.1:{self.source.port}",
+                                "--tls-server-name", "127.0.0.1", "--exclude", "cm")
+        self.addCleanup(recorder.close)
+        self.assertIn("connecting directly", recorder.output())
 
     def test_mistakes_are_refused(self) -> None:
         new = self.recorder.home / "new"

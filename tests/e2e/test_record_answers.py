@@ -1,8 +1,11 @@
 """Answers from a recording say what it lacks, and how well it knows the author of a change."""
 import json
+import pathlib
+import re
 import subprocess
+import time
 
-from cluster import LOGSHIP, config_map
+from cluster import LOGSHIP, config_map, eventually
 from recorder import RecordingTest
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -59,3 +62,35 @@ class Answers(RecordingTest):
         file.write_text(json.dumps(config_map("edited", mode="safe")))
         done = self.recorder.past("drift", "-f", file, check=False)
         self.assertRegex(done.stdout, r"data.mode +safe +fast +someone using editor", done.stderr)
+
+
+class AfterRetention(RecordingTest):
+    recorder_options = ["--keep-past", "2s"]
+
+    @classmethod
+    def prepare_source(cls) -> None:
+        cls.source.create(config_map("quiet"))
+        cls.source.create(config_map("busy"))
+
+    def test_a_quiet_object_still_exists(self) -> None:
+        def is_dropped() -> bool:
+            self.source.call("PUT", f"{MAPS}/busy", config_map("busy", time=str(time.time())))
+            changes = self.recorder.get("/logship/past/changes?resource=configmaps&namespace=default&name=quiet")
+            return not changes["items"]
+
+        eventually(is_dropped, every=0.5)
+        self.assertIn("No changes found", self.recorder.past("changes", "cm/quiet").stderr)
+        self.assertEqual(self.recorder.past("changes", "cm/quite", check=False).returncode, 1)
+
+
+class Memory(RecordingTest):
+    def test_memory_does_not_follow_the_traffic(self) -> None:
+        def anonymous_mb() -> float:
+            status = pathlib.Path(f"/proc/{self.recorder.process.pid}/status").read_text()
+            return int(re.findall(r"RssAnon:\s*(\d+)", status)[0]) / 1000
+
+        self.source.create(config_map("busy"))
+        for n in range(80):
+            self.source.call("PUT", f"{MAPS}/busy", config_map("busy", line=str(n), text="x" * 900_000))
+        self.wait_for(f"{MAPS}/busy")
+        eventually(lambda: self.assertLess(anonymous_mb(), 45), equals=None)

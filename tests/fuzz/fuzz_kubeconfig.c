@@ -1,5 +1,6 @@
 /* Input: a kubeconfig. Whatever it says, its texts can be used, and a choice of another context than
- * the current one gives that context or an error. */
+ * the current one gives that context or an error. The input is also read as the output of a credential plugin. */
+#include "client/credential_plugin.h"
 #include "client/kubeconfig.h"
 #include "client/session.h"
 
@@ -30,5 +31,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check(&access);
     }
     kubeconfig_free(files);
+    buf_auto struct buf packed = BUF_INIT;
+    struct plugin_answer answer;
+    if (!credential_plugin_parse((struct str){(const char *)data, size}, &packed, &answer, NULL))
+        assert(answer.expires_ms >= 0 && (answer.token.n || answer.key.n));
     return 0;
 }

@@ -80,14 +80,16 @@ class Writer(threading.Thread):
         self.client.close()
 
 
-class Faults(unittest.TestCase):
+class RealSourceTest(unittest.TestCase):
     maxDiff = 4000
     plane: AuditedPlane
+    api_flags: dict[str, object] = {}
 
     @classmethod
     def setUpClass(cls) -> None:
         cls.plane = AuditedPlane(pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())))
         cls.addClassCleanup(cls.plane.stop)
+        cls.plane.flags["kube-apiserver"].update(cls.api_flags)
         cls.plane.start(controllers=False)
         eventually(lambda: cls.send("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "default"}}))
 
@@ -101,7 +103,7 @@ class Faults(unittest.TestCase):
     def record(self, kubeconfig: pathlib.Path | None = None, start: bool = True) -> None:
         self.recorder = Recorder(kubeconfig or self.plane.kubeconfig, start=start)
         self.addCleanup(self.recorder.close)
-        self.addCleanup(lambda: print(self.recorder.output()))
+        self.addCleanup(lambda recorder: print(recorder.output()), self.recorder)
 
     def open_gaps(self) -> list[str]:
         return [gap["reason"] for gap in self.recorder.gaps() if "toMs" not in gap]
@@ -121,6 +123,8 @@ class Faults(unittest.TestCase):
                 eventually(lambda: self.assertEqual(objects(self.recorder.get(path)), objects(self.send("GET", path))),
                            30, 1, equals=None)
 
+
+class Faults(RealSourceTest):
     def check_writes(self, writes: list[Write]) -> None:
         events = [e for e in self.recorder.events("-n", "default") if e["name"].startswith("load-")]
         recorded = [(e["name"], None if e["event"] == "Removed" else e["body"]["metadata"]["labels"]["number"])
