@@ -65,10 +65,21 @@ static struct failure placement_failure(const struct object *pod)
 }
 
 /* Every active pod that is not ready has a failure. Those that are part of a normal start are dropped later. */
+/* A kubelet reports the phase Succeeded only after it has stopped the sandbox, which takes a while under load. */
+static bool pod_has_succeeded(const struct object *pod)
+{
+    struct mp policy = doc_path(pod->body, "spec.restartPolicy"),
+              containers = status_path(pod->status, "containerStatuses");
+    bool has_completed = str_is(pod_phase(pod), "Running") && containers.count &&
+                         (mp_is(policy, "Never") || mp_is(policy, "OnFailure"));
+    for (struct mp_iter it = mp_items(containers); has_completed && mp_iter_next(&it);)
+        has_completed = !value_int(it.value, "state.terminated.exitCode", 1);
+    return has_completed || str_is(pod_phase(pod), "Succeeded");
+}
+
 static struct failure pod_failure(struct window *w, const struct object *pod)
 {
-    if (!pod || pod->deleted_s || pod_is_ready(pod) || str_is(pod_phase(pod), "Succeeded"))
-        return healthy;
+    if (!pod || pod->deleted_s || pod_is_ready(pod) || pod_has_succeeded(pod)) return healthy;
     if (!pod->node) return placement_failure(pod);
     struct str reason = mp_str(status_path(pod->status, "reason"));
     if (reason.n && pod_is_finished(pod))

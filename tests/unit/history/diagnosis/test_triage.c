@@ -38,6 +38,17 @@ static void a_new_outage_comes_before_what_never_worked(void **state)
     expect_items(&s, "front outage new;young degraded chronic;old degraded chronic;");
 }
 
+static void a_pod_that_has_completed_need_not_be_ready(void **state)
+{
+    static const char once[] = "{'spec':{'restartPolicy':'Never','containers':[{'name':'c'}]}}";
+    struct fixture s = shop_new(state, SET(PLAIN), POD(PLAIN));
+    start_pod(&s, LATELY, "report", once, WELL);
+    write_at(&s, LATELY + MINUTE, NODE, EVENT_STATUS, kind_pod, "report", ENDED("'exitCode':0"));
+    expect_items(&s, "");
+    write_at(&s, LATELY + MINUTE, NODE, EVENT_STATUS, kind_pod, "web-0", ENDED("'exitCode':0"));
+    expect_items(&s, "web outage new;");
+}
+
 /* The episodes have random lengths and pauses, and go on for hours. */
 static void episodes_are_one_item_until_one_is_much_longer(void **state)
 {
@@ -152,6 +163,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         on_log(a_new_outage_comes_before_what_never_worked),
+        on_log(a_pod_that_has_completed_need_not_be_ready),
         on_log(episodes_are_one_item_until_one_is_much_longer),
         on_log(episodes_after_a_long_calm_are_news),
         on_log(a_start_that_is_always_slow_is_no_incident),
