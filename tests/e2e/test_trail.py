@@ -225,9 +225,10 @@ class Trail(ClusterTest):
         c.call("DELETE", "/api/v1/namespaces/crm/configmaps/wrapped")
         self.ask("search", "only-ever-searched")
         commands = [line for line in self.past("search", mail).stdout.splitlines() if " past erase " in line]
-        self.assertEqual(commands[0], "  logship past erase configmaps/people -n crm --field data.erin.txt")
+        self.assertEqual(commands[0], "  logship past erase configmaps/people -n crm --field data.erin.txt"
+                                      f" --kubeconfig {c.kubeconfig}")
         for command in commands:
-            self.past(*shlex.split(command)[2:])
+            c.logship(*shlex.split(command)[1:])
         self.assertIn("Not found", self.past("search", mail).stderr)
         for path in c.dir.rglob("*"):
             content = path.read_bytes() if path.is_file() else b""

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "client/past/suggestions.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"
 
@@ -88,7 +87,6 @@ static _Noreturn void run_worker(const struct worker_pool *pool, const struct si
      * unless one of them may be another site of the list: a comparison would then compare that site with itself. */
     p->access.no_failover = !pool->streams && (s->context || site_has_sibling(pool->sites, s));
     if (*s->ns) p->ns = s->ns;
-    suggestions_set_cluster(p->access.kubeconfig, s->context);
     int rc = pool->streams ? 0 : connect_site(p, &r, reports);
     if (!rc) rc = pool->work(pool->ctx, &r.error);
     if (rc >= 0) {

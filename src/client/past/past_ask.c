@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "client/catalog.h"
 #include "client/past/past_cli.h"
+#include "client/past/suggestions.h"
 #include "history/replay/event_line.h"
 #include "kube/manifest/secret_values.h"
 #include "proto/scalar/time_zone.h"
@@ -29,6 +30,7 @@ int past_cli_open(struct past_cli *p, struct error *err)
     past_cli_read_clock(p);
     int rc = session_open(&p->access, PAST_AGENT, &p->session, err);
     if (rc) return rc;
+    suggestions_set_cluster(p->access.kubeconfig, p->access.context);
     p->first_server = session_server(p->session);
     session_set_zone(p->session, p->zone);
     session_show_progress(p->session, "Waiting for the master");
@@ -169,7 +171,9 @@ int past_cli_refusal(const struct past_cli *p, const struct session_answer *a, s
         return error_set(
             err, E_UNSUPPORTED,
             "%s does not support history queries: it is a replay server, an older version, or not "
-            "a Logship master. 'logship log --dir' reads the log of a directory or a backup",
+            "a Logship master. For a cluster that 'logship record' follows, add --kubeconfig "
+            "DIR/kubeconfig with the recording's directory. 'logship log --dir' reads the log of a "
+            "directory or a backup",
             session_server(p->session));
     int rc = session_refusal(p->session, a, history_permission_hint(a), err);
     buf_auto struct buf text = BUF_INIT;

@@ -1,13 +1,14 @@
 #include "client/past/suggestions.h"
 
+#include "base/arena.h"
 #include "base/printable.h"
 
 static const char *suggested_kubeconfig, *suggested_context;
 
 void suggestions_set_cluster(const char *kubeconfig, const char *context)
 {
-    suggested_kubeconfig = kubeconfig;
-    suggested_context = context;
+    suggested_kubeconfig = kubeconfig ? istr_of(kubeconfig) : NULL;
+    suggested_context = context ? istr_of(context) : NULL;
 }
 
 void suggestions_put_cluster(struct buf *out)

@@ -1,5 +1,5 @@
 /* Makes the commands that the output suggests name their cluster. A revision means something else in every cluster, so
- * an undo that is copied from the output of --clusters must not go to the current context. This module does no I/O. */
+ * an undo that is copied from the output must not go to the current context instead. This module does no I/O. */
 #pragma once
 
 #include "base/buf.h"
