@@ -19,7 +19,7 @@ struct access_tally {
 
 bool audit_user_is_client(struct str user)
 {
-    return past_is_person(user) && !str_starts(user, "eks:");
+    return past_is_person(user) && !str_starts(user, "eks:") && !str_is(user, "aksService");
 }
 
 bool audit_user_is_human(struct str user)

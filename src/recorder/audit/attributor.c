@@ -196,7 +196,7 @@ static bool is_worth_writing(const struct seen_change *c, const struct audited_w
     if (grade == GRADE_SEVERAL || (w->user == c->user && !write_is_by(w, audit_user_is_client)))
         return false;
     if (!write_is_by_component(w)) return true;
-    /* Readers would take a component of EKS for a person. */
+    /* Readers would take a component of EKS or AKS for a person. */
     if (!str_starts(istr_str(w->user), "system:")) return false;
     return strcmp(w->user, all_controllers) != 0 && strcmp(c->user, all_controllers) != 0 &&
            (c->type == EVENT_DELETING || c->bumps_generation);

@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <strings.h>
 #include <uv.h>
 
 enum {
@@ -37,7 +38,7 @@ static struct audit_feed {
     struct attributor *attributor;
     struct attributor_clock clock;
     uint64_t checkpoint_ms, records, lost_events, caught_up_ms;
-    struct doc *cluster; /* The cluster that GKE's records name. */
+    struct doc *cluster; /* The cluster that the records of GKE or AKS name. */
     bool mixes_clusters, is_failing, has_summary;
 } the_feed;
 
@@ -59,17 +60,23 @@ static void feed_work(struct audit_feed *f)
     f->is_failing = rc || f->mixes_clusters;
 }
 
-/* A Google Cloud project has one log for all its clusters, whose objects often have the same names. */
+/* Azure writes the same ID in uppercase or in lowercase, depending on the destination. */
+static bool is_same_cluster(struct mp a, struct mp b)
+{
+    if (a.type != MP_STR || b.type != MP_STR) return mp_same(a, b);
+    return a.s.n == b.s.n && !strncasecmp(a.s.p, b.s.p, a.s.n);
+}
+
+/* A Google Cloud project or an Azure workspace has one log for all its clusters, whose objects often share names. */
 static bool is_of_one_cluster(struct audit_feed *f, struct mp cluster)
 {
-    if (cluster.type != MP_MAP) return !f->mixes_clusters;
+    if (cluster.type != MP_MAP && !mp_str(cluster).n) return !f->mixes_clusters;
     if (!f->cluster) f->cluster = doc_new(cluster.raw.p, cluster.raw.n);
-    if (!f->mixes_clusters && !mp_same(cluster, doc_root(f->cluster))) {
+    if (!f->mixes_clusters && !is_same_cluster(cluster, doc_root(f->cluster))) {
         f->mixes_clusters = true;
-        trace_error(
-            "audit",
-            "the audit log is of several clusters, so it is not used: filter it "
-            "by the cluster_name and location in resource.labels, and restart the recorder");
+        trace_error("audit", "the audit log is of several clusters, so it is not used: filter it "
+                             "by the cluster_name and location in resource.labels (GKE) or by the "
+                             "resource ID (AKS), and restart the recorder");
     }
     return !f->mixes_clusters;
 }

@@ -1,6 +1,8 @@
 #include "recorder/audit/audit_record.h"
 
+#include "base/mem.h"
 #include "base/utf8_cut.h"
+#include "proto/codec/json.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
@@ -122,6 +124,42 @@ static void read_kubernetes(struct mp v, struct audit_record *r)
     buf_auto struct buf dry_run = BUF_INIT;
     read_bodies(r, mp_get(v, "requestObject"), mp_get(v, "responseObject"),
                 audit_record_param(r, "dryRun", &dry_run));
+}
+
+int audit_record_from_columns(struct mp row, struct buf *out)
+{
+    static const struct {
+        const char *name, *member;
+        bool is_json; /* Queries return the value as text, and exports as it is. */
+    } columns[] = {
+        {.name = "AuditId", .member = "auditID"},
+        {.name = "Verb", .member = "verb"},
+        {.name = "RequestUri", .member = "requestURI"},
+        {.name = "UserAgent", .member = "userAgent"},
+        {.name = "RequestReceivedTime", .member = "requestReceivedTimestamp"},
+        {.name = "StageReceivedTime", .member = "stageTimestamp"},
+        {.name = "User", .member = "user", .is_json = true},
+        {.name = "SourceIps", .member = "sourceIPs", .is_json = true},
+        {.name = "ObjectRef", .member = "objectRef", .is_json = true},
+        {.name = "ResponseStatus", .member = "responseStatus", .is_json = true},
+        {.name = "Annotations", .member = "annotations", .is_json = true},
+        {.name = "RequestObject", .member = "requestObject", .is_json = true},
+        {.name = "ResponseObject", .member = "responseObject", .is_json = true},
+    };
+    record_list_auto struct record_list members = {0};
+    for (size_t i = 0; i < COUNT_OF(columns); i++) {
+        buf_auto struct buf packed = BUF_INIT;
+        struct mp value = mp_get(row, columns[i].name);
+        struct str text = mp_str(value);
+        if (columns[i].is_json && (str_starts(text, "{") || str_starts(text, "["))) {
+            if (json_parse_response(text, &packed, NULL)) return E_INVALID;
+            value = mp_read_buf(&packed);
+        }
+        if (value.type)
+            record_list_add_pair(&members, str_of(columns[i].member), FIELD_VALUE(NULL, value));
+    }
+    record_write(out, RECORD(FIELD_PAIRS(&members)));
+    return 0;
 }
 
 /* Parses a name such as "core/v1/namespaces/shop/pods/web/eviction". */

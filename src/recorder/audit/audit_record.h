@@ -21,7 +21,7 @@ struct audit_record {
     struct str credential, address, agent;
     struct str uri;     /* GKE omits it. */
     struct str session; /* On EKS, it tells apart the people who share a role and its user name. */
-    struct mp cluster;  /* On GKE, the labels with the project, the location and the name. */
+    struct mp cluster; /* What identifies the cluster: a map of labels on GKE, and a text on AKS. */
     enum audit_outcome outcome;
     int code;                 /* The HTTP status, or 0 if it is unknown. */
     int64_t start_ms, end_ms; /* By the clock of the API server. */
@@ -33,6 +33,8 @@ struct audit_record {
 
 /* Returns false if the value is not an audit record. */
 MUST_CHECK bool audit_record_read(struct mp value, struct audit_record *out);
+/* Turns a row of the tables AKSAudit and AKSAuditAdmin into a Kubernetes record. Fails if a column is cut off. */
+MUST_CHECK int audit_record_from_columns(struct mp row, struct buf *out);
 /* Appends the first value of a query parameter, and returns whether it is not empty. */
 bool audit_record_param(const struct audit_record *r, const char *name, struct buf *out);
 /* Appends the caller document (proto/log/callers.h). */

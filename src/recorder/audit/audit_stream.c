@@ -11,30 +11,45 @@ enum { RECORD_BYTES_MAX = 16 << 20, INFLATED_PIECE = 16384 };
 
 /* --- objects --- */
 
-static bool deliver_record(struct audit_stream *s, struct mp value)
+/* Returns the member that exists first among these NULL-terminated paths. */
+static struct mp first_member(struct mp value, const char *const *paths)
 {
+    struct mp found = {0};
+    while (*paths && !found.type) found = mp_path(value, *paths++);
+    return found;
+}
+
+/* Azure names the cluster in the wrapper of a record. */
+static bool deliver_record(struct audit_stream *s, struct mp value, struct mp wrapper)
+{
+    static const char *const clusters[] = {"resourceId", "_ResourceId", "ResourceId", NULL};
     struct audit_record r;
     if (!audit_record_read(value, &r)) {
         s->damaged += mp_get(value, "auditID").type != MP_END;
         return false;
     }
+    if (!r.cluster.type) r.cluster = first_member(wrapper, clusters);
     s->records++;
     s->found(s->ctx, &r);
     return true;
 }
 
-/* CloudWatch has the record in a member of its own event, usually as text. */
+/* CloudWatch and Azure Monitor have the record in a member of their own event, usually as text. */
 static bool deliver_wrapped(struct audit_stream *s, struct mp wrapper)
 {
-    struct mp message = mp_get(wrapper, "message");
+    static const char *const members[] = {"message", "@message", "properties.log", "log_s", NULL};
+    struct mp message = first_member(wrapper, members);
     buf_auto struct buf inner = BUF_INIT;
-    if (message.type == MP_END) message = mp_get(wrapper, "@message");
+    int rc;
     if (mp_is(mp_get(wrapper, "field"), "@message")) message = mp_get(wrapper, "value");
-    if (!str_starts(mp_str(message), "{")) return deliver_record(s, message);
-    if (!json_parse_response(message.s, &inner, NULL))
-        return deliver_record(s, mp_read_buf(&inner));
-    s->damaged++;
-    return false;
+    if (mp_get(wrapper, "AuditId").type)
+        rc = audit_record_from_columns(wrapper, &inner);
+    else if (str_starts(mp_str(message), "{"))
+        rc = json_parse_response(message.s, &inner, NULL);
+    else
+        return deliver_record(s, message, wrapper);
+    s->damaged += rc != 0;
+    return !rc && deliver_record(s, mp_read_buf(&inner), wrapper);
 }
 
 static void object_ended(struct audit_stream *s)
@@ -45,14 +60,15 @@ static void object_ended(struct audit_stream *s)
         return;
     }
     struct mp value = mp_whole(s->value.data, s->value.len);
-    if (!deliver_record(s, value) && !deliver_wrapped(s, value)) s->has_other_text = true;
+    if (!deliver_record(s, value, (struct mp){0}) && !deliver_wrapped(s, value))
+        s->has_other_text = true;
 }
 
 /* An envelope may be larger than the memory, so the items of its list are read one by one. */
 static bool opens_envelope(struct str text)
 {
-    static const char *const lists[] = {"\"items\"", "\"events\"", "\"logEvents\"", "\"results\"",
-                                        "\"entries\""};
+    static const char *const lists[] = {"\"items\"",   "\"events\"",  "\"logEvents\"",
+                                        "\"results\"", "\"entries\"", "\"records\""};
     while (text.n && strchr(": \t\r\n", text.p[text.n - 1])) text.n--;
     for (size_t i = 0; i < COUNT_OF(lists); i++)
         if (str_ends(text, lists[i])) return true;

@@ -1,7 +1,7 @@
 /* Finds the audit records in a stream of bytes, with bounded memory and without I/O.
  *
- * The stream holds JSON objects, on single lines or indented. They may be in an array, in an EventList or in one of
- * CloudWatch's envelopes, and text such as a timestamp may precede them. It may be in UTF-16, and compressed with gzip.
+ * The stream holds JSON objects, on single lines or indented. They may be in an array, in an EventList or in
+ * a cloud's envelope, and text such as a timestamp may precede them. It may be in UTF-16, and compressed with gzip.
  * After a damaged record, reading continues on the next line. */
 #pragma once
 

@@ -57,6 +57,8 @@ static void every_form_has_the_same_records(void **state)
         "{'subscriptionFilters':['a'],'logEvents':[{'message':$}]}{'logEvents':[{'message':$}]}",
         "{'results':[[{'field':'@message','value':$}],[{'field':'@message','value':$}]]}",
         "[{'@message':#},{'@message':$}]",
+        "{'records':[{'properties':{'log':$}},{'log_s':'I0101'}]}\n{'properties':{'log':$}}",
+        "[{'log_s':$},{'log_s':$}]",
         "{'auditID':'cut\n#\n{'cut':{\n#",
         "ject':{'spec':#}}\n#\n#",
     };
@@ -110,6 +112,36 @@ static void gke_has_a_format_of_its_own(void **state)
             "\"status\":{\"code\":%d}}}]",
             cases[i].label, cases[i].path, cases[i].code);
         assert_stream(str_of(text), note_request, cases[i].expected);
+    }
+}
+
+static void note_request_and_origin(void *ctx, const struct audit_record *r)
+{
+    note_user(ctx, r);
+    note_request(ctx, r);
+    buf_printf(ctx, " %.*s %.*s %d", STR_ARGS(mp_str(r->cluster)), STR_ARGS(r->agent),
+               (int)(r->end_ms - r->start_ms));
+}
+
+static void aks_has_a_table_with_columns(void **state)
+{
+    static const struct {
+        const char *body, *expected;
+    } cases[] = {
+        {"\"skipped-too-big-size-object\"", "ann delete |pods|a|b| 1 /c {x 250"},
+        {"\"{\\\"dryRun\\\":[\\\"All\\\"]}\"", "ann delete |pods|a|b| 0 /c {x 250"},
+        {"\"{\\\"dryRun\"", ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        mem_auto char *text = mem_printf(
+            "[{\"AuditId\":\"1\",\"Verb\":\"delete\",\"User\":\"{\\\"username\\\":\\\"ann\\\"}\","
+            "\"ObjectRef\":{\"resource\":\"pods\",\"namespace\":\"a\",\"name\":\"b\"},"
+            "\"ResponseStatus\":{\"code\":200},\"_ResourceId\":\"/c\",\"UserAgent\":\"{x\","
+            "\"RequestReceivedTime\":\"2026-01-01T00:00:00Z\",\"RequestObject\":%s,"
+            "\"StageReceivedTime\":\"2026-01-01T00:00:00.2500000Z\"}]",
+            cases[i].body);
+        assert_stream(str_of(text), note_request_and_origin, cases[i].expected);
     }
 }
 
@@ -168,6 +200,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_form_has_the_same_records),
         cmocka_unit_test(gke_has_a_format_of_its_own),
+        cmocka_unit_test(aks_has_a_table_with_columns),
         story(a_file_is_followed_through_rotations_and_restarts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
