@@ -50,6 +50,7 @@ struct fold_run {
     uint64_t last; /* The last revision to fold. Later events are skipped. */
     istr ns;       /* The interned namespace of the previous event. */
     unsigned count;
+    size_t extra_sweep;
     struct fold_step steps[ACTORS_FETCHED];
 };
 
@@ -74,6 +75,14 @@ static istr run_namespace(struct fold_run *r, struct str ns)
     return r->ns;
 }
 
+/* Unused documents are swept at the pace of events. A large one speeds that up, or hundreds of its versions would
+ * stay in memory. */
+static size_t run_extra_sweep(const struct doc *d)
+{
+    enum { LARGE_BYTES = 16 << 10, BYTES_PER_STEP = 256 };
+    return d && d->len >= LARGE_BYTES ? d->len / BYTES_PER_STEP : 0;
+}
+
 static int run_add(void *ctx, const struct entry_head *head, const struct txn *txn,
                    uint64_t revision, const struct event *e)
 {
@@ -82,6 +91,7 @@ static int run_add(void *ctx, const struct entry_head *head, const struct txn *t
     assert(r->count < ACTORS_FETCHED);
     struct fold_step *s = &r->steps[r->count++];
     *s = (struct fold_step){*e, *txn, revision, {run_namespace(r, e->ns), e->name}, 0, NULL};
+    r->extra_sweep += run_extra_sweep(e->body) + run_extra_sweep(e->status);
     s->hash = actor_key_hash(&s->key);
     actor_prefetch_slot(r->w, e->kind, s->hash);
     if (r->count == ACTORS_FETCHED) run_fold(r, head);
@@ -95,7 +105,7 @@ void world_fold_selected_events(struct world *w, const struct selected_events *p
     for (size_t i = 0; i < p->count; i++)
         run_add(&run, &p->head, &no_request, p->items[i].revision, &p->items[i].event);
     run_fold(&run, &p->head);
-    docs_sweep(&w->docs, p->count + 8);
+    docs_sweep(&w->docs, p->count + 8 + run.extra_sweep);
 }
 
 int entry_check_place(const struct entry_head *head, uint64_t index, uint64_t revision,
@@ -122,6 +132,7 @@ static int world_fold_checked(struct world *w, uint64_t index, struct opened_ent
     rc = entry_resolve(e, &bases.resolver, err);
     if (!rc) rc = entry_events(e, run_add, &run, err);
     run_fold(&run, head);
+    if (run.extra_sweep) docs_sweep(&w->docs, run.extra_sweep);
     if (rc < 0) return error_wrap(err, rc, "entry %llu", (unsigned long long)index);
     /* Every event takes one revision, even one that does not apply. */
     assert_expensive(revision != UINT64_MAX ||
