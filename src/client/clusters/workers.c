@@ -122,6 +122,8 @@ static void start_worker(struct worker_pool *pool, size_t i)
     if (!pid) {
         prctl(PR_SET_PDEATHSIG, SIGTERM);
         if (getppid() != parent) _exit(1);
+        /* The credential plugins of several workers must not compete for the terminal. */
+        if (isatty(STDIN_FILENO) && !freopen("/dev/null", "r", stdin)) _exit(1);
         dup2(ends[PIPE_OUTPUT][1], STDOUT_FILENO);
         dup2(ends[PIPE_MESSAGES][1], STDERR_FILENO);
         run_worker(pool, s, ends[PIPE_REPORTS][1]);
