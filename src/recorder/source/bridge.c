@@ -6,12 +6,24 @@
 enum {
     BRIDGE_LISTS_MAX = 100,
     BRIDGE_OBJECTS_MAX = 50 * 1000, /* The limit for all lists together. */
+    /* The changes that a bridge finds get about the present time, so older ones need a gap. */
+    BRIDGE_AGE_MAX_MS = 60 * 1000,
 };
 
 void bridge_note_version(struct recorder *r, const struct collection *c, uint64_t version)
 {
+    struct watched_version *slot = &r->watched[version % SOURCE_WATCHED_VERSIONS];
     /* An aggregated API may number its versions in any way. */
-    if (!c->is_apart || !c->kind->custom) r->watched[version % SOURCE_WATCHED_VERSIONS] = version;
+    if (!version || (c->is_apart && c->kind->custom)) return;
+    r->has_event_storage |= slot->version == version && slot->is_event != c->is_apart;
+    if (!c->is_apart || !r->has_event_storage)
+        *slot = (struct watched_version){version, c->is_apart};
+}
+
+static bool bridge_has_watched(const struct recorder *r, uint64_t version)
+{
+    const struct watched_version *slot = &r->watched[version % SOURCE_WATCHED_VERSIONS];
+    return slot->version == version && !(slot->is_event && r->has_event_storage);
 }
 
 bool bridge_request(const struct recorder *r, struct collection *c)
@@ -26,9 +38,7 @@ bool bridge_request(const struct recorder *r, struct collection *c)
 uint64_t bridge_next_version(const struct recorder *r, const struct collection *c, uint64_t after)
 {
     uint64_t version = after + 1;
-    while (version < c->bridge_end && !c->is_apart &&
-           r->watched[version % SOURCE_WATCHED_VERSIONS] == version)
-        version++;
+    while (version < c->bridge_end && !c->is_apart && bridge_has_watched(r, version)) version++;
     return version;
 }
 
@@ -37,13 +47,13 @@ void bridge_begin(struct recorder *r, struct collection *c, uint64_t end)
     recorded_list_auto struct recorded_list objects = recorded_list(r, c->kind, c->ns);
     uint64_t start = response_version(buf_str(&c->received));
     size_t lists = BRIDGE_OBJECTS_MAX / (objects.count + 1);
-    if (!start || end <= start) {
+    if (!start || !end) {
         collection_lose(r, c, LOSS_EXPIRED);
         return;
     }
     collection_stop(c);
     c->needs_bridge = false;
-    c->bridge_end = end;
+    c->bridge_end = end > start ? end : 0;
     c->bridge_lists = lists < BRIDGE_LISTS_MAX ? (unsigned)lists : BRIDGE_LISTS_MAX;
     /* The other watches get this long to deliver their revisions. */
     c->due_ms = clock_now_ms() + SOURCE_SETTLE_MS;
@@ -54,5 +64,5 @@ bool bridge_is_affordable(const struct recorder *r, const struct collection *c)
     uint64_t version = response_version(buf_str(&c->received));
     for (unsigned lists = 0; lists < c->bridge_lists && version < c->bridge_end; lists++)
         version = bridge_next_version(r, c, version);
-    return version >= c->bridge_end;
+    return version >= c->bridge_end && r->now_ms - c->complete_ms < BRIDGE_AGE_MAX_MS;
 }

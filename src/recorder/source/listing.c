@@ -1,6 +1,7 @@
 /* Lists a collection page by page, and records how it differs from the recording. */
 #include "recorder/source/source_internal.h"
 
+#include "base/backoff.h"
 #include "client/list_pager.h"
 
 enum {
@@ -181,6 +182,8 @@ static void listing_take_item(struct recorder *r, struct collection *c, struct m
         old->source_version == response_version(mp_str(mp_get(metadata, "resourceVersion")));
     /* A rereading leaves new versions to the watch, which delivers them all. */
     if (l->reread ? !is_known : is_known) return;
+    /* The items of an aggregated API may lack the type that its watch events have, which is no change. */
+    if (l->reread && !mp_get(item, "apiVersion").type) return;
     struct doc *object = output_prepare(r, c, item);
     if (!object) return;
     if (l->reread) {
@@ -202,11 +205,11 @@ static void listing_take_item(struct recorder *r, struct collection *c, struct m
     }
 }
 
-/* A list that has outlasted its continue token would do so again. So its pages grow eightfold each time, where client-go
- * gives up paging at once. */
+/* A list that has outlasted its continue token would do so again. So its pages grow eightfold each time, where
+ * client-go gives up paging at once. */
 static unsigned listing_scale(const struct collection *c, unsigned size)
 {
-    return size << 3 * c->expiries;
+    return (unsigned)backoff_delay(size, PAGE_UNLIMITED_BYTES / 2, 3ULL * c->expiries);
 }
 
 static void listing_request(struct recorder *r, struct collection *c)
@@ -305,6 +308,7 @@ void listing_step(struct recorder *r, struct collection *c)
         collection_stop(c);
     } else if (!l->exact || c->bridge_end || list_pager_has_more(&l->pager) || rc == E_DENIED ||
                c->call.request.err.code || c->call.status == 429) {
+        c->expiries = 0; /* The page may have been too large to arrive in time. */
         collection_fail(r, c, &err);
     } else if (c->lacks_heartbeats) {
         collection_lose(r, c, r->outage ? r->outage : LOSS_UNREAD);

@@ -210,7 +210,6 @@ static void source_disconnect(struct recorder *r, const char *reason)
     each_collection(c, r) {
         collection_stop(c);
         c->has_ended = false;
-        c->cut_ms = c->idle_limit_ms = 0;
         /* A first list after the outage no longer shows the state at the start. */
         if (!c->listed_ms && !c->loss && c->state != COLLECTION_GONE) collection_lose(r, c, reason);
         if (!c->listed_ms) continue;

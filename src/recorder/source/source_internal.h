@@ -59,6 +59,7 @@ struct collection {
     unsigned expiries; /* How many lists in a row have outlasted their continue tokens. */
     /* How long the last quiet watch had run when it was cut off, and the limit that this suggests. Either may be 0. */
     unsigned cut_ms, idle_limit_ms;
+    unsigned short_watches; /* How many more watches stay below that limit. */
     bool has_bookmarks;
 
     struct buf
@@ -120,7 +121,11 @@ struct recorder {
 
     struct reorder_queue queue;
     /* The recent versions that watches have delivered, each at its remainder. */
-    uint64_t watched[SOURCE_WATCHED_VERSIONS];
+    struct watched_version {
+        uint64_t version : 63;
+        bool is_event : 1;
+    } watched[SOURCE_WATCHED_VERSIONS];
+    bool has_event_storage; /* An Event has had the same version as another object. */
     uint64_t first_version; /* The version at which the first lists are read. */
     /* Why the whole recording is behind, or NULL. The queue is held while the collections catch up. */
     const char *outage;

@@ -10,13 +10,17 @@ enum {
     WATCH_UNMARKED_MS = 90 * 1000,
     WATCH_OVERDUE_MS = 30 * 1000,
     WATCH_IDLE_MIN_MS = 2500,
+    WATCH_SHORT_COUNT =
+        100, /* After this many, a longer watch tests whether the idle timeout still exists. */
+    WATCH_DELAY_MAX_MS = 20 * 1000,
 };
 
 static void watching_send(struct recorder *r, struct collection *c)
 {
     buf_auto struct buf path = BUF_INIT;
     unsigned most_ms = c->has_bookmarks ? WATCH_MS : WATCH_UNMARKED_MS;
-    if (c->idle_limit_ms && c->idle_limit_ms < most_ms) most_ms = c->idle_limit_ms;
+    if (c->short_watches && c->idle_limit_ms < most_ms) most_ms = c->idle_limit_ms;
+    if (c->short_watches) c->short_watches--;
     unsigned seconds =
         (most_ms - (unsigned)(hash_bytes(c->id, strlen(c->id)) % (most_ms / 2))) / 1000;
     type_path(&c->type, c->ns, NULL, &path);
@@ -123,8 +127,10 @@ static int watching_read(struct recorder *r, struct collection *c, struct error 
 static void watching_note_cut(struct collection *c, unsigned age_ms)
 {
     if (c->has_progressed || age_ms < WATCH_IDLE_MIN_MS) return;
-    if (llabs((int64_t)age_ms - c->cut_ms) < age_ms / 10 + SOURCE_SETTLE_MS)
+    if (llabs((int64_t)age_ms - c->cut_ms) < age_ms / 10 + SOURCE_SETTLE_MS) {
         c->idle_limit_ms = age_ms - age_ms / 8;
+        c->short_watches = WATCH_SHORT_COUNT;
+    }
     c->cut_ms = age_ms;
 }
 
@@ -150,6 +156,7 @@ static void watching_end(struct recorder *r, struct collection *c)
         /* A short watch may begin and end between two probes of the server. */
         if (!c->loss && !r->outage && r->now_ms - SOURCE_LAG_MS > c->complete_ms)
             c->complete_ms = r->now_ms - SOURCE_LAG_MS;
+        if (age_ms > c->cut_ms) c->cut_ms = 0;
         c->expired_ms = r->now_ms;
     }
     collection_stop(c);
@@ -187,6 +194,12 @@ void watching_step(struct recorder *r, struct collection *c)
     struct error err;
     if (c->state == COLLECTION_CHECKING) {
         if (call->is_done) watching_check(r, c);
+        return;
+    }
+    /* After a long wait, as for a login, only a new check can tell the missed changes from live ones. */
+    if (call->status == 200 &&
+        call->request.sent_ms - call->request.started_ms > WATCH_DELAY_MAX_MS) {
+        collection_stop(c);
         return;
     }
     int rc = call->status == 200 ? watching_read(r, c, &err) : 0, cut = call->request.err.code;
