@@ -18,7 +18,8 @@ OTHERS_FILES = [f"/var/log/pods/shop_web_{OTHER_UID}/main/0.log", "/var/log/cont
                 f"{KUBELET_PODS}/{OTHER_UID}/volumes/kubernetes.io~empty-dir/scratch/file"]
 # Each run adds a line to the files in its volumes. It then counts until the file "exit" appears.
 COUNT = ("for v in scratch memory data; do echo run >>/$v/runs; done; n=0; "
-         "until rm /scratch/exit 2>/dev/null; do n=$((n + 1)); echo $n; sleep 0.02; done")
+         "until rm /scratch/exit 2>/dev/null; do n=$((n + 1)); echo $n; sleep 0.02; "
+         "while [ -e /scratch/pause ]; do echo $n >/scratch/last; sleep 0.02; done; done")
 SLEEP = "exec sleep 100000"
 
 
@@ -69,6 +70,17 @@ class NodeFiles(unittest.TestCase):
     def restart_nodes(self):
         for host in self.hosts:
             host.run("systemctl", "restart", "logship-node")
+
+    def upgrade_nodes(self):
+        """The new agent restarts containerd, which loses the lines that it has read but not yet written. So the pod is
+        silent until then, and writes again while the agent moves its log."""
+        for host in self.hosts:
+            scratch = f"{NODE_DIR}/pods/{self.uid('app', host)}/volumes/scratch"
+            shell(host, f"rm -f {scratch}/last; touch {scratch}/pause")
+            eventually(lambda: self.kubectl("logs", "--tail=1", f"app-{host.name}").split()[0]
+                       == shell(host, f"cat {scratch}/last").strip())
+            shell(host, "old=$(pidof -s containerd); systemctl restart --no-block logship-node; "
+                        f"timeout 60 tail --pid=$old -s 0.02 -f /dev/null; rm {scratch}/pause")
 
     def create(self, resource, body):
         status, answer = self.joined.call("POST", f"{DEFAULT}/{resource}", body)
@@ -124,7 +136,8 @@ class NodeFiles(unittest.TestCase):
 
         def complete():
             now = numbers()
-            return len(now) > before and now == list(range(1, len(now) + 1))
+            self.assertEqual([(a, b) for a, b in zip([0, *now], now) if b != a + 1], [])
+            return len(now) > before
         before = eventually(lambda: numbers()[-1])
         eventually(complete)
 
@@ -158,7 +171,7 @@ class NodeFiles(unittest.TestCase):
             self.expect_complete_log(host)
         self.install(LOGSHIP)
         self.joined.run("systemctl", "restart", "logship-master")
-        self.restart_nodes()
+        self.upgrade_nodes()
         eventually(lambda: self.joined.get(DEFAULT))
         for host in self.hosts:
             self.expect_published(host, 1, 1)
@@ -175,7 +188,7 @@ class NodeFiles(unittest.TestCase):
             self.delete("doomed", host)
             eventually(lambda: shell(host, f"test ! -e {NODE_DIR}/state/{self.uid('doomed', host)}") == "")
         self.install(LOGSHIP)
-        self.restart_nodes()
+        self.upgrade_nodes()
         for host in self.hosts:
             self.expect_published(host, 3, 3)
             # These pods write more than their limits, which are enforced wherever the bytes are.
