@@ -518,7 +518,8 @@ class Disturbances(unittest.TestCase):
         capacity = min(int(pathlib.Path("/proc/sys/kernel", file).read_text()) for file in ("pid_max", "threads-max"))
         leak = "(while true; do sleep 1000 & done) 2>&1; echo stopped; exec sleep 1000"
         self.assertTrue(capacity / 2 < int(pids_file("stays", "pids.max")) < capacity)
-        self.assertTrue(capacity / 2 < int(pids_file(None, "pids.max")) < capacity)
+        # The nodes of other tests share this cgroup, and one in its own PID namespace may see a larger pid_max.
+        eventually(lambda: capacity / 2 < int(pids_file(None, "pids.max")) < capacity, 300)
         restarts = container("stays")["restartCount"]
         node.stop()
         node.start("--pod-max-pids", "60")
