@@ -30,8 +30,8 @@ struct logged_doc {
     int64_t chain_ms; /* The time of the whole document on which it depends. */
     uint32_t number, depth;
     bool is_creation;
-    bool
-        is_void; /* The object's status has changed without a document, so it has no place in the log. */
+    /* The object was removed, or its status has changed without a document, so it has no place in the log. */
+    bool is_void;
     uint32_t ns_len, name_len;
     /* The remaining fields are the key. The kind may have been freed, unless an open event has an equal key. */
     const struct kind *kind;
@@ -58,6 +58,7 @@ struct delta_writer {
     struct list open, proposed, committed;
     struct map by_object; /* The index of `committed`. */
     struct map families;
+    uint64_t families_swept; /* The revision at which old families were last dropped. */
     /* For each document of the open entry, a byte that is nonzero if an event needs the document to stay whole. */
     struct buf stays_whole;
     struct buf encoded;
@@ -90,13 +91,21 @@ static void logged_free_all(struct list *docs)
         mem_free(container_of(it, struct logged_doc, link));
 }
 
-static void families_clear(struct delta_writer *w)
+/* Drops the families that are too old to be a base at this revision. */
+static void families_sweep(struct delta_writer *w, uint64_t revision)
 {
     struct pod_family *f;
     for (size_t i = 0; (f = map_next(&w->families, &i));) {
+        if (revision - f->pod->revision <= DELTA_SIBLING_DISTANCE) continue;
+        map_del(&w->families, &f->key, sizeof f->key);
         mem_free(f->pod);
         mem_free(f);
     }
+}
+
+static void families_clear(struct delta_writer *w)
+{
+    families_sweep(w, UINT64_MAX);
     map_free(&w->families);
 }
 
@@ -189,8 +198,11 @@ void delta_writer_use(struct delta_writer *w, const struct event *e, bool is_sta
 
 void delta_writer_event(struct delta_writer *w, const struct event *e)
 {
+    bool is_removal = e->type == EVENT_REMOVED;
+    if (is_removal && part_may_be_delta(e, false)) logged_add(w, e, false)->is_void = true;
     /* Later conditions could restore the logged content, but a keyframe from the time between would lack it. */
-    if ((e->type == EVENT_CONDITION || e->type == EVENT_DELETING) && part_may_be_delta(e, true))
+    if ((is_removal || e->type == EVENT_CONDITION || e->type == EVENT_DELETING) &&
+        part_may_be_delta(e, true))
         logged_add(w, e, true)->is_void = true;
 }
 
@@ -264,6 +276,10 @@ static bool target_try_family(struct delta_target *t, uint64_t key)
 
 static void family_set(struct delta_writer *w, uint64_t key, const struct logged_doc *pod)
 {
+    if (pod->revision - w->families_swept > DELTA_SIBLING_DISTANCE) {
+        families_sweep(w, pod->revision);
+        w->families_swept = pod->revision;
+    }
     if (w->families.count >= FAMILIES_MAX) families_clear(w);
     struct pod_family *f = map_get(&w->families, &key, sizeof key);
     if (!f) {

@@ -343,6 +343,16 @@ static void too_many_families_are_all_forgotten(void **state)
     assert_string_equal(commit(&l), "1.0:d/a - - 0.1");
 }
 
+static void a_removed_object_is_forgotten(void **state)
+{
+    (void)state;
+    LEADER(l);
+    update(&l, "ns/name");
+    add(&l, EVENT_REMOVED, kind_job, "ns/name", NULL);
+    commit(&l);
+    assert_string_equal(update(&l, "ns/name"), "-");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -359,6 +369,7 @@ int main(void)
         cmocka_unit_test(the_oldest_of_too_many_objects_is_forgotten),
         cmocka_unit_test(a_pod_that_cannot_use_its_sibling_becomes_the_next_base),
         cmocka_unit_test(too_many_families_are_all_forgotten),
+        cmocka_unit_test(a_removed_object_is_forgotten),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, notation_free);
