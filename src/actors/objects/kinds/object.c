@@ -50,7 +50,7 @@ void object_decide_create(struct world *w, const struct actor *a, const struct c
     if (!admission_create(w, a, c, body, first, &admitted, &status, out)) return;
     struct event *e = decision_event(out, a, EVENT_CREATED);
     /* Interning gives equal documents the same address, so that a log entry stores each of them only once. */
-    e->body = docs_intern(&w->docs, admitted);
+    e->body = a->kind == kind_event ? admitted : docs_intern(&w->docs, admitted);
     e->status = docs_intern(&w->docs, status);
     e->node = istr_str(c->node);
     e->created_s = c->created_s;

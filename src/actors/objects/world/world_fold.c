@@ -53,7 +53,9 @@ static bool event_shares_status(const struct event *e)
 
 static struct doc *world_intern_body(struct world *w, const struct kind *kind, struct doc *body)
 {
-    if (w->borrowed) return body;
+    /* Events all differ, and can outnumber all other objects. In the table, they would slow down the sweep that frees
+     * the replaced documents of the others. */
+    if (w->borrowed || kind == kind_event) return body;
     return kind == kind_pod ? docs_intern_pod(&w->docs, body) : docs_intern(&w->docs, body);
 }
 
