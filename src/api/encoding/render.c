@@ -18,10 +18,17 @@ struct fragment {
     struct buf holes;
 };
 
-enum { FRAGMENTS = 512, FRAGMENT_DOC_MAX = 64 * 1024 };
+enum { FRAGMENTS = 512, FRAGMENT_DOC_MAX = 64 * 1024, FRAGMENTS_BYTES_MAX = 16 << 20 };
 
 /* The cache is direct-mapped, so each document has one possible entry and evicts whatever is there. */
 static _Thread_local struct fragment fragments[FRAGMENTS];
+static _Thread_local size_t fragments_bytes;
+
+/* The document counts too, because the cache may be the last to hold it. */
+static size_t fragment_bytes(const struct fragment *f)
+{
+    return f->doc ? f->doc->len + f->metadata.cap + f->spec.cap + f->rest.cap + f->holes.cap : 0;
+}
 
 static struct fragment *fragment_entry(const struct doc *d)
 {
@@ -91,9 +98,12 @@ static const struct fragment *fragment_of(struct doc *d, bool status, struct fra
 {
     struct fragment *f = d->len > FRAGMENT_DOC_MAX ? own : fragment_entry(d);
     if (f->doc == d) return f;
+    if (fragments_bytes > FRAGMENTS_BYTES_MAX) render_forget();
+    fragments_bytes -= fragment_bytes(f);
     doc_unref(f->doc);
     f->doc = f == own ? NULL : doc_ref(d);
     fragment_make(f, d, status);
+    fragments_bytes += fragment_bytes(f);
     return f;
 }
 
@@ -108,6 +118,7 @@ static void fragment_free(struct fragment *f)
 void render_forget(void)
 {
     part_json_forget();
+    fragments_bytes = 0;
     for (size_t i = 0; i < FRAGMENTS; i++) {
         doc_unref(fragments[i].doc);
         fragments[i].doc = NULL;

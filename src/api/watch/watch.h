@@ -11,10 +11,13 @@
 #include "api/encoding/status.h"
 #include "api/read/filter.h"
 #include "api/server/core_access.h"
+#include "base/burst.h"
 
 enum {
     RING_BATCHES = 4096,
     RING_CHANGES = 65536,
+    /* The limits for the replaced versions in the ring. A recording has few watches, and may run on a laptop. */
+    RING_BYTES = 64 << 20,
     RING_RECORDING_BYTES = 2 << 20,
     /* A pulling watch pauses when more than this many bytes are buffered for its client. */
     WATCH_AHEAD = 1024 * 1024,
@@ -72,6 +75,7 @@ struct watch_hub {
      * iterations of the event loop, and `dispatched` counts its changes that have been sent. */
     const struct feed_batch *dispatching;
     size_t dispatched;
+    struct burst burst;
     struct map topics;
     struct list watches, listeners;
 };

@@ -16,20 +16,35 @@
 #include "base/mem.h"
 #include "base/search.h"
 #include "proto/codec/json_forget.h"
+#include "proto/object/doc_split.h"
 
 static struct feed_batch **hub_slot(struct watch_hub *h, size_t i)
 {
     return &h->ring[(h->head + i) % RING_BATCHES];
 }
 
-/* Returns the size of the versions that only the ring keeps alive. It is limited for a recording, which has few watches
- * and may run on a laptop. Those that the ring cannot serve read the log. */
+/* The parts of an ordinary pod are not counted, because its siblings share them. Otherwise, the deletion of a large
+ * application would send slow watches to the log. */
+static size_t body_unshared_bytes(const struct doc *body)
+{
+    enum { ORDINARY_POD_BYTES = 32 << 10 };
+    return body->part_count && body->len <= ORDINARY_POD_BYTES ? doc_identity(body).n : body->len;
+}
+
+/* Estimates the size of the versions that only the ring keeps alive. */
 static size_t hub_replaced_bytes(const struct watch_hub *h, const struct feed_batch *b)
 {
     size_t bytes = 0;
-    for (size_t i = 0; h->api->options.gate->is_recording && i < b->count; i++) {
-        const struct object *old = b->changes[i].before;
-        if (old) bytes += sizeof *old + old->body->len + status_size(old->status);
+    for (size_t i = 0; i < b->count; i++) {
+        const struct object *old = b->changes[i].before, *next = b->changes[i].after;
+        if (!old) continue;
+        bytes += sizeof *old;
+        if (h->api->options.gate->is_recording) {
+            bytes += old->body->len + status_size(old->status);
+            continue;
+        }
+        if (!next || next->body != old->body) bytes += body_unshared_bytes(old->body);
+        if (!next || !status_is(next->status, old->status)) bytes += status_size(old->status);
     }
     return bytes;
 }
@@ -47,9 +62,10 @@ static void hub_drop_oldest(struct watch_hub *h)
 
 static void hub_keep(struct watch_hub *h, struct feed_batch *b)
 {
+    size_t bytes_max = h->api->options.gate->is_recording ? RING_RECORDING_BYTES : RING_BYTES;
     h->replaced_bytes += hub_replaced_bytes(h, b);
     while (h->batches && (h->batches == RING_BATCHES || h->changes + b->count > RING_CHANGES ||
-                          h->replaced_bytes > RING_RECORDING_BYTES))
+                          h->replaced_bytes > bytes_max))
         hub_drop_oldest(h);
     *hub_slot(h, h->batches++) = b;
     h->changes += b->count;
@@ -148,6 +164,14 @@ static void hub_reset(struct watch_hub *h, const struct feed_batch *b)
     authorizer_load(h->api->authorizer);
 }
 
+static void hub_clear_caches(struct watch_hub *h)
+{
+    equal_pods_forget(h->api->equal_pods);
+    known_specs_forget(h->api->known_specs);
+    render_forget();
+    json_forget();
+}
+
 /* Drops all cached old versions after an erasure. Clients that need them then read the log, from which the values have
  * been erased. */
 static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
@@ -156,10 +180,7 @@ static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
     h->first_after = h->last = b->last;
     snapshots_expire(h->api->snapshots, UINT64_MAX);
     if (h->api->converter) h->api->converter->forget(h->api->converter);
-    equal_pods_forget(h->api->equal_pods);
-    known_specs_forget(h->api->known_specs);
-    render_forget();
-    json_forget();
+    hub_clear_caches(h);
 }
 
 static void hub_batch(struct feed_listener *l, struct feed_batch *b)
@@ -259,6 +280,7 @@ enum { BOOKMARK_MS = 30 * 1000 };
 
 void watch_hub_tick(struct watch_hub *h, uint64_t now_ms)
 {
+    if (burst_has_ended(&h->burst, h->last, now_ms)) hub_clear_caches(h);
     bool not_serving = atomic_load(&h->api->options.gate->not_serving);
     list_each_safe(it, &h->watches)
     {
