@@ -31,6 +31,7 @@ struct client_command {
     struct object *object; /* An owned reference to the object for the response. */
     struct doc *notes;     /* An owned reference to the result's notes, for the response. */
     uint64_t sequence, sent_to, sent_term, sent_ms, deadline_ms;
+    uint64_t began_at; /* This master's revision when the command arrived. */
     /* The number of copies that were sent to a leader, which may have written them or may still do so. */
     unsigned undecided;
     bool sent, answered;
@@ -258,6 +259,7 @@ static void client_command_begin(struct inbox_task *n)
     late_fold_now(core);
     if (!request_id_is_given(&x->c->request))
         core->host->random(core->host, &x->c->request, sizeof x->c->request);
+    x->began_at = core->world->revision;
     x->sequence = ++core->gate.next_sequence;
     x->deadline_ms = core_now_ms(core) + COMMAND_TIMEOUT_MS;
     list_push(&core->gate.client_commands, &x->link);
@@ -298,6 +300,20 @@ void client_commands_tick(struct core_gate *g, uint64_t now_ms)
         client_command_refuse(x, 504, "Timeout",
                               "the change was committed, but this master has not applied it yet");
     }
+}
+
+uint64_t client_commands_oldest_revision(struct core_gate *g)
+{
+    /* Only client_commands is in the order of arrival. */
+    uint64_t oldest = g->core->world->revision;
+    if (!list_empty(&g->client_commands))
+        oldest = container_of(g->client_commands.next, struct client_command, link)->began_at;
+    list_each(it, &g->awaiting_apply)
+    {
+        const struct client_command *x = container_of(it, struct client_command, link);
+        if (x->began_at < oldest) oldest = x->began_at;
+    }
+    return oldest;
 }
 
 void client_commands_applied(struct core_gate *g)

@@ -50,6 +50,8 @@ void client_command_start(struct gate *gate, struct command *c, struct inbox *ho
 void client_commands_receive(struct core_gate *g, uint64_t from, struct str bytes);
 /* Completes the commands whose results this master has applied. Call it after folding entries. */
 void client_commands_applied(struct core_gate *g);
+/* Returns the revision at which the oldest unanswered command began, or the current one if there is none. */
+uint64_t client_commands_oldest_revision(struct core_gate *g);
 void client_commands_tick(struct core_gate *g, uint64_t now_ms);
 
 /* Handles a command that another master has forwarded to this one as the leader (remote_command.c). */

@@ -8,7 +8,8 @@
 
 #include <assert.h>
 
-enum { RECENT_MAX = 8192 }; /* The number of changes cached for feed_publisher_recent. */
+/* The number and the size of the versions that are cached for feed_publisher_recent. */
+enum { RECENT_MAX = 8192, RECENT_BYTES = 16 << 20 };
 /* A batch with at least this many changes indicates a busy cluster. */
 enum { BUSY_CHANGES = 8 };
 
@@ -19,10 +20,13 @@ struct feed_publisher {
     struct feed_change *pending;
     size_t count, cap;
     uint64_t first;
-    struct {
+    struct recent_version {
         uint64_t revision;
         struct object *object;
+        size_t bytes;
     } recent[RECENT_MAX];
+    size_t recent_bytes;
+    uint64_t recent_after; /* No version up to this revision is cached. */
 };
 
 struct feed_task {
@@ -97,6 +101,27 @@ bool feed_publisher_is_watched(struct feed_publisher *f)
     return false;
 }
 
+/* Replaces whatever is in the revision's slot. `o` may be NULL. */
+static void recent_put(struct feed_publisher *f, uint64_t revision, struct object *o)
+{
+    struct recent_version *slot = &f->recent[revision % RECENT_MAX];
+    size_t bytes = o ? o->body->len + status_size(o->status) : 0;
+    f->recent_bytes = f->recent_bytes - slot->bytes + bytes;
+    object_unref(slot->object);
+    *slot = (struct recent_version){revision, object_ref(o), bytes};
+}
+
+/* A version that an unanswered command may have produced stays, whatever its size, because the response needs it. */
+static void recent_limit_bytes(struct feed_publisher *f)
+{
+    if (f->recent_bytes <= RECENT_BYTES) return;
+    uint64_t newest = f->core->world->revision;
+    uint64_t unneeded = client_commands_oldest_revision(&f->core->gate);
+    if (f->recent_after + RECENT_MAX < newest) f->recent_after = newest - RECENT_MAX;
+    while (f->recent_bytes > RECENT_BYTES && f->recent_after < unneeded)
+        recent_put(f, ++f->recent_after, NULL);
+}
+
 static void feed_publisher_changed(struct subscriber *s, const struct change *c)
 {
     struct feed_publisher *f = container_of(s, struct feed_publisher, subscriber);
@@ -111,10 +136,7 @@ static void feed_publisher_changed(struct subscriber *s, const struct change *c)
         (struct feed_change){c->type, c->revision, object_ref(c->before), object_ref(c->after)};
     /* Clients do not write recorded objects, so their old versions would only take memory. */
     if (f->core->options.is_recording && (c->after ? c->after : c->before)->source_version) return;
-    size_t slot = c->revision % RECENT_MAX;
-    object_unref(f->recent[slot].object);
-    f->recent[slot].object = object_ref(c->after ? c->after : c->before);
-    f->recent[slot].revision = c->revision;
+    recent_put(f, c->revision, c->after ? c->after : c->before);
 }
 
 static void feed_publisher_entry_done(struct subscriber *s)
@@ -134,6 +156,7 @@ static void feed_publisher_entry_done(struct subscriber *s)
     b->last = w->revision;
     b->time_ms = w->time_ms;
     f->count = 0;
+    recent_limit_bytes(f);
     feed_publisher_send(f, b);
 }
 
@@ -141,6 +164,7 @@ static void feed_publisher_restored(struct subscriber *s)
 {
     struct feed_publisher *f = container_of(s, struct feed_publisher, subscriber);
     assert(!f->count);
+    f->recent_after = 0;
     struct feed_batch *b = feed_batch_new(0);
     b->reset = true;
     b->first = b->last = f->core->world->revision;
@@ -150,11 +174,7 @@ static void feed_publisher_restored(struct subscriber *s)
 
 void feed_publisher_forget(struct feed_publisher *f)
 {
-    for (size_t i = 0; i < RECENT_MAX; i++) {
-        object_unref(f->recent[i].object);
-        f->recent[i].object = NULL;
-        f->recent[i].revision = 0;
-    }
+    for (size_t i = 0; i < RECENT_MAX; i++) recent_put(f, i, NULL);
     struct feed_batch *b = feed_batch_new(0);
     b->forget = true;
     b->first = b->last = f->core->world->revision;
