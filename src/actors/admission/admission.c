@@ -470,6 +470,11 @@ struct admission *admission_new(const struct admission_options *options)
     return a;
 }
 
+void admission_forget_pods(struct admission *a)
+{
+    admission_cache_clear(&a->cache);
+}
+
 void admission_forget(struct admission *a)
 {
     admission_cache_clear(&a->cache);

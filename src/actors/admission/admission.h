@@ -42,6 +42,8 @@ void admission_free(struct admission *a);
 /* Drops the cached pod bodies and empties the role journal, so that admission holds no old documents. It is called
  * after an erasure. */
 void admission_forget(struct admission *a);
+/* Drops only the cached results for pods, which affects no decision. */
+void admission_forget_pods(struct admission *a);
 
 bool admission_lacks_controllers(const struct admission *a);
 /* Returns a new reference to the body of a new Node, after the plugin TaintNodesByCondition. `status` may be NULL. */

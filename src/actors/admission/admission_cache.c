@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-enum { CACHE_MAX = 4096 };
+enum { CACHE_MAX = 4096, CACHE_BYTES_MAX = 32 << 20 };
 
 struct cached_admission {
     struct digest key;
@@ -43,7 +43,7 @@ bool admission_cache_find(const struct admission_cache *c, istr ns, const struct
 void admission_cache_keep(struct admission_cache *c, istr ns, const struct digest *key,
                           struct admitted_pod result)
 {
-    if (c->count >= CACHE_MAX) admission_cache_clear(c);
+    if (c->count >= CACHE_MAX || c->bytes >= CACHE_BYTES_MAX) admission_cache_clear(c);
     struct cached_namespace *cn = cached_namespace_of(c, ns);
     if (!cn) {
         cn = mem_new(struct cached_namespace);
@@ -54,6 +54,7 @@ void admission_cache_keep(struct admission_cache *c, istr ns, const struct diges
     *kept = (struct cached_admission){*key, admitted_ref(result)};
     map_put(&cn->by_given, &kept->key, sizeof kept->key, kept);
     c->count++;
+    c->bytes += result.body->len;
 }
 
 static size_t recent_slot(const struct doc *given)
@@ -94,6 +95,7 @@ void admission_cache_drop_namespace(struct admission_cache *c, istr ns)
         if (c->recent[i].ns == ns) recent_clear(&c->recent[i]);
     struct cached_admission *kept;
     for (size_t i = 0; (kept = map_next(&cn->by_given, &i)); c->count--) {
+        c->bytes -= kept->result.body->len;
         admitted_unref(kept->result);
         mem_free(kept);
     }

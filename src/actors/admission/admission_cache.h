@@ -13,7 +13,7 @@ enum { ADMISSION_RECENT = 64 };
 
 struct admission_cache {
     struct map namespaces; /* Maps a namespace to its results for reduced bodies (pod_input.h). */
-    size_t count;
+    size_t count, bytes;
     /* The results for whole bodies, found by their address. A controller sends the same document for all pods of a
      * template, so a match by address avoids reducing and hashing it. */
     struct recent_admission {

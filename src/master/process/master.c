@@ -102,6 +102,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     room_job_tick(&m->room, &m->pool.bulk);
     backup_job_tick(&m->backups, &m->core);
     backup_watch_tick(&m->backup_watch, &m->backups, &m->core);
+    spare_memory_sweep(&m->spare_memory, m->core.world, m->host.monotonic_ms(&m->host));
     spare_memory_tick(&m->spare_memory, &m->pool.bulk, m->host.monotonic_ms(&m->host));
 }
 
@@ -441,6 +442,7 @@ static bool master_was_removed(const struct master *m)
 int master_run(const struct master_options *options, struct error *err)
 {
     wipe_when_freed = true;
+    spare_memory_limit_heaps(options->core.is_recording);
     struct master *m = mem_new(struct master);
     m->options = *options;
     m->host = real_host();

@@ -1,5 +1,7 @@
 #include "master/process/spare_memory.h"
 
+#include "actors/admission/admission.h"
+#include "base/clock.h"
 #include "base/mem.h"
 
 #include <malloc.h>
@@ -7,6 +9,24 @@
 #include <unistd.h>
 
 enum { EVERY_MS = 2000, MIB = 1 << 20, GROWTH = 32 * MIB, STEADY = MIB };
+
+/* Once it has seen large blocks, glibc lets each thread keep up to 64 MiB there, which malloc_trim does not return. A
+ * master keeps enough to handle a large object without page faults. To a recorder, the memory matters more. */
+void spare_memory_limit_heaps(bool is_recording)
+{
+    int kept = is_recording ? MIB / 4 : 4 * MIB;
+    mallopt(M_MMAP_THRESHOLD, kept);
+    mallopt(M_TRIM_THRESHOLD, kept);
+}
+
+/* Folding sweeps too, but only for as long as there are writes. */
+void spare_memory_sweep(struct spare_memory *s, struct world *w, uint64_t now_ms)
+{
+    enum { SLOTS_A_HEARTBEAT = 1024 };
+    if (burst_has_ended(&s->burst, w->revision, now_ms) && w->admission)
+        admission_forget_pods(w->admission);
+    docs_sweep(&w->docs, SLOTS_A_HEARTBEAT);
+}
 
 /* Returns the resident memory of the process, excluding file-backed pages. */
 static size_t allocated_bytes(void)
@@ -24,7 +44,10 @@ static void spare_memory_work(struct bulk_job *job)
     struct spare_memory *s = container_of(job, struct spare_memory, job);
     if (s->store) store_unmap_pages(s->store);
     if (!s->trims) return;
+    int64_t began_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
     malloc_trim(0);
+    /* Other threads may have to wait for a trim, so each microsecond of it earns a millisecond of pause. */
+    s->trim_due_ms = s->due_ms + (uint64_t)(clock_read_us(CLOCK_THREAD_CPUTIME_ID) - began_us);
     atomic_store(&s->remaining, allocated_bytes());
 }
 
@@ -45,7 +68,9 @@ void spare_memory_tick(struct spare_memory *s, struct bulk *bulk, uint64_t now_m
 {
     if (s->running || now_ms < s->due_ms) return;
     s->due_ms = now_ms + EVERY_MS;
-    s->trims = spare_memory_due(s, allocated_bytes());
+    size_t resident = allocated_bytes();
+    bool is_regular = now_ms >= s->trim_due_ms && resident <= s->last + STEADY;
+    s->trims = spare_memory_due(s, resident) || is_regular;
     s->running = true;
     s->job = (struct bulk_job){spare_memory_work, spare_memory_done};
     bulk->submit(bulk, &s->job);

@@ -6,6 +6,7 @@
 #include "history/retention/policy.h"
 #include "kube/validation/validate.h"
 #include "master/master.h"
+#include "master/process/spare_memory.h"
 #include "recorder/audit/audit_feed.h"
 #include "recorder/secrets/digest_key.h"
 #include "setup/master/master_args.h"
@@ -13,7 +14,6 @@
 #include "setup/record/record_dir.h"
 #include "terminal/print.h"
 
-#include <malloc.h>
 #include <pthread.h>
 #include <unistd.h>
 
@@ -141,20 +141,11 @@ static int record_prepare_audit(struct record_args *args, struct error *err)
     return args->source.has_audit ? audit_feed_open(&options, err) : 0;
 }
 
-/* Once it has seen large blocks, glibc lets each thread keep tens of megabytes that it has freed. Fixed limits return
- * them to the system, which matters more to a recorder than the time for getting them back. */
-static void record_limit_free_memory(void)
-{
-    enum { KEPT_BYTES = 256 << 10 };
-    mallopt(M_MMAP_THRESHOLD, KEPT_BYTES);
-    mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
-}
-
 int record_run(struct record_args *args, struct error *err)
 {
     static struct recording r;
     r.args = args;
-    record_limit_free_memory();
+    spare_memory_limit_heaps(true);
     int rc = exclusions_compile(&args->source.exclusions, err);
     if (!rc) rc = record_dir_open(args, &r.dir, err);
     if (!rc) rc = record_choose_retention(&r, err);
