@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "base/str.h"
+#include "net/tls/key_list.h"
 #include "node/node.h"
 #include "setup/local/cluster_create.h"
 #include "setup/local/cluster_start.h"
@@ -18,6 +19,7 @@
 #include "setup/master/setting_args.h"
 #include "setup/settings/settings_call.h"
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -50,6 +52,26 @@ static int open_existing(struct cluster_dir *d, const struct settings_given *giv
     return rc;
 }
 
+static void *up_make_key(void *list)
+{
+    key_list_make_key(list, KEY_RSA);
+    return NULL;
+}
+
+/* Most of the time to start goes into two RSA keys, so the one for service accounts is made on another thread. */
+static int up_create(struct cluster_dir *d, const char *path, const struct cluster_settings *wanted,
+                     struct error *err)
+{
+    mem_auto char *file = mem_printf("%s/pki/accounts.key", path);
+    key_list_auto struct key_list key = {0};
+    pthread_t thread;
+    bool makes_key = !files_exists(file) && pthread_create(&thread, NULL, up_make_key, &key) == 0;
+    int rc = cluster_dir_open(d, path, wanted, err);
+    if (!makes_key) return rc;
+    pthread_join(thread, NULL);
+    return rc || files_exists(file) ? rc : key_list_save(&key, file, err);
+}
+
 /* The ports are checked before the directory is created, because a cluster's port cannot be changed afterwards.
  * Creates the cluster if it does not exist, and otherwise applies the options that can still be changed. Returns
  * E_CONFLICT if an option is rejected or a port is in use. In that case, nothing is created, changed or started. */
@@ -62,7 +84,7 @@ static int cluster_open(struct cluster_dir *d, const char *path, const struct se
     struct cluster_settings wanted = settings_new(given);
     struct cluster_dir planned = {.path = (char *)path, .settings = wanted};
     rc = ports_check(&planned, &none, err);
-    return rc ? rc : cluster_dir_open(d, path, &wanted, err);
+    return rc ? rc : up_create(d, path, &wanted, err);
 }
 
 static void node_argv(const struct cluster_dir *d, unsigned k, struct arg_list *a)
