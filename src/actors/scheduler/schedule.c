@@ -6,8 +6,8 @@
 #include "actors/controllers/common/controller.h"
 #include "base/backoff.h"
 
-/* Blocked groups are retried when a change may have freed capacity, but at most once every WAIT_MS, and in any case
- * every RETRY_MS. A pod whose binding was rejected is retried after WAIT_MS. If admission keeps rejecting it, that
+/* Blocked groups are retried when a change may have freed capacity, after at most WAIT_MS (schedule_wait_ms), and in any
+ * case every RETRY_MS. A pod whose binding was rejected is retried after WAIT_MS. If admission keeps rejecting it, that
  * delay doubles up to WAIT_MAX_MS. */
 enum { WAIT_MS = 1000, WAIT_MAX_MS = 8000, RETRY_MS = 30000 };
 
@@ -19,6 +19,10 @@ enum { WORK_PER_S = 2000000, WORK_BURST = 200000 };
 enum { VIEW_SLOTS_PER_TURN = 8 };
 
 const struct rate_limit schedule_rate = {.per_s = WORK_PER_S, .burst = WORK_BURST};
+
+/* Retries that find no node may take this much of each second before the next ones wait. */
+enum { RETRY_WORK = 20 * WORK_PER_MS, RETRY_WORK_MIN = WORK_PER_MS / 200 };
+const struct rate_limit schedule_retry_rate = {.per_s = RETRY_WORK, .burst = 2 * RETRY_WORK};
 
 void pod_report_bound(struct scheduler *s, const struct result *r)
 {
@@ -96,6 +100,7 @@ static unsigned pod_group_yield(struct scheduler *s, struct pod_group *group)
     devices_resume(s);
     queue_block(&s->queue, group);
     s->helped = true;
+    rate_limit_spend(&s->retries, s->retries.burst);
     return 0;
 }
 
@@ -128,6 +133,7 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
                     preemption_possible(&s->preemption, pod) && !devices_problem(pod);
     bool may = preempts && (!tried || preemption_may_help_now(&s->preemption, pod, since));
     if (may && coverage_is_stale(s)) return 0;
+    if (may) preemption_touch_budgets(&s->preemption); /* This attempt covers those changes. */
     group->tried = index < 0;
     group->tried_at = s->placer.nodes.sequence;
     if (index >= 0) {
@@ -147,11 +153,14 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     return moved + evict_holder(s, p);
 }
 
-/* A claim is deallocated a moment after its pod has gone, and by then the pod's replacement is often blocked. Unless
- * there are many groups to retry, the device should not stay idle for a second. */
-static uint64_t schedule_wait_ms(const struct scheduler *s)
+/* Returns the pause between two retries of the blocked groups. There is none while retries are cheap.
+ *
+ * A claim is deallocated a moment after its pod has gone, and by then the pod's replacement is often blocked. Unless
+ * there are many groups to retry, the device should not stay idle for a second, even if retries are expensive. */
+static uint64_t schedule_wait_ms(struct scheduler *s, uint64_t now_ms)
 {
     enum { GROUPS_PER_MS = 4 };
+    if (rate_limit_available(&s->retries, now_ms) >= RETRY_WORK) return 0;
     uint64_t ms = s->queue.groups.count / GROUPS_PER_MS;
     return s->devices.has_freed && ms < WAIT_MS ? ms : WAIT_MS;
 }
@@ -169,7 +178,8 @@ static void schedule_retry(struct scheduler *s, uint64_t now_ms)
     bool again = s->helped && !queue_first(&s->queue);
     /* Retry immediately if preemption has freed a claim, so that the preemptor is tried before the victim's
      * replacement. */
-    if (!s->claim_freed && now_ms < s->woken_ms + (again ? schedule_wait_ms(s) : RETRY_MS)) return;
+    if (!s->claim_freed && now_ms < s->woken_ms + (again ? schedule_wait_ms(s, now_ms) : RETRY_MS))
+        return;
     s->helped = s->claim_freed = s->devices.has_freed = false;
     s->woken_ms = now_ms;
     s->is_waking = true;
@@ -181,6 +191,12 @@ static void schedule_wake(struct scheduler *s)
     while (s->is_waking && queue_wake(&s->queue))
         if (system_turn_is_over(s->system)) return;
     s->is_waking = false;
+}
+
+static uint64_t schedule_read_cost(struct scheduler *s)
+{
+    struct host *host = system_host(s->system);
+    return host->cost ? host->cost(host) : s->placer.work * WORK_LOOKUP;
 }
 
 void schedule_turn(struct subscriber *sub, uint64_t now_ms)
@@ -200,9 +216,13 @@ void schedule_turn(struct subscriber *sub, uint64_t now_ms)
     while (left && !s->is_waking && s->placer.work < before + allowed &&
            (p = queue_first(&s->queue))) {
         uint64_t examined = s->placer.work++;
+        bool is_retry = p->group->tried || p->nominated;
+        uint64_t cost_before = is_retry ? schedule_read_cost(s) : 0;
         unsigned sent = pod_schedule(s, p);
         left -= sent < left ? sent : left;
         work_add((s->placer.work - examined) * WORK_LOOKUP);
+        if (is_retry && !sent)
+            rate_limit_spend(&s->retries, RETRY_WORK_MIN + schedule_read_cost(s) - cost_before);
         if (system_turn_is_over(s->system)) break;
     }
     /* This part of the work budget is reserved for placing pods, so reports cannot use it. */

@@ -214,6 +214,7 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
     s->counts.times.scale = s->counts.searches.scale = &histogram_waits;
     for (unsigned i = 0; i < ATTEMPT_RESULTS; i++) s->counts.attempts[i].scale = &histogram_waits;
     s->work = schedule_rate;
+    s->retries = schedule_retry_rate;
     s->commands = report_rate;
     s->who = istr_of("system:kube-scheduler");
     s->recorder = recorder_new(system, "default-scheduler", s->who);

@@ -85,6 +85,7 @@ struct scheduler {
     bool is_waking;    /* Only some of the blocked groups have been made ready so far. */
     uint64_t woken_ms; /* The time at which the blocked groups were last retried. */
     struct rate_limit work;     /* Limits the rate at which nodes are examined. */
+    struct rate_limit retries;  /* Measures the work of retries that have found no node. */
     struct rate_limit commands; /* Limits the rate at which unschedulable pods are reported. */
     struct volume_index volumes;
     struct driver_index drivers;
@@ -147,7 +148,7 @@ unsigned evict_holder(struct scheduler *s, struct pending *p);
  * nomination. Returns the number of commands sent. */
 unsigned evict_again(struct scheduler *s, struct pending *p);
 
-extern const struct rate_limit schedule_rate;
+extern const struct rate_limit schedule_rate, schedule_retry_rate;
 /* Binds the pod to this node, either immediately or once its claims have volumes there. */
 void pod_bind(struct scheduler *s, struct pending *p, istr node);
 void pod_send_binding(struct scheduler *s, struct pending *p);

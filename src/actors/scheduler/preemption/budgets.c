@@ -4,6 +4,7 @@
 
 static void budget_free(struct budget_cover *c)
 {
+    list_remove(&c->changed_link);
     selector_free(c->selector);
     mem_free(c);
 }
@@ -42,6 +43,7 @@ struct budget_cover *budgets_put(struct budgets *b, const struct object *budget,
         c = mem_new(struct budget_cover);
         c->uid = *uid;
         list_init(&c->guards);
+        list_init(&c->changed_link);
         map_put(&b->by_uid, &c->uid, sizeof c->uid, c);
     }
     *reselects = budget_read_selector(b, c, budget);

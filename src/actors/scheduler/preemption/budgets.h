@@ -11,8 +11,9 @@ struct budget_cover {
     struct uid uid;
     /* The list of struct guard, with one for each pod that the budget covers. */
     struct list guards;
-    int64_t allowed; /* The budget's status.disruptionsAllowed. */
-    int64_t desired; /* The budget's status.desiredHealthy. */
+    struct list changed_link; /* The link in preemption.changed_budgets. */
+    int64_t allowed;          /* The budget's status.disruptionsAllowed. */
+    int64_t desired;          /* The budget's status.desiredHealthy. */
     /* The number of covered pods that are on a node and are not terminating. */
     int64_t running;
     /* The last node evaluation (budgets.look) that involved this budget. `left` is the number of disruptions still

@@ -13,6 +13,7 @@ void preemption_init(struct preemption *e, struct placer *placer)
 {
     *e = (struct preemption){.placer = placer};
     list_init(&e->recent);
+    list_init(&e->changed_budgets);
 }
 
 static void preemption_forget(struct preemption *e, struct victim_ranking *c)
@@ -78,19 +79,27 @@ static void preemption_touch(struct preemption *e, uint32_t node)
     if (e->ranking_count) node_table_touch(&e->placer->nodes, node);
 }
 
-/* Re-evaluates the nodes that have pods of this budget after its allowance changed. That is unnecessary if both the old
- * and the new allowance cover all its pods on any one node, or if both permit no eviction. */
-static void budget_left_changed(struct preemption *e, const struct budget_cover *c, int64_t before)
+/* Notes that the nodes with pods of this budget must be ranked again, because its allowance changed. That is unnecessary
+ * if both the old and the new allowance cover all its pods on any one node, or if both permit no eviction. */
+static void budget_left_changed(struct preemption *e, struct budget_cover *c, int64_t before)
 {
     int64_t now = budget_left(c);
     if (now == before || (now < before ? now : before) >= c->most || (now <= 0 && before <= 0))
         return;
-    list_each(it, &c->guards)
-    {
-        /* A ranking that is behind by more changes than there are nodes is rebuilt anyway. */
-        if (!e->ranking_count || e->budget_touches > e->placer->nodes.count) return;
-        e->budget_touches++;
-        preemption_touch(e, container_of(it, struct guard, link)->node);
+    if (e->ranking_count && list_empty(&c->changed_link))
+        list_push(&e->changed_budgets, &c->changed_link);
+}
+
+void preemption_touch_budgets(struct preemption *e)
+{
+    uint64_t touches = 0;
+    for (struct list *link; (link = list_shift(&e->changed_budgets));) {
+        list_each(it, &container_of(link, struct budget_cover, changed_link)->guards)
+        {
+            /* A ranking that is behind by more changes than there are nodes is rebuilt anyway. */
+            if (touches++ > e->placer->nodes.count) break;
+            preemption_touch(e, container_of(it, struct guard, link)->node);
+        }
     }
 }
 
@@ -156,7 +165,7 @@ bool preemption_budget_changed(struct preemption *e, const struct object *before
     }
     int64_t left;
     bool reselects;
-    const struct budget_cover *c = budgets_put(&e->budgets, after, &left, &reselects);
+    struct budget_cover *c = budgets_put(&e->budgets, after, &left, &reselects);
     if (!reselects) budget_left_changed(e, c, left);
     return reselects;
 }
@@ -244,7 +253,7 @@ int64_t preemption_best(struct preemption *e, const struct pod_view *pod)
     struct preemption_input in = preemption_input_for(e, pod);
     if (pod->only_node) return preemption_only(e, &in, pod);
     struct victim_ranking *c = preemption_ranking(e, pod);
-    e->budget_touches = 0;
+    preemption_touch_budgets(e);
     e->placer->work += victim_ranking_catch_up(c, &in, pod, &e->victims);
     int64_t node = victim_ranking_best(c);
     if (node >= 0) victims_choose(&in, (uint32_t)node, pod, &e->victims);

@@ -17,8 +17,8 @@ struct preemption {
     struct map rankings; /* Maps a victim_ranking_id to its struct victim_ranking. */
     struct list recent;  /* The rankings, most recently used first. */
     uint32_t ranking_count;
-    /* The number of nodes that budgets have logged as changed since a ranking was last used. */
-    uint64_t budget_touches;
+    /* The budgets whose allowance has changed since a ranking was last used. */
+    struct list changed_budgets;
     struct victims victims; /* The victims on the node that was evaluated last. */
 };
 
@@ -71,3 +71,6 @@ bool preemption_may_help_now(struct preemption *e, const struct pod_view *pod, u
 /* Appends the reason why preemption does not help, in Kubernetes' wording: " preemption: 0/5 nodes are available: ...".
  * This examines all pods of lower priority. */
 void preemption_explain(struct preemption *e, const struct pod_view *pod, struct buf *out);
+/* Logs the nodes of budgets with a new allowance as changed, which preemption_best does anyway. An allowance decides
+ * which node is best, but not whether there is one, so the retry of a pod that fits nowhere need not examine them. */
+void preemption_touch_budgets(struct preemption *e);

@@ -59,6 +59,21 @@ static void room_of_a_removed_pod_is_used(void **state)
     sched_close(&p);
 }
 
+static void a_waiting_pod_needs_no_timer_to_take_new_room(void **state)
+{
+    (void)state;
+    struct sched_fixture p = sched_open();
+    static const char *const names[] = {"a", "b", "c"};
+    for (size_t i = 0; i < COUNT_OF(names); i++) sched_create_cpu_pod(&p, names[i], "3", NULL);
+    sched_advance(&p, 100);
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        sched_create_node(&p, names[i], ROOM, NULL, NULL);
+        fixture_settle(p.fixture);
+        assert_int_equal(scheduler_pending(p.scheduler), COUNT_OF(names) - i - 1);
+    }
+    sched_close(&p);
+}
+
 static void a_finished_pod_takes_no_room(void **state)
 {
     (void)state;
@@ -223,6 +238,7 @@ int main(void)
         cmocka_unit_test(a_pod_is_placed_and_gets_an_event),
         cmocka_unit_test(a_pod_that_fits_nowhere_gets_one_explanation),
         cmocka_unit_test(room_of_a_removed_pod_is_used),
+        cmocka_unit_test(a_waiting_pod_needs_no_timer_to_take_new_room),
         cmocka_unit_test(a_finished_pod_takes_no_room),
         cmocka_unit_test(a_resized_pod_counts_with_its_largest_requests),
         cmocka_unit_test(an_uncordoned_node_and_a_grown_node_are_used),

@@ -218,8 +218,8 @@ static void a_nomination_ends_with_its_node(void **state)
     fixture_edit(p.fixture, kind_node, "n1", "spec.unschedulable", "true");
     sched_advance(&p, 2000);
     assert_nominated(&p, "a", "");
-    sched_create_node(&p, "n2", SMALL, NULL, NULL);
     sched_create_cpu_pod(&p, "v2", "4", "'nodeName':'n2'");
+    sched_create_node(&p, "n2", SMALL, NULL, NULL);
     sched_advance(&p, 3000);
     assert_nominated(&p, "a", "n2");
     assert_true(ends(&p, "v2"));
