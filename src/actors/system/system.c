@@ -33,6 +33,7 @@ struct system *system_new(const struct system_options *options)
         s->options.service_range_count = 1;
     }
     s->world = options->world;
+    s->own_writes = rate_limit_full(PACE_BUSY_EVENTS_PER_S, 2 * PACE_BUSY_BURST);
     s->admission = admission_new(&(struct admission_options){
         .world = s->world,
         .issuer = options->token_issuer,

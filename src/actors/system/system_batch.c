@@ -48,9 +48,16 @@ void batch_add(struct system *s, struct command *c, const struct decision *d)
                 memcmp(&s->open_txn.request, &txn.request, sizeof txn.request) == 0;
     if (!same) entry_txn(&s->open, &txn);
     s->open_txn = txn;
+    size_t size_before = entry_size(&s->open);
     for (unsigned i = 0; i < d->count; i++) entry_event(&s->open, &d->events[i]);
     list_push(&s->open_commands, &c->link);
-    if (request_id_is_given(&c->request)) batch_count_client(s);
+    if (request_id_is_given(&c->request)) {
+        batch_count_client(s);
+        return;
+    }
+    s->open_has_step |= c->kind != kind_event;
+    rate_limit_spend(&s->own_writes,
+                     d->count + (entry_size(&s->open) - size_before) / PACE_EVENT_BYTES);
 }
 
 static void batch_reset(struct system *s)
@@ -61,6 +68,7 @@ static void batch_reset(struct system *s)
     s->open_time_ms = 0;
     s->open_txn = (struct txn){0};
     s->open_clients = 0;
+    s->open_has_step = false;
     s->held_until_ms = 0;
 }
 
@@ -88,7 +96,8 @@ static void batch_await_clients(struct system *s, const struct list *answered)
 
 bool batch_waits(struct system *s, uint64_t now_ms)
 {
-    if (now_ms >= s->held_until_ms || s->open_clients >= s->awaited_clients ||
+    bool delays_step = !pace_is_busy(s, now_ms) && s->open_has_step && !s->open_clients;
+    if (delays_step || now_ms >= s->held_until_ms || s->open_clients >= s->awaited_clients ||
         entry_size(&s->open) >= s->options.batch_bytes / 4 || batch_full(s))
         s->held_until_ms = 0;
     return s->held_until_ms != 0;

@@ -5,7 +5,9 @@
 #include "actors/admission/rule_index.h"
 #include "actors/objects/command/review.h"
 #include "actors/objects/kinds/decide.h"
+#include "actors/system/pace.h"
 #include "actors/system/system.h"
+#include "base/rate_limit.h"
 
 /* The accounting of the current system_turn. All costs are readings of host.cost. */
 struct turn {
@@ -53,6 +55,10 @@ struct system {
     /* The time at which a client was last answered, and how many entries with client commands preceded that without a
      * pause (see SYSTEM_STEADY_MS). */
     uint64_t client_answered_ms, steady_entries;
+    /* Measures the writes that do not come from clients (pace_is_busy). */
+    struct rate_limit own_writes;
+    /* The next entry has such a write, and it is not just an Event, so a controller or a node may wait for it. */
+    bool open_has_step;
     uint32_t backlog_count, uncounted_count, report_count, in_flight_events;
     /* The reviews in progress (struct review_ticket), ordered by deadline. */
     struct list reviewed;

@@ -15,9 +15,9 @@ struct controller_times {
     uint32_t eviction_burst;
     uint32_t evictions_per_s; /* The sustained rate of pod evictions. The default is 100. */
     /* The minimum interval between two status writes of one ReplicaSet, DaemonSet, ResourceQuota or
-     * PodDisruptionBudget. The default is 100. */
+     * PodDisruptionBudget under load (actors/system/pace.h). The default is 100. */
     uint32_t status_every_ms;
-    /* The minimum interval between two writes of one Endpoints object. The default is 500. */
+    /* The minimum interval between two writes of one Endpoints object under load. The default is 500. */
     uint32_t endpoints_every_ms;
     /* The age at which Event objects are removed. The default is 3,600,000. */
     uint32_t event_ttl_ms;

@@ -1,6 +1,7 @@
 #include "actors/controllers/common/work_queue.h"
 
 #include "actors/controllers/common/controller.h"
+#include "actors/system/pace.h"
 #include "base/backoff.h"
 #include "base/mem.h"
 #include "proto/schema/kind_holds.h"
@@ -157,18 +158,25 @@ void work_item_send(struct work_item *item, struct command *c)
     if (!c->cause) c->cause = item->cause;
     c->done = on_answer;
     c->data = item;
+    struct work_queue *q = item->queue;
+    /* The commands of one reconciliation count as one write. */
+    if (item->in_flight <= 1)
+        item->paused_until_ms =
+            pace_next_write(q->system, &item->rested_ms, q->pause_ms, q->now_ms);
     item->in_flight++;
-    item->queue->in_flight++;
-    item->paused_until_ms = item->queue->now_ms + item->queue->pause_ms;
-    system_send(item->queue->system, c);
+    q->in_flight++;
+    system_send(q->system, c);
 }
 
 void work_item_done(struct work_item *item)
 {
     /* An item whose commands completed synchronously must also be kept until its pause is over. */
-    if (work_item_has_sent(item) || item->paused_until_ms > item->queue->now_ms)
+    if (work_item_has_sent(item) || item->paused_until_ms > item->queue->now_ms) {
         item_answered(item);
-    else if (list_empty(&item->delay.link))
+        return;
+    }
+    if (item->rested_ms > item->queue->now_ms) work_item_requeue_at(item, item->rested_ms);
+    if (list_empty(&item->delay.link))
         item_free(item);
     else
         item->in_flight = 0, item->is_retry = false;

@@ -26,7 +26,7 @@ struct work_queue {
     /* Called for each command that was applied or rejected, before its item is due again. It is not called for failures
      * that say nothing about the command itself, such as a leader change. It may be NULL. */
     work_answered_fn *answered;
-    /* The minimum time between an item's last command and its next reconciliation, regardless of any changes. */
+    /* The minimum time between an item's last command and its next reconciliation under load (pace_next_write). */
     uint32_t pause_ms;
     uint32_t in_flight; /* The number of commands, across all items, that have not completed. */
     /* Nothing is queued until the controller leads, because it then queues all objects anyway. */
@@ -51,7 +51,8 @@ struct work_item {
     /* The time at which the item became due. It is 0 if the item is not due, or if it was queued with a delay. */
     uint64_t added_ms;
     uint64_t paused_until_ms;
-    uint64_t cause; /* The revision of the last change for which the item was queued. */
+    uint64_t rested_ms; /* The state of pace_next_write, for which the item is kept until then. */
+    uint64_t cause;     /* The revision of the last change for which the item was queued. */
     /* The number of the item's commands that have not completed, plus one while the item is being reconciled. */
     uint32_t in_flight;
     bool failed; /* A command of the current attempt has failed. */

@@ -2,6 +2,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
+#include "actors/system/pace.h"
 #include "base/mem.h"
 #include "kube/defaults/adjust.h"
 #include "proto/object/object_fields.h"
@@ -142,7 +143,8 @@ static void write_status(struct daemon_turn *t)
     struct command *c =
         command_on_version(COMMAND_STATUS, t->object, t->item->queue->user, t->item->cause);
     c->status = status;
-    t->set->next_status_ms = t->now_ms + t->controller->status_every_ms;
+    t->set->next_status_ms = pace_next_write(t->item->queue->system, &t->set->rested_ms,
+                                             t->controller->status_every_ms, t->now_ms);
     work_item_send(t->item, c);
 }
 

@@ -76,6 +76,7 @@ struct daemon_set {
     /* The number of Events about created or deleted pods that may still be recorded for this reconciliation. */
     uint32_t events_left;
     uint64_t next_status_ms; /* The status is not written before this time. */
+    uint64_t rested_ms;      /* The state of pace_next_write. */
 };
 
 struct daemon_sets { /* The state of the DaemonSet controller. */

@@ -4,6 +4,7 @@
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "actors/controllers/replicaset/replicaset.h"
+#include "actors/system/pace.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
 
@@ -140,6 +141,20 @@ static bool waits_for_old_pods(struct deployments *d, const struct object *o,
     return false;
 }
 
+/* Under load, the status waits for those of the ReplicaSets that have just been changed. */
+static bool status_waits(struct deployments *d, struct work_item *item, const struct object *o,
+                         const struct rollout *rollout)
+{
+    struct set_index *index = dependents_state(&d->sets, o);
+    bool waits = !rollout->observed &&
+                 pace_holds(d->reconciler.system, &index->held_until_ms, item->queue->now_ms);
+    if (waits)
+        work_item_requeue_at(item, index->held_until_ms);
+    else
+        index->held_until_ms = 0;
+    return waits;
+}
+
 /* Performs one step of a rollout, which either changes the ReplicaSets or writes their state to the Deployment's
  * status. The completion of the commands, and every change of a ReplicaSet, triggers the next step. */
 static void deployment_reconcile(struct reconciler *r, struct work_item *item)
@@ -157,6 +172,7 @@ static void deployment_reconcile(struct reconciler *r, struct work_item *item)
         rollout_plan(&rollout);
         if (carry_out(r, item, o, &rollout)) return;
     }
+    if (status_waits(d, item, o, &rollout)) return;
     int64_t check_s = 0;
     struct doc *status = deployment_status(o, &rollout, controller_wall_s(r->system), &check_s);
     if (!o->deleted_s && (rollout.paused || progress_is_complete(&rollout, status)))

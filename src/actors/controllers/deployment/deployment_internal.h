@@ -35,6 +35,7 @@ struct set_index {
     struct ident_set busy; /* The ReplicaSets for which rollout_set_is_idle is false. */
     /* The ReplicaSets that are not being deleted, with their revision numbers as keys. */
     struct ident_set history;
+    uint64_t held_until_ms; /* The state of pace_holds for the Deployment's status. */
 };
 
 /* --- set_index.c --- */

@@ -129,8 +129,11 @@ struct doc *progress_update(const struct object *deployment, const struct rollou
     if (r->paused) return status;
     bool first = doc_condition(status, progressing).type == MP_END;
     if (current->object && (first || is_new(deployment, current))) {
-        *check_s = deadline_s + 1;
-        return note_replica_set(status, current, first && !is_new(deployment, current), now_s);
+        status = note_replica_set(status, current, first && !is_new(deployment, current), now_s);
+        if (!r->observed || !progress_is_complete(r, status)) {
+            *check_s = deadline_s + 1;
+            return status;
+        }
     }
     return note_progress(deployment, r, status, deadline_s, now_s, check_s);
 }

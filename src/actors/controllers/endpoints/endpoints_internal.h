@@ -59,6 +59,7 @@ struct service {
     struct doc *endpoints_sent;
 
     struct service_pass pass;
+    uint64_t held_until_ms; /* The state of pace_holds for the first pass. */
     /* Whether anything has changed since the last pass began, and the log time of the first such change or 0. */
     bool has_changed;
     int64_t since_ms;

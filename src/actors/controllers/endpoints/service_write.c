@@ -1,6 +1,7 @@
 /* Makes the passes that write the Endpoints and the EndpointSlices of a Service. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
+#include "actors/system/pace.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 
@@ -109,8 +110,22 @@ static bool pass_continue(struct service *s, struct work_item *item)
     return (left & LEAVES_SLICES) || slices_write(s, item);
 }
 
+/* A new Service usually arrives together with its pods. Under load, it waits for them, which saves writing empty
+ * Endpoints and creating and deleting a placeholder slice. */
+static bool waits_for_first_pods(struct service *s, struct work_item *item)
+{
+    struct reconciler *r = &s->controller->reconciler;
+    return !(r->left & LEAVES_ENDPOINTS) &&
+           !world_get(r->world, kind_endpoints, item->ns, object_name(s->object)) &&
+           pace_holds(r->system, &s->held_until_ms, item->queue->now_ms);
+}
+
 void service_write(struct service *s, struct work_item *item)
 {
+    if (waits_for_first_pods(s, item)) {
+        item->paused_until_ms = s->held_until_ms;
+        return;
+    }
     uint64_t now_ms = item->queue->now_ms;
     bool is_done = pass_continue(s, item);
     /* The queue's pause belongs between two passes, and not between the turns of one. */

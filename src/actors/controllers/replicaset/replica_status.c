@@ -2,6 +2,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/replicaset/replicaset_internal.h"
+#include "actors/system/pace.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 
@@ -45,30 +46,54 @@ static void on_answer(struct command *command, const struct result *r)
     s->status_in_flight = false;
     s->status_refusals = result_calls_for_backoff(r) ? s->status_refusals + 1 : 0;
     if (s->status_refusals) s->next_status_ms = c->now_ms + command_backoff_ms(s->status_refusals);
-    if (s->owner.object)
-        delay_queue_add_at(&c->queue, &s->queue_item,
-                           r->http < 400 ? s->next_status_ms : c->now_ms + 1000);
+    if (s->owner.object && r->http < 400)
+        delay_queue_add(&c->queue, &s->queue_item);
+    else if (s->owner.object)
+        delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + 1000);
     replica_set_release(s);
+}
+
+static bool is_settled(const struct replica_set *s)
+{
+    return s->active == s->replicas && s->ready == s->active && !s->ending;
+}
+
+/* Returns the earliest time at which the status may be written. Under load, a change of the spec gets one status if the
+ * pods follow it quickly. That delay is safe, because a rollout takes no step before the generation is observed. */
+static uint64_t status_due_ms(struct replica_set *s)
+{
+    struct replica_controller *c = s->controller;
+    const struct object *o = s->owner.object;
+    if (s->status_refusals ||
+        mp_i64(status_path(o->status, "observedGeneration"), 0) >= o->generation)
+        return s->next_status_ms;
+    if (is_settled(s)) return s->held_until_ms ? 0 : s->next_status_ms;
+    return pace_holds(c->system, &s->held_until_ms, c->now_ms) ? s->held_until_ms
+                                                               : s->next_status_ms;
 }
 
 void replica_write_status(struct replica_set *s)
 {
     struct replica_controller *c = s->controller;
     if (s->status_in_flight) return;
+    uint64_t due_ms = status_due_ms(s);
+    if (c->now_ms < due_ms) {
+        delay_queue_add_at(&c->queue, &s->queue_item, due_ms);
+        return;
+    }
+    s->held_until_ms = 0;
     struct doc *status = status_now(s);
     if (status_same(s->owner.object->status, status)) {
         doc_unref(status);
-    } else if (c->now_ms < s->next_status_ms) {
-        delay_queue_add_at(&c->queue, &s->queue_item, s->next_status_ms);
-        doc_unref(status);
-    } else {
-        struct command *command =
-            command_on(COMMAND_STATUS, s->owner.object, replica_user(s), s->cause);
-        command->status = status;
-        command->done = on_answer;
-        command->data = s;
-        s->status_in_flight = true;
-        s->next_status_ms = c->now_ms + c->times.status_every_ms;
-        system_send(c->system, command);
+        return;
     }
+    struct command *command =
+        command_on(COMMAND_STATUS, s->owner.object, replica_user(s), s->cause);
+    command->status = status;
+    command->done = on_answer;
+    command->data = s;
+    s->status_in_flight = true;
+    s->next_status_ms =
+        pace_next_write(c->system, &s->rested_ms, c->times.status_every_ms, c->now_ms);
+    system_send(c->system, command);
 }

@@ -69,7 +69,8 @@ struct replica_set {
     /* --- writing the status --- */
     bool status_in_flight;
     uint32_t status_refusals; /* The number of consecutive rejected status writes. */
-    uint64_t next_status_ms;  /* The status is not written before this time. */
+    uint64_t next_status_ms;  /* The end of the pause or the backoff after the last write. */
+    uint64_t rested_ms, held_until_ms; /* The states of pace_next_write and pace_holds. */
 };
 
 struct pod_command { /* A command that is in flight. There is at most one for each pod. */

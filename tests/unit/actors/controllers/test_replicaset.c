@@ -1,5 +1,6 @@
 /* Replica sets and replication controllers. */
 #include "actors/fixture.h"
+#include "actors/system/pace.h"
 
 static const char web[] =
     "{'metadata':{'name':'web'},'spec':{'replicas':3,'selector':{'matchLabels':"
@@ -238,8 +239,9 @@ static void the_status_is_not_written_for_every_pod(void **state)
     (void)state;
     struct fixture *s = fixture_open(&controller_times_default);
     fixture_create(s, kind_replicaset, web);
-    assert_int_equal(fixture_edit(s, kind_replicaset, "web", "spec.replicas", "50").http, 200);
+    assert_int_equal(fixture_edit(s, kind_replicaset, "web", "spec.replicas", "90").http, 200);
     fixture_advance(s, 500);
+    unsigned pods = 0;
     struct counter counter = {.subscriber.changed = counter_changed};
     world_subscribe(s->world, &counter.subscriber);
     for (struct actor *a = world_first(s->world, kind_pod, NULL); a; a = world_next(a, NULL)) {
@@ -248,10 +250,11 @@ static void the_status_is_not_written_for_every_pod(void **state)
             fixture_doc("{'phase':'Running','conditions':[{'type':'Ready','status':'True'}]}");
         fixture_send(s, c);
         fixture_advance(s, 20);
+        if (++pods == 2 * PACE_OBJECT_BURST) counter.scaled = 0; /* The burst is used up. */
     }
     fixture_advance(s, 200);
     assert_in_range(counter.scaled, 5, 12);
-    assert_int_equal(fixture_status(fixture_get(s, kind_replicaset, "web"), "readyReplicas"), 50);
+    assert_int_equal(fixture_status(fixture_get(s, kind_replicaset, "web"), "readyReplicas"), 90);
     list_remove(&counter.subscriber.link);
     fixture_close(s);
 }

@@ -1,5 +1,5 @@
 /* After an entry of many clients the next one waits a little for them. */
-#include "actors/fixture.h"
+#include "actors/load.h"
 
 enum { MANY = 10 };
 
@@ -48,6 +48,7 @@ static void controllers_share_the_entries_of_a_steady_client(void **state)
 {
     (void)state;
     struct fixture *s = open_holding();
+    load_make_busy(s);
     for (int i = 1; i <= 2 * SYSTEM_STEADY_ENTRIES; i++) {
         s->now_ms += SYSTEM_STEADY_MS - 1;
         assert_int_equal(send(s, 1), 1);
@@ -63,11 +64,25 @@ static void controllers_share_the_entries_of_a_steady_client(void **state)
     fixture_close(s);
 }
 
+/* Otherwise, the renewals of a few dozen Leases would delay every step of a rollout. */
+static void without_load_only_events_wait_for_a_steady_client(void **state)
+{
+    (void)state;
+    struct fixture *s = open_holding();
+    for (int i = 0; i < SYSTEM_STEADY_ENTRIES; i++) send(s, 1);
+    system_send(s->system,
+                fixture_command(COMMAND_CREATE, kind_event, "{'metadata':{'name':'e'}}"));
+    assert_int_equal(send(s, 0), 0);
+    assert_int_equal(send_own(s), 1);
+    fixture_close(s);
+}
+
 static void a_client_does_not_wait_behind_a_held_write_to_its_object(void **state)
 {
     (void)state;
     static const char shared[] = "{'metadata':{'name':'shared'}}";
     struct fixture *s = open_holding();
+    load_make_busy(s);
     for (int i = 0; i < SYSTEM_STEADY_ENTRIES; i++) send(s, 1);
     system_send(s->system, fixture_command(COMMAND_CREATE, kind_configmap, shared));
     assert_int_equal(send(s, 0), 0);
@@ -119,6 +134,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lone_client_never_waits),
         cmocka_unit_test(controllers_share_the_entries_of_a_steady_client),
+        cmocka_unit_test(without_load_only_events_wait_for_a_steady_client),
         cmocka_unit_test(a_client_does_not_wait_behind_a_held_write_to_its_object),
         cmocka_unit_test(the_wait_ends_when_all_are_back),
         cmocka_unit_test(the_wait_ends_in_time_and_does_not_repeat),
