@@ -104,7 +104,7 @@ const struct plain_path plain_paths[] = {
                "consequences people search except "},
     {.path = "/logship/past/diff",
      ASKS(QUESTION_DIFF),
-     .params = " resource namespace name user since until "},
+     .params = " resource namespace name user since until limit continue "},
     {.path = "/logship/past/outages",
      ASKS(QUESTION_OUTAGES),
      .params = " namespace name since until limit continue "},

@@ -7,6 +7,7 @@
  * feed, which delivers all changes in order, in batches that the listeners share. */
 #pragma once
 
+#include "actors/system/state_scope.h"
 #include "actors/system/system.h"
 #include "base/clock.h"
 
@@ -83,6 +84,7 @@ struct snapshot_query {
     struct inbox_task task;
     struct inbox *home;
     const struct kind *kind;
+    struct str ns; /* The namespace, whose pointer is NULL for all namespaces. */
     uint64_t revision;
     /* Any thread may set this flag to cancel the query, as with past_query.left. */
     atomic_bool left;
@@ -92,11 +94,12 @@ struct snapshot_query {
     void (*done)(struct snapshot_query *p, int status);
 };
 
-/* A query that opens the whole state at an earlier point in time. That state is then read through a separate gate. */
+/* A query that opens the state at an earlier point in time. That state is then read through a separate gate. */
 struct past_query {
     struct inbox_task task;
     struct inbox *home;
     const char *moment; /* The point in time, in the syntax of proto/scalar/moment.h. */
+    struct state_scope scope;
     /* Any thread may set this flag when the result is no longer needed. The work then stops, and `done` is called soon,
      * with either E_CLOSED or the result. */
     atomic_bool left;

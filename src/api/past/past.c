@@ -12,6 +12,8 @@
 #include "api/server/queue.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "kube/gateway/gateway.h"
+#include "kube/selector/field_selector.h"
 
 #include <stdio.h>
 
@@ -231,6 +233,45 @@ static void past_opened(struct past_query *q, int status)
     opening_free(o);
 }
 
+/* Returns the namespace in a path such as /apis/apps/v1/namespaces/NS/deployments. *discovery is set if the path only
+ * describes the API. */
+static struct str namespace_in_path(struct str path, bool *discovery)
+{
+    struct str rest = {path.p + 1, path.n - 1}, parts[5] = {{0}};
+    size_t count = 0;
+    while (count < COUNT_OF(parts) && rest.n && str_split(&rest, '/', &parts[count])) count++;
+    size_t before = str_is(parts[0], "api") ? 2 : str_is(parts[0], "apis") ? 3 : 0;
+    *discovery = before ? count <= before : is_about_the_api(path);
+    return before && str_is(parts[before], "namespaces") ? parts[before + 1] : (struct str){0};
+}
+
+/* Returns the objects that serving this path can read. The route is the current one, because that of the earlier state
+ * is not known yet. */
+static struct state_scope past_scope_of(struct request *r, struct str path)
+{
+    const struct route route = route_parse(path, r->api->definitions);
+    const struct kind *kind = route.type == ROUTE_RESOURCE ? kind_identity(route.kind) : NULL;
+    const struct str none = {0};
+    bool discovery;
+    namespace_in_path(path, &discovery);
+    /* The permissions of that time depend on many kinds, and a built-in CRD on its objects (placeholder_crd.h). */
+    if (r->impersonates || past_is_review(r) || (!kind && !discovery) ||
+        (kind == kind_crd && str_ends(route.name, "." GATEWAY_GROUP)))
+        return (struct state_scope){.is_partial = kind != kind_event};
+    struct state_scope s = kind ? state_scope_of(kind->key, route.ns, route.name)
+                                : state_scope_of(kind_crd->key, none, none);
+    s.has_definitions = !kind || kind->custom || r->api->recording;
+    struct field_selector *fields = NULL;
+    struct str selector =
+        kind == kind_event && !route.name.p ? http_param(r->x, "fieldSelector") : none;
+    if (selector.n && !field_selector_parse(route.kind, NULL, selector, &fields, NULL)) {
+        const char *field = route.group.n ? "regarding.name" : "involvedObject.name";
+        state_scope_set(s.subject, field_selector_required_value(fields, field));
+        field_selector_free(fields);
+    }
+    return s;
+}
+
 static void past_open(struct request *r)
 {
     struct gate *gate = r->api->options.gate;
@@ -247,8 +288,10 @@ static void past_open(struct request *r)
     o->request = request_ref(r);
     o->moment = mem_strndup(moment.p, moment.n);
     o->rest = mem_printf("/%.*s", STR_ARGS(rest));
-    o->query =
-        (struct past_query){.home = r->api->options.home, .moment = o->moment, .done = past_opened};
+    o->query = (struct past_query){.home = r->api->options.home,
+                                   .moment = o->moment,
+                                   .scope = past_scope_of(r, str_of(o->rest)),
+                                   .done = past_opened};
     request_set_cancel_flag(r, &o->query.left);
     gate->past(gate, &o->query);
 }
@@ -256,18 +299,6 @@ static void past_open(struct request *r)
 static void past_authorized(struct request *r)
 {
     request_catch_up(r, past_open);
-}
-
-/* Returns the namespace in a path such as /apis/apps/v1/namespaces/NS/deployments. *discovery is set if the path only
- * describes the API. */
-static struct str namespace_in_path(struct str path, bool *discovery)
-{
-    struct str rest = {path.p + 1, path.n - 1}, parts[5] = {{0}};
-    size_t count = 0;
-    while (count < COUNT_OF(parts) && rest.n && str_split(&rest, '/', &parts[count])) count++;
-    size_t before = str_is(parts[0], "api") ? 2 : str_is(parts[0], "apis") ? 3 : 0;
-    *discovery = before ? count <= before : is_about_the_api(path);
-    return before && str_is(parts[before], "namespaces") ? parts[before + 1] : (struct str){0};
 }
 
 /* A review needs the permission to read history. With `kubectl auth can-i --as`, it suffices that the person who asks

@@ -162,7 +162,7 @@ void list_reply(struct request *r, uint64_t revision, struct object **objects, s
 
 static bool list_matches(struct listing *l, const struct request *r, const struct object *o)
 {
-    /* A snapshot that was read from the log contains all namespaces. */
+    /* The snapshot may be that of a list of all namespaces. */
     if (r->route.ns.p && !str_eq(istr_str(o->id->ns), r->route.ns)) return false;
     if (l->filter.hides_placeholders) return filter_matches(&l->filter, o);
     if (l->filter.labels && o->body != l->labelled) {
@@ -331,7 +331,7 @@ static void list_past_done(struct snapshot_query *p, int status)
 {
     struct listing *l = container_of(p, struct listing, query);
     struct request *r = l->request;
-    struct snapshot *s = snapshot_new(p->kind, (struct str){0}, p->revision, p->objects, p->count);
+    struct snapshot *s = snapshot_new(p->kind, p->ns, p->revision, p->objects, p->count);
     request_set_cancel_flag(r, NULL);
     s->from_log = true;
     p->objects = NULL;
@@ -359,6 +359,7 @@ static void list_from_past(struct request *r, uint64_t revision)
     l->request = request_ref(r);
     l->query = (struct snapshot_query){.home = r->api->options.home,
                                        .kind = kind_identity(r->route.kind),
+                                       .ns = r->route.ns,
                                        .revision = revision,
                                        .done = list_past_done};
     request_set_cancel_flag(r, &l->query.left);

@@ -10,6 +10,7 @@
 #include "history/query/cause.h"
 #include "history/query/change_json.h"
 #include "history/query/manifests.h"
+#include "history/query/states/summary_files.h"
 #include "history/versions/members.h"
 #include "history/versions/owners.h"
 #include "history/versions/revert.h"
@@ -17,13 +18,8 @@
 #include "kube/recreate/recreate.h"
 #include "proto/object/legacy_behavior.h"
 
-enum {
-    ITEMS_MAX = 5000,
-    BYTES_MAX = 64 * 1024 * 1024,
-    AUTHORS_MAX = 8,
-    STAYS_MAX = 100,
-    REVISIONS_MAX = 1000
-};
+enum { ITEMS_MAX = 5000, BYTES_MAX = 64 * 1024 * 1024 };
+enum { AUTHORS_MAX = 8, STAYS_MAX = 100, REVISIONS_MAX = 1000 };
 
 struct planning {
     struct past_question *q;
@@ -221,12 +217,22 @@ static int read_story(struct story *s)
                                               &s->state, err);
     s->existed = lives(s->state);
     if (!rc) rc = put_version(s, s->state, &s->now);
-    for (uint64_t at = o->first; !rc && !s->reason && at <= log->last_revision;) {
+    /* Of the statuses of a busy object that still exists, only the last one matters. */
+    struct status_blocks statuses = {log, o->kind, o->ns, .name = o->name};
+    struct object *end = NULL;
+    for (uint64_t at = o->first, n = 0; !rc && !s->reason && at <= log->last_revision;) {
         struct past_events events = {0};
         rc = past_events_of(log, o->kind, o->ns, o->name, &at, log->last_revision, &events, err);
         for (size_t i = 0; !rc && i < events.count; i++) rc = add_change(s, &events.items[i]);
         past_events_clear(&events);
+        if (!rc && ++n == MANY_BLOCKS && !p->q->coverage)
+            rc = object_states_at(&p->states, o->kind, o->ns, o->name, log->last_revision, &end,
+                                  err);
+        if (lives(end)) at = status_blocks_pass(&statuses, at);
     }
+    bool replaces = lives(end) && !s->reason;
+    object_unref(replaces ? s->state : end);
+    if (replaces) s->state = end;
     return rc;
 }
 

@@ -6,10 +6,12 @@
 #include "client/compare/sides.h"
 #include "client/past/past_cli.h"
 #include "client/past/past_list.h"
+#include "history/query/question.h"
 #include "terminal/pager.h"
 #include "terminal/print.h"
 #include "terminal/who.h"
 
+#include <limits.h>
 #include <stdio.h>
 
 static const char about[] =
@@ -238,6 +240,7 @@ static void diff_show(const struct past_cli *p, struct mp items, bool no_consequ
 struct diff_args {
     struct past_cli past;
     bool no_consequences;
+    unsigned long long limit; /* This is ULLONG_MAX without --limit. */
 };
 
 static void diff_export(const struct past_cli *p, struct mp items, bool no_consequences)
@@ -263,12 +266,24 @@ static int diff_work(void *ctx, struct error *err)
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_shorten_values(p, err);
     if (!rc) rc = past_cli_put_query(p, "diff", &target, err);
-    if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
-    if (rc || (!p->csv && past_cli_print_document(p, buf_str(&answer.packed)))) return rc;
-    struct mp items = mp_get(mp_read_buf(&answer.packed), "items");
-    if (p->csv || items.count) (p->csv ? diff_export : diff_show)(p, items, w->no_consequences);
-    if (!items.count && (!t->name || !(rc = past_cli_check_existed(p, t, err))))
-        fprintf(stderr, "Nothing differs%s.\n", past_cli_qualifier(p, mp_read_buf(&answer.packed)));
+    if (rc) return rc;
+    session_add_header(p->session, ACCEPT_PAGES_HEADER, STR("true"));
+    if (!p->wide && !p->json && !p->yaml && !p->csv)
+        session_add_header(p->session, OMIT_OBJECTS_HEADER, STR("true"));
+    rc = w->limit == ULLONG_MAX ? past_cli_ask(p, target.data, &answer, err)
+                                : past_cli_list(p, target.data, w->limit, &answer.packed, err);
+    if (rc) return rc;
+    struct mp root = mp_read_buf(&answer.packed), items = mp_get(root, "items");
+    bool is_document = !p->csv && past_cli_print_document(p, buf_str(&answer.packed));
+    if (!is_document && (p->csv || items.count))
+        (p->csv ? diff_export : diff_show)(p, items, w->no_consequences);
+    if (mp_str(mp_get(root, "continue")).n)
+        fprintf(stderr, "Only the first %u objects were compared: --limit 0 compares all.\n",
+                items.count);
+    if (p->csv && mp_bool(mp_get(root, "omitsTemporary"), false))
+        fprintf(stderr, "Objects that controllers created and deleted in between are left out.\n");
+    if (!is_document && !items.count && (!t->name || !(rc = past_cli_check_existed(p, t, err))))
+        fprintf(stderr, "Nothing differs%s.\n", past_cli_qualifier(p, root));
     return rc;
 }
 
@@ -280,6 +295,7 @@ static const char *diff_mistake(const struct diff_args *w)
     if (!w->past.clusters)
         return "option --since is required, unless --clusters names two clusters to compare";
     if (w->past.csv) return "-o csv needs --since; for a comparison of two clusters, use -o json";
+    if (w->limit != ULLONG_MAX) return "--limit needs --since";
     if (w->past.until || w->no_consequences)
         return "--until and --no-consequences need --since; to compare two clusters at an earlier "
                "time, use --at";
@@ -288,7 +304,7 @@ static const char *diff_mistake(const struct diff_args *w)
 
 int cmd_past_diff(struct invocation *c, struct error *err)
 {
-    struct diff_args w = {0};
+    struct diff_args w = {.limit = ULLONG_MAX};
     const struct option_row rows[] = {
         {.name = "since", OPTION_IN(w.past.since), .help = "TIME  the earlier time or revision"},
         {.name = "until",
@@ -297,6 +313,10 @@ int cmd_past_diff(struct invocation *c, struct error *err)
         {.name = "no-consequences",
          OPTION_IN(w.no_consequences),
          .help = "omit objects that only controllers and nodes changed"},
+        {.name = "limit",
+         OPTION_IN(w.limit),
+         .help =
+             "N  maximum number of objects (default: 1000 if more than 5000 changed; 0: no limit)"},
         {PAST_AT_OPTION(w.past),
          .help = "TIME  compare two clusters as they were at this time (default: now)"},
     };

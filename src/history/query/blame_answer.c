@@ -7,6 +7,7 @@
 #include "history/query/change_json.h"
 #include "history/query/manifests.h"
 #include "history/query/release.h"
+#include "history/query/states/summary_files.h"
 #include "history/versions/blame.h"
 #include "proto/log/recording.h"
 
@@ -199,6 +200,7 @@ static int take_event(struct blaming *b, struct past_event *p)
 static int read_log_backwards(struct blaming *b)
 {
     const struct past_filter *f = &b->filter;
+    struct status_blocks statuses = {.log = f->log, .kind = f->kind, .ns = f->ns, .name = f->name};
     unsigned run = 1;
     int rc = 0;
     b->filter.defers = true;
@@ -206,6 +208,10 @@ static int read_log_backwards(struct blaming *b)
          !rc && !b->ended && block != NO_BLOCK;
          block = past_filter_before(f, block ? block - 1 : NO_BLOCK)) {
         struct past_events found = {0};
+        if (status_blocks_has(&statuses, block)) {
+            run = 1;
+            continue;
+        }
         rc = past_filter_run(f, &block, run, false, &found, &b->q->err);
         for (size_t i = found.count; !rc && !b->ended && i--;) {
             rc = past_log_load(f->log, &found.items[i], &b->q->err);

@@ -1,16 +1,29 @@
 /* The diff query compares two points in time. It lists each object that changed between them, with its changed
- * fields. */
+ * fields.
+ *
+ * Summaries (states/summary.h) tell which objects changed and who changed them, and yield the two versions of those on
+ * the page. Short periods, and what summaries cannot answer, are read from the log instead. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/query/change_json.h"
-#include "history/query/question.h"
+#include "history/query/permission_cache.h"
 #include "history/query/states/object_states.h"
+#include "history/query/states/partial_state.h"
 #include "history/replay/caller_finder.h"
+#include "proto/codec/mp_take.h"
+#include "proto/log/recording.h"
 #include "proto/record/record.h"
+#include "proto/schema/kind_holds.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
-enum { OBJECTS_MAX = 5000, ANSWER_BYTES = 64 * 1024 * 1024, ACTORS_MAX = 16, RUN = 32 };
+enum {
+    OBJECTS_MAX = 5000,
+    ANSWER_BYTES = 64 * 1024 * 1024,
+    ACTORS_MAX = SUMMARY_ACTORS_MAX,
+    RUN = 32
+};
 
 struct diff_user {
     /* `impersonator` is who impersonated the user, or "" if nobody did. */
@@ -20,10 +33,10 @@ struct diff_user {
 struct changed_object {
     char *key;
     const struct kind *kind;
-    bool may_old; /* For a Secret, whether the client may see its old values. */
     /* The object's first event and, if there are several, its last one. */
     struct past_events ends;
     unsigned changes;
+    unsigned omitted; /* If its versions were not read, SUMMARY_NEW or SUMMARY_GONE or both. */
     /* The distinct authors of the changes, as many as fit. */
     struct diff_user actors[ACTORS_MAX];
     unsigned actor_count;
@@ -36,6 +49,11 @@ struct diff {
     struct object_states states;
     struct caller_finder callers;
     struct record_list items;
+    struct permission_cache permissions;
+    uint64_t limit;   /* The size of the page, or 0 for no limit. */
+    struct str after; /* The key of the previous page's last object. */
+    struct buf next;  /* The token for the next page, if there is one. */
+    bool omits_temporary;
 };
 
 static void add_actor(struct changed_object *o, struct str user, struct str impersonator)
@@ -64,15 +82,14 @@ static struct changed_object *object_of(struct diff *d, const struct event *e)
 
 static void add_event(struct diff *d, struct past_event *e)
 {
-    struct past_reader *r = d->q->reader;
     /* Kubernetes Events are a journal rather than state, so they are skipped unless they were requested. */
     if (e->event.kind == kind_event && !d->filter.kind) return;
     if (!event_changes_object(e->event.type)) return;
-    if (!r->may(r, PAST_RIGHT_LIST, e->event.kind, e->event.ns, e->event.name)) return;
+    if (!permission_cache_may(&d->permissions, PAST_RIGHT_LIST, e->event.kind, e->event.ns,
+                              e->event.name))
+        return;
     struct changed_object *o = object_of(d, &e->event);
     o->kind = e->event.kind;
-    if (o->kind == kind_secret && !o->changes)
-        o->may_old = r->may(r, PAST_RIGHT_OLD_SECRETS, o->kind, e->event.ns, e->event.name);
     o->changes++;
     add_actor(o, e->txn.user, past_impersonator(&d->callers, &e->txn));
     if (o->ends.count < 2) {
@@ -126,24 +143,31 @@ static void list_actors(const struct changed_object *o, struct record_list *who,
 static void put_object(struct diff *d, const struct changed_object *o, struct object *before,
                        struct object *after, struct object *known)
 {
-    const struct event *first = &o->ends.items[0].event;
+    const struct summary_names names = summary_names_of(str_of(o->key));
+    const struct event *first = &(struct event){
+        .kind = o->kind, .ns = names.ns.n ? names.ns : (struct str){0}, .name = names.name};
+    struct past_reader *r = d->q->reader;
     const struct past_reference object = past_reference_of(known, first);
     bool secret = o->kind == kind_secret;
-    enum secret_hiding hiding = change_hiding(d->q->hides_secrets, o->may_old);
+    enum secret_hiding hiding =
+        change_hiding(d->q->hides_secrets,
+                      secret && r->may(r, PAST_RIGHT_OLD_SECRETS, o->kind, first->ns, first->name));
     bool recreated = before && after && !uid_equal(&before->id->uid, &after->id->uid);
     record_list_auto struct record_list who = {0}, actors = {0},
                                         fields =
                                             changed_fields(before, after, d->q->reader->seal_key,
                                                            hiding, d->q->shortens_values);
-    const char *change = !before && after                      ? "created"
-                         : before && !after                    ? "deleted"
-                         : recreated || !known || fields.count ? "changed"
-                                                               : "reverted";
+    bool existed = before || o->omitted == SUMMARY_GONE,
+         exists = after || o->omitted == SUMMARY_NEW;
+    const char *change = !existed && exists                                    ? "created"
+                         : existed && !exists                                  ? "deleted"
+                         : recreated || !(known || o->omitted) || fields.count ? "changed"
+                                                                               : "reverted";
     list_actors(o, &who, &actors);
     record_list_add_json(&d->items,
                          RECORD(FIELD_TEXT("change", change), REFERENCE_FIELDS(object),
                                 OMIT_EMPTY(FIELD_BOOL("recreated", recreated)),
-                                OMIT_EMPTY(FIELD_BOOL("temporary", !before && !after)),
+                                OMIT_EMPTY(FIELD_BOOL("temporary", !existed && !exists)),
                                 FIELD_UINT("changes", o->changes), FIELD_LIST("who", &who),
                                 FIELD_LIST("actors", &actors), FIELD_LIST("fields", &fields)));
     if (secret && fields.count && d->q->shows_secret) d->q->shows_secret(d->q, first, 0);
@@ -184,32 +208,186 @@ static void object_free(struct changed_object *o)
     mem_free(o);
 }
 
-int past_diff(struct past_question *q, struct past_log *log)
+static void end_page_after(struct diff *d, const char *key)
 {
-    struct diff d = {.q = q, .states.log = log, .callers.store = log->store};
+    if (!d->next.len)
+        buf_printf(&d->next, "%" PRIu64 "/%" PRIu64 "/%s", d->filter.since, d->filter.until, key);
+}
+
+static int diff_from_log(struct diff *d)
+{
     size_t count = 0, at = 0;
-    int rc = past_filter_read(q, log, &d.filter);
-    d.filter.hides_existing = q->coverage;
-    d.filter.defers = true;
-    if (!rc && q->not_kept && str_of(q->params.since).n)
-        rc = kept_past_set_error(log->store, &q->err);
-    if (!rc) rc = past_filter_check_kept(q, &d.filter);
-    if (!rc) rc = collect(&d);
-    struct changed_object **sorted =
-        mem_alloc((d.objects.count + 1) * sizeof(struct changed_object *));
-    while ((sorted[count] = map_next(&d.objects, &at))) count++;
+    int rc = collect(d);
+    mem_auto struct changed_object **sorted =
+        mem_alloc((d->objects.count + 1) * sizeof(struct changed_object *));
+    while ((sorted[count] = map_next(&d->objects, &at))) count++;
     qsort(sorted, count, sizeof(struct changed_object *), by_key);
     for (size_t i = 0; i < count; i++) {
-        if (!rc) rc = compare_object(&d, sorted[i]);
+        if (!rc && !d->next.len && str_cmp(str_of(sorted[i]->key), d->after) > 0)
+            rc = compare_object(d, sorted[i]);
+        if (d->limit && d->items.count == d->limit && i + 1 < count)
+            end_page_after(d, sorted[i]->key);
         object_free(sorted[i]);
     }
+    map_free(&d->objects);
+    return rc;
+}
+
+/* --- from summaries --- */
+
+/* Summaries know neither one user's share of the changes, nor the users that a recording learns later. */
+static bool diff_suits_summaries(const struct diff *d)
+{
+    const struct past_filter *f = &d->filter;
+    return !f->user.n && !d->q->coverage && f->kind != kind_event &&
+           f->log->last_revision > OBJECTS_MAX &&
+           f->until > f->since + (f->name.n ? 2 * SUMMARY_SPAN : 2 * BLOCK_REVISIONS);
+}
+
+static bool diff_shows(void *ctx, const struct summary *s)
+{
+    struct diff *d = ctx;
+    const struct past_filter *f = &d->filter;
+    struct summary_names n = summary_names_of(s->key);
+    const struct kind *kind = kind_borrow(n.kind);
+    if (!n.ns.n) n.ns.p = NULL;
+    return kind && (f->kind ? kind == f->kind : !kind_is_of_recorder(kind)) &&
+           (!f->ns.n || str_eq(n.ns, f->ns)) && (!f->name.n || str_eq(n.name, f->name)) &&
+           (!f->hides_bookkeeping || s->flags & SUMMARY_NOT_BOOKKEEPING) &&
+           permission_cache_may(&d->permissions, PAST_RIGHT_LIST, kind, n.ns, n.name);
+}
+
+/* Accepts the objects of the page whose versions are needed, or none if `page` is NULL. */
+static bool diff_page_has(void *page, const struct summary *s)
+{
+    const struct summary *own = page ? map_get(page, s->key.p, s->key.n) : NULL;
+    return own && own->steps.len;
+}
+
+/* Puts empty summaries of the page's objects into the table. If there are too many objects, it leaves out those that
+ * came and went without a person's doing, so that neither memory nor the answer grows with the period. */
+static int diff_choose_page(struct diff *d, struct summaries *page)
+{
+    summaries_auto struct summaries all = {.scope = page->scope,
+                                           .wants = diff_shows,
+                                           .ctx = d,
+                                           .crowded = OBJECTS_MAX + 1,
+                                           .spared = SUMMARY_BY_PERSON};
+    int rc = summaries_read(&all, d->filter.log, d->filter.since - 1, d->filter.until,
+                            d->filter.name.n ? MISSING_SPANS : UINT64_MAX);
+    if (rc) return rc;
+    mem_auto struct summary **sorted = summaries_sorted(&all);
+    size_t first = 0, count = 0;
+    while (sorted[first] && str_cmp(sorted[first]->key, d->after) <= 0) first++;
+    while (sorted[first + count]) count++;
+    if (count > OBJECTS_MAX && !d->limit && !d->q->accepts_pages) return E_TOOBIG;
+    size_t most = d->limit ? d->limit : count > OBJECTS_MAX ? PAST_LIMIT_MAX : count;
+    for (size_t i = 0; i < count && i < most; i++)
+        summaries_add(page, &(struct summary){.key = sorted[first + i]->key,
+                                              .flags = sorted[first + i]->flags});
+    if (count > most) end_page_after(d, sorted[first + most - 1]->key.p);
+    d->omits_temporary = all.has_forgotten;
+    return 0;
+}
+
+static struct object *diff_version_in(const struct summaries *t, struct str key)
+{
+    const struct summary *s = map_get(&t->by_key, key.p, key.n);
+    return s ? s->object : NULL;
+}
+
+static unsigned diff_omits(const struct diff *d, const struct summary *s)
+{
+    return d->q->omits_objects ? s->flags & (SUMMARY_NEW | SUMMARY_GONE) : 0;
+}
+
+static void diff_put_summary(struct diff *d, const struct summary *s, struct object *before)
+{
+    struct changed_object *o = mem_new(struct changed_object);
+    struct mp_cursor c = {s->actors.data, s->actors.data + s->actors.len};
+    o->key = mem_strdup(s->key.p);
+    o->kind = kind_borrow(summary_names_of(s->key).kind);
+    o->changes = (unsigned)s->changes;
+    o->omitted = diff_omits(d, s);
+    for (struct str user, impersonator; mp_take_str(&c, &user) && mp_take_str(&c, &impersonator);)
+        add_actor(o, user, impersonator);
+    put_object(d, o, before, s->object, s->object ? s->object : before ? before : s->removed);
+    object_free(o);
+}
+
+static int diff_from_summaries(struct diff *d)
+{
+    KIND_GUARD;
+    const struct past_filter *f = &d->filter;
+    const struct state_scope scope = state_scope_of(f->kind ? f->kind->key : NULL, f->ns, f->name);
+    summaries_auto struct summaries page = {
+        .scope = scope, .keeps_steps = true, .keeps_actors = true, .crowded = SIZE_MAX};
+    summaries_auto struct summaries before = {
+        .scope = scope, .wants = diff_page_has, .ctx = &page.by_key};
+    int rc = diff_choose_page(d, &page);
+    if (!rc && !page.by_key.count) return 0;
+    page.wants = diff_page_has;
+    if (!rc) rc = summaries_read(&page, f->log, f->since - 1, f->until, UINT64_MAX);
+    mem_auto struct summary **sorted = summaries_sorted(&page);
+    for (struct summary **s = sorted; *s; s++)
+        if (diff_omits(d, *s)) buf_free(&(*s)->steps);
+    if (!rc) rc = partial_state_read(&before, f->log, &d->states.base, f->since - 1, MISSING_SPANS);
+    for (struct summary **s = sorted; *s; s++)
+        (*s)->object = object_ref(diff_version_in(&before, (*s)->key));
+    if (!rc) rc = partial_state_fold(&page, f->log);
+    for (struct summary **s = sorted; !rc && *s; s++) {
+        diff_put_summary(d, *s, diff_version_in(&before, (*s)->key));
+        if (d->items.items.len > ANSWER_BYTES) rc = E_TOOBIG;
+    }
+    if (!rc || rc == E_TOOBIG) return rc ? refuse_size(d) : 0;
+    buf_clear(&d->next);
+    d->omits_temporary = false;
+    return diff_from_log(d);
+}
+
+/* --- the query --- */
+
+/* The token SINCE/UNTIL/KEY keeps the period of the first page, although "now" moves on. */
+static int diff_read_params(struct diff *d, struct past_log *log)
+{
+    struct past_question *q = d->q;
+    const struct past_params given = q->params;
+    struct str since = {0}, until = {0};
+    uint64_t unused;
+    d->after = str_of(given.next);
+    if (d->after.n && !(str_split(&d->after, '/', &since) && str_split(&d->after, '/', &until) &&
+                        d->after.n && str_to_u64(since, &unused) && str_to_u64(until, &unused)))
+        return error_set(&q->err, E_INVALID, "continue must be the token from the previous page");
+    mem_auto char *first = mem_printf("%.*s", STR_ARGS(since)),
+                  *last = mem_printf("%.*s", STR_ARGS(until));
+    if (d->after.n) q->params.since = first, q->params.until = last;
+    q->params.next = NULL;
+    int rc = past_filter_read(q, log, &d->filter);
+    if (!rc) rc = past_page_read(q, &d->limit, &unused);
+    if (!rc && q->not_kept && str_of(q->params.since).n)
+        rc = kept_past_set_error(log->store, &q->err);
+    q->params = given;
+    d->filter.hides_existing = q->coverage;
+    d->filter.defers = true;
+    return rc ? rc : past_filter_check_kept(q, &d->filter);
+}
+
+int past_diff(struct past_question *q, struct past_log *log)
+{
+    struct diff d = {
+        .q = q, .states.log = log, .callers.store = log->store, .permissions.reader = q->reader};
+    int rc = diff_read_params(&d, log);
+    if (!rc) rc = diff_suits_summaries(&d) ? diff_from_summaries(&d) : diff_from_log(&d);
     if (!rc)
-        record_write_json(
-            &q->json, RECORD(FIELD_TEXT("kind", "DifferenceList"), FIELD_LIST("items", &d.items)));
+        record_write_json(&q->json,
+                          RECORD(FIELD_TEXT("kind", "DifferenceList"),
+                                 OMIT_EMPTY(FIELD_BOOL("omitsTemporary", d.omits_temporary)),
+                                 OMIT_EMPTY(FIELD_TEXT("continue", &d.next)),
+                                 FIELD_LIST("items", &d.items)));
     buf_putc(&q->json, '\n');
     record_list_free(&d.items);
-    mem_free(sorted);
-    map_free(&d.objects);
+    buf_free(&d.next);
+    permission_cache_free(&d.permissions);
     object_states_free(&d.states);
     caller_finder_clear(&d.callers);
     return rc;

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/wipe.h"
 #include "history/index/vitals.h"
+#include "history/query/states/summary_files.h"
 #include "proto/schema/kind_holds.h"
 
 #include <pthread.h>
@@ -19,6 +20,7 @@ struct past_thread {
     struct past_task *head, **tail;
     unsigned waiting;
     struct past_log log;
+    struct summary_progress summaries;
 };
 
 /* Returns the next task, or NULL if none arrives within wait_ms. */
@@ -60,9 +62,11 @@ static void *thread_main(void *arg)
         if (t) run_guarded(p, t);
         bool lacks_vitals = (t || !past_log_refresh(&p->log, NULL)) && vitals_work(&p->log);
         if (t || !lacks_vitals) log_documents_clear(&p->log.documents);
+        bool lacks_summaries = summaries_work(&p->summaries, &p->log);
         wipe_stack();
-        if (t && !more && !lacks_vitals) continue;
+        if (t && !more && !lacks_summaries && !lacks_vitals) continue;
         more = !past_log_refresh(&p->log, NULL) && past_index_work(p->log.index, &p->log);
+        more |= lacks_summaries;
         more |= attributions_prepare(&p->log.attributions, p->log.store, NULL, WORK_ENTRIES);
         wait_ms = more || lacks_vitals ? WORK_PAUSE_MS : IDLE_MS;
     }

@@ -67,6 +67,10 @@ struct past_reader {
 
 /* Asks for excerpts of long values. It is a header because older masters reject unknown parameters. */
 #define SHORTEN_VALUES_HEADER "Shorten-Values"
+/* Asks for the first page of a diff that would otherwise be rejected for its size. */
+#define ACCEPT_PAGES_HEADER "Accept-Pages"
+/* Lets a diff leave out the content of objects that were created or deleted. */
+#define OMIT_OBJECTS_HEADER "Omit-Objects"
 
 struct past_question {
     struct past_params params;
@@ -77,6 +81,8 @@ struct past_question {
     /* The response must hold no values of Secrets, whatever the client may read. */
     bool hides_secrets;
     bool shortens_values; /* The request has SHORTEN_VALUES_HEADER. */
+    bool accepts_pages;   /* The request has ACCEPT_PAGES_HEADER. */
+    bool omits_objects;   /* The request has OMIT_OBJECTS_HEADER. */
     struct past_reader *reader;
     /* What a recording lacks (api/server/coverage.h), or NULL for an ordinary cluster. */
     const struct coverage *coverage;

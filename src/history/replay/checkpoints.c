@@ -25,20 +25,11 @@ static void add(struct checkpoints *c, struct world *w)
     c->images[c->count++] = world_image_take(w);
 }
 
-static uint64_t keyframe_before(struct store *s, uint64_t revision)
-{
-    mem_auto uint64_t *all = NULL;
-    size_t count = 0;
-    if (keyframe_list(s, &all, &count, NULL)) return 0;
-    while (count && all[count - 1] > revision) count--;
-    return count ? all[count - 1] : 0;
-}
-
 /* Returns the newest checkpoint at or before this revision, or NULL if there is none or a keyframe is closer. */
 static const struct world_image *find(struct checkpoints *c, struct store *s, uint64_t revision)
 {
     unsigned best = c->count;
-    uint64_t nearest = keyframe_before(s, revision);
+    uint64_t nearest = keyframe_find_before(s, revision).revision;
     for (unsigned i = 0; i < c->count; i++) {
         if (c->images[i]->revision < nearest || c->images[i]->revision > revision) continue;
         nearest = c->images[i]->revision;

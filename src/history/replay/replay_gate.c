@@ -85,17 +85,22 @@ static void replay_run_history(struct inbox_task *n)
     h->done(h, E_GONE);
 }
 
+void replay_gate_fill_snapshot(struct snapshot_query *p, struct world *w)
+{
+    istr ns = p->ns.p ? istr_find(p->ns) : NULL;
+    p->objects = mem_alloc(world_count(w, p->kind) * sizeof(struct object *));
+    if (p->ns.p && !ns) return;
+    for (struct actor *a = world_first(w, p->kind, ns); a; a = world_next(a, ns))
+        p->objects[p->count++] = object_ref(a->object);
+}
+
 static void replay_run_snapshot(struct inbox_task *n)
 {
     struct replay_task *t = container_of(n, struct replay_task, task);
     struct snapshot_query *p = t->subject;
     struct world *w = t->g->world;
     int status = p->revision == w->revision ? 0 : E_GONE;
-    if (!status) {
-        p->objects = mem_alloc(world_count(w, p->kind) * sizeof(struct object *));
-        for (struct actor *a = world_first(w, p->kind, NULL); a; a = world_next(a, NULL))
-            p->objects[p->count++] = object_ref(a->object);
-    }
+    if (!status) replay_gate_fill_snapshot(p, w);
     mem_free(t);
     p->done(p, status);
 }

@@ -9,3 +9,5 @@
  * gate). The gate does not own either world. */
 struct gate *replay_gate_new(struct world *w, struct world *present);
 void replay_gate_free(struct gate *gate);
+/* Gives the query its objects from this world. */
+void replay_gate_fill_snapshot(struct snapshot_query *p, struct world *w);

@@ -220,7 +220,11 @@ static void put_moment_of(struct history_request *a)
     const struct past_params *p = &a->question.params;
     char now[TIME_TEXT];
     time_format_ms(a->question.now_ms, now);
-    if (!last)
+    struct str rest = str_of(a->answer == past_diff ? p->next : NULL), since, until;
+    if (str_split(&rest, '/', &since) && str_split(&rest, '/', &until))
+        buf_printf(&a->moment, "what differs between %.*s and %.*s", STR_ARGS(since),
+                   STR_ARGS(until));
+    else if (!last)
         buf_printf(&a->moment, "what differs between %s and %s", p->since ? p->since : "the first",
                    p->until && *p->until ? p->until : now);
     else if (first == last)
@@ -465,6 +469,8 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
     if (sought.n) a->question.sought = mem_strndup(sought.p, sought.n);
     a->question.hides_secrets = str_is(http_header(r->x, HIDE_SECRETS_HEADER), "true");
     a->question.shortens_values = str_is(http_header(r->x, SHORTEN_VALUES_HEADER), "true");
+    a->question.accepts_pages = str_is(http_header(r->x, ACCEPT_PAGES_HEADER), "true");
+    a->question.omits_objects = str_is(http_header(r->x, OMIT_OBJECTS_HEADER), "true");
     if (answer == answer_what_broke && str_is(http_header(r->x, PLAN_UNDO_HEADER), "false"))
         a->answer = diagnosis_what_broke;
     struct str logs = http_header(r->x, CONTAINER_LOGS_HEADER);

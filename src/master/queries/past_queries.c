@@ -1,11 +1,12 @@
 /* Queues the clients that are waiting for an earlier state of the cluster. The point in time that each client names is
- * first resolved to a revision, which takes milliseconds. All clients that want the same revision then share one
+ * first resolved to a revision, which takes milliseconds. All clients that want the same part of it then share one
  * replay.
  *
  * At most one bulk thread resolves points in time and at most one replays, so that these queries cannot occupy all bulk
  * threads. Further queries are queued. A client that has disconnected is removed on the next heartbeat, and a replay is
  * canceled when its last client is gone. */
 #include "base/mem.h"
+#include "history/query/states/partial_state.h"
 #include "history/replay/kept_past.h"
 #include "history/replay/replay.h"
 #include "history/replay/replay_gate.h"
@@ -30,7 +31,7 @@ struct past_job {
     int64_t now_ms;
 };
 
-/* A pending or running replay of one revision, shared by all clients that want that revision. */
+/* A pending or running replay of one revision, shared by all clients that want the same scope of it. */
 struct past_replay {
     struct list link;
     /* The clients that wait for this replay, as a list of struct past_job. */
@@ -38,6 +39,8 @@ struct past_replay {
     struct bulk_job bulk;
     struct core *core;
     uint64_t revision;
+    struct state_scope scope;
+    bool is_whole;   /* The result is the whole state, whatever the scope. */
     uint64_t folded; /* The last entry that this master had folded when the replay started. */
     struct replayed_log log;
     /* The checkpoints that the replay has borrowed while it runs. */
@@ -119,7 +122,9 @@ static void replay_work(struct bulk_job *bulk)
 {
     struct past_replay *r = container_of(bulk, struct past_replay, bulk);
     const struct checkpoint_replay wanted = {r->core->store, r->revision, r->folded, &r->left};
-    r->status = checkpoints_replay(&r->checkpoints, &wanted, &r->world, &r->err);
+    r->world = partial_state_world(&wanted, &r->scope);
+    r->is_whole = !r->world;
+    if (r->is_whole) r->status = checkpoints_replay(&r->checkpoints, &wanted, &r->world, &r->err);
     if (!r->status) r->gate = replay_gate_new(r->world, NULL);
 }
 
@@ -132,7 +137,8 @@ static void replay_done(struct bulk_job *bulk, int ran)
     struct replayed_state *s = NULL;
     replayed_states_return_checkpoints(core, r->checkpoints, r->log.erased);
     if (ran) r->status = error_set(&r->err, ran, "this master is stopping");
-    if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->log);
+    if (r->is_whole) r->scope = (struct state_scope){0};
+    if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->log, &r->scope);
     list_each_safe(it, &r->waiting)
     {
         struct past_job *job = container_of(it, struct past_job, link);
@@ -163,23 +169,33 @@ static void replay_next(struct core *core)
     {
         struct past_replay *r = container_of(it, struct past_replay, link);
         if (r->running) return;
-        if (replayed_states_make_room(core)) {
+        /* The replay for another scope may have yielded the whole state. */
+        struct replayed_state *s = replayed_state_find(core, r->revision, &r->scope);
+        if (!s && replayed_states_make_room(core, r->revision)) {
             replay_submit(r);
             return;
         }
-        list_each_safe(job, &r->waiting) job_refuse(container_of(job, struct past_job, link));
+        list_each_safe(job, &r->waiting)
+        {
+            if (s)
+                job_give(container_of(job, struct past_job, link), s);
+            else
+                job_refuse(container_of(job, struct past_job, link));
+        }
         list_remove(&r->link);
         mem_free(r);
     }
 }
 
-static struct past_replay *replay_find(struct core *core, uint64_t revision)
+static struct past_replay *replay_find(struct core *core, const struct past_query *q)
 {
     list_each(it, &core->replayed_states->replays)
     {
         struct past_replay *r = container_of(it, struct past_replay, link);
         bool outdated = r->running && r->log.erased != core->members.own.erased;
-        if (r->revision == revision && !outdated && !atomic_load(&r->left)) return r;
+        if (r->revision == q->revision && state_scope_covers(&r->scope, &q->scope) && !outdated &&
+            !atomic_load(&r->left))
+            return r;
     }
     return NULL;
 }
@@ -187,11 +203,12 @@ static struct past_replay *replay_find(struct core *core, uint64_t revision)
 static void wait_for_replay(struct past_job *job)
 {
     struct core *core = job->core;
-    struct past_replay *r = replay_find(core, job->query->revision);
+    struct past_replay *r = replay_find(core, job->query);
     if (!r) {
         r = mem_new(struct past_replay);
         r->core = core;
         r->revision = job->query->revision;
+        r->scope = job->query->scope;
         list_init(&r->waiting);
         list_push(&core->replayed_states->replays, &r->link);
     }
@@ -253,7 +270,7 @@ static void find_done(struct bulk_job *bulk, int ran)
     core->replayed_states->finds = false;
     if (ran) q->status = error_set(&q->err, ran, "this master is stopping");
     if (atomic_load(&q->left)) q->status = E_CLOSED;
-    struct replayed_state *s = q->status ? NULL : replayed_state_find(core, q->revision);
+    struct replayed_state *s = q->status ? NULL : replayed_state_find(core, q->revision, &q->scope);
     if (s)
         job_give(job, s);
     else if (q->status)

@@ -7,7 +7,8 @@
 
 enum {
     STATES_MAX = 11,
-    /* This many states without readers are kept for IDLE_MS. Any others are evicted after SOON_MS. */
+    PARTS_MAX = 64,
+    /* This many whole states without readers are kept for IDLE_MS. Any others are evicted after SOON_MS. */
     STATES_IDLE = 3,
     SOON_MS = 10 * 1000,
     IDLE_MS = 60 * 1000,
@@ -18,6 +19,7 @@ struct replayed_state {
     struct core *core;
     struct gate *gate;
     struct world *world;
+    struct state_scope scope;
     uint64_t number;
     unsigned readers;
     struct replayed_log log;
@@ -132,33 +134,37 @@ void replayed_states_tick(struct core *core, uint64_t now_ms)
     {
         struct replayed_state *s = container_of(it, struct replayed_state, link);
         if (s->readers) continue;
-        uint64_t kept_ms = idle > STATES_IDLE ? SOON_MS : IDLE_MS;
+        uint64_t kept_ms = idle > STATES_IDLE || s->scope.is_partial ? SOON_MS : IDLE_MS;
         if (state_is_outdated(s) || now_ms >= s->idle_since_ms + kept_ms) state_drop(s), idle--;
     }
 }
 
-bool replayed_states_make_room(struct core *core)
+bool replayed_states_make_room(struct core *core, uint64_t revision)
 {
     struct replayed_states *all = core->replayed_states;
     if (all->state_count < STATES_MAX) return true;
+    /* A client may read many parts of one state at once. */
+    bool is_open = false;
     list_each(it, &all->states)
     {
         struct replayed_state *s = container_of(it, struct replayed_state, link);
+        is_open |= s->scope.is_partial && s->world->revision == revision;
         if (s->readers) continue;
         state_drop(s);
         return true;
     }
-    return false;
+    return is_open && all->state_count < PARTS_MAX;
 }
 
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
-                                          struct replayed_log log)
+                                          struct replayed_log log, const struct state_scope *scope)
 {
     struct replayed_states *all = core->replayed_states;
     struct replayed_state *s = mem_new(struct replayed_state);
     *s = (struct replayed_state){.core = core,
                                  .gate = gate,
                                  .world = w,
+                                 .scope = *scope,
                                  .number = ++all->opened,
                                  .log = log,
                                  .idle_since_ms = core_now_ms(core)};
@@ -167,12 +173,15 @@ struct replayed_state *replayed_state_new(struct core *core, struct world *w, st
     return s;
 }
 
-struct replayed_state *replayed_state_find(struct core *core, uint64_t revision)
+struct replayed_state *replayed_state_find(struct core *core, uint64_t revision,
+                                           const struct state_scope *scope)
 {
     list_each(it, &core->replayed_states->states)
     {
         struct replayed_state *s = container_of(it, struct replayed_state, link);
-        if (s->world->revision == revision && !state_is_outdated(s)) return s;
+        if (s->world->revision == revision && state_scope_covers(&s->scope, scope) &&
+            !state_is_outdated(s))
+            return s;
     }
     return NULL;
 }

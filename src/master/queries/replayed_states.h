@@ -1,4 +1,4 @@
-/* A cache of whole cluster states at earlier points in time, which serves /logship/at/. This header is internal to
+/* A cache of earlier states of the cluster, or parts of them, which serves /logship/at/. This header is internal to
  * master/queries:
  *
  *   replayed_states.c   Caches the states and counts their readers.
@@ -41,14 +41,15 @@ struct replayed_log {
 };
 struct replayed_log replayed_log_of(struct core *core);
 
-/* Returns the cached state at this revision, or NULL if there is none or it is outdated. */
-struct replayed_state *replayed_state_find(struct core *core, uint64_t revision);
+/* Returns a cached state at this revision that covers the scope, or NULL if there is none or it is outdated. */
+struct replayed_state *replayed_state_find(struct core *core, uint64_t revision,
+                                           const struct state_scope *scope);
 /* Returns whether another state can be cached. If necessary, it evicts a state that has no readers. */
-bool replayed_states_make_room(struct core *core);
+bool replayed_states_make_room(struct core *core, uint64_t revision);
 /* Adds a state to the cache. It takes ownership of `w` and `gate`. `log` is the value that replayed_log_of returned
  * before the replay. */
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
-                                          struct replayed_log log);
+                                          struct replayed_log log, const struct state_scope *scope);
 /* Hands the state to the query, and counts its client as a reader until replayed_state_release. */
 void replayed_state_add_reader(struct replayed_state *s, struct past_query *q);
 

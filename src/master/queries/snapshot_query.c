@@ -1,9 +1,10 @@
-/* Serves queries for all objects of one kind at a revision that the edges no longer hold in memory. Each query replays
+/* Serves queries for all objects of one kind at a revision that the edges no longer hold in memory. Each query reads
  * the log on a bulk thread, into its own world. */
 #include "master/queries/history.h"
 
 #include "base/mem.h"
-#include "history/replay/replay.h"
+#include "history/query/states/partial_state.h"
+#include "history/replay/replay_gate.h"
 
 struct snapshot_job {
     struct bulk_job bulk;
@@ -21,16 +22,19 @@ static void snapshot_work(struct bulk_job *bulk)
     struct snapshot_query *p = job->query;
     struct error err = {0};
     struct replay *r = NULL;
-    job->status = replay_open_for(&r, job->core->store, p->revision, &p->left, &err);
-    if (!job->status) replay_trust(r, job->folded);
-    if (!job->status) job->status = replay_to(r, p->revision, &err);
-    if (job->status) history_report_error(job->status, &err);
-    if (!job->status) {
-        struct world *w = replay_world(r);
-        p->objects = mem_alloc(world_count(w, p->kind) * sizeof(struct object *));
-        for (struct actor *a = world_first(w, p->kind, NULL); a; a = world_next(a, NULL))
-            p->objects[p->count++] = object_ref(a->object);
+    const struct checkpoint_replay wanted = {job->core->store, p->revision, job->folded, &p->left};
+    const struct state_scope scope = state_scope_of(p->kind->key, p->ns, (struct str){0});
+    struct world *partial = partial_state_world(&wanted, &scope);
+    if (!partial &&
+        !(job->status = replay_open_for(&r, wanted.store, p->revision, &p->left, &err))) {
+        replay_trust(r, job->folded);
+        job->status = replay_to(r, p->revision, &err);
     }
+    if (job->status)
+        history_report_error(job->status, &err);
+    else
+        replay_gate_fill_snapshot(p, partial ? partial : replay_world(r));
+    world_free(partial);
     replay_close(r);
 }
 

@@ -16,8 +16,9 @@ struct reader {
     struct entry_docs docs;
     int doc_status; /* Why a document of the current event is unavailable, as entry_docs_get returned it. */
     uint32_t txn_count;
-    struct doc *stand_in;  /* If not NULL, this replaces every document (outline.h). */
-    entry_wants_fn *wants; /* The event filter, or NULL to read every event. */
+    struct doc *stand_in;     /* If not NULL, this replaces every document (outline.h). */
+    const struct kind *whole; /* The kind that keeps its documents despite `stand_in`, or NULL. */
+    entry_wants_fn *wants;    /* The event filter, or NULL to read every event. */
     void *ctx;
     struct caller_table callers;
     struct mp_cursor numbers; /* Points to the caller index of the next transaction. */
@@ -114,7 +115,7 @@ static inline bool reader_doc(struct reader *r, struct doc **out)
     if (!mp_take_int(&r->at, &number) || number < 0 || number >= r->docs.count ||
         r->docs.items[number].listed.type == LISTED_FORM)
         return false;
-    *out = r->stand_in ? r->stand_in : r->docs.items[number].made;
+    *out = r->stand_in && r->kind != r->whole ? r->stand_in : r->docs.items[number].made;
     if (!*out && !r->doc_status)
         r->doc_status = entry_docs_get(&r->docs, (uint32_t)number, out, r->err);
     return true;
@@ -432,6 +433,18 @@ int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry
     struct reader r = {.err = err, .ctx = ctx, .stand_in = doc_empty()};
     int rc = read_uncounted(&r, bytes, fn, out);
     doc_unref(r.stand_in);
+    return rc;
+}
+
+int entry_outlines_except(struct str bytes, const struct kind *whole, entry_wants_fn *wants,
+                          entry_event_fn *fn, void *ctx, struct entry_head *out, struct error *err)
+{
+    doc_auto struct doc *empty = doc_empty();
+    struct reader r = {.err = err, .ctx = ctx, .wants = wants, .stand_in = empty, .whole = whole};
+    int rc = reader_open(&r, bytes);
+    if (!rc) rc = reader_events(&r, fn, ctx);
+    *out = r.head;
+    reader_close(&r);
     return rc;
 }
 

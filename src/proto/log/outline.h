@@ -1,4 +1,4 @@
-/* Faster ways to read a log entry, for starting up with a long log. Both functions skip the callers. In the header that
+/* Faster ways to read a log entry, for starting up with a long log. Most of them skip the callers. In the header that
  * `fn` receives, event_count is only an estimate for sizing arrays; the count in *out is exact. */
 #pragma once
 
@@ -7,6 +7,10 @@
 /* Reads the events like entry_read, but validates no documents. An empty document replaces every body and status. */
 int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry_head *out,
                    struct error *err);
+/* Reads the events that `wants` accepts like entry_outlines, but with their callers, and with the documents of one kind
+ * that has no deltas. */
+int entry_outlines_except(struct str bytes, const struct kind *whole, entry_wants_fn *wants,
+                          entry_event_fn *fn, void *ctx, struct entry_head *out, struct error *err);
 /* Reads only the events that `wants` accepts, like entry_find_with. `resolver` may be NULL. */
 int entry_pick(struct str bytes, struct delta_resolver *resolver, entry_wants_fn *wants,
                entry_event_fn *fn, void *ctx, struct entry_head *out, struct error *err);

@@ -83,6 +83,8 @@ struct keyframe_place {
     uint64_t bytes; /* The size without compression. */
 };
 int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error *err);
+/* Finds the newest keyframe at or before `revision` as cheaply. The result is zeroed if there is none. */
+struct keyframe_place keyframe_find_before(struct store *s, uint64_t revision);
 /* Opens the oldest undamaged keyframe whose index is at least `index`. Returns E_NOTFOUND if there is none. */
 int keyframe_find_from(struct store *s, uint64_t index, struct keyframe **out, struct error *err);
 /* Reads the whole file of a keyframe, and compares it with its checksum. */

@@ -38,6 +38,19 @@ int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error
                : error_set(err, E_NOTFOUND, "no snapshot is recent enough to replay the log from");
 }
 
+struct keyframe_place keyframe_find_before(struct store *s, uint64_t revision)
+{
+    mem_auto uint64_t *revisions = NULL;
+    size_t n = 0;
+    for (int rc = keyframe_list(s, &revisions, &n, NULL); !rc && n-- > 0;) {
+        mem_auto char *path = keyframe_path(s, revisions[n]);
+        struct keyframe_trailer t;
+        if (revisions[n] <= revision && !keyframe_trailer_read(path, &t, NULL))
+            return (struct keyframe_place){t.revision, t.index, t.size};
+    }
+    return (struct keyframe_place){0};
+}
+
 int keyframe_find_from(struct store *s, uint64_t index, struct keyframe **out, struct error *err)
 {
     mem_auto uint64_t *revisions = NULL;

@@ -120,7 +120,7 @@ static void local_snapshot_run(struct inbox_task *n)
         struct world *w = local_refold(c, NULL, p->revision);
         p->objects = mem_alloc((world_count(w, p->kind) + 1) * sizeof *p->objects);
         for (struct actor *a = world_first(w, p->kind, NULL); a; a = world_next(a, NULL))
-            p->objects[p->count++] = object_ref(a->object);
+            if (!p->ns.p || str_is(p->ns, a->ns)) p->objects[p->count++] = object_ref(a->object);
         world_free(w);
     }
     p->done(p, status);

@@ -4,6 +4,7 @@
 #include "actors/objects/world/world.h"
 #include "base/mem.h"
 #include "history/index/past_index.h"
+#include "history/query/states/partial_state.h"
 
 struct object_state {
     char *key;
@@ -105,11 +106,33 @@ int past_events_of(struct past_log *log, const struct kind *kind, struct str ns,
     return 0;
 }
 
+/* If the object has many events before the span of this revision, takes its version at the start of that span from the
+ * summaries. */
+static void state_skip_ahead(struct object_states *all, struct object_state *s, uint64_t revision)
+{
+    const past_term term = term_of_object(s->kind, s->ns, s->name);
+    uint64_t start = revision - revision % SUMMARY_SPAN, block = block_of(s->revision + 1);
+    if (!all->log->index || all->lacks_summaries || start <= s->revision) return;
+    for (int i = 0; i < MANY_BLOCKS; i++, block++)
+        if ((block = past_index_after(all->log, &term, 1, block)) > block_of(start)) return;
+    summaries_auto struct summaries t = {.scope = state_scope_of(s->kind->key, s->ns, s->name)};
+    buf_auto struct buf key = BUF_INIT;
+    all->lacks_summaries = partial_state_read(&t, all->log, &all->base, start, MISSING_SPANS) != 0;
+    if (all->lacks_summaries) return;
+    summary_put_key(s->ns, s->kind, s->name, &key);
+    const struct summary *found = map_get(&t.by_key, key.data, key.len);
+    object_unref(s->object);
+    s->object = found ? object_ref(found->object) : NULL;
+    s->revision = start;
+}
+
 /* Folds the object's events in (s->revision, revision]. */
-static int state_advance(struct past_log *log, struct object_state *s, uint64_t revision,
+static int state_advance(struct object_states *all, struct object_state *s, uint64_t revision,
                          struct error *err)
 {
+    struct past_log *log = all->log;
     int rc = 0;
+    state_skip_ahead(all, s, revision);
     for (uint64_t at = s->revision + 1; !rc && at <= revision;) {
         struct past_events events = {0};
         rc = past_events_of(log, s->kind, s->ns, s->name, &at, revision, &events, err);
@@ -126,7 +149,7 @@ static int state_from_base(struct object_states *all, struct object_state *s, ui
     int rc = base_state_get(&all->base, all->log, s->kind, s->ns, s->name, &s->object, err);
     if (rc || !s->object) return rc;
     s->revision = all->log->base_revision;
-    return state_advance(all->log, s, revision, err);
+    return state_advance(all, s, revision, err);
 }
 
 /* Searches backward for the event that created the object, and folds from there up to the revision. */
@@ -148,7 +171,7 @@ static int state_find(struct object_states *all, struct object_state *s, uint64_
         if (rc) return rc;
         if (g.created) {
             s->revision = g.created - 1;
-            return state_advance(log, s, revision, err);
+            return state_advance(all, s, revision, err);
         }
         block = block ? block - 1 : NO_BLOCK;
     }
@@ -180,7 +203,7 @@ static struct object_state *state_of(struct object_states *all, const struct kin
 static int state_reach(struct object_states *all, struct object_state *s, uint64_t revision,
                        struct error *err)
 {
-    if (s->object && s->revision <= revision) return state_advance(all->log, s, revision, err);
+    if (s->object && s->revision <= revision) return state_advance(all, s, revision, err);
     return state_find(all, s, revision, err);
 }
 

@@ -10,6 +10,7 @@ struct object_states {
     /* Maps each object's kind, namespace and name to its struct object_state. */
     struct map states;
     struct base_state base;
+    bool lacks_summaries; /* Reading them has failed, and is not tried again. */
 };
 
 /* Applies an event to one object, in the same way as the world's fold. Returns a new reference to the result, or NULL
