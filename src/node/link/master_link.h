@@ -15,6 +15,15 @@
 
 #include <uv.h>
 
+/* The limit on concurrent connection attempts grows with each quick attempt and shrinks with each slow one. A simulator
+ * that is short of CPU time would otherwise start so many TLS handshakes that all of them time out. */
+enum { MASTERS_WINDOW_MIN = 4, MASTERS_WINDOW_MAX = 64 };
+
+struct known_addresses {
+    struct known_masters masters;
+    const char *list[KNOWN_MASTERS_MAX + 1];
+};
+
 /* The state that all master links of this process share, such as the masters' addresses and the limit on concurrent
  * connection attempts. */
 struct masters {
@@ -59,6 +68,8 @@ struct masters_access {
 int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access *access,
                  struct error *err);
 void masters_free(struct masters *m);
+/* Updates the addresses from the node's identity, if it has one. */
+void masters_learn(struct masters *m);
 /* Returns whether the node reaches the masters only at a shared API address, which masters->path then describes. */
 bool masters_need_shared_address(const struct masters *m);
 
