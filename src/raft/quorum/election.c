@@ -4,13 +4,17 @@
 #include "raft/state/peer.h"
 #include "raft/state/quorum_state.h"
 
-/* Each server waits longer according to its rank among the voters, so that they do not split the vote. */
+/* Each server waits longer according to its rank among the voters, so that they do not split the vote. The ranks
+ * start after the lost leader and wrap around. So the previous leader comes last: it may have just restarted, and then
+ * lacks the nodes' spare connections. */
 static uint64_t election_early_time(const struct quorum *q, uint64_t lost)
 {
     unsigned rank = 0;
     for (unsigned i = 0; i < q->options.server_count; i++) {
         uint64_t other = q->peers[i].id;
-        if (other != lost && other < q->options.id && libraft_is_voter(q->raft, other)) rank++;
+        if (other != lost && other - lost < q->options.id - lost &&
+            libraft_is_voter(q->raft, other))
+            rank++;
     }
     uint64_t wait = (q->options.heartbeat_ms / 2) + 3ull * rank * q->options.heartbeat_ms;
     return now_ms(q) + wait;

@@ -51,7 +51,7 @@ static void masters_campaign_by_rank_once_a_majority_is_connected(void **state)
     assert_true(election_wait() >= 1000);
     assert_int_equal(quorum_status(q).leader_id, 2);
     quorum_peer_up(q, 2, false);
-    assert_int_equal(election_wait(), 350);
+    assert_int_equal(election_wait(), 50); /* Master 3 is next after the lost leader. */
     assert_int_equal(quorum_status(q).leader_id, 0);
     assert_mark(leader_forgotten, 1);
 }
@@ -112,7 +112,7 @@ static void a_silent_leader_is_forgotten_sooner_if_it_is_disconnected(void **sta
     assert_int_equal(quorum_status(q).leader_id, 2);
     tick_after(1);
     assert_int_equal(quorum_status(q).leader_id, 0);
-    assert_int_equal(election_wait(), 50);
+    assert_int_equal(election_wait(), 350); /* Master 1 comes after master 3. */
 }
 
 static void only_a_refused_real_vote_hastens_the_next_campaign(void **state)
