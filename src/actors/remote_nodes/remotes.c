@@ -269,7 +269,7 @@ const struct object *remotes_find_networked_pod(struct remotes *r, istr node)
 void remotes_attach(struct remotes *r, struct remote_edge *e)
 {
     e->open = NULL;
-    e->crowded = false;
+    e->crowded = e->leads = false;
     list_push(&r->edges, &e->link);
 }
 

@@ -79,6 +79,7 @@ struct remote_batch {
     size_t sent; /* The number of messages that the edge has sent so far. */
     /* Too many reports are waiting to be written to the log, so the edge should read fewer. */
     bool crowded;
+    bool leads; /* This master is the leader. */
 };
 void remote_batch_free(struct remote_batch *b); /* Any thread may call this function. */
 
@@ -90,8 +91,8 @@ struct remote_edge {
     void (*deliver)(struct remote_edge *e, struct remote_batch *b);
     /* The messages that are queued for the next flush. Only the core thread uses this field. */
     struct remote_batch *open;
-    /* The value of `crowded` that was last sent to the edge. Only the core thread uses this field. */
-    bool crowded;
+    /* The values that were last sent to the edge in a batch. Only the core thread uses these fields. */
+    bool crowded, leads;
 };
 void remotes_attach(struct remotes *r, struct remote_edge *e);
 /* Removes the edge. All nodes that were connected to it count as disconnected. */

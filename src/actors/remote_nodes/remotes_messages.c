@@ -51,6 +51,7 @@ static void edge_post(struct remote_edge *e)
 {
     struct remote_batch *b = e->open;
     b->crowded = e->crowded;
+    b->leads = e->leads;
     e->open = NULL;
     inbox_post(e->home, &b->task);
 }
@@ -72,13 +73,15 @@ struct remote_message *remotes_queue(struct remote_edge *e, uint64_t link,
 void remotes_flush(struct remotes *r)
 {
     uint32_t reports = system_load(r->options.system).reports;
+    bool leads = system_leads(r->options.system);
     list_each(it, &r->edges)
     {
         struct remote_edge *e = container_of(it, struct remote_edge, link);
         bool crowded = reports > (e->crowded ? REPORTS_CROWDED / 2 : REPORTS_CROWDED);
-        if (!e->open && crowded == e->crowded) continue;
+        if (!e->open && crowded == e->crowded && leads == e->leads) continue;
         edge_batch(e);
         e->crowded = crowded;
+        e->leads = leads;
         edge_post(e);
     }
 }

@@ -19,6 +19,9 @@ enum {
     BATCH_BEATS = 4096,
     /* Each sweep checks this many links, or an eighth of all links if that is more. */
     SWEEP_LINKS = 4096,
+    /* A new leader calls this many nodes at a time and then pauses, so that their hellos do not stall the loop. */
+    SWEEP_CALLS = 256,
+    SWEEP_CALLS_MS = 40,
 };
 
 /* --- Reports to the core --- */
@@ -33,6 +36,7 @@ struct report_batch {
 
 static void gateway_flush(struct node_gateway *g);
 static void gateway_finish(struct node_gateway *g);
+static void gateway_on_sweep(uv_timer_t *timer);
 
 static void batch_on_core(struct gate_query *a, struct system *s)
 {
@@ -150,6 +154,11 @@ static void gateway_deliver(struct remote_edge *e, struct remote_batch *b)
         if (inbox_task_yields()) return;
     }
     g->crowded = b->crowded;
+    if (b->leads && !g->leads && !g->stopping) {
+        g->unswept = g->by_id.count;
+        uv_timer_start(&g->sweep, gateway_on_sweep, 0, SWEEP_MS);
+    }
+    g->leads = b->leads;
     remote_batch_free(b);
 }
 
@@ -210,6 +219,18 @@ static void *gateway_on_accept(void *arg, struct link *link)
     return nl;
 }
 
+/* Keeps a spare connection from timing out until this master leads. Then it calls the node, and returns true. */
+static bool gateway_sweep_spare(struct node_link *nl, uint64_t now_ms)
+{
+    bool leads = nl->gateway->leads;
+    if ((!leads && now_ms - nl->heard_ms < HELLO_MS) || !node_link_check_spare(nl)) return false;
+    nl->heard_ms = now_ms;
+    if (!leads) return false;
+    nl->spare = SPARE_CALLED;
+    node_link_send(nl, &(struct node_message){.type = NODE_MESSAGE_SPARE_CALL});
+    return true;
+}
+
 static void gateway_on_sweep(uv_timer_t *timer)
 {
     struct node_gateway *g = timer->data;
@@ -219,10 +240,14 @@ static void gateway_on_sweep(uv_timer_t *timer)
     if (g->unswept) due = g->unswept;
     if (due > g->by_id.count) due = g->by_id.count;
     const struct budget budget = budget_of_ms(BUDGET_PHASE_MS);
-    for (struct list *it; due && !budget_is_spent(&budget) && (it = list_shift(&g->links)); due--) {
+    unsigned calls = 0;
+    for (struct list *it;
+         due && calls < SWEEP_CALLS && !budget_is_spent(&budget) && (it = list_shift(&g->links));
+         due--) {
         struct node_link *nl = container_of(it, struct node_link, all);
         /* Move the link to the end, so that the next sweep starts with the others. */
         list_push(&g->links, it);
+        if (nl->spare == SPARE_KEPT) calls += gateway_sweep_spare(nl, now);
         uint64_t limit = nl->name ? SILENCE_MS : HELLO_MS;
         node_access_renew(nl, now);
         if (nl->closing || !nl->heard_ms || now - nl->heard_ms < limit) continue;
@@ -234,7 +259,7 @@ static void gateway_on_sweep(uv_timer_t *timer)
     g->unswept = due;
     if (!due) return;
     uv_update_time(timer->loop);
-    uv_timer_start(timer, gateway_on_sweep, 1, SWEEP_MS);
+    uv_timer_start(timer, gateway_on_sweep, calls == SWEEP_CALLS ? SWEEP_CALLS_MS : 1, SWEEP_MS);
 }
 
 int node_gateway_start(struct node_gateway **out, const struct node_gateway_options *options,

@@ -24,7 +24,9 @@ struct node_link {
     /* Links the node into gateway->beating while its heartbeat is waiting for the core. */
     struct list beating;
     struct usage_report *usage; /* The usage report of the waiting heartbeat, or NULL. */
-    bool wants_api, closing;
+    bool wants_api, is_welcomed, closing;
+    /* The state of a connection that began as a spare (node/link/link_spares.h), until the node's first heartbeat. */
+    enum { SPARE_NONE, SPARE_KEPT, SPARE_CALLED } spare;
     /* Limits how often a rejected report is logged, here and on the node. */
     struct rate_limit refusals;
     uint64_t renew_ms; /* When the node needs a new API token, or 0 if it has none. */
@@ -57,6 +59,7 @@ struct node_gateway {
     struct list beating;
     size_t beats; /* The length of `beating`. */
     bool crowded; /* The core has signaled that it has too many reports to handle. */
+    bool leads;   /* The core has signaled that this master is the leader. */
     /* The number of batches that were posted to the core and are not done yet. */
     unsigned batches;
     uv_check_t check;
@@ -88,6 +91,8 @@ struct conn *gateway_detach(struct node_link *nl);
 
 void node_link_on_frame(struct link *link, const void *bytes, size_t n);
 void node_link_deliver(struct node_link *nl, const struct remote_message *message);
+/* Closes a spare connection and returns false if a new handshake might not authenticate its peer. */
+bool node_link_check_spare(struct node_link *nl);
 void node_link_clear_secret_cache(struct node_gateway *g);
 void node_link_send(struct node_link *nl, const struct node_message *m);
 

@@ -1,5 +1,7 @@
 #include "master/nodes/node_gateway_internal.h"
 
+#include "base/clock.h"
+#include "base/open_files.h"
 #include "base/trace.h"
 #include "base/wipe.h"
 #include "master/nodes/node_check.h"
@@ -98,6 +100,31 @@ static bool node_authenticate(struct node_link *nl, const struct node_message *m
     return false;
 }
 
+/* The node gets no refusal, which would make it pause before it connects in the ordinary way. */
+static void node_link_drop_spare(struct node_link *nl, const char *why)
+{
+    nl->closing = true;
+    link_close(nl->link, E_CLOSED, why);
+}
+
+bool node_link_check_spare(struct node_link *nl)
+{
+    if (!link_is_current(nl->link, nl->gateway->options.tls, clock_wall_s()))
+        node_link_drop_spare(nl, "the certificates of a spare connection are outdated");
+    return !nl->closing;
+}
+
+/* A spare grants nothing, because its hello is authenticated again. Half of the descriptors are left to clients. */
+static void node_offers_spare(struct node_link *nl, const struct node_message *m)
+{
+    if (!node_authenticate(nl, m) || !node_link_check_spare(nl)) return;
+    if (nl->gateway->leads ||
+        (unsigned)link_descriptor(nl->link) >= open_files_for_connections() / 2)
+        node_link_drop_spare(nl, "this master keeps no further spare connections");
+    else
+        nl->spare = SPARE_KEPT;
+}
+
 static void node_hello(struct node_link *nl, const struct node_message *m)
 {
     if (m->version != NODE_MESSAGE_VERSION) {
@@ -148,6 +175,10 @@ static void node_beats(struct node_link *nl, const struct node_message *m)
 {
     struct usage_report *usage = NULL;
     node_link_send(nl, &(struct node_message){.type = NODE_MESSAGE_HEARTBEAT});
+    if (nl->spare && nl->is_welcomed) {
+        nl->spare = SPARE_NONE;
+        node_access_grant(nl);
+    }
     if (node_take_usage(nl, m->usage, &usage)) gateway_beat(nl, usage);
 }
 
@@ -188,7 +219,7 @@ static bool node_may_send(const struct node_message *m)
 void node_link_on_frame(struct link *link, const void *bytes, size_t n)
 {
     struct node_link *nl = link_data(link);
-    if (nl->closing) return;
+    if (nl->closing || (nl->spare && !nl->name && !node_link_check_spare(nl))) return;
     nl->heard_ms = uv_now(nl->gateway->options.loop);
     struct node_message m;
     struct error err = {0};
@@ -196,6 +227,10 @@ void node_link_on_frame(struct link *link, const void *bytes, size_t n)
         link_refuse(nl, E_INVALID, err.text);
     } else if (nl->tunnel) {
         link_refuse(nl, E_INVALID, "unexpected message after a tunnel request");
+    } else if (nl->spare == SPARE_KEPT) {
+        link_refuse(nl, E_INVALID, "unexpected message on a spare connection");
+    } else if (!nl->name && m.type == NODE_MESSAGE_SPARE) {
+        node_offers_spare(nl, &m);
     } else if (!nl->name && m.type == NODE_MESSAGE_HELLO) {
         node_hello(nl, &m);
     } else if (!nl->name && m.type == NODE_MESSAGE_TUNNEL_REQUEST) {
@@ -316,6 +351,7 @@ void node_link_deliver(struct node_link *nl, const struct remote_message *messag
             .pods = str_of(message->pods),
             .branch = str_of(message->branch),
             .network = message->network,
+            .keeps_spares = 1,
             .ranges =
                 message->node ? doc_path(message->node, "spec.podCIDRs").raw : (struct str){0},
         };
@@ -324,7 +360,10 @@ void node_link_deliver(struct node_link *nl, const struct remote_message *messag
         node_link_send(nl, &m);
         if (m.type == NODE_MESSAGE_WELCOME) {
             trace_info("nodes", "%s joined from %s", nl->name, link_address(nl->link));
-            node_access_grant(nl);
+            nl->is_welcomed = true;
+            /* Signing a token costs more than all the rest of a return on a spare. The node still has one, so the next
+             * waits for its first heartbeat. */
+            if (!nl->spare) node_access_grant(nl);
         }
     }
     if (message->closes) {

@@ -1,5 +1,6 @@
 /* The life cycle of a connection: state changes, deadlines, graceful shutdown and cleanup. */
 #include "net/conn/conn_internal.h"
+#include "net/conn/conn_session.h"
 
 #include <assert.h>
 #include <poll.h>
@@ -65,6 +66,12 @@ unsigned conn_peer_ip(const struct conn *c, char out[46])
         return 0;
     return ntohs(sa.ss_family == AF_INET6 ? ((const struct sockaddr_in6 *)&sa)->sin6_port
                                           : ((const struct sockaddr_in *)&sa)->sin_port);
+}
+
+int conn_descriptor(const struct conn *c)
+{
+    int fd;
+    return uv_fileno((const uv_handle_t *)&c->tcp, &fd) == 0 ? fd : -1;
 }
 
 bool conn_is_connecting(const struct conn *c)

@@ -3,6 +3,7 @@
  * buffers. */
 #include "base/wipe.h"
 #include "net/conn/conn_internal.h"
+#include "net/conn/conn_session.h"
 #include "net/tls/tls_internal.h"
 
 #include <arpa/inet.h>
@@ -64,6 +65,16 @@ void conn_tls_start(struct conn *c, struct tls_config *tls, bool server)
     BIO_set_data(bio, c);
     BIO_set_init(bio, 1);
     SSL_set_bio(c->ssl, bio, bio);
+}
+
+void conn_omit_ticket(struct conn *c)
+{
+    if (c->ssl) SSL_set_num_tickets(c->ssl, 0);
+}
+
+bool conn_is_current(const struct conn *c, struct tls_config *tls, int64_t now_s)
+{
+    return c->state == CONN_OPEN && c->ssl && tls_session_is_current(c->ssl, tls, now_s);
 }
 
 bool conn_speaks_http2(const struct conn *c)

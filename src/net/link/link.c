@@ -1,6 +1,7 @@
 #include "net/link/link_internal.h"
 
 #include "base/wipe.h"
+#include "net/conn/conn_session.h"
 
 #include <assert.h>
 
@@ -210,6 +211,16 @@ const char *link_address(const struct link *l)
     return conn_address(l->conn);
 }
 
+bool link_is_current(const struct link *l, struct tls_config *tls, int64_t now_s)
+{
+    return !l->bundle && conn_is_current(l->conn, tls, now_s);
+}
+
+int link_descriptor(const struct link *l)
+{
+    return conn_descriptor(l->conn);
+}
+
 void link_flush_all(struct link *l)
 {
     conn_flush_all(l->conn);
@@ -272,6 +283,8 @@ static bool link_on_accepted(void *arg, struct conn *c)
 {
     struct link_listener *ll = arg;
     struct link *l = link_adopt(c, &ll->options, NULL);
+    /* No link resumes a session, and a ticket is a quarter of the server's work in a handshake. */
+    conn_omit_ticket(c);
     if (ll->options.shared) {
         l->accepted_by = ll;
         ll->users++;

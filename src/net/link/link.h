@@ -66,6 +66,10 @@ void *link_data(struct link *l);
 const struct tls_peer *link_peer(const struct link *l);
 /* Returns the address of the peer, for use in log and error messages. */
 const char *link_address(const struct link *l);
+/* Returns whether the link has an open connection of its own that is as good as a new one: `tls` has not been reloaded
+ * since the handshake, and no certificate in the peer's chain has expired at `now_s`. */
+bool link_is_current(const struct link *l, struct tls_config *tls, int64_t now_s);
+int link_descriptor(const struct link *l); /* Returns -1 if the socket is closed. */
 
 /* Returns the loop time at which an outgoing link's shared connection last received a frame for any link. Returns 0 for
  * an accepted link, and for a link with a dedicated connection. */

@@ -303,6 +303,16 @@ bool tls_checks_server(const struct tls_config *c)
     return c->verify != TLS_PEER_NONE;
 }
 
+bool tls_session_is_current(const SSL *ssl, struct tls_config *c, int64_t now_s)
+{
+    const STACK_OF(X509) *chain = SSL_get0_verified_chain(ssl);
+    /* A resumed session has no chain to check. */
+    if (SSL_get_SSL_CTX(ssl) != atomic_load(&c->ctx) || SSL_session_reused(ssl)) return false;
+    for (int i = 0; i < sk_X509_num(chain); i++)
+        if (tls_expires(sk_X509_value(chain, i)) <= now_s) return false;
+    return true;
+}
+
 SSL *tls_new_session(struct tls_config *c, bool server)
 {
     static const int server_modes[] = {

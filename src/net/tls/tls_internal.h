@@ -13,6 +13,9 @@ void tls_decode_trusted(SSL_CTX *ctx);
 /* Creates a configuration that takes ownership of `ctx`. */
 struct tls_config *tls_config_of(SSL_CTX *ctx, enum tls_verify verify);
 SSL *tls_new_session(struct tls_config *c, bool server);
+/* Returns whether a new handshake would authenticate the peer as this session's did: the configuration has not been
+ * reloaded since, and no certificate in the peer's chain has expired at `now_s`. */
+bool tls_session_is_current(const SSL *ssl, struct tls_config *c, int64_t now_s);
 /* The certificate verification callback for clients. It accepts a server certificate that a trusted CA has signed, even
  * if OpenSSL's issuer lookup does not find that CA. OpenSSL then goes on to check the certificate's names, purpose and
  * validity period. */

@@ -49,6 +49,7 @@ bool link_sites_move(struct master_link *l)
     mem_free(m->leader);
     m->leader = NULL;
     l->turn = 0;
+    link_spares_close(l);
     /* The route to the old site says nothing about the new one, so all routes are tried from the start. */
     m->routes = (struct route_history){.failures = KNOWN_MASTERS_MAX};
     link_close(l->link, E_NOTLEADER, "another site leads");

@@ -116,6 +116,8 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
     l->events->beat(l, &beat);
     master_link_send(l, &beat);
     master_link_check_renewal(l);
+    masters_learn(l->masters);
+    link_spares_refill(l);
 }
 
 /* Records the route on which the leader has accepted the node. `seen_from` is the node's address as the leader sees it,
@@ -151,9 +153,13 @@ static void master_link_welcomed(struct master_link *l, const struct node_messag
     uint64_t period = l->heartbeat_ms < longest ? l->heartbeat_ms : longest;
     /* A random first delay spreads the heartbeats of many nodes over the period. */
     uint64_t first = randombytes_uniform((uint32_t)period);
+    /* On a spare, the first heartbeat brings a new API token, which is urgent only after a long absence. */
+    if (l->was_spare && uv_now(l->masters->loop) > l->spares.patient_ms + period) first = 0;
     uv_timer_start(&l->timer, master_link_on_heartbeat, first, period);
+    link_spares_note_welcome(l, m->keeps_spares && !l->is_fragile && !l->masters->pool,
+                             (unsigned)period);
     l->events->welcome(l, m);
-    node_identity_wake(l->masters->identity);
+    if (!l->was_spare || !l->masters->is_trusted) node_identity_wake(l->masters->identity);
 }
 
 static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
@@ -260,15 +266,18 @@ static void master_link_failed(struct master_link *l, const char *address, const
 static void master_link_lost(struct master_link *l, const char *address, const struct error *why)
 {
     struct masters *m = l->masters;
+    /* A node that must stay away must not follow a call either. */
+    if (l->refused || l->away_ms) link_spares_close(l);
     if (l->welcomed) {
         trace_info("node", "%s: link to master %s lost: %s", l->name, address, why->text);
         link_sites_note_loss(l, why);
+        if (!l->away_ms) l->away_ms = link_spares_note_loss(l);
     } else {
         master_link_failed(l, address, why);
     }
     if (why->code != E_NOTLEADER) master_link_try_last(l, address);
     l->link = NULL;
-    l->welcomed = false;
+    l->welcomed = l->was_spare = false;
     master_link_attempt_done(l);
     if (l->stopping) {
         uv_close((uv_handle_t *)&l->timer, master_link_on_timer_closed);
@@ -295,7 +304,7 @@ static struct link_options master_link_options(const struct masters *m)
                                             .closed = master_link_on_closed}};
 }
 
-/* Nothing else would end a relayed link whose master dies between the hello and its response. */
+/* Nothing else would end a relayed link or a spare whose master dies between the hello and its response. */
 static void master_link_on_no_welcome(uv_timer_t *timer)
 {
     struct master_link *l = timer->data;
@@ -322,11 +331,45 @@ static void master_link_on_dialed(void *arg, const char *address, struct conn *c
     master_link_on_open(l->link);
 }
 
+static void master_link_cancel_attempt(struct master_link *l)
+{
+    list_remove(&l->waiting);
+    if (!l->dial) return;
+    master_dial_cancel(l->dial);
+    l->dial = NULL;
+    master_link_attempt_done(l);
+}
+
+static bool master_link_use_spare(struct master_link *l)
+{
+    struct master_path path;
+    struct conn *c = link_spares_take(l, &path);
+    if (!c) return false;
+    master_link_cancel_attempt(l);
+    l->was_spare = true;
+    uv_timer_start(&l->timer, master_link_on_no_welcome, FRAGILE_SILENCE_MS, 0);
+    master_link_on_dialed(l, NULL, c, &path, NULL);
+    return true;
+}
+
+/* A call does not end a link that works, because it may come from a site that no longer leads. But if the leader's
+ * machine is gone, an early heartbeat reveals that. */
+static void master_link_on_called(struct master_link *l)
+{
+    if (l->welcomed) uv_timer_start(&l->timer, master_link_on_heartbeat, 0, l->spares.period_ms);
+    if (!l->link && master_link_use_spare(l)) masters_connect_waiting(l->masters);
+}
+
 static void master_link_connect(struct master_link *l)
 {
     struct masters *m = l->masters;
+    if (master_link_use_spare(l)) return;
     masters_learn(m);
     const char *address = m->leader ? m->leader : m->addresses[l->turn++ % m->address_count];
+    if (link_spares_await(l, address)) {
+        uv_timer_start(&l->timer, master_link_on_timer, RETRY_FIRST_MS, 0);
+        return;
+    }
     l->counted = true;
     m->connecting++;
     l->heard_ms = uv_now(m->loop);
@@ -350,6 +393,8 @@ void master_link_start(struct master_link *l, struct masters *masters, const cha
                        const struct master_link_events *events)
 {
     *l = (struct master_link){.masters = masters, .name = name, .events = events};
+    l->spares.called = master_link_on_called;
+    masters->sockets++;
     list_init(&l->waiting);
     uv_timer_init(masters->loop, &l->timer);
     l->timer.data = l;
@@ -368,14 +413,10 @@ void master_link_stop(struct master_link *l)
 {
     if (l->stopping) return;
     l->stopping = true;
-    list_remove(&l->waiting);
     uv_timer_stop(&l->timer);
     link_tunnels_cancel(l->masters);
-    if (l->dial) {
-        master_dial_cancel(l->dial);
-        l->dial = NULL;
-        master_link_attempt_done(l);
-    }
+    link_spares_close(l);
+    master_link_cancel_attempt(l);
     if (l->link) {
         link_close(l->link, E_CLOSED, "the node is stopping");
     } else {

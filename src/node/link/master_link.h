@@ -9,6 +9,7 @@
 #include "net/link/link.h"
 #include "node/identity/identity.h"
 #include "node/link/link_problem.h"
+#include "node/link/link_spares.h"
 #include "node/link/master_dial.h"
 #include "node/link/node_token.h"
 #include "proto/node/node_message.h"
@@ -44,8 +45,11 @@ struct masters {
     unsigned connecting; /* The number of connection attempts in progress. */
     unsigned
         window; /* The number of attempts that may be in progress, unless connections are shared. */
-    struct list waiting; /* The links that are waiting for their turn to connect. */
-    struct buf frame;    /* A buffer that is reused for each outgoing message. */
+    struct list waiting;        /* The links that are waiting for their turn to connect. */
+    struct buf frame;           /* A buffer that is reused for each outgoing message. */
+    struct list waiting_spares; /* The spares that are waiting for their turn to connect. */
+    unsigned spare_dials;       /* The number of spares that are connecting. */
+    unsigned sockets; /* The descriptors of all spares, and one that is reserved for each node. */
     struct link_problem problem;
     /* The reason why the node's certificate cannot be renewed, or an empty string. */
     char renewal[IDENTITY_PROBLEM];
@@ -99,6 +103,7 @@ struct master_link {
     struct list waiting;      /* Links this struct into masters->waiting. */
     uv_timer_t timer;         /* Fires at the next connection attempt or the next heartbeat. */
     uint64_t heard_ms;        /* The time of the last message from the master. */
+    struct link_spares spares;
     unsigned heartbeat_ms;
     unsigned timeouts; /* The number of attempts that have timed out since the last welcome. */
     unsigned tries;    /* The number of failed attempts since the last welcome message. */
@@ -106,10 +111,11 @@ struct master_link {
     unsigned failures; /* The number of failed attempts since any master last responded. */
     /* The retry delay that a master's refusal requested, or 0 if it requested none. */
     unsigned refused_ms;
-    unsigned away_ms; /* The delay before reconnecting that master_link_leave requested. */
+    unsigned away_ms; /* The delay before reconnecting that replaces the backoff, or 0. */
     bool counted;     /* This link is included in masters->connecting. */
     /* The link passes through a NAT or a relay, either of which may drop it without notice. */
     bool is_fragile;
+    bool was_spare; /* The connection began as a spare. */
     bool welcomed, refused, stopping;
 };
 void master_link_start(struct master_link *l, struct masters *masters, const char *name,

@@ -45,6 +45,7 @@ int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access
     const char *const *addresses = access->addresses;
     *m = (struct masters){.loop = loop, .addresses = addresses, .window = MASTERS_WINDOW_MIN};
     list_init(&m->waiting);
+    list_init(&m->waiting_spares);
     list_init(&m->tunnel_dials);
     while (addresses && addresses[m->address_count]) m->address_count++;
     masters_read_boot_id(m->boot, sizeof m->boot);

@@ -42,10 +42,11 @@ static const struct message_layout {
     [NODE_MESSAGE_TUNNEL_OPEN] = {.name = "tunnel open",
                                   .layout = LAYOUT_ARRAY(node_message, PLAIN(type))},
     [NODE_MESSAGE_WELCOME] = {.name = "welcome",
-                              .layout = MESSAGE(PLAIN(heartbeat_ms), LATER(cluster),
-                                                LATER(revision), LATER(forget), LATER_ARRAY(ranges),
-                                                LATER(services), LATER(pods), LATER(address),
-                                                LATER(branch), LATER(network))},
+                              .layout =
+                                  MESSAGE(PLAIN(heartbeat_ms), LATER(cluster), LATER(revision),
+                                          LATER(forget), LATER_ARRAY(ranges), LATER(services),
+                                          LATER(pods), LATER(address), LATER(branch),
+                                          LATER(network), LATER(keeps_spares))},
     [NODE_MESSAGE_REDIRECT] = {.name = "redirect", .layout = MESSAGE(PLAIN(address), PLAIN(text))},
     [NODE_MESSAGE_REFUSE] = {.name = "refuse", .layout = MESSAGE(PLAIN(text), LATER(retry_ms))},
     [NODE_MESSAGE_POD] = {.name = "pod",
@@ -58,6 +59,9 @@ static const struct message_layout {
     [NODE_MESSAGE_API_ACCESS] = {.name = "API access",
                                  .layout = MESSAGE(PLAIN(token), ARRAY(addresses))},
     [NODE_MESSAGE_TUNNEL_DIAL] = {.name = "tunnel dial", .layout = MESSAGE(TICKET)},
+    [NODE_MESSAGE_SPARE] = {.name = "spare", .layout = MESSAGE(PLAIN(token), PLAIN(name))},
+    [NODE_MESSAGE_SPARE_CALL] = {.name = "spare call",
+                                 .layout = LAYOUT_ARRAY(node_message, PLAIN(type))},
 };
 
 static const struct message_layout *layout_of(int64_t type)

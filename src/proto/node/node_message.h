@@ -38,6 +38,9 @@ enum node_message_type {
     /* The only message on a connection that a node opens in response to tunnel_dial (tunnel.h). It has the node's
      * token and name as in a hello, and the ticket in `uid`. */
     NODE_MESSAGE_TUNNEL_DIALED = 7,
+    /* Asks a master that does not lead to keep this connection for a later hello (node/link/link_spares.h). It has the
+     * node's token and name as in a hello. A master that agrees does not respond. */
+    NODE_MESSAGE_SPARE = 10,
 
     /* --- between any master and the leader --- */
     /* Requests a tunnel to the node with this `name`, within patience_ms. The response is tunnel_open, redirect or
@@ -48,7 +51,7 @@ enum node_message_type {
 
     /* --- from master to node --- */
     /* Accepts the node's hello. Its fields are heartbeat_ms, cluster, revision, forget, ranges, services, pods, the
-     * `address` from which the leader sees the node connect, branch and network. */
+     * `address` from which the leader sees the node connect, branch, network and keeps_spares. */
     NODE_MESSAGE_WELCOME = 16,
     /* Redirects the node to the leader's `address`, which is empty if the leader is unknown. It also has a `text`. */
     NODE_MESSAGE_REDIRECT = 17,
@@ -68,6 +71,8 @@ enum node_message_type {
     NODE_MESSAGE_API_ACCESS = 23,
     /* Asks the node to open a connection for a tunnel. `uid` is a random ticket that identifies the request. */
     NODE_MESSAGE_TUNNEL_DIAL = 24,
+    /* Says on a spare connection that this master has become the leader, and now expects the hello. */
+    NODE_MESSAGE_SPARE_CALL = 25,
 };
 
 struct node_message {
@@ -97,7 +102,8 @@ struct node_message {
     struct str services; /* The cluster's Service CIDRs as text, such as "10.96.0.0/12". */
     /* The cluster's pod CIDRs as text, such as "10.244.0.0/16". Each node's ranges are allocated from them. */
     struct str pods;
-    uint64_t network; /* A mask of enum network_providers. */
+    uint64_t network;      /* A mask of enum network_providers. */
+    uint64_t keeps_spares; /* Set to 1 if the master knows NODE_MESSAGE_SPARE. */
     /* The addresses of the masters' API servers, as an encoded array of "host:port" strings. */
     struct str addresses;
     struct uid uid;

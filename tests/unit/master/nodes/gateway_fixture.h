@@ -51,7 +51,7 @@ struct door {
     struct buf first;             /* its first frame */
     char refused[256], said[256]; /* why the link was closed; what is wrong with a report */
     unsigned without_needs;       /* pods that came without config maps and secrets */
-    unsigned pods, welcomed, closed, synced, opened;
+    unsigned pods, welcomed, closed, synced, opened, calls;
     struct buf secret;
     unsigned resends;  /* requests for the status of its Node */
     unsigned grants;   /* of access to the API */
@@ -238,6 +238,7 @@ static inline void node_on_frame(struct link *l, const void *bytes, size_t n)
         snprintf(d->said, sizeof d->said, "%.*s", (int)m.text.n, m.text.p);
     if (m.type == NODE_MESSAGE_WELCOME) d->welcomed++;
     if (m.type == NODE_MESSAGE_SYNCED) d->synced++;
+    if (m.type == NODE_MESSAGE_SPARE_CALL) d->calls++;
     if (m.type == NODE_MESSAGE_RESEND_STATUS) d->resends++;
     if (m.type == NODE_MESSAGE_API_ACCESS) node_take_access(d, &m);
     if (m.type == NODE_MESSAGE_POD && !mp_read(m.needs.p, m.needs.n).count) d->without_needs++;
