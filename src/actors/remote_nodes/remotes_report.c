@@ -157,6 +157,7 @@ void remotes_report(struct remotes *r, struct remote_edge *e, struct remote_repo
 {
     struct host *host = system_host(r->options.system);
     uint64_t now_ms = host->monotonic_ms(host);
+    bool has_backlog = !list_empty(&r->joining);
     for (size_t i = 0; i < count; i++) {
         report_take(r, e, &reports[i], now_ms);
         if (reports[i].type == REPORT_CLOSED) remote_release(r, remote_of(r, reports[i].node));
@@ -165,7 +166,7 @@ void remotes_report(struct remotes *r, struct remote_edge *e, struct remote_repo
     /* A single node gets its pods together with the welcome. If many join at once, the rest is left to the turns. */
     enum { SYNCED_AT_ONCE = 256 };
     remotes_redirect_some(r);
-    for (unsigned i = 0; i < SYNCED_AT_ONCE && remotes_sync_one(r); i++) continue;
+    for (unsigned i = 0; !has_backlog && i < SYNCED_AT_ONCE && remotes_sync_one(r); i++) continue;
     remotes_flush(r);
 }
 
