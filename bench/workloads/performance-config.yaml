@@ -393,3 +393,15 @@
     params: {nodes: 500, crds: 50, applications: 500, leases: 50, clients: 16, informers: 200, duration: 20s,
              longDuration: 60s, statusUpdates: 500, renewals: 10000, lists: 200, watchedUpdates: 2000,
              rollouts: 100, newPods: 1000, listRate: 5}
+
+# A new cluster without nodes or pods, once the work of its start has ended.
+- name: Idle
+  workloadTemplate:
+  - opcode: sleep
+    durationParam: $rest
+  - opcode: measureIdle
+    durationParam: $duration
+  workloads:
+  - name: Empty
+    labels: [table, short]
+    params: {rest: 5s, duration: 10s}

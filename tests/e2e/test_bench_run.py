@@ -105,6 +105,17 @@ WORKLOADS = """
   workloads: [{name: w, params: {pods: 4}, threshold: 1000000000}]
 """
 
+STEADY = """
+- name: Steady
+  workloadTemplate:
+  - {opcode: createNodes, count: 1, nodeTemplatePath: node.yaml}
+  - {opcode: measureIdle, duration: 10ms}
+  - {opcode: measureOperations, operation: schedule, namespace: new, templatePath: pod.yaml, clients: 2, count: 10,
+     field: metadata.annotations.at, ratePerSecond: 100, duration: 10ms}
+  - {opcode: createPods, count: 3, podTemplatePath: pod.yaml, collectMetrics: true}
+  workloads: [{name: w}]
+"""
+
 
 class BenchRun(unittest.TestCase):
     cluster: Cluster
@@ -142,6 +153,32 @@ class BenchRun(unittest.TestCase):
         self.assertAlmostEqual(results[0]["response_bytes"], 112000, delta=1000)
         self.assertEqual(results[1]["samples"], results[1]["rate_per_s"] // 8)
         self.assertLessEqual(results[1]["p50_ms"], results[1]["p99_ms"])
+
+    def test_a_steady_state_replaces_the_first_batch(self) -> None:
+        results = self.run_workloads(0, SHIPPED, "--labels", "integration-test", "--steady", "200ms",
+                                     "--name", "ChartPods|Applications|Preemption")
+        for name, population in ("ChartPods", 20), ("Applications", 30):
+            (steady,) = results[name]["measurements"]
+            self.assertEqual((steady["population"], steady["first_batch"]["pods"]), (population, population))
+            self.assertGreaterEqual(steady["seconds"], 0.2)
+        self.assertNotIn("population", results["Preemption"]["measurements"][0])
+
+    def test_a_steady_state_does_not_outgrow_its_node(self) -> None:
+        """The node has room for two pods of the warm-up, 20 of the fixed rate and a batch of three, and no more."""
+        files = {"node.yaml": "{metadata: {name: small}, status: {capacity: {cpu: '4', memory: 8Gi, pods: '25'}}}",
+                 "pod.yaml": "{apiVersion: v1, kind: Pod, metadata: {generateName: p-},"
+                             " spec: {containers: [{name: c, image: i}]}}",
+                 "performance-config.yaml": STEADY}
+        with tempfile.TemporaryDirectory() as directory:
+            for name, text in files.items():
+                (pathlib.Path(directory) / name).write_text(text)
+            result = self.run_workloads(0, directory, "--steady", "150ms")["Steady"]
+        (operation,), (idle,) = result["operations"], result["idle"]
+        self.assertEqual((operation["samples"], result["measurements"][0]["population"]), (20, 3))
+        self.assertGreaterEqual(operation["operations"], 10)
+        self.assertGreaterEqual(min(operation["seconds"], operation["rate_seconds"]), 0.15)
+        self.assertGreater(idle["memory_mb"], 0)
+        self.assertNotIn("start_ms", idle)
 
     def test_a_workload_that_cannot_run_does_not_stop_the_others(self) -> None:
         with tempfile.TemporaryDirectory() as directory:

@@ -4,7 +4,13 @@
 #include "bench/measure/latencies.h"
 #include "proto/codec/json.h"
 
+#include <math.h>
 #include <stdio.h>
+
+static double result_number(struct mp value)
+{
+    return value.type == MP_DOUBLE ? value.d : (double)mp_i64(value, 0);
+}
 
 struct summary summary_of(const struct mp *results, size_t rounds, struct str name)
 {
@@ -12,12 +18,37 @@ struct summary summary_of(const struct mp *results, size_t rounds, struct str na
     size_t n = 0;
     for (size_t i = 0; i < rounds; i++) {
         struct mp value = mp_get_str(results[i], name);
-        if (value.type != MP_END)
-            values[n++] = value.type == MP_DOUBLE ? value.d : (double)mp_i64(value, 0);
+        if (value.type != MP_END) values[n++] = result_number(value);
     }
     if (!n) return (struct summary){.known = false};
     bench_sort(values, n);
     return (struct summary){true, values[n / 2], values[0], values[n - 1]};
+}
+
+struct summary summary_of_samples(const struct mp *results, size_t rounds, const char *name,
+                                  unsigned percentile)
+{
+    size_t total = 0, n = 0, needed = bench_samples_needed(percentile);
+    for (size_t i = 0; i < rounds; i++) total += mp_get(results[i], name).count;
+    if (!total || total < needed) return (struct summary){.known = false};
+    mem_auto double *values = mem_zalloc(total * sizeof *values);
+    struct summary s = {.known = true, .min = INFINITY};
+    bool has_range = true;
+    for (size_t i = 0; i < rounds; i++) {
+        size_t first = n;
+        for (struct mp_iter it = mp_items(mp_get(results[i], name)); mp_iter_next(&it);)
+            values[n++] = result_number(it.value);
+        has_range &= n - first >= needed;
+        if (!has_range) continue;
+        bench_sort(values + first, n - first);
+        double own = values[first + (n - first) * percentile / 100];
+        s.min = fmin(s.min, own);
+        s.max = fmax(s.max, own);
+    }
+    bench_sort(values, n);
+    s.median = values[n * percentile / 100];
+    if (!has_range) s.min = s.max = s.median;
+    return s;
 }
 
 static void put_summary_json(const struct summary *s, struct buf *out)

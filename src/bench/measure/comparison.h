@@ -13,6 +13,10 @@ struct summary {
 };
 /* Summarizes one result over all rounds. `results` holds a map for each round. */
 struct summary summary_of(const struct mp *results, size_t rounds, struct str name);
+/* Stores in `median` a percentile of the arrays `name` of all rounds together. It is unknown if they have too few
+ * samples, and has a range only if each round has enough. */
+struct summary summary_of_samples(const struct mp *results, size_t rounds, const char *name,
+                                  unsigned percentile);
 
 /* Appends the comparison table. `here` and `there` each hold one map of results per round. Every numeric result gets a
  * row with its median and range on both sides. A side that lacks the result shows "-", or null in JSON. It does no

@@ -15,6 +15,12 @@ struct bench_times bench_times_of(double *ms, size_t n);
  * order, and is reordered. */
 bool bench_rate_is_sustained(double *ms, size_t n, double per_s);
 
+/* Returns the number of samples that a percentile needs, so that ten of them lie in the tail that it describes. */
+static inline size_t bench_samples_needed(unsigned percentile)
+{
+    return 10 * 100 / (100 - percentile);
+}
+
 /* Sorts numbers in ascending order. */
 void bench_sort(double *values, size_t n);
 

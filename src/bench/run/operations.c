@@ -18,6 +18,22 @@ static void choose_timestamp(struct operations *o, struct operation_client *c)
     map_put(&o->by_timestamp, c->timestamp.data, c->timestamp.len, c);
 }
 
+static void name_operation_pod(const struct operations *o, const struct operation_client *c,
+                               uint64_t number, struct buf *out)
+{
+    buf_clear(out);
+    buf_printf(out, "operation-%zu-%td-%llu", o->step->index, c - o->clients,
+               (unsigned long long)number);
+}
+
+bool operation_remove_pod(struct operations *o, struct operation_client *c, struct api_task *t)
+{
+    if (c->removed == c->created) return false;
+    name_operation_pod(o, c, c->removed++, &t->name);
+    run_remove_pod(t, o->step->ns, t->name.data);
+    return true;
+}
+
 void operation_request(struct operations *o, struct operation_client *c, struct api_task *t)
 {
     const struct plan_step *step = o->step;
@@ -31,7 +47,7 @@ void operation_request(struct operations *o, struct operation_client *c, struct 
     }
     workload_object_set(&c->object, FIELD_TEXT(step->field, &c->timestamp));
     if (step->operation == OPERATION_SCHEDULE) {
-        buf_printf(&t->name, "operation-%llu", (unsigned long long)++o->run->serial);
+        name_operation_pod(o, c, c->created++, &t->name);
         run_create(t, &c->object, step->ns, 0);
         return;
     }

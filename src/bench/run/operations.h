@@ -11,7 +11,8 @@ struct operation_client {
     struct buf path, object, timestamp;
     uint64_t index;   /* The position of its operation in the series. */
     uint64_t awaited; /* The operation awaits one response, and an event from each watch. */
-    bool *shown;      /* Whether each watch has shown the operation. */
+    uint64_t created, removed; /* The numbers of its pods, in the operation schedule. */
+    bool *shown;               /* Whether each watch has shown the operation. */
 };
 
 struct operations {
@@ -28,7 +29,9 @@ struct operations {
     struct api_job job;
     uint64_t start_ns, progress_ns, finished, response_bytes;
     uint64_t interval_ns; /* The time between two operations at a fixed rate, or 0. */
-    double *latency_ms;
+    double *latency_ms,
+        *late_ms;   /* The times from when each operation was due until its end and its start. */
+    double least_s; /* The series goes on for this long, even beyond its count. */
     uv_poll_t timer;
     int timer_fd;
 };
@@ -36,6 +39,8 @@ struct operations {
 /* Reads the clients' objects and opens the watches. The caller must call operations_close even if this fails. */
 MUST_CHECK int operations_open(struct operations *o);
 void operations_close(struct operations *o);
+/* Prepares the deletion of the client's oldest pod. Returns false if it has none. */
+bool operation_remove_pod(struct operations *o, struct operation_client *c, struct api_task *t);
 /* Prepares the request of a client's next operation. */
 void operation_request(struct operations *o, struct operation_client *c, struct api_task *t);
 MUST_CHECK int operation_read_response(struct operations *o, struct operation_client *c,

@@ -21,6 +21,7 @@ static void on_pod_reached(void *ctx, struct tracked_pod *pod, enum pod_stage st
 {
     struct run *r = ctx;
     measurement_pod_reached(&r->measurement, pod, stage);
+    replacement_pod_reached(r, pod, stage);
     if (stage != STAGE_SCHEDULED) return;
     if (r->current && pod->creator == r->current) pointers_add(&r->bound, pod);
     pod->simulated = map_get(&r->kubelet_nodes, node.p, node.n) != NULL;
@@ -59,6 +60,7 @@ static int run_steps(struct run *r)
         [STEP_START_METRICS] = run_start_measurement,
         [STEP_STOP_METRICS] = run_stop_measurement,
         [STEP_OPERATIONS] = run_measure_operations,
+        [STEP_IDLE] = run_measure_idle,
         [STEP_CREATE_DRIVER] = run_create_driver,
         [STEP_CREATE_CLAIMS] = run_create_any,
         [STEP_ALLOCATE_CLAIMS] = run_allocate_claims,
@@ -71,7 +73,7 @@ static int run_steps(struct run *r)
         if (rc)
             return error_wrap(&r->api.err, rc, "step %zu (%s)", step->number, step->opcode_name);
     }
-    return 0;
+    return r->options->steady_s > 0 && r->workload->replaceable ? run_steady_state(r) : 0;
 }
 
 static void run_free(struct run *r)

@@ -14,6 +14,9 @@ struct run_options {
         limit_s; /* A measurement stops creating pods so as to end after about this time, or never if 0. */
     bool
         client_kubelet; /* The client acts as the kubelet even where simulated nodes are available. */
+    /* The least duration of a measurement in a steady state, or 0 to measure only what the file says. */
+    double steady_s;
+    bool keeps_samples; /* The results include each latency, so that rounds can be pooled. */
     bool rests;         /* Memory is read after the cluster has been idle for BENCH_REST_S. */
     bool keeps_objects; /* The objects remain in a cluster that is not temporary. */
     /* This optional array has an element for each step. A run with a time limit stores the count at which the limit
@@ -21,6 +24,11 @@ struct run_options {
     uint64_t *reached;
     struct bench_report *report;
 };
+
+static inline double run_warm_up_s(const struct run_options *options)
+{
+    return options->steady_s / 10;
+}
 
 struct run_result {
     /* A map for each measurement, with the fields that docs/run/benchmarks.md describes. */

@@ -22,13 +22,12 @@ static bool is_kind(const struct buf *object, const char *kind)
     return mp_is(mp_get(mp_read_buf(object), "kind"), kind);
 }
 
-/* Returns the number of pods that the cluster runs for an object. */
-static uint64_t pods_of(const struct buf *object)
+uint64_t run_pods_of(struct mp object)
 {
-    struct mp spec = mp_get(mp_read_buf(object), "spec");
-    bool replicated = is_kind(object, "Deployment") || is_kind(object, "ReplicaSet") ||
-                      is_kind(object, "StatefulSet") || is_kind(object, "ReplicationController");
-    return replicated ? (uint64_t)mp_i64(mp_get(spec, "replicas"), 1) : is_kind(object, "Pod");
+    struct mp kind = mp_get(object, "kind");
+    bool replicated = mp_is(kind, "Deployment") || mp_is(kind, "ReplicaSet") ||
+                      mp_is(kind, "StatefulSet") || mp_is(kind, "ReplicationController");
+    return replicated ? (uint64_t)mp_i64(mp_path(object, "spec.replicas"), 1) : mp_is(kind, "Pod");
 }
 
 static void create_any_next(struct api_task *t)
@@ -39,7 +38,7 @@ static void create_any_next(struct api_task *t)
     run_record_creation(t);
     if (!run_object(r, step, 0, t->index, t->stage, &object)) return;
     run_name(t, mp_read_buf(&object));
-    run_pods_requested(r, step->ns, pods_of(&object));
+    run_pods_requested(r, step->ns, run_pods_of(mp_read_buf(&object)));
     if (is_kind(&object, "Node")) run_keep_node_alive(r, arena_text(r->arena, buf_str(&t->name)));
     run_create(t, &object, step->ns, RETRY_MISSING);
 }
@@ -57,7 +56,9 @@ int run_create_any(struct run *r, const struct plan_step *step)
                           .count = step->count,
                           .parallel = step->is_parallel ? r->options->connections : 1};
     int rc = run_discover_kinds(r, step);
-    return rc ? rc : api_job_run(&r->api, &job);
+    if (!rc) rc = api_job_run(&r->api, &job);
+    r->batch_count = job.count;
+    return rc;
 }
 
 static bool may_replace(struct run *r, const struct buf *object, struct str name,

@@ -61,6 +61,9 @@ struct run {
     size_t seen;
     struct pointers bound;
     struct measurement measurement;
+    uint64_t
+        batch_count; /* The number of indexes that the latest createPods or createAny has created. */
+    struct replacement *replacement; /* It is NULL outside of run_steady_state. */
     /* The queue of the nodes' heartbeats (run_nodes.c). */
     struct pointers nodes;
     struct api_job heartbeats;
@@ -117,11 +120,17 @@ void run_keep_node_alive(struct run *r, const char *name);
 void run_kubelet_add(struct run *r, struct tracked_pod *pod);
 
 /* --- run_pods.c --- */
+/* Prepares the request that creates the task's pod. The job's subject is a createPods step. */
+void run_create_pod(struct api_task *t);
+/* Prepares the request that deletes a pod without a grace period. */
+void run_remove_pod(struct api_task *t, const char *ns, const char *name);
 int run_create_pods(struct run *r, const struct plan_step *step);
 int run_delete_pods(struct run *r, const struct plan_step *step);
 int run_barrier(struct run *r, const struct plan_step *step);
 
 /* --- run_any.c --- */
+/* Returns the number of pods that the cluster runs for an object. */
+uint64_t run_pods_of(struct mp object);
 /* Looks up the kinds of a step's templates. */
 int run_discover_kinds(struct run *r, const struct plan_step *step);
 void run_put_subresources(const struct plan_step *step, struct buf *path);
@@ -145,6 +154,7 @@ enum { RUN_IDLE_WAIT_S = 1 };
 int run_await_idle_servers(struct run *r, double limit_s);
 int run_start_measurement(struct run *r, const struct plan_step *step);
 int run_stop_measurement(struct run *r, const struct plan_step *step);
+int run_measure_idle(struct run *r, const struct plan_step *step);
 void measurement_free(struct measurement *m);
 void measurement_pod_appeared(struct measurement *m, const struct tracked_pod *pod);
 void measurement_pod_reached(struct measurement *m, const struct tracked_pod *pod,
@@ -153,6 +163,11 @@ void measurement_pod_reached(struct measurement *m, const struct tracked_pod *po
 void run_pods_requested(struct run *r, const char *ns, uint64_t count);
 /* The `may_start` of a job that creates measured pods, which enforces the time limit. */
 bool run_has_time(struct api_job *job);
+
+/* --- run_steady.c --- */
+/* Follows the last step of a workload that has a `replaceable` one. */
+int run_steady_state(struct run *r);
+void replacement_pod_reached(struct run *r, const struct tracked_pod *pod, enum pod_stage stage);
 
 /* --- run_cleanup.c --- */
 int run_cleanup(struct run *r);

@@ -217,3 +217,28 @@ int run_stop_measurement(struct run *r, const struct plan_step *step)
     measurement_free(&m);
     return rc;
 }
+
+int run_measure_idle(struct run *r, const struct plan_step *step)
+{
+    const struct control_plane *servers = &r->cluster->control_plane;
+    if (!servers->count)
+        return api_fail(&r->api, E_UNSUPPORTED,
+                        "the servers are unknown; name them with --processes");
+    uint64_t start_ns = uv_hrtime();
+    double before_s = control_plane_cpu_s(servers);
+    int rc = api_pause(&r->api, (double)step->duration_ns / 1e9);
+    for (size_t i = 0; !rc && i < servers->count; i++)
+        if (!process_rss_mb(servers->pids[i])) rc = api_fail(&r->api, E_IO, "a server has exited");
+    if (rc) return rc;
+    struct cost after = control_plane_cost(servers);
+    double seconds = bench_seconds_since(start_ns),
+           cpu_s = after.first_cpu_s + after.other_cpu_s - before_s;
+    record_list_add(&r->result->measurements,
+                    RECORD(FIELD_TEXT("name", "idle"), FIELD_UINT("processes", servers->count),
+                           FIELD_DOUBLE("seconds", round(seconds * 1e3) / 1e3),
+                           FIELD_ROUNDED("memory_mb", after.first_mb + after.other_mb),
+                           FIELD_DOUBLE("cpu_ms_per_s", round(cpu_s / seconds * 1e5) / 100),
+                           FIELD_IF(r->cluster->temporary,
+                                    FIELD_ROUNDED("start_ms", r->cluster->start_s * 1e3))));
+    return 0;
+}

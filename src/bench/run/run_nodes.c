@@ -167,8 +167,7 @@ static void kubelet_next(struct api_task *t)
     const struct tracked_pod *pod = r->kubelet_pods.items[t->index];
     if (t->stage) return;
     if (pod->terminating) {
-        api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE,
-                    "/api/v1/namespaces/%s/pods/%s?gracePeriodSeconds=0", pod->ns->name, pod->name);
+        run_remove_pod(t, pod->ns->name, pod->name);
         return;
     }
     /* The addresses come from 198.18.0.0/15, which is reserved for benchmarks. */

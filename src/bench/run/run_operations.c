@@ -3,6 +3,7 @@
 #include "bench/run/operations.h"
 
 #include "bench/measure/latencies.h"
+#include "bench/workload/workload_fields.h"
 
 #include <errno.h>
 #include <sys/timerfd.h>
@@ -45,7 +46,14 @@ static void operation_next(struct api_task *t)
         if (o->finished == t->index) o->progress_ns = uv_hrtime();
         c->index = t->index;
         t->data = c;
-        operation_request(o, c, t);
+        if (o->interval_ns)
+            o->late_ms[t->index] = bench_seconds_since(operation_due_ns(o, t->index)) * 1e3;
+        /* In a series of a given duration, a faster cluster must not get more pods. */
+        if (o->least_s > 0 && operation_remove_pod(o, c, t)) return;
+        t->stage++;
+    }
+    if (t->stage == 1) {
+        operation_request(o, t->data, t);
     } else if (!operation_read_response(o, t->data, t)) {
         o->response_bytes += t->response.n;
         operation_confirm(o, t->data);
@@ -83,27 +91,31 @@ static int rate_timer_start(struct operations *o)
     return rc;
 }
 
-/* Runs `count` operations to their end. If `per_s` is 0, each starts as soon as a client is free. */
-static int run_series(struct operations *o, uint64_t count, uint64_t per_s)
+/* Runs at least `count` operations to their end. If `per_s` is 0, each starts as soon as a client is free. */
+static int run_series(struct operations *o, uint64_t count, uint64_t per_s, double least_s)
 {
     struct api_client *api = &o->run->api;
     double stall_s = o->run->options->stall_s;
     o->job = (struct api_job){.next = operation_next,
                               .may_start = operation_may_start,
                               .owner = o->run,
-                              .count = count,
+                              .count = least_s > 0 ? UINT64_MAX : count,
                               .parallel = (unsigned)o->step->clients,
                               .prefers_protobuf = o->step->operation == OPERATION_LIST};
     o->finished = o->response_bytes = 0;
     o->interval_ns = per_s ? SECOND_NS / per_s : 0;
+    o->least_s = least_s;
     o->start_ns = uv_hrtime();
     if (per_s && rate_timer_start(o)) return api->err.code;
     api_job_start(api, &o->job);
-    while (o->finished < count && !api_turn(api))
+    while (o->finished < o->job.count && !api_turn(api)) {
+        if (o->job.started > count) count = o->job.started;
+        if (bench_seconds_since(o->start_ns) >= least_s) o->job.count = count;
         if (o->finished < o->job.started && bench_seconds_since(o->progress_ns) > stall_s)
             api_fail(api, E_TIMEOUT,
                      "%llu of %llu operations have finished, with no progress for %g s (--timeout)",
                      (unsigned long long)o->finished, (unsigned long long)count, stall_s);
+    }
     if (api->err.code) api_stop_jobs(api);
     list_remove(&o->job.link);
     if (per_s) {
@@ -114,20 +126,35 @@ static int run_series(struct operations *o, uint64_t count, uint64_t per_s)
 }
 
 struct operation_results {
-    struct bench_times latency;
+    uint64_t samples;
+    struct record_list latencies;
+    struct bench_times latency, late;
     bool sustained;
-    double seconds, cpu_s, client_cpu_s;
+    double seconds, cpu_s, client_cpu_s, rate_seconds, rate_client_cpu_s;
 };
 
 static int measure_fixed_rate(struct operations *o, struct operation_results *x)
 {
     const struct plan_step *step = o->step;
-    o->latency_ms = arena_array(o->run->arena, double, step->samples);
+    const struct run_options *options = o->run->options;
+    double least =
+        fmax(ceil(options->steady_s * (double)step->per_s), (double)bench_samples_needed(50));
+    x->samples = step->samples;
+    if (options->steady_s > 0 && least > (double)x->samples)
+        x->samples = (uint64_t)fmin(least, WORKLOAD_COUNT_MAX);
+    o->latency_ms = arena_array(o->run->arena, double, x->samples);
+    o->late_ms = arena_array(o->run->arena, double, x->samples);
     int rc = run_await_idle_servers(o->run, SETUP_WAIT_S);
-    if (!rc) rc = run_series(o, step->samples, step->per_s);
+    double client_cpu_s = process_cpu_s(uv_os_getpid());
+    if (!rc) rc = run_series(o, x->samples, step->per_s, 0);
     if (rc) return rc;
-    x->sustained = bench_rate_is_sustained(o->latency_ms, step->samples, (double)step->per_s);
-    x->latency = bench_times_of(o->latency_ms, step->samples);
+    x->rate_seconds = bench_seconds_since(o->start_ns);
+    x->rate_client_cpu_s = process_cpu_s(uv_os_getpid()) - client_cpu_s;
+    x->late = bench_times_of(o->late_ms, x->samples);
+    for (uint64_t i = 0; options->keeps_samples && i < x->samples; i++)
+        record_list_add(&x->latencies, FIELD_DOUBLE(NULL, round(o->latency_ms[i] * 100) / 100));
+    x->sustained = bench_rate_is_sustained(o->latency_ms, x->samples, (double)step->per_s);
+    x->latency = bench_times_of(o->latency_ms, x->samples);
     if (!x->sustained)
         workload_note(&o->run->result->notes,
                       "%s fell behind the rate of %llu a second, so its latencies depend on the "
@@ -141,7 +168,7 @@ static int measure_full_speed(struct operations *o, struct operation_results *x)
     const struct control_plane *servers = &o->run->cluster->control_plane;
     int rc = run_await_idle_servers(o->run, SETUP_WAIT_S);
     double cpu_s = control_plane_cpu_s(servers), client_cpu_s = process_cpu_s(uv_os_getpid());
-    if (!rc) rc = run_series(o, o->step->count, 0);
+    if (!rc) rc = run_series(o, o->step->count, 0, o->run->options->steady_s);
     x->seconds = bench_seconds_since(o->start_ns);
     x->client_cpu_s = process_cpu_s(uv_os_getpid()) - client_cpu_s;
     if (!rc) rc = run_await_idle_servers(o->run, RUN_IDLE_WAIT_S);
@@ -153,30 +180,36 @@ static void put_operation_results(const struct operations *o, const struct opera
 {
     const struct plan_step *step = o->step;
     struct run *r = o->run;
-    double count = (double)step->count, per_s = round(count / x->seconds * 100) / 100;
+    double count = (double)o->finished, per_s = round(count / x->seconds * 100) / 100;
     double p50_ms = round(x->latency.p50_ms * 100) / 100, cpu_us = x->cpu_s * 1e6 / count;
     double p99_ms = round(x->latency.p99_ms * 100) / 100;
     bool local = r->cluster->control_plane.count;
     record_list_add(
         &r->result->measurements,
-        RECORD(FIELD_TEXT("name", step->name), FIELD_TEXT("operation", step->operation_name),
-               FIELD_UINT("operations", step->count),
-               FIELD_DOUBLE("seconds", round(x->seconds * 1e3) / 1e3),
-               FIELD_DOUBLE("operations_per_s", per_s),
-               FIELD_IF(local, FIELD_ROUNDED("cpu_us_per_operation", cpu_us)),
-               FIELD_ROUNDED("client_cpu_us_per_operation", x->client_cpu_s * 1e6 / count),
-               FIELD_ROUNDED("response_bytes", (double)o->response_bytes / count),
-               FIELD_IF(step->samples, FIELD_GROUP(FIELD_UINT("rate_per_s", step->per_s),
-                                                   FIELD_UINT("samples", step->samples),
-                                                   FIELD_BOOL("sustained", x->sustained),
-                                                   FIELD_DOUBLE("p50_ms", p50_ms),
-                                                   FIELD_DOUBLE("p99_ms", p99_ms)))));
+        RECORD(
+            FIELD_TEXT("name", step->name), FIELD_TEXT("operation", step->operation_name),
+            FIELD_UINT("operations", o->finished),
+            FIELD_DOUBLE("seconds", round(x->seconds * 1e3) / 1e3),
+            FIELD_DOUBLE("operations_per_s", per_s),
+            FIELD_IF(local, FIELD_ROUNDED("cpu_us_per_operation", cpu_us)),
+            FIELD_ROUNDED("client_cpu_us_per_operation", x->client_cpu_s * 1e6 / count),
+            FIELD_ROUNDED("response_bytes", (double)o->response_bytes / count),
+            FIELD_IF(step->samples,
+                     FIELD_GROUP(FIELD_UINT("rate_per_s", step->per_s),
+                                 FIELD_UINT("samples", x->samples),
+                                 FIELD_DOUBLE("rate_seconds", round(x->rate_seconds * 1e3) / 1e3),
+                                 FIELD_BOOL("sustained", x->sustained),
+                                 FIELD_DOUBLE("p50_ms", p50_ms), FIELD_DOUBLE("p99_ms", p99_ms),
+                                 FIELD_ROUNDED("client_late_us", x->late.p50_ms * 1e3),
+                                 FIELD_ROUNDED("client_cpu_us_per_sample",
+                                               x->rate_client_cpu_s * 1e6 / (double)x->samples),
+                                 OMIT_EMPTY(FIELD_LIST("latencies_ms", &x->latencies))))));
     if (!r->options->report) return;
     mem_auto char *title = mem_printf("%s: %s", r->workload->plan.workload->name, step->name);
     bench_report_add(
         r->options->report,
         RECORD(FIELD_TEXT("name", title), FIELD_TEXT("side", str_not_null(r->side)),
-               FIELD_MAP("figures", FIELD_UINT("Operations", step->count),
+               FIELD_MAP("figures", FIELD_UINT("Operations", o->finished),
                          FIELD_DOUBLE("Operations per second", per_s),
                          FIELD_IF(local, FIELD_ROUNDED("CPU time per operation (us)", cpu_us)),
                          FIELD_IF(step->samples,
@@ -194,11 +227,14 @@ int run_measure_operations(struct run *r, const struct plan_step *step)
     struct operation_results x = {0};
     *o = (struct operations){.run = r, .step = step};
     int rc = operations_open(o);
-    if (!rc) rc = run_open_connections(r, (unsigned)step->clients);
-    if (!rc) rc = run_series(o, step->warm_up, 0);
+    /* The client's kubelet has connections of its own, and earlier watches may have used up the open ones. */
+    unsigned kubelets = r->kubelet_nodes.count ? r->options->connections : 0;
+    if (!rc) rc = run_open_connections(r, (unsigned)step->clients + kubelets);
+    if (!rc) rc = run_series(o, step->warm_up, 0, run_warm_up_s(r->options));
     if (!rc && step->samples) rc = measure_fixed_rate(o, &x);
     if (!rc) rc = measure_full_speed(o, &x);
     if (!rc) put_operation_results(o, &x);
+    record_list_free(&x.latencies);
     operations_close(o);
     return rc;
 }

@@ -105,7 +105,13 @@ static void create_volume_part(struct api_task *t, size_t which)
                which == TEMPLATE_CLAIM || r->cluster->temporary ? TOLERATE_CONFLICT : 0);
 }
 
-static void create_pod(struct api_task *t)
+void run_remove_pod(struct api_task *t, const char *ns, const char *name)
+{
+    api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE,
+                "/api/v1/namespaces/%s/pods/%s?gracePeriodSeconds=0", ns, name);
+}
+
+void run_create_pod(struct api_task *t)
 {
     struct run *r = t->job->owner;
     const struct plan_step *step = t->job->subject;
@@ -144,11 +150,10 @@ static void create_pod_next(struct api_task *t)
     if (!t->stage) run_pods_requested(r, step->ns, 1);
     if (step->claim_path) run_record_creation(t);
     if (t->stage == pod_stage) {
-        create_pod(t);
+        run_create_pod(t);
     } else if (t->stage < pod_stage && replaces) {
         const struct tracked_pod *old = r->bound.items[t->index - step->count];
-        api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE,
-                    "/api/v1/namespaces/%s/pods/%s?gracePeriodSeconds=0", step->ns, old->name);
+        run_remove_pod(t, step->ns, old->name);
     } else if (t->stage < pod_stage) {
         create_volume_part(t, TEMPLATE_VOLUME + t->stage);
     }
@@ -202,6 +207,7 @@ int run_create_pods(struct run *r, const struct plan_step *step)
     if (rc) api_stop_jobs(&r->api);
     list_remove(&job.link);
     r->current = NULL;
+    r->batch_count = job.count;
     if (!rc && step->collects) rc = run_stop_measurement(r, step);
     /* Kubernetes 1.31 has no deletePods step, and deletes pods in the background with this field instead. */
     const struct plan_step deletion = {.ns = step->ns, .per_s = step->per_s, .skips_wait = true};

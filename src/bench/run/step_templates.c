@@ -77,6 +77,9 @@ static int load_step(struct arena *arena, const struct plan_step *step, struct l
         arena_array(arena, struct step_template, TEMPLATE_CLAIM + 1 + step->template_paths.count);
     w->waits_for_serving |= step->stage == STAGE_SERVING;
     if (step->stage == STAGE_SERVING) w->needs_controllers |= CONTROLLERS_OF_PODS;
+    if (step->opcode == STEP_IDLE)
+        w->needs_controllers |=
+            CONTROLLERS_OF_PODS | CONTROLLERS_OF_CLAIMS | CONTROLLERS_OF_GARBAGE;
     int rc = 0;
     if (kind || step->template_path)
         rc = load_template(arena, step, step->template_path, kind, w, err);
@@ -87,6 +90,30 @@ static int load_step(struct arena *arena, const struct plan_step *step, struct l
     for (struct mp_iter it = mp_items(step->template_paths); !rc && mp_iter_next(&it);)
         rc = load_template(arena, step, arena_text(arena, it.value.s), NULL, w, err);
     return rc;
+}
+
+/* Only the last measurement qualifies, because later steps may refer to its objects. A pod with a priority would take
+ * the room of the one that it replaces, instead of preempting. */
+static const struct plan_step *find_replaceable(const struct loaded_workload *w)
+{
+    const struct plan_step *last = &w->plan.steps[w->plan.step_count - 1];
+    if (last->collects) {
+        struct mp pod = mp_at(w->templates[last->index].items->first, 0);
+        bool may_preempt = mp_i64(mp_path(pod, "spec.priority"), 0) ||
+                           mp_str(mp_path(pod, "spec.priorityClassName")).n;
+        bool is_named = mp_str(mp_path(pod, "metadata.name")).n;
+        return may_preempt || is_named || last->steady || last->per_s || last->claim_path ? NULL
+                                                                                          : last;
+    }
+    if (last->index < 3 || last[-3].opcode != STEP_START_METRICS ||
+        last[-2].opcode != STEP_CREATE_ANY || last[-2].count < 2 || !last[-2].ns ||
+        last[-1].stage != STAGE_SERVING)
+        return NULL;
+    for (struct mp_iter it = mp_items(w->templates[last[-2].index].items->first);
+         mp_iter_next(&it);)
+        if (!mp_str(mp_path(it.value, "metadata.name")).n || mp_is(mp_get(it.value, "kind"), "Pod"))
+            return NULL;
+    return last - 2;
 }
 
 int workload_load(struct arena *arena, const struct workload *w, const struct plan_options *options,
@@ -101,6 +128,7 @@ int workload_load(struct arena *arena, const struct workload *w, const struct pl
         rc = load_step(arena, step, &loaded, err);
         if (rc) return error_wrap(err, rc, "step %zu (%s)", step->number, step->opcode_name);
     }
+    loaded.replaceable = find_replaceable(&loaded);
     *out = loaded;
     return 0;
 }

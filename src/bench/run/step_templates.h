@@ -22,6 +22,8 @@ struct step_templates {
 struct loaded_workload {
     struct workload_plan plan;
     struct step_templates *templates; /* One element for each step. */
+    /* The step whose pods or applications a steady state can replace, or NULL. */
+    const struct plan_step *replaceable;
     bool updates_pods, creates_nodes, waits_for_serving;
     unsigned needs_controllers; /* The bits of enum kubernetes_controllers. */
     const char *

@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "bench/measure/latencies.h"
 #include "bench/servers/children.h"
 #include "client/polling.h"
 #include "node/host/paths.h"
@@ -142,8 +143,11 @@ int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, uns
     c->dir = mem_printf("%s/logship-bench-XXXXXX", parent_directory());
     if (!mkdtemp(c->dir)) return files_errno(err, "create a directory in", parent_directory());
     c->temporary = true;
-    return choice->source == CLUSTER_NEW_LOGSHIP ? start_logship(c, err)
-                                                 : start_kubernetes(c, controllers, err);
+    uint64_t start_ns = uv_hrtime();
+    int rc = choice->source == CLUSTER_NEW_LOGSHIP ? start_logship(c, err)
+                                                   : start_kubernetes(c, controllers, err);
+    c->start_s = bench_seconds_since(start_ns);
+    return rc;
 }
 
 /* A build that records a profile writes it only when it stops cleanly. */

@@ -53,6 +53,7 @@ struct test_cluster {
     struct control_plane control_plane;
     bool keeps_files; /* The temporary directory remains, so that a failure can be examined. */
     bool temporary;   /* The cluster exists only for this run. */
+    double start_s;   /* The time that a temporary cluster took to become ready. */
     char *dir;        /* The temporary directory, or NULL. */
     struct cluster_dir logship;
     struct kubernetes kubernetes;

@@ -23,8 +23,10 @@ static void suite_run_side(struct suite *s, struct suite_entry *e, size_t i,
 {
     const char *side = s->side_count > 1 ? s->sides[i].title : NULL;
     struct test_cluster cluster;
-    result->err.code =
-        test_cluster_open(&cluster, &s->sides[i], e->loaded.needs_controllers, &result->err);
+    unsigned controllers = e->loaded.needs_controllers;
+    if (controllers && options->steady_s > 0 && e->loaded.replaceable)
+        controllers |= CONTROLLERS_OF_GARBAGE;
+    result->err.code = test_cluster_open(&cluster, &s->sides[i], controllers, &result->err);
     if (!result->err.code) run_workload(&e->loaded, options, &cluster, side, result);
     test_cluster_close(&cluster);
     keep_notes(e, side, &result->notes);

@@ -121,7 +121,12 @@ static bool is_of_operations(struct mp measurement)
     return mp_get(measurement, "operation").type == MP_STR;
 }
 
-/* The columns are about pods, so the results of operations get a line of their own. */
+static bool is_of_idleness(struct mp measurement)
+{
+    return mp_get(measurement, "processes").type != MP_END;
+}
+
+/* The columns are about pods, so other results get a line of their own. */
 static void put_operations(const struct mp *rounds, size_t count, struct buf *out)
 {
     static const struct {
@@ -134,6 +139,9 @@ static void put_operations(const struct mp *rounds, size_t count, struct buf *ou
         {.field = "rate_per_s", .before = "; at ", .after = "/s"},
         {.field = "p50_ms", .before = ", P50 ", .after = " ms", .decimals = 1},
         {.field = "p99_ms", .before = ", P99 ", .after = " ms", .decimals = 1},
+        {.field = "memory_mb", .before = ": ", .after = " MB"},
+        {.field = "cpu_ms_per_s", .before = ", ", .after = " ms of CPU time/s", .decimals = 1},
+        {.field = "start_ms", .before = ", started in ", .after = " ms"},
     };
     buf_puts(out, "  ");
     printable_put(mp_str(mp_get(rounds[0], "name")), out);
@@ -170,7 +178,7 @@ void suite_put_results(const struct suite *s, const struct suite_entry *e, struc
         if (which && !count) break;
         if (s->side_count > 1) {
             put_comparison(e, here, there, suite_measurements(e, 1, which, there), out);
-        } else if (count && is_of_operations(here[0])) {
+        } else if (count && (is_of_operations(here[0]) || is_of_idleness(here[0]))) {
             if (!which) put_row(s, e, here, 0, out);
             put_operations(here, count, out);
         } else {
@@ -183,14 +191,16 @@ void suite_put_results(const struct suite *s, const struct suite_entry *e, struc
 static void add_entry_json(const struct suite *s, const struct suite_entry *e,
                            struct record_list *entries)
 {
-    record_list_auto struct record_list measurements = {0}, operations = {0};
+    record_list_auto struct record_list measurements = {0}, operations = {0}, idle = {0};
     for (size_t side = 0; side < s->side_count; side++) {
         buf_auto struct buf packed = BUF_INIT;
         unsigned round = 1;
         for (struct mp_iter r = mp_items(array_of(&e->rounds[side], &packed)); mp_iter_next(&r);
              round++)
             for (struct mp_iter m = mp_items(r.value); mp_iter_next(&m);)
-                record_list_add(is_of_operations(m.value) ? &operations : &measurements,
+                record_list_add(is_of_operations(m.value) ? &operations
+                                : is_of_idleness(m.value) ? &idle
+                                                          : &measurements,
                                 RECORD(FIELD_TEXT("side", s->sides[side].title),
                                        FIELD_UINT("round", round), FIELD_ITEMS_OF(m.value)));
     }
@@ -208,7 +218,8 @@ static void add_entry_json(const struct suite *s, const struct suite_entry *e,
             FIELD_IF(plan->unapplied.count, FIELD_VALUE("not_applied", plan->unapplied)),
             OMIT_EMPTY(FIELD_LIST("notes", &e->notes)),
             FIELD_IF(s->side_count, FIELD_LIST("measurements", &measurements)),
-            OMIT_EMPTY(FIELD_LIST("operations", &operations))));
+            OMIT_EMPTY(FIELD_LIST("operations", &operations)),
+            OMIT_EMPTY(FIELD_LIST("idle", &idle))));
 }
 
 void suite_put_json(const struct suite *s, const char *command, const char *description,
@@ -244,9 +255,9 @@ static void put_cell_number(double value, struct buf *out)
         report_put_grouped(value, out);
 }
 
-static void put_range_cell(struct summary x, struct buf *out)
+static void put_range_cell(struct summary x, const char *unknown, struct buf *out)
 {
-    buf_puts(out, x.known ? " " : " -");
+    buf_puts(out, x.known ? " " : unknown);
     if (x.known) put_cell_number(x.median, out);
     if (x.known && x.min < x.max) {
         buf_puts(out, " (");
@@ -260,38 +271,59 @@ static void put_range_cell(struct summary x, struct buf *out)
 
 struct markdown_metric {
     const char *field, *title;
-    bool lower_is_better;
+    bool is_rate;        /* A higher value is better. */
+    unsigned percentile; /* If this is set, the field has samples, which are pooled. */
+    bool is_total;       /* The cell has the sum of all rounds. */
 };
 
-/* A table has a row for each measurement with the field `count`, which is also its last column. */
+/* A table has a row for each measurement that has the field of its first size, and lacks the field `unless`. A metric
+ * has a column for each side and a ratio, and a size has one column. Both lists end with an empty element. */
 static const struct markdown_table {
-    const char *title;
-    struct markdown_metric metrics[2], count;
-    bool shows_rate;
+    const char *title, *unless;
+    struct markdown_metric metrics[4], sizes[4];
 } markdown_tables[] = {
-    {.title = "Workload",
-     .metrics = {{.field = "pods_per_s", .title = "pods/s"},
-                 {.field = "cpu_us_per_pod", .title = "CPU µs/pod", .lower_is_better = true}},
-     .count = {.field = "pods", .title = "Pods measured"}},
+    {.title = "Workload in a steady state",
+     .metrics = {{.field = "pods_per_s", .title = "pods/s", .is_rate = true},
+                 {.field = "cpu_us_per_pod", .title = "CPU µs/pod"}},
+     .sizes = {{.field = "population", .title = "Population"},
+               {.field = "pods", .title = "Pods measured"},
+               {.field = "seconds", .title = "Seconds"}}},
+    {.title = "Workload as one batch",
+     .unless = "population",
+     .metrics = {{.field = "pods_per_s", .title = "pods/s", .is_rate = true},
+                 {.field = "cpu_us_per_pod", .title = "CPU µs/pod"}},
+     .sizes = {{.field = "pods", .title = "Pods measured"},
+               {.field = "seconds", .title = "Seconds"}}},
     {.title = "Operation at full speed",
-     .metrics = {{.field = "operations_per_s", .title = "per second"},
-                 {.field = "cpu_us_per_operation",
-                  .title = "CPU µs each",
-                  .lower_is_better = true}},
-     .count = {.field = "operations", .title = "Operations measured"}},
+     .metrics = {{.field = "operations_per_s", .title = "per second", .is_rate = true},
+                 {.field = "cpu_us_per_operation", .title = "CPU µs each"}},
+     .sizes = {{.field = "operations", .title = "Operations measured"},
+               {.field = "seconds", .title = "Seconds"}}},
     {.title = "Operation at a fixed rate",
-     .metrics = {{.field = "p50_ms", .title = "median ms", .lower_is_better = true},
-                 {.field = "p99_ms", .title = "99th percentile ms", .lower_is_better = true}},
-     .count = {.field = "samples", .title = "Operations measured"},
-     .shows_rate = true},
+     .metrics = {{.field = "latencies_ms", .title = "median ms", .percentile = 50},
+                 {.field = "latencies_ms", .title = "90th percentile ms", .percentile = 90},
+                 {.field = "latencies_ms", .title = "99th percentile ms", .percentile = 99}},
+     .sizes = {{.field = "samples", .title = "Samples of all rounds", .is_total = true},
+               {.field = "rate_seconds", .title = "Seconds"}}},
+    {.title = "Idle cluster",
+     .metrics = {{.field = "memory_mb", .title = "resident MB"},
+                 {.field = "cpu_ms_per_s", .title = "CPU ms/s"},
+                 {.field = "start_ms", .title = "ms to start"}},
+     .sizes = {{.field = "processes", .title = "Processes"},
+               {.field = "seconds", .title = "Seconds"}}},
 };
 
 static struct summary side_summary(const struct suite *s, const struct suite_entry *e, size_t side,
-                                   uint32_t which, const char *field)
+                                   uint32_t which, const struct markdown_metric *m)
 {
     mem_auto struct mp *rounds = mem_alloc(s->rounds * sizeof *rounds);
     size_t count = suite_measurements(e, side, which, rounds);
-    return count ? summary_of(rounds, count, str_of(field)) : (struct summary){0};
+    if (m->percentile) return summary_of_samples(rounds, count, m->field, m->percentile);
+    if (count && !m->is_total) return summary_of(rounds, count, str_of(m->field));
+    struct summary total = {.known = count > 0};
+    for (size_t i = 0; i < count; i++)
+        total.median += (double)mp_i64(mp_get(rounds[i], m->field), 0);
+    return total;
 }
 
 static void put_markdown_name(const struct markdown_table *table, const struct suite_entry *e,
@@ -303,7 +335,7 @@ static void put_markdown_name(const struct markdown_table *table, const struct s
         buf_puts(out, ": ");
         put_markdown_text(mp_str(mp_get(measurement, "name")), out);
     }
-    if (table->shows_rate)
+    if (table->metrics->percentile)
         buf_printf(out, ", %lld/s", (long long)mp_i64(mp_get(measurement, "rate_per_s"), 0));
     buf_puts(out, " |");
 }
@@ -311,22 +343,26 @@ static void put_markdown_name(const struct markdown_table *table, const struct s
 static void put_markdown_cells(const struct suite *s, const struct markdown_table *table,
                                const struct suite_entry *e, uint32_t which, struct buf *out)
 {
-    for (size_t m = 0; m < COUNT_OF(table->metrics); m++) {
-        const struct markdown_metric *metric = &table->metrics[m];
+    for (const struct markdown_metric *m = table->metrics; m->field; m++) {
         struct summary x[SUITE_SIDES_MAX] = {0};
         for (size_t i = 0; i < s->side_count; i++)
-            put_range_cell(x[i] = side_summary(s, e, i, which, metric->field), out);
-        double a = x[metric->lower_is_better].median, b = x[!metric->lower_is_better].median;
+            put_range_cell(x[i] = side_summary(s, e, i, which, m),
+                           m->percentile ? " too few" : " -", out);
+        double a = x[!m->is_rate].median, b = x[m->is_rate].median;
         if (a > 0 && b > 0)
             buf_printf(out, " %.*f× |", (a / b < 10) + (a / b < 1), a / b);
         else
             buf_puts(out, " - |");
     }
-    for (size_t i = 0; i < s->side_count; i++) {
-        buf_puts(out, i ? " / " : " ");
-        report_put_grouped(side_summary(s, e, i, which, table->count.field).median, out);
+    for (const struct markdown_metric *m = table->sizes; m->field; m++) {
+        for (size_t i = 0; i < s->side_count; i++) {
+            double size = side_summary(s, e, i, which, m).median;
+            buf_puts(out, i ? " / " : " ");
+            (size == floor(size) ? report_put_grouped : put_cell_number)(size, out);
+        }
+        buf_puts(out, " |");
     }
-    buf_puts(out, " |\n");
+    buf_putc(out, '\n');
 }
 
 static void put_markdown_remarks(const struct suite_entry *e, struct buf *out)
@@ -347,7 +383,8 @@ static void put_markdown_heading(const struct suite *s, const struct markdown_ta
                                  struct buf *out)
 {
     buf_printf(out, "| %s |", table->title);
-    for (size_t m = 0; m < COUNT_OF(table->metrics); m++) {
+    size_t columns = 0;
+    for (size_t m = 0; table->metrics[m].field; m++, columns += s->side_count + 1) {
         for (size_t i = 0; i < s->side_count; i++) {
             buf_putc(out, ' ');
             put_markdown_text(str_of(s->sides[i].title), out);
@@ -355,9 +392,10 @@ static void put_markdown_heading(const struct suite *s, const struct markdown_ta
         }
         buf_puts(out, s->side_count > 2 ? " Ratio to Kubernetes |" : " Ratio |");
     }
-    buf_printf(out, " %s |\n|---|", table->count.title);
-    for (size_t i = 0; i <= COUNT_OF(table->metrics) * (s->side_count + 1); i++)
-        buf_puts(out, "--:|");
+    for (size_t m = 0; table->sizes[m].field; m++, columns++)
+        buf_printf(out, " %s |", table->sizes[m].title);
+    buf_puts(out, "\n|---|");
+    for (size_t i = 0; i < columns; i++) buf_puts(out, "--:|");
     buf_putc(out, '\n');
 }
 
@@ -372,7 +410,9 @@ static void put_markdown_table(const struct suite *s, const struct markdown_tabl
             bool exists = suite_measurements(e, 0, which, rounds) ||
                           suite_measurements(e, TABLE_KUBERNETES_SIDE, which, rounds);
             if (!exists && (which || table != markdown_tables)) break;
-            if (exists && mp_get(rounds[0], table->count.field).type == MP_END) continue;
+            if (exists && mp_get(rounds[0], table->sizes->field).type == MP_END) continue;
+            if (exists && table->unless && mp_get(rounds[0], table->unless).type != MP_END)
+                continue;
             if (!rows++) put_markdown_heading(s, table, out);
             put_markdown_name(table, e, exists ? rounds[0] : (struct mp){0}, out);
             put_markdown_cells(s, table, e, which, out);

@@ -1,6 +1,7 @@
 #include "bench/suite/table_caption.h"
 
 #include "base/mem.h"
+#include "bench/measure/latencies.h"
 #include "bench/servers/children.h"
 #include "bench/servers/test_cluster.h"
 #include "terminal/print.h"
@@ -78,7 +79,16 @@ void table_caption(const struct suite *s, unsigned rounds, struct buf *out)
              "In workloads that need ready pods, the client acts as the kubelet on every side.");
     if (s->options.limit_s > 0)
         buf_printf(out,
-                   " Kubernetes gets no further pods after %g s, and Logship then runs the "
-                   "same number.",
+                   " The first batch has as many pods as Kubernetes takes in %g s, on every side.",
                    s->options.limit_s);
+    if (s->options.steady_s > 0)
+        buf_printf(out,
+                   " A steady state lasts at least %g s, after a warm-up of %g s. At full speed, "
+                   "each new pod in it replaces an old one, whose deletion is part of the cost.",
+                   s->options.steady_s, run_warm_up_s(&s->options));
+    buf_printf(
+        out,
+        " Seconds and counts are each side's median for one round. Latencies are pooled over all "
+        "rounds: the median needs %zu samples, the 90th percentile %zu, and the 99th %zu.",
+        bench_samples_needed(50), bench_samples_needed(90), bench_samples_needed(99));
 }

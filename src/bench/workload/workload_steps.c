@@ -20,6 +20,7 @@ static const char *const opcode_names[] = {
     [STEP_STOP_METRICS] = "stopCollectingMetrics",
     [STEP_CREATE_POD_SETS] = "createPodSets",
     [STEP_OPERATIONS] = "measureOperations",
+    [STEP_IDLE] = "measureIdle",
     [STEP_CREATE_DRIVER] = "createResourceDriver",
     [STEP_CREATE_CLAIMS] = "createResourceClaims",
     [STEP_ALLOCATE_CLAIMS] = "allocResourceClaims",
@@ -45,6 +46,7 @@ enum {
     IN_CHURN = 1 << STEP_CHURN,
     IN_BARRIER = 1 << STEP_BARRIER,
     IN_SLEEP = 1 << STEP_SLEEP,
+    IN_IDLE = 1 << STEP_IDLE,
     IN_START = 1 << STEP_START_METRICS,
     IN_SETS = 1 << STEP_CREATE_POD_SETS,
     /* The node prepare strategies are nested maps, whose fields are stored in the step too. */
@@ -83,7 +85,7 @@ static const struct workload_field step_settings[] = {
     STEP_SETTING("signatureBatchSize", COUNT, signature_batch, IN_PODS),
     STEP_SETTING("collectMetrics", FLAG, collects, IN_PODS),
     STEP_SETTING("steadyState", FLAG, steady, IN_PODS),
-    STEP_SETTING("duration", DURATION, duration_ns, IN_PODS | IN_SLEEP | IN_OPERATIONS),
+    STEP_SETTING("duration", DURATION, duration_ns, IN_PODS | IN_SLEEP | IN_IDLE | IN_OPERATIONS),
     STEP_SETTING("skipWaitToCompletion", FLAG, skips_wait, IN_PODS | IN_DELETE),
     STEP_SETTING("namespacePrefix", TEXT, name, IN_SETS),
     STEP_SETTING("createPodsOp", MAP, pods_step, IN_SETS),
@@ -200,6 +202,7 @@ static const char *step_mistake(const struct plan_step *s)
         return "persistentVolumeTemplatePath and persistentVolumeClaimTemplatePath go together";
     if (in & IN_ANY && !s->template_path) return "it needs a templatePath";
     if (in & IN_OPERATIONS) return operations_mistake(s);
+    if (in & IN_IDLE && !s->duration_ns) return "it needs a duration";
     if (in & IN_NAMESPACES && !s->name) return "it needs a prefix";
     if (in & IN_SETS && (!s->name || s->pods_step.type != MP_MAP))
         return "it needs a namespacePrefix and a createPodsOp";
@@ -257,7 +260,7 @@ static const char *numbered_name(struct arena *arena, const char *prefix, uint64
 static int follow_measurement(struct step_list *list, const struct plan_step *s, struct error *err)
 {
     bool starts = s->opcode == STEP_START_METRICS, stops = s->opcode == STEP_STOP_METRICS;
-    bool measures = s->collects || s->opcode == STEP_OPERATIONS;
+    bool measures = s->collects || s->opcode == STEP_OPERATIONS || s->opcode == STEP_IDLE;
     if (list->measuring && (starts || measures))
         return error_set(err, E_INVALID, "the previous measurement has not been stopped");
     if (stops && !list->measuring)

@@ -27,7 +27,7 @@ static const char table_about[] =
 static struct suite_arguments {
     struct suite_selection selection;
     struct bench_arguments shared;
-    struct option_duration timeout, heartbeat, time_limit;
+    struct option_duration timeout, heartbeat, time_limit, steady;
     const char *kubelet, *save_dir;
     unsigned rounds, connections;
     bool list, strict, memory, keep;
@@ -49,6 +49,10 @@ static const struct option_row suite_rows[] = {
     {.name = "connections",
      OPTION_IN(suite_asked.connections),
      .help = "N  number of concurrent requests that create pods or nodes (default: 64)"},
+    {.name = "steady",
+     OPTION_IN(suite_asked.steady),
+     .help = "DURATION  after a warm-up, replace pods and repeat operations for at least this "
+             "long; 0 measures one batch (default: 10s in a table, otherwise 0)"},
     {.name = "timeout",
      OPTION_IN(suite_asked.timeout),
      .help = "DURATION  fail a workload whose pods make no progress for this long (default: 2m)"},
@@ -98,8 +102,9 @@ static const struct option_row table_rows[] = {
      .help = "N  number of runs of each workload on each side (default: 5)"},
     {.name = "time-limit",
      OPTION_IN(suite_asked.time_limit),
-     .help = "DURATION  measure only as many pods as Kubernetes takes in this time; 0 means no "
-             "limit (default: 5s)"},
+     .help =
+         "DURATION  fill clusters with as many pods as Kubernetes takes in this time; 0 means no "
+         "limit (default: 5s)"},
     {.name = "save",
      OPTION_IN(suite_asked.save_dir),
      .help = "DIR  write the results so far to table.md and table.json here, after each workload"},
@@ -123,6 +128,8 @@ static int configure_suite(struct suite *s, const struct suite_arguments *a, str
         .stall_s = (double)a->timeout.ms / 1e3,
         .heartbeat_s = (double)a->heartbeat.ms / 1e3,
         .limit_s = s->is_table && !a->time_limit.text ? 5 : (double)a->time_limit.ms / 1e3,
+        .steady_s = s->is_table && !a->steady.text ? 10 : (double)a->steady.ms / 1e3,
+        .keeps_samples = s->is_table,
         .client_kubelet = a->kubelet != NULL,
         .keeps_objects = a->keep,
         .rests = a->memory};

@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "bench/report/pod_timeline.h"
 #include "bench/report/report_page.h"
+#include "bench/suite/suite_output.h"
 #include "proto/codec/json.h"
 
 #include <math.h>
@@ -64,11 +65,48 @@ static void text_stays_text_and_the_data_can_be_read_back(void **state)
     assert_true(mp_is(mp_get(mp_at(mp_read_buf(&back), 0), "side"), text));
 }
 
+/* Adds a round of 200 latencies from `least_ms` on to both sides, and returns the table. */
+static const char *table_after_round(struct suite *s, int least_ms, struct buf *text)
+{
+    for (int side = 0; side < 2; side++) {
+        record_list_auto struct record_list ms = {0};
+        for (int i = 200; i--;)
+            record_list_add(&ms, FIELD_DOUBLE(NULL, (least_ms + i) * (side + 1)));
+        record_list_add(&s->entries->rounds[side],
+                        FIELD_ARRAY(NULL, RECORD(FIELD_UINT("samples", 200),
+                                                 FIELD_DOUBLE("rate_seconds", 10.2 + side),
+                                                 FIELD_LIST("latencies_ms", &ms))));
+    }
+    buf_clear(text);
+    suite_put_markdown(s, "A caption.", text);
+    return text->data;
+}
+
+static void a_table_pools_rounds_and_omits_percentiles_with_too_few_samples(void **state)
+{
+    (void)state;
+    const struct workload workload = {.name = "w"};
+    struct suite_entry entry = {.workload = &workload};
+    struct suite s = {.entries = &entry,
+                      .count = 1,
+                      .sides = {{.title = "A"}, {.title = "B"}},
+                      .side_count = 2,
+                      .rounds = 5};
+    buf_auto struct buf text = BUF_INIT;
+    for (int round = 0; round < 4; round++)
+        assert_non_null(strstr(table_after_round(&s, 0, &text),
+                               "| 100 | 200 | 2.0× | 180 | 360 | 2.0× | too few | too few | - |"));
+    assert_non_null(strstr(table_after_round(&s, 200, &text), "| 125 (100–300) | 250 (200–600) |"));
+    assert_non_null(strstr(text.data, "| 390 | 780 | 2.0× | 1,000 / 1,000 | 10 / 11 |\n"));
+    for (int side = 0; side < 2; side++) record_list_free(&entry.rounds[side]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_timeline_keeps_counts_and_latencies_at_any_length),
         cmocka_unit_test(text_stays_text_and_the_data_can_be_read_back),
+        cmocka_unit_test(a_table_pools_rounds_and_omits_percentiles_with_too_few_samples),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
