@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 enum { EVERY_MS = 2000, MIB = 1 << 20, GROWTH = 32 * MIB, STEADY = MIB };
+enum { BUSY_PAUSE_MS = 60 * 1000 };
 
 /* Once it has seen large blocks, glibc lets each thread keep up to 64 MiB there, which malloc_trim does not return. A
  * master keeps enough to handle a large object without page faults. To a recorder, the memory matters more. */
@@ -69,7 +70,9 @@ void spare_memory_tick(struct spare_memory *s, struct bulk *bulk, uint64_t now_m
     if (s->running || now_ms < s->due_ms) return;
     s->due_ms = now_ms + EVERY_MS;
     size_t resident = allocated_bytes();
-    bool is_regular = now_ms >= s->trim_due_ms && resident <= s->last + STEADY;
+    /* A busy master would soon need the pages again, and a trim splits its huge pages. */
+    uint64_t trim_due_ms = s->trim_due_ms + (s->burst.is_busy ? BUSY_PAUSE_MS : 0);
+    bool is_regular = now_ms >= trim_due_ms && resident <= s->last + STEADY;
     s->trims = spare_memory_due(s, resident) || is_regular;
     s->running = true;
     s->job = (struct bulk_job){spare_memory_work, spare_memory_done};

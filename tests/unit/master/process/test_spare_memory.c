@@ -74,6 +74,12 @@ static void memory_that_is_freed_without_a_burst_goes_back_too(void **state)
     assert_false(s.trims);
     spare_memory_tick(&s, &bulk, 30000);
     assert_true(s.trims);
+    s.trim_due_ms = 40000;
+    s.burst.is_busy = true;
+    spare_memory_tick(&s, &bulk, 90000);
+    assert_false(s.trims);
+    spare_memory_tick(&s, &bulk, 100000);
+    assert_true(s.trims);
 }
 
 static void unused_documents_are_freed_without_writes(void **state)
