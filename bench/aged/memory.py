@@ -3,7 +3,7 @@
 
     bench/aged/memory.py [--revisions N ...] [--traffic KIND ...] [--programs OLD NEW]
 
-A longer history leaves more Events and ReplicaSets. The memory after a restart shows what the live objects need."""
+A longer history leaves more Events and ReplicaSets. They are live objects, so they are counted."""
 import argparse
 import itertools
 import pathlib
@@ -50,9 +50,6 @@ def measure(directory: pathlib.Path, revisions: int, options: argparse.Namespace
         time.sleep(options.rest)
         print_memory(client, f"{options.rest} s later")
         print(f"  {count(client, '/api/v1/events')} Events, {count(client, '/apis/apps/v1/replicasets')} ReplicaSets")
-    with running_cluster(directory, options.port, *CLUSTER) as client:
-        time.sleep(options.rest)
-        print_memory(client, "after a restart")
 
 
 def main() -> None:
@@ -61,7 +58,7 @@ def main() -> None:
     parser.add_argument("--traffic", nargs="+", choices=("rollouts", "scaling", "jobs", "configmaps"),
                         default=["rollouts"])
     parser.add_argument("--programs", nargs="+", default=[api_client.LOGSHIP])
-    parser.add_argument("--rest", type=int, default=10, metavar="SECONDS")
+    parser.add_argument("--rest", type=int, default=15, metavar="SECONDS")
     parser.add_argument("--port", type=int, default=7900)
     options = parser.parse_args()
     for program, revisions in itertools.product(options.programs, options.revisions):
