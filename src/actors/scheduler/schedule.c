@@ -6,7 +6,7 @@
 #include "actors/controllers/common/controller.h"
 #include "base/backoff.h"
 
-/* Blocked groups are retried when a change may have freed capacity, after at most WAIT_MS (schedule_wait_ms), and in any
+/* Blocked groups are retried when a change may have freed capacity, within WAIT_MS (schedule_wait_ms), and in any
  * case every RETRY_MS. A pod whose binding was rejected is retried after WAIT_MS. If admission keeps rejecting it, that
  * delay doubles up to WAIT_MAX_MS. */
 enum { WAIT_MS = 1000, WAIT_MAX_MS = 8000, RETRY_MS = 30000 };

@@ -2,7 +2,7 @@
 
 #include "actors/system/system_internal.h"
 
-/* Writes continue to drain the lower half of the bucket, so that a lasting load does not flip between busy and quiet. */
+/* Writes also drain the lower half of the bucket, so that a lasting load does not flip between busy and quiet. */
 bool pace_is_busy(struct system *s, uint64_t now_ms)
 {
     return rate_limit_available(&s->own_writes, now_ms) < PACE_BUSY_BURST;

@@ -21,13 +21,13 @@ enum {
 
 bool pace_is_busy(struct system *s, uint64_t now_ms);
 
-/* Counts a write for one object, and returns the earliest time of its next write. That is `interval_ms` later if the
- * cluster is busy or the object has used up its burst, and otherwise now. The caller keeps `*rested_ms`, which starts as
- * 0. It is the time from which the object has its whole burst again. */
+/* Counts a write for one object, and returns the earliest time of its next write. It is up to `interval_ms` later if
+ * the cluster is busy or the object has used up its burst, or else now. The caller keeps `*rested_ms`, which starts
+ * as 0. It is the time from which the object has its whole burst again. */
 uint64_t pace_next_write(struct system *s, uint64_t *rested_ms, uint32_t interval_ms,
                          uint64_t now_ms);
 
-/* Returns whether a write that is about to be outdated, such as the status of a ReplicaSet whose pods are being created,
+/* Returns whether a write that is about to be outdated, such as the status of a ReplicaSet whose pods are starting,
  * should wait until `*until_ms`. In a busy cluster, it waits for PACE_HOLD_MS from the first call. The caller sets
  * `*until_ms` to 0 to allow another wait. */
 bool pace_holds(struct system *s, uint64_t *until_ms, uint64_t now_ms);

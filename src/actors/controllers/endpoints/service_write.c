@@ -1,5 +1,6 @@
 /* Makes the passes that write the Endpoints and the EndpointSlices of a Service. */
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "actors/system/pace.h"
 #include "proto/object/object_fields.h"
@@ -110,6 +111,20 @@ static bool pass_continue(struct service *s, struct work_item *item)
     return (left & LEAVES_SLICES) || slices_write(s, item);
 }
 
+/* Returns whether the Service has pods, and at least as many as the owner of the first one wants. */
+static bool has_expected_pods(const struct service *s, struct world *w)
+{
+    if (list_empty(&s->pods)) return false;
+    const struct service_pod *first = container_of(s->pods.next, struct service_pod, link);
+    const struct actor *pod = world_by_uid(w, &first->id->uid), *owner = NULL;
+    struct uid uid;
+    if (pod && pod->object && body_controller_uid(pod->object->body, &uid))
+        owner = world_by_uid(w, &uid);
+    return !owner || !owner->object ||
+           (int64_t)s->pod_by_uid.count >=
+               mp_i64(doc_path(owner->object->body, "spec.replicas"), 0);
+}
+
 /* A new Service usually arrives together with its pods. Under load, it waits for them, which saves writing empty
  * Endpoints and creating and deleting a placeholder slice. */
 static bool waits_for_first_pods(struct service *s, struct work_item *item)
@@ -117,13 +132,14 @@ static bool waits_for_first_pods(struct service *s, struct work_item *item)
     struct reconciler *r = &s->controller->reconciler;
     return !(r->left & LEAVES_ENDPOINTS) &&
            !world_get(r->world, kind_endpoints, item->ns, object_name(s->object)) &&
-           pace_holds(r->system, &s->held_until_ms, item->queue->now_ms);
+           pace_holds(r->system, &s->held_until_ms, item->queue->now_ms) &&
+           (!service_find_pods(s, item) || !has_expected_pods(s, r->world));
 }
 
 void service_write(struct service *s, struct work_item *item)
 {
     if (waits_for_first_pods(s, item)) {
-        item->paused_until_ms = s->held_until_ms;
+        work_item_requeue_at(item, s->held_until_ms);
         return;
     }
     uint64_t now_ms = item->queue->now_ms;

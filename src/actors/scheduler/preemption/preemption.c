@@ -79,7 +79,7 @@ static void preemption_touch(struct preemption *e, uint32_t node)
     if (e->ranking_count) node_table_touch(&e->placer->nodes, node);
 }
 
-/* Notes that the nodes with pods of this budget must be ranked again, because its allowance changed. That is unnecessary
+/* Notes that the nodes with pods of this budget must be ranked again after its allowance changed. That is unnecessary
  * if both the old and the new allowance cover all its pods on any one node, or if both permit no eviction. */
 static void budget_left_changed(struct preemption *e, struct budget_cover *c, int64_t before)
 {

@@ -90,7 +90,6 @@ static void under_load_a_quick_application_gets_one_write_of_each_kind(void **st
     create_service(s);
     run_without_timers(s);
     assert_rolled_out(s, 10);
-    fixture_advance(s, PACE_HOLD_MS + 30);
     assert_serves_from(s, "v1");
     fixture_advance(s, 2000);
     assert_int_equal(c.changes[kind_deployment->index], 3); /* One is the annotation. */
