@@ -58,7 +58,7 @@ static void victim_answered(struct command *c, const struct result *r)
     if (r->http < 400 || !a || !a->object || !a->object->node) return;
     struct resident like = pod_resident(s, a->object);
     preemption_spare(&s->preemption, a->object->node, &like);
-    s->helped = true;
+    schedule_retry_later(s);
 }
 
 static void victim_evict(struct scheduler *s, struct object *victim,

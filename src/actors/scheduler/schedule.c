@@ -21,8 +21,18 @@ enum { VIEW_SLOTS_PER_TURN = 8 };
 const struct rate_limit schedule_rate = {.per_s = WORK_PER_S, .burst = WORK_BURST};
 
 /* Retries that find no node may take this much of each second before the next ones wait. */
-enum { RETRY_WORK = 20 * WORK_PER_MS, RETRY_WORK_MIN = WORK_PER_MS / 200 };
+enum {
+    RETRY_WORK = 20 * WORK_PER_MS,
+    RETRY_WORK_MIN = WORK_PER_MS / 200,
+    RETRY_COMMAND_WORK = WORK_PER_MS
+};
 const struct rate_limit schedule_retry_rate = {.per_s = RETRY_WORK, .burst = 2 * RETRY_WORK};
+
+void schedule_retry_later(struct scheduler *s)
+{
+    s->helped = true;
+    rate_limit_spend(&s->retries, rate_limit_available(&s->retries, controller_now_ms(s->system)));
+}
 
 void pod_report_bound(struct scheduler *s, const struct result *r)
 {
@@ -99,8 +109,7 @@ static unsigned pod_group_yield(struct scheduler *s, struct pod_group *group)
 {
     devices_resume(s);
     queue_block(&s->queue, group);
-    s->helped = true;
-    rate_limit_spend(&s->retries, s->retries.burst);
+    schedule_retry_later(s);
     return 0;
 }
 
@@ -157,10 +166,10 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
  *
  * A claim is deallocated a moment after its pod has gone, and by then the pod's replacement is often blocked. Unless
  * there are many groups to retry, the device should not stay idle for a second, even if retries are expensive. */
-static uint64_t schedule_wait_ms(struct scheduler *s, uint64_t now_ms)
+static uint64_t schedule_wait_ms(struct scheduler *s)
 {
     enum { GROUPS_PER_MS = 4 };
-    if (rate_limit_available(&s->retries, now_ms) >= RETRY_WORK) return 0;
+    if (rate_limit_available(&s->retries, controller_now_ms(s->system)) >= RETRY_WORK) return 0;
     uint64_t ms = s->queue.groups.count / GROUPS_PER_MS;
     return s->devices.has_freed && ms < WAIT_MS ? ms : WAIT_MS;
 }
@@ -178,8 +187,7 @@ static void schedule_retry(struct scheduler *s, uint64_t now_ms)
     bool again = s->helped && !queue_first(&s->queue);
     /* Retry immediately if preemption has freed a claim, so that the preemptor is tried before the victim's
      * replacement. */
-    if (!s->claim_freed && now_ms < s->woken_ms + (again ? schedule_wait_ms(s, now_ms) : RETRY_MS))
-        return;
+    if (!s->claim_freed && now_ms < s->woken_ms + (again ? schedule_wait_ms(s) : RETRY_MS)) return;
     s->helped = s->claim_freed = s->devices.has_freed = false;
     s->woken_ms = now_ms;
     s->is_waking = true;
@@ -221,8 +229,9 @@ void schedule_turn(struct subscriber *sub, uint64_t now_ms)
         unsigned sent = pod_schedule(s, p);
         left -= sent < left ? sent : left;
         work_add((s->placer.work - examined) * WORK_LOOKUP);
-        if (is_retry && !sent)
-            rate_limit_spend(&s->retries, RETRY_WORK_MIN + schedule_read_cost(s) - cost_before);
+        if (is_retry && !p->assumed)
+            rate_limit_spend(&s->retries, RETRY_WORK_MIN + (uint64_t)sent * RETRY_COMMAND_WORK +
+                                              schedule_read_cost(s) - cost_before);
         if (system_turn_is_over(s->system)) break;
     }
     /* This part of the work budget is reserved for placing pods, so reports cannot use it. */

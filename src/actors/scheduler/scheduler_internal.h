@@ -149,6 +149,8 @@ unsigned evict_holder(struct scheduler *s, struct pending *p);
 unsigned evict_again(struct scheduler *s, struct pending *p);
 
 extern const struct rate_limit schedule_rate, schedule_retry_rate;
+/* Retries the blocked groups after the full pause, because an earlier attempt would end like the last one. */
+void schedule_retry_later(struct scheduler *s);
 /* Binds the pod to this node, either immediately or once its claims have volumes there. */
 void pod_bind(struct scheduler *s, struct pending *p, istr node);
 void pod_send_binding(struct scheduler *s, struct pending *p);

@@ -1,5 +1,6 @@
 /* Failures while a binding is in flight, and nodes that disappear: the indexes always agree with
  * the world. */
+#include "actors/review_fixture.h"
 #include "actors/scheduler_fixture.h"
 
 #define ROOM "'cpu':'4','memory':'8Gi','pods':'110'"
@@ -167,6 +168,24 @@ static void pods_whose_binding_is_refused_try_again_later(void **state)
     sched_close(&p);
 }
 
+static void a_refused_preemption_is_repeated_once_a_second(void **state)
+{
+    (void)state;
+    struct asked asked;
+    struct sched_fixture p = {.fixture = open_with(&asked, 0)};
+    p.scheduler = p.fixture->scheduler = scheduler_start(p.fixture->system, LEAST_ALLOCATED);
+    fixture_create(p.fixture, kind_priorityclass, "{'metadata':{'name':'high'},'value':10}");
+    sched_create_node(&p, "n1", ROOM, NULL, NULL);
+    sched_create_cpu_pod(&p, "victim", "4", "'nodeName':'n1'");
+    register_webhook(p.fixture, "validating", "['pods']", "['DELETE']");
+    sched_create_cpu_pod(&p, "preemptor", "4", "'priorityClassName':'high'");
+    refuse_for(p.fixture, &asked, 10000);
+    assert_in_range(asked.total, 5, 12);
+    allow_for(p.fixture, &asked, 2000);
+    assert_true(fixture_get(p.fixture, kind_pod, "victim")->deleted_s);
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +194,7 @@ int main(void)
         cmocka_unit_test(a_binding_whose_answer_was_lost_counts_once),
         cmocka_unit_test(a_pod_that_another_scheduler_bound_is_dropped),
         cmocka_unit_test(nodes_come_and_go_under_their_pods),
+        cmocka_unit_test(a_refused_preemption_is_repeated_once_a_second),
         cmocka_unit_test(pods_whose_binding_is_refused_try_again_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
