@@ -55,7 +55,7 @@ static void on_answer(struct command *command, const struct result *r)
 
 static bool is_settled(const struct replica_set *s)
 {
-    return s->active == s->replicas && s->ready == s->active && !s->ending;
+    return s->active == s->replicas && s->ready == s->active;
 }
 
 /* Returns the earliest time at which the status may be written. Under load, a change of the spec gets one status if the

@@ -119,6 +119,20 @@ static void under_load_pods_that_do_not_start_are_reported_in_time(void **state)
     fixture_close(s);
 }
 
+static void under_load_a_status_does_not_wait_for_terminating_pods(void **state)
+{
+    (void)state;
+    struct counted c;
+    struct fixture *s = open_counted(&c);
+    deploy(s, "v1", "'replicas':3");
+    run_without_timers(s);
+    load_make_busy(s);
+    deploy_edit(s, "spec.replicas", "1");
+    fixture_settle(s);
+    assert_int_equal(fixture_status(web(s), "terminatingReplicas"), 2);
+    fixture_close(s);
+}
+
 static void a_flapping_pod_is_paced_in_a_quiet_cluster(void **state)
 {
     (void)state;
@@ -149,6 +163,7 @@ int main(void)
         cmocka_unit_test(a_small_rollout_waits_for_no_timer),
         cmocka_unit_test(under_load_a_quick_application_gets_one_write_of_each_kind),
         cmocka_unit_test(under_load_pods_that_do_not_start_are_reported_in_time),
+        cmocka_unit_test(under_load_a_status_does_not_wait_for_terminating_pods),
         cmocka_unit_test(a_flapping_pod_is_paced_in_a_quiet_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
