@@ -63,8 +63,9 @@ static void committer_submit(struct disk *d, struct disk_job *job)
     *c->tail = &job->task;
     c->tail = &job->task.next;
     if (!c->busy_since_ms) c->busy_since_ms = job->submitted_ms;
-    pthread_cond_signal(&c->changed);
     pthread_mutex_unlock(&c->lock);
+    /* A thread that is woken while the lock is held would have to sleep again. */
+    pthread_cond_signal(&c->changed);
 }
 
 static uint64_t committer_stuck_ms(struct disk *d)
