@@ -92,27 +92,33 @@ static void fragment_make(struct fragment *f, const struct doc *d, bool status)
         fragment_of_body(f, d);
 }
 
-/* Returns the document's JSON. A document is used either as a body or as a status, never both, so one entry per
- * document is enough. A large document is not cached, and is rendered into `own` instead. */
-static const struct fragment *fragment_of(struct doc *d, bool status, struct fragment *own)
-{
-    struct fragment *f = d->len > FRAGMENT_DOC_MAX ? own : fragment_entry(d);
-    if (f->doc == d) return f;
-    if (fragments_bytes > FRAGMENTS_BYTES_MAX) render_forget();
-    fragments_bytes -= fragment_bytes(f);
-    doc_unref(f->doc);
-    f->doc = f == own ? NULL : doc_ref(d);
-    fragment_make(f, d, status);
-    fragments_bytes += fragment_bytes(f);
-    return f;
-}
-
 static void fragment_free(struct fragment *f)
 {
     buf_free(&f->metadata);
     buf_free(&f->spec);
     buf_free(&f->rest);
     buf_free(&f->holes);
+}
+
+/* Returns the document's JSON. A document is used either as a body or as a status, never both, so one entry per
+ * document is enough. A large document is not cached, and is rendered into `own` instead. */
+static const struct fragment *fragment_of(struct doc *d, bool status, struct fragment *own)
+{
+    struct fragment *f = d->len > FRAGMENT_DOC_MAX ? own : fragment_entry(d);
+    if (f->doc == d) return f;
+    bool is_full = fragments_bytes > FRAGMENTS_BYTES_MAX;
+    fragments_bytes -= fragment_bytes(f);
+    doc_unref(f->doc);
+    f->doc = NULL;
+    /* Emptying the whole cache would leave nothing of it for a list that is slightly too large. */
+    if (is_full) {
+        fragment_free(f);
+        f = own;
+    }
+    f->doc = f == own ? NULL : doc_ref(d);
+    fragment_make(f, d, status);
+    fragments_bytes += fragment_bytes(f);
+    return f;
 }
 
 void render_forget(void)
