@@ -84,7 +84,8 @@ static int find_in(const struct index_pages *f, uint64_t hash, struct block_set 
                    struct error *err)
 {
     struct index_page page;
-    uint64_t number, first = posting_of(hash, 0), last = posting_of(hash, PART_BLOCKS - 1);
+    uint64_t number, first = posting_of(hash, 0),
+                     last = posting_of(hash, PART_BLOCKS - 1) | ALL_SLICES;
     int rc = find_page(f, first, &number, &page, err);
     while (!rc) {
         for (int i = 0; i < PAGE_WORDS; i++) {

@@ -2,7 +2,7 @@
  * PART_BLOCKS blocks of revisions, and each file holds the sorted postings of one part.
  *
  * A posting records that a block contains a search term. It is the term's hash, with the lowest bits replaced by the
- * block's number within the part. */
+ * block's number within the part, and by one bit for each of the block's slices, which is set if that has the term. */
 #pragma once
 
 #include "base/error.h"
@@ -11,18 +11,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PART_BLOCKS = 512, PART_WORDS = PART_BLOCKS / 64 };
+enum { PART_BLOCKS = 512, BLOCK_SLICES = 16, ALL_SLICES = (1 << BLOCK_SLICES) - 1 };
 struct block_set {
-    uint64_t words[PART_WORDS];
+    uint16_t slices[PART_BLOCKS];
 };
+static inline uint64_t part_of(uint64_t block)
+{
+    return block / PART_BLOCKS;
+}
+/* Returns a posting without slices. */
 static inline uint64_t posting_of(uint64_t hash, uint64_t block)
 {
-    return (hash & ~(uint64_t)(PART_BLOCKS - 1)) | block % PART_BLOCKS;
+    return (part_of(hash >> BLOCK_SLICES) * PART_BLOCKS + block % PART_BLOCKS) << BLOCK_SLICES;
 }
 void postings_sort(uint64_t *postings, size_t count);
-static inline void block_set_add(struct block_set *s, uint64_t block)
+static inline void block_set_add(struct block_set *s, uint64_t posting)
 {
-    s->words[block % PART_BLOCKS / 64] |= 1ULL << block % 64;
+    s->slices[(posting >> BLOCK_SLICES) % PART_BLOCKS] |= (uint16_t)posting;
 }
 
 /* Sorts the postings in place and writes them to the file. `seed` identifies the log and the part. It goes into the

@@ -10,7 +10,7 @@
 #include <xxhash.h>
 
 /* The format goes into the checksums, so older files with other terms count as damaged and are rebuilt. */
-enum { INDEX_FORMAT = 5, GROUP_LEVEL = 1 };
+enum { INDEX_FORMAT = 6, GROUP_LEVEL = 1 };
 
 /* Each posting sets a bit in three words. With one word for every four postings of the 64 parts, a sixth of the bits
  * are set, and one part in 200 is a false positive. */

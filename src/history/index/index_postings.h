@@ -11,9 +11,9 @@ struct postings {
     size_t sorted; /* The number of items in finished blocks; each block is sorted. */
     size_t ends[PART_BLOCKS], blocks; /* The sorted blocks' end positions, and their number. */
     /* The positions of recent items, by hash. They keep most duplicates from being added and sorted. */
-    size_t recent[128];
-    uint64_t block;
-    uint64_t revision; /* The last indexed revision. Events up to it are not indexed again. */
+    uint32_t recent[1024];
+    uint64_t block, slice; /* Where the current event is. The slice is a bit. */
+    uint64_t revision;     /* The last indexed revision. Events up to it are not indexed again. */
     struct caller_finder callers;
     uint64_t caller; /* The revision of the last caller looked up, whose user is cached. */
     past_term caller_user;
@@ -21,11 +21,6 @@ struct postings {
     /* The range of earlier parts with changes that this part attributes to other users. It excludes its end. */
     uint64_t outdated_first, outdated_end;
 };
-
-static inline uint64_t part_of(uint64_t block)
-{
-    return block / PART_BLOCKS;
-}
 
 /* Indexes one event, as a callback of past_log_scan whose context is a struct postings. */
 bool postings_add_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e);

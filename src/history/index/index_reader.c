@@ -3,11 +3,11 @@
 #include "base/mem.h"
 #include "base/search.h"
 
-enum { LOOKS_MANY = 16 }; /* This many lookups take as long as reading the whole file. */
+enum { LOOKS_MANY = 64 }; /* This many lookups take as long as reading the whole file. */
 
 void postings_find(const uint64_t *postings, size_t count, uint64_t hash, struct block_set *out)
 {
-    uint64_t first = posting_of(hash, 0), last = posting_of(hash, PART_BLOCKS - 1);
+    uint64_t first = posting_of(hash, 0), last = posting_of(hash, PART_BLOCKS - 1) | ALL_SLICES;
     size_t at = search_partition(i, count, postings[i] < first);
     for (; at < count && postings[at] <= last; at++) block_set_add(out, postings[at]);
 }
@@ -26,11 +26,11 @@ int index_reader_find(struct index_reader *r, const char *path, uint64_t seed, u
                       struct block_set *out, struct error *err)
 {
     if (r->seed != seed) {
-        index_reader_clear(r);
+        r->count = r->looks = 0;
         r->seed = seed;
     }
-    if (!r->postings && ++r->looks < LOOKS_MANY) return index_file_find(path, seed, hash, out, err);
-    int rc = r->postings ? 0 : index_file_each(path, seed, keep_posting, r, err);
+    if (!r->count && ++r->looks < LOOKS_MANY) return index_file_find(path, seed, hash, out, err);
+    int rc = r->count ? 0 : index_file_each(path, seed, keep_posting, r, err);
     if (rc)
         index_reader_clear(r);
     else if (r->postings)

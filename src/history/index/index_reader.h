@@ -7,7 +7,7 @@
 struct index_reader { /* A zeroed struct is ready for use. */
     uint64_t seed;    /* The seed of the most recently used file, which identifies that file. */
     unsigned looks;
-    /* All postings of the current file, or NULL if they have not been loaded. */
+    /* All postings of the current file, or none if they have not been loaded. */
     uint64_t *postings;
     size_t count, cap;
 };

@@ -78,11 +78,6 @@ static struct index_place place_of(const struct past_index *x, const struct past
 
 /* --- parts --- */
 
-static uint64_t part_last_revision(uint64_t number)
-{
-    return block_last((number + 1) * PART_BLOCKS - 1);
-}
-
 /* Returns whether the part is complete. It is not if its beginning is missing but may still be backfilled. */
 static bool part_is_whole(const struct past_log *log, uint64_t number)
 {
@@ -307,9 +302,9 @@ static struct found *found_slot(struct past_index *x, uint64_t hash, uint64_t pa
     return &x->found[(hash ^ part) % FOUND_KEPT];
 }
 
-static void add_blocks(const struct found *f, struct block_set *out)
+static void add_blocks(const struct found *restrict f, struct block_set *restrict out)
 {
-    for (int i = 0; i < PART_WORDS; i++) out->words[i] |= f->blocks.words[i];
+    for (int i = 0; i < PART_BLOCKS; i++) out->slices[i] |= f->blocks.slices[i];
 }
 
 static void find_in_head(struct past_index *x, uint64_t part, uint64_t hash, struct block_set *out)
@@ -370,7 +365,7 @@ static struct block_set find_terms(struct past_index *x, struct past_log *log,
     memset(&all, 0xff, sizeof all);
     for (unsigned t = 0; t < count; t++) {
         struct block_set found = find_term(x, log, part, &terms[t]);
-        for (int i = 0; i < PART_WORDS; i++) all.words[i] &= found.words[i];
+        for (int i = 0; i < PART_BLOCKS; i++) all.slices[i] &= found.slices[i];
     }
     return all;
 }
@@ -390,9 +385,29 @@ static bool part_may_hold(struct past_index *x, const struct past_log *log, uint
     return parts >> part % GROUP_PARTS & 1;
 }
 
-static bool block_set_has(const struct block_set *s, uint64_t i)
+struct block_set past_index_find(struct past_log *log, const past_term *terms, unsigned count,
+                                 uint64_t part)
 {
-    return s->words[i / 64] >> i % 64 & 1;
+    struct past_index *x = log->index;
+    size_t at = x ? part_find(x, part) : 0;
+    if (!x || at == x->count || x->parts[at].number != part)
+        return find_terms(x, log, NULL, NULL, 0);
+    if (!part_may_hold(x, log, part, terms, count)) return (struct block_set){0};
+    return find_terms(x, log, &x->parts[at], terms, count);
+}
+
+int past_index_read(struct past_log *log, const past_term *terms, unsigned count, uint64_t from,
+                    uint64_t to, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
+                    struct error *err)
+{
+    int rc = 0;
+    while (!rc && from <= to) {
+        uint64_t part = part_of(block_of(from)), end = part_last_revision(part);
+        const struct block_set found = past_index_find(log, terms, count, part);
+        rc = past_slices_read(log, &found, from, to < end ? to : end, wants, fn, ctx, err);
+        from = end + 1;
+    }
+    return rc;
 }
 
 uint64_t past_index_after(struct past_log *log, const past_term *terms, unsigned count,
@@ -405,7 +420,7 @@ uint64_t past_index_after(struct past_log *log, const past_term *terms, unsigned
         uint64_t base = x->parts[part].number * PART_BLOCKS, i = block > base ? block - base : 0;
         if (!part_may_hold(x, log, x->parts[part].number, terms, count)) continue;
         struct block_set found = find_terms(x, log, &x->parts[part], terms, count);
-        while (i < PART_BLOCKS && !block_set_has(&found, i)) i++;
+        while (i < PART_BLOCKS && !found.slices[i]) i++;
         if (i < PART_BLOCKS) return base + i <= block_of(log->last_revision) ? base + i : NO_BLOCK;
     }
     return NO_BLOCK;
@@ -426,7 +441,7 @@ uint64_t past_index_step_before(struct past_log *log, const past_term *terms, un
         *found = !looked;
         if (looked) return base + i - 1;
         struct block_set set = find_terms(x, log, &x->parts[part], terms, count);
-        while (i && !block_set_has(&set, i - 1)) i--;
+        while (i && !set.slices[i - 1]) i--;
         if (i) return base + i - 1 >= block_of(log->first_revision) ? base + i - 1 : NO_BLOCK;
     }
     *found = true;

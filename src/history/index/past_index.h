@@ -10,7 +10,18 @@
  * index. */
 #pragma once
 
+#include "history/index/index_file.h"
 #include "history/index/past_log.h"
+
+enum { SLICE_REVISIONS = BLOCK_REVISIONS / BLOCK_SLICES };
+static inline unsigned slice_of(uint64_t revision)
+{
+    return (revision - 1) / SLICE_REVISIONS % BLOCK_SLICES;
+}
+static inline uint64_t part_last_revision(uint64_t number)
+{
+    return block_last((number + 1) * PART_BLOCKS - 1);
+}
 
 typedef struct {
     /* A block matches if it contains either hash. A value of 0 is unused. */
@@ -21,6 +32,8 @@ past_term term_of_object(const struct kind *kind, struct str ns, struct str name
 past_term term_of_created(const struct kind *kind, struct str ns, struct str name);
 past_term term_of_kind(const struct kind *kind);
 past_term term_of_namespace(struct str ns);
+/* Narrows the term of a kind, of a person, of people or of origins to a namespace, unless that is empty. */
+past_term term_within(past_term t, struct str ns);
 /* Matches the user's changes. Its `also` hash matches those made while impersonating another user. */
 past_term term_of_user(struct str user);
 /* Matches all changes that were made by the same client request as this ID. */
@@ -59,6 +72,18 @@ uint64_t past_index_before(struct past_log *log, const past_term *terms, unsigne
  * searches runs them all in one part before it moves to the next, so that each index file is read only once. */
 uint64_t past_index_step_before(struct past_log *log, const past_term *terms, unsigned count,
                                 uint64_t block, bool *found);
+
+/* Returns the slices of one part that may contain all of the terms. */
+struct block_set past_index_find(struct past_log *log, const past_term *terms, unsigned count,
+                                 uint64_t part);
+/* Works like past_log_read within one part, but reads only these slices. The callbacks may add later ones. */
+MUST_CHECK int past_slices_read(struct past_log *log, const struct block_set *slices, uint64_t from,
+                                uint64_t to, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
+                                struct error *err);
+/* Works like past_log_read, but reads only the slices that may contain all of the terms. */
+MUST_CHECK int past_index_read(struct past_log *log, const past_term *terms, unsigned count,
+                               uint64_t from, uint64_t to, entry_wants_fn *wants,
+                               entry_event_fn *fn, void *ctx, struct error *err);
 
 /* `dir` holds the index files, and is created on the first write. */
 struct past_index *past_index_new(const char *dir);

@@ -6,6 +6,7 @@
 #include "history/index/past_index.h"
 #include "history/replay/undamaged.h"
 #include "store/keyframe/keyframe.h"
+#include "store/lookup.h"
 
 #include <inttypes.h>
 #include <raft.h>
@@ -93,6 +94,7 @@ struct range {
     void *ctx;
     bool has_attributions;
     past_next_fn *next;
+    void *next_ctx;
     uint64_t seen, sought; /* The last revisions that were read and searched for. */
     /* The first event that `wants` accepted in an outline, or 0. It is not asked about any event twice. */
     uint64_t accepted;
@@ -105,7 +107,7 @@ static bool range_wants(void *ctx, const struct txn *txn, uint64_t revision,
 {
     struct range *r = ctx;
     r->seen = revision;
-    if (r->next && revision > r->from) r->from = r->next(r->ctx, revision);
+    if (r->next && revision > r->from) r->from = r->next(r->next_ctx, revision);
     return revision >= r->from && revision <= r->to &&
            (head->type != EVENT_ATTRIBUTED || r->has_attributions) &&
            (!r->wants || revision == r->accepted || r->wants(r->ctx, txn, revision, head));
@@ -158,6 +160,7 @@ static int range_read_stored(struct past_log *log, struct range *r, uint64_t *in
         store_cursor_close(r->cursor);
         r->cursor = NULL;
         rc = store_cursor_open(log->store, *index, &r->cursor, err);
+        if (!rc && r->next) store_cursor_read_few(r->cursor);
     }
     if (!rc) rc = undamaged_next(r->cursor, &record, tell_left_out, log, err);
     if (rc) return rc;
@@ -188,7 +191,7 @@ static int range_step(struct past_log *log, struct range *r, uint64_t *index, st
 static void range_skip(struct range *r, uint64_t *index)
 {
     enum { SEEK_REVISIONS = 32 };
-    r->from = r->next(r->ctx, r->from > r->seen ? r->from : r->seen + 1);
+    r->from = r->next(r->next_ctx, r->from > r->seen ? r->from : r->seen + 1);
     if (r->from <= r->to && r->from > r->seen + SEEK_REVISIONS && r->from != r->sought) {
         r->sought = r->from;
         *index = 0;
@@ -234,7 +237,36 @@ int past_log_scan(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
 int past_log_read_sparse(struct past_log *log, uint64_t from, uint64_t to, past_next_fn *next,
                          entry_wants_fn *wants, entry_event_fn *fn, void *ctx, struct error *err)
 {
-    return range_read(log, (struct range){next(ctx, from), to, wants, fn, ctx, .next = next}, err);
+    return range_read(
+        log, (struct range){next(ctx, from), to, wants, fn, ctx, .next = next, .next_ctx = ctx},
+        err);
+}
+
+struct slice_range {
+    const struct block_set *set;
+    uint64_t to;
+};
+
+static uint64_t slice_range_next(void *ctx, uint64_t revision)
+{
+    const struct slice_range *s = ctx;
+    while (revision <= s->to) {
+        unsigned rest = s->set->slices[block_of(revision) % PART_BLOCKS] >> slice_of(revision);
+        if (rest & 1) break;
+        unsigned step = rest ? SLICE_REVISIONS : BLOCK_REVISIONS;
+        revision += step - (revision - 1) % step;
+    }
+    return revision;
+}
+
+int past_slices_read(struct past_log *log, const struct block_set *slices, uint64_t from,
+                     uint64_t to, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
+                     struct error *err)
+{
+    struct slice_range s = {slices, to};
+    const struct range r = {
+        slice_range_next(&s, from), to, wants, fn, ctx, .next = slice_range_next, .next_ctx = &s};
+    return range_read(log, r, err);
 }
 
 static int keep_loaded(void *list, const struct entry_head *head, const struct txn *txn,

@@ -50,6 +50,12 @@ past_term term_of_namespace(struct str ns)
     return (past_term){hash_add(TERM_NAMESPACE, ns), 0};
 }
 
+past_term term_within(past_term t, struct str ns)
+{
+    uint64_t hash = ns.n ? term_of_namespace(ns).hash : 0;
+    return (past_term){t.hash ^ hash, t.also ? t.also ^ hash : 0};
+}
+
 past_term term_of_user(struct str user)
 {
     return (past_term){hash_add(TERM_USER, user), hash_add(TERM_CALLER, user)};

@@ -181,7 +181,7 @@ static int search_namespace(struct cause_search *s)
                             .defers = true,
                             .since = s->t->log->first_revision,
                             .until = s->b->revision};
-    f.terms[f.term_count++] = term_of_people();
+    f.terms[f.term_count++] = term_within(term_of_people(), f.ns);
     f.terms[f.term_count++] = term_of_namespace(f.ns);
     uint64_t block = past_filter_before(&f, block_of(f.until));
     /* The number of blocks to read at once. It starts small, because most matches are near. */

@@ -38,13 +38,15 @@ static void filter_terms(struct past_filter *f)
     if (f->kind && f->name.n && (f->ns.n || !f->kind->namespaced))
         f->terms[f->term_count++] = term_of_object(f->kind, f->ns, f->name);
     else if (f->kind)
-        f->terms[f->term_count++] = term_of_kind(f->kind);
+        f->terms[f->term_count++] = term_within(term_of_kind(f->kind), f->ns);
     if (f->people)
-        f->terms[f->term_count++] = term_of_people();
+        f->terms[f->term_count++] = term_within(term_of_people(), f->ns);
     else if (f->origins)
-        f->terms[f->term_count++] = term_of_origins();
+        f->terms[f->term_count++] = term_within(term_of_origins(), f->ns);
     if (f->ns.n) f->terms[f->term_count++] = term_of_namespace(f->ns);
-    if (f->user.n) f->terms[f->term_count++] = term_of_user(f->user);
+    if (f->user.n)
+        f->terms[f->term_count++] =
+            term_within(term_of_user(f->user), past_is_person(f->user) ? f->ns : STR(""));
 }
 
 /* Rejects a range that cannot contain anything, since that is a client mistake rather than an empty result. A range may
@@ -273,8 +275,9 @@ static int read_blocks(const struct past_filter *f, uint64_t first, uint64_t las
 {
     struct event_search finding = {f, out, {.store = f->log->store}};
     uint64_t from = block_first(first), to = block_last(last);
-    int rc = past_log_read(f->log, from > f->since ? from : f->since, to < f->until ? to : f->until,
-                           finding_wants, finding_event, &finding, err);
+    int rc =
+        past_index_read(f->log, f->terms, f->term_count, from > f->since ? from : f->since,
+                        to < f->until ? to : f->until, finding_wants, finding_event, &finding, err);
     caller_finder_clear(&finding.callers);
     return rc;
 }

@@ -135,7 +135,7 @@ static struct past_filter filter_of(struct past_log *log, const struct release_s
     if (f.kind && f.ns.n && f.name.n) {
         f.terms[f.term_count++] = term_of_object(f.kind, f.ns, f.name);
     } else {
-        if (f.kind) f.terms[f.term_count++] = term_of_kind(f.kind);
+        if (f.kind) f.terms[f.term_count++] = term_within(term_of_kind(f.kind), f.ns);
         if (f.ns.n) f.terms[f.term_count++] = term_of_namespace(f.ns);
     }
     if (f.user.n) f.terms[f.term_count++] = term_of_user(f.user);

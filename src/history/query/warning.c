@@ -23,7 +23,7 @@ int past_last_warning(struct past_log *log, const struct past_warning *w, struct
 {
     struct past_filter f = {.log = log, .kind = kind_event, .since = w->since, .until = w->until};
     f.ns = w->about->ns.n ? w->about->ns : STR("default");
-    f.terms[f.term_count++] = term_of_kind(f.kind);
+    f.terms[f.term_count++] = term_within(term_of_kind(f.kind), f.ns);
     f.terms[f.term_count++] = term_of_namespace(f.ns);
     uint64_t block = past_filter_before(&f, block_of(f.until));
     /* The number of blocks to read at once. It starts small, because most matches are near. */

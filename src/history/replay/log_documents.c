@@ -5,6 +5,7 @@
 #include "history/replay/replay.h"
 #include "proto/log/delta.h"
 #include "store/keyframe/keyframe.h"
+#include "store/lookup.h"
 
 #include <inttypes.h>
 
@@ -131,6 +132,7 @@ static int load_from_log(struct document_cache *c, struct store *s, struct docum
     int rc = store_cursor_open(s, place.index, &cursor, err);
     if (rc) return rc;
     store_cursor_trust_chain(cursor);
+    store_cursor_read_few(cursor);
     rc = store_cursor_next(cursor, &r, err);
     struct listed_docs it = listed_docs_of(r.payload);
     while (it.next <= place.number && listed_docs_next(&it)) continue;

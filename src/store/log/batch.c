@@ -7,7 +7,7 @@
  * a reader on another thread without work in the meantime. */
 static bool batch_is_enough(const struct batch *b)
 {
-    return b->count >= 64 && b->bytes.len >= 512 << 10;
+    return b->is_single ? b->count > 0 : b->count >= 64 && b->bytes.len >= 512 << 10;
 }
 
 /* Appends a copy of a record to the batch's bytes. The payload follows the space of a header in either case. */
@@ -42,7 +42,7 @@ int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes, 
         at += record_size(record);
     }
     assert(at <= b->bytes.len);
-    if (!b->unchained) record_chains(b->links, b->count);
+    if (!b->unchained && !b->is_single) record_chains(b->links, b->count);
     return rc;
 }
 

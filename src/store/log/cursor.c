@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "base/mem_ahead.h"
+#include "store/lookup.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -23,6 +24,7 @@ struct store_cursor {
     bool hole;
     /* How many bytes the next cursor_fill copies, and the limit to which that number grows. */
     size_t stretch, longest;
+    unsigned singles; /* How many more batches have a single record. */
     struct batch batch;
     size_t at; /* The position in `batch` of the next record to return. */
 };
@@ -59,6 +61,19 @@ void store_cursor_trust_chain(struct store_cursor *c)
     c->batch.unchained = true;
 }
 
+void store_cursor_read_few(struct store_cursor *c)
+{
+    c->singles = 2;
+}
+
+/* Hashes a single record before its batch is replaced. */
+static void cursor_finish_single(struct store_cursor *c)
+{
+    const struct batch *b = &c->batch;
+    if (b->is_single && b->count && !b->unchained)
+        c->chain = record_chain(&b->links[0].previous, &b->links[0].record);
+}
+
 void store_cursor_close(struct store_cursor *c)
 {
     if (!c) return;
@@ -78,6 +93,7 @@ void store_cursor_release_buffer(struct store_cursor *c)
         c->next = c->batch.links[c->at].record.index;
         c->chain_known = false;
     }
+    cursor_finish_single(c);
     c->at = 0;
     batch_free(&c->batch);
 }
@@ -116,7 +132,7 @@ static int cursor_take(struct store_cursor *c, struct reader *r, struct error *e
             b->count = i;
             return cursor_broken(c, r, &l->previous, err);
         }
-        c->chain = l->chain;
+        if (!b->is_single) c->chain = l->chain;
         c->chain_known = true;
         c->next++;
     }
@@ -151,10 +167,13 @@ static int cursor_fill(struct store_cursor *c, struct error *err)
     struct reader r;
     int rc = reader_begin(c->s, c->next, &r, err);
     if (rc) return rc;
+    cursor_finish_single(c);
+    c->batch.is_single = c->singles > 0;
+    c->singles -= c->batch.is_single;
     c->batch.count = c->at = 0;
     rc = c->next > r.last ? cursor_beyond(c, r.seg, err) : cursor_take(c, &r, err);
     reader_end(&r);
-    c->stretch *= c->stretch < CURSOR_BYTES ? 2 : 8;
+    if (!c->batch.is_single) c->stretch *= c->stretch < CURSOR_BYTES ? 2 : 8;
     if (c->stretch > c->longest) c->stretch = c->longest;
     if (c->batch.count) c->hole = false;
     return c->batch.count ? 0 : rc; /* The next call reports any damage after these records. */

@@ -99,7 +99,7 @@ int past_events_of(struct past_log *log, const struct kind *kind, struct str ns,
     uint64_t last = block_last(block) < to ? block_last(block) : to;
     struct gathering g = {.of = &of};
     *from = last + 1;
-    int rc = past_log_read(log, first, last, is_of_object, gather_event, &g, err);
+    int rc = past_index_read(log, &term, 1, first, last, is_of_object, gather_event, &g, err);
     *out = g.events;
     if (rc != BATCH_FULL) return rc;
     *from = out->items[out->count - 1].revision + 1;
@@ -167,7 +167,8 @@ static int state_find(struct object_states *all, struct object_state *s, uint64_
         if (block == NO_BLOCK) break;
         struct gathering g = {.of = s};
         uint64_t to = block_last(block) < revision ? block_last(block) : revision;
-        int rc = past_log_read(log, block_first(block), to, find_creation, NULL, &g, err);
+        int rc =
+            past_index_read(log, &term, 1, block_first(block), to, find_creation, NULL, &g, err);
         if (rc) return rc;
         if (g.created) {
             s->revision = g.created - 1;

@@ -19,6 +19,9 @@ struct step {
     uint64_t below; /* Only events before this revision remain to be read. */
     uint64_t block; /* The next block to search, or NO_BLOCK if no events are missing. */
     bool sure;      /* Whether `block` has been checked against the index. */
+    /* If so, where the index has the term with this hash in the part of `block`. */
+    struct block_set found;
+    uint64_t hash;
     /* Whether the body and the status from before the change have been found. */
     bool has_body, has_status;
     /* Whether the object's node and deletion time are needed too, because this change or a later one on the page
@@ -82,8 +85,17 @@ static void look_from(struct page_states *p, struct step *s, uint64_t block)
     const struct event *e = &s->event->event;
     past_term term = (is_complete(s) ? term_of_created : term_of_object)(e->kind, e->ns, e->name);
     uint64_t first = s->previous ? block_of(s->previous->event->revision) : 0;
+    bool is_known = p->log->index && s->sure && s->hash == term.hash;
+    for (; is_known && part_of(block) == part_of(s->block); block--) {
+        if (!s->found.slices[block % PART_BLOCKS]) continue;
+        s->block = block < first || block < block_of(p->log->first_revision) ? NO_BLOCK : block;
+        return;
+    }
     s->block = past_index_step_before(p->log, &term, 1, block, &s->sure);
     if (s->block != NO_BLOCK && s->block < first) s->block = NO_BLOCK;
+    s->hash = term.hash;
+    if (s->sure && s->block != NO_BLOCK)
+        s->found = past_index_find(p->log, &term, 1, part_of(s->block));
 }
 
 /* Returns whether the event makes all earlier events of the object irrelevant. */
@@ -190,6 +202,7 @@ static void choose_blocks(struct page_states *p, uint64_t newest, uint64_t *firs
         struct step *s = &p->steps[i];
         s->of->open = s->of->incomplete = 0;
         if (s->block == NO_BLOCK || !s->sure || s->block + RUN_BLOCKS <= newest) continue;
+        if (part_of(s->block) != part_of(newest)) continue;
         if (s->block < *first) *first = s->block;
         if (s->below > *to + 1) *to = s->below - 1;
     }
@@ -204,14 +217,18 @@ static bool is_in_run(const struct step *s, uint64_t first)
 static int read_blocks(struct page_states *p, uint64_t newest, struct error *err)
 {
     uint64_t first, to;
+    struct block_set wanted = {0};
     choose_blocks(p, newest, &first, &to);
     for (size_t i = 0; i < p->count; i++) {
         struct step *s = &p->steps[i];
         if (!is_in_run(s, first)) continue;
         s->of->open++;
         s->of->incomplete += !is_complete(s);
+        for (uint64_t b = first % PART_BLOCKS; b <= s->block % PART_BLOCKS; b++)
+            wanted.slices[b] |= s->found.slices[b];
     }
-    int rc = past_log_read(p->log, block_first(first), to, is_missing, add_found, p, err);
+    int rc =
+        past_slices_read(p->log, &wanted, block_first(first), to, is_missing, add_found, p, err);
     for (size_t i = p->count; i-- > 0 && !rc;) {
         struct step *s = &p->steps[i];
         if (is_in_run(s, first)) rc = step_take(p, s, first, err);

@@ -71,7 +71,12 @@ int block_walk_read(struct block_walk *w, entry_wants_fn *wants, void *ctx, stru
         w->since = to + 1;
     else
         w->until = from - 1;
-    return past_log_read(w->log, from, to, reading_wants, reading_add, &reading, err);
+    struct block_set any = {0};
+    for (size_t i = 0, at = block % PART_BLOCKS; i < w->count; i++)
+        if (w->terms[i].block == block)
+            any.slices[at] |=
+                past_index_find(w->log, &w->terms[i].term, 1, part_of(block)).slices[at];
+    return past_slices_read(w->log, &any, from, to, reading_wants, reading_add, &reading, err);
 }
 
 void block_walk_free(struct block_walk *w)

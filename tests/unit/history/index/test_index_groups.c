@@ -19,8 +19,8 @@ static void write_part(struct scratch *t, const struct index_place *p, uint64_t 
     static uint64_t postings[2 * TERMS];
     mem_auto char *path = index_part_path(p, part);
     for (uint64_t i = 0; i < TERMS; i++) {
-        postings[2 * i] = posting_of(term(part, i), i);
-        postings[2 * i + 1] = posting_of(term(part, i), i + 1);
+        postings[2 * i] = posting_of(term(part, i), i) | 1;
+        postings[2 * i + 1] = posting_of(term(part, i), i + 1) | ALL_SLICES;
     }
     uint64_t seed = index_part_seed(p, part);
     assert_ok(t, index_file_write(path, seed, postings, 2 * TERMS, &t->err));
@@ -60,8 +60,8 @@ static void a_reader_finds_the_same_blocks(void **state)
     struct index_place p = {t->dir, "5f0e2c0a-0000-4000-8000-000000000001"};
     struct index_reader r = {0};
     for (uint64_t part = 0; part < 2; part++) write_part(t, &p, part);
-    for (uint64_t i = 0; i < 100; i++) {
-        uint64_t part = i / 40 % 2, seed = index_part_seed(&p, part);
+    for (uint64_t i = 0; i < 400; i++) {
+        uint64_t part = i / 160 % 2, seed = index_part_seed(&p, part);
         mem_auto char *path = index_part_path(&p, part);
         struct block_set wanted = {0}, found = {0};
         uint64_t hash = term(i % 10 == 9, i);
@@ -69,7 +69,7 @@ static void a_reader_finds_the_same_blocks(void **state)
         assert_ok(t, index_reader_find(&r, path, seed, hash, &found, &t->err));
         assert_memory_equal(&found, &wanted, sizeof found);
     }
-    assert_non_null(r.postings);
+    assert_int_equal(r.count, 2 * TERMS);
     index_reader_clear(&r);
 }
 
