@@ -11,6 +11,7 @@
 #include "base/histogram.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "store/discard.h"
 #include "store/store.h"
 
 #include <lmdb.h>
@@ -148,8 +149,6 @@ bool store_file_is_at(int fd, const char *path);
 /* Overwrites an open file with zeros after it has been deleted, unless it has another hard link or another process is
  * still reading it. */
 void store_wipe(int fd, const char *name);
-/* Deletes and overwrites an unfinished copy of a segment or keyframe, if it exists. */
-void store_discard(const char *path);
 /* If the filesystem cannot tell whether a file has readers, WIPE_UNLESS_READ overwrites the file and WIPE_IF_UNREAD
  * leaves it alone. */
 enum wipe_rule { WIPE_UNLESS_READ, WIPE_IF_UNREAD };

@@ -1,5 +1,6 @@
 /* Input: a search text, a newline, and a JSON object. The object is also parsed as an audit event, and the whole input
- * as the query parameter `except`. */
+ * as the query parameter `except` and as a section of the index's texts. */
+#include "history/index/texts.h"
 #include "history/query/exceptions.h"
 #include "history/query/search/value_match.h"
 #include "history/query/trail/recorded_access.h"
@@ -26,10 +27,22 @@ static void check_exceptions(struct str list)
     assert(exceptions_check(buf_str(&longer), NULL) || !exceptions_check(list, NULL));
 }
 
+static void check_texts(struct str section)
+{
+    struct text_group g;
+    struct mp text;
+    uint64_t blocks;
+    for (struct mp_cursor c = {section.p, section.p + section.n}; text_group_next(&c, &g);)
+        for (struct mp_cursor t = {g.texts.p, g.texts.p + g.texts.n};
+             text_next(&t, &text, &blocks);)
+            assert(t.p <= c.p && c.p <= c.end);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str rest = {(const char *)data, size}, sought;
     buf_auto struct buf packed = BUF_INIT, words = BUF_INIT;
+    if (size) check_texts(rest);
     if (size) check_exceptions(rest);
     if (!size || !str_split(&rest, '\n', &sought) || sought.n < SOUGHT_MIN || !rest.n) return 0;
     struct value_matcher m = value_matcher_new(sought);

@@ -1,10 +1,14 @@
 #include "history/erasure/carry_out.h"
 
+#include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "history/erasure/dependents.h"
 #include "history/erasure/erasure_internal.h"
+#include "history/index/chunk_file.h"
+#include "store/keyframe/keyframe.h"
 #include "store/log/record.h"
+#include "store/repair.h"
 #include "store/room.h"
 
 #include <assert.h>
@@ -188,6 +192,39 @@ static int erase_in_log(struct store *s, struct erased_changes *all, struct erro
     return rc;
 }
 
+/* Finds the chunks of the history index that have the entry's revisions, unless it cannot be read. */
+static void chunks_of_entry(struct store *s, uint64_t index, uint64_t *first, uint64_t *last)
+{
+    struct store_cursor *c;
+    struct record r;
+    struct entry_head head;
+    if (store_cursor_open(s, index, &c, NULL)) return;
+    int rc = store_cursor_next(c, &r, NULL);
+    if (!rc) rc = entry_peek(r.payload, &head, NULL);
+    store_cursor_close(c);
+    if (rc) return;
+    *first = vitals_chunk_of(head.first_revision);
+    *last = vitals_chunk_of(head.first_revision + head.event_count);
+}
+
+/* Discards the index's copies of the values, from the first rewritten entry to the last. It discards all copies if it
+ * cannot tell which are affected, and always those from before the log, which no erasure names. */
+static int erase_in_index(struct store *s, const struct erased_changes *all, bool knows_all,
+                          struct error *err)
+{
+    mem_auto char *dir = mem_printf("%s/past-index", store_dir(s));
+    struct keyframe_place base = {0};
+    uint64_t first = 0, last = UINT64_MAX, unused;
+    if (!knows_all || !files_exists(dir)) return chunk_files_discard(dir, first, last, err);
+    int rc = keyframe_find_base(s, &base, err);
+    if (rc && rc != E_NOTFOUND) return rc;
+    rc = base.revision ? chunk_files_discard(dir, 0, vitals_chunk_of(base.revision), err) : 0;
+    if (rc || !all->count) return rc;
+    chunks_of_entry(s, all->items[0].entry.index, &first, &unused);
+    chunks_of_entry(s, all->items[all->count - 1].entry.index, &unused, &last);
+    return chunk_files_discard(dir, first, last, err);
+}
+
 /* Applies the erasures to the keyframes, except those that expire old Events and Leases, which affect only log
  * entries. */
 static int erase_values_in_keyframes(struct store *s, uint64_t first,
@@ -217,6 +254,7 @@ static int carry_out(struct store *s, const uint64_t *revisions, size_t count, b
     }
     if (!rc && in_log) rc = changes_gather(&all, erasures, known, err);
     if (!rc && in_log) rc = erase_in_log(s, &all, err);
+    if (!rc && in_log) rc = erase_in_index(s, &all, known == count, err);
     if (!rc) rc = erase_values_in_keyframes(s, first_keyframe, erasures, known, err);
     if (!rc && in_log)
         trace_info("erasure", "completed %zu erasures in %zu log entries", known, all.count);

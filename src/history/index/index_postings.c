@@ -11,6 +11,8 @@ void postings_end_block(struct postings *p)
             p->items[kept++] = p->items[i];
         else
             p->items[kept - 1] |= p->items[i];
+    for (size_t i = p->sorted; i < kept; i++)
+        p->places[postings_slot(p->items[i])] |= 1ULL << p->blocks / 8 % 64;
     if (kept > p->sorted && p->blocks < PART_BLOCKS) p->ends[p->blocks++] = kept;
     p->count = p->sorted = kept;
 }
@@ -100,5 +102,15 @@ bool postings_add_event(void *ctx, const struct txn *txn, uint64_t revision, con
     postings_add_within(p, term_of_kind(e->kind).hash, ns);
     if (ns) postings_add(p, ns);
     add_txn(p, txn, ns, past_is_origin(txn, e));
-    return false;
+    if (!kind_has_body_term(e->kind)) return false;
+    if (e->type != EVENT_STATUS) postings_add(p, term_of_body(e->kind, e->ns, e->name).hash);
+    return e->type == EVENT_STATUS;
+}
+
+int postings_add_status(void *ctx, const struct entry_head *head, const struct txn *txn,
+                        uint64_t revision, const struct event *e)
+{
+    (void)head, (void)txn, (void)revision;
+    if (e->body || e->made_body) postings_add(ctx, term_of_body(e->kind, e->ns, e->name).hash);
+    return 0;
 }

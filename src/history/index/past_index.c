@@ -100,6 +100,7 @@ static void part_add(struct past_index *x, const struct past_log *log, uint64_t 
 
 static void begin_head(struct past_index *x, uint64_t number)
 {
+    if (x->head.count) memset(x->head.places, 0, sizeof x->head.places);
     x->head.count = x->head.sorted = x->head.blocks = 0;
     x->head.block = number * PART_BLOCKS;
     x->head_revision = x->head.revision = number ? part_last_revision(number - 1) : 0;
@@ -204,7 +205,9 @@ static bool part_scan(struct past_log *log, struct index_part *part, uint64_t fr
                       struct postings *p)
 {
     uint64_t left_out = log->left_out_count;
-    int rc = past_log_scan(log, from, to, postings_add_event, NULL, p, NULL);
+    log->documents.omits_deltas = true;
+    int rc = past_log_scan(log, from, to, postings_add_event, postings_add_status, p, NULL);
+    log->documents.omits_deltas = false;
     part->unreadable |= log->left_out_count != left_out;
     return rc == 0;
 }
@@ -292,7 +295,8 @@ static void scan_head(const struct past_index *x, uint64_t hash, struct block_se
     const struct postings *p = &x->head;
     uint64_t wanted = posting_of(hash, 0);
     for (size_t i = 0, begin = 0; i < p->blocks; begin = p->ends[i++])
-        postings_find(p->items + begin, p->ends[i] - begin, hash, out);
+        if (p->places[postings_slot(hash)] >> i / 8 & 1)
+            postings_find(p->items + begin, p->ends[i] - begin, hash, out);
     for (size_t i = p->sorted; i < p->count; i++)
         if (posting_of(p->items[i], 0) == wanted) block_set_add(out, p->items[i]);
 }

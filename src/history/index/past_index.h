@@ -30,6 +30,13 @@ typedef struct {
 past_term term_of_object(const struct kind *kind, struct str ns, struct str name);
 /* Matches only the events that created the object. */
 past_term term_of_created(const struct kind *kind, struct str ns, struct str name);
+/* Matches the object's events except those that only replace its status. It exists for the kinds that write many
+ * statuses after each change by a person. */
+past_term term_of_body(const struct kind *kind, struct str ns, struct str name);
+static inline bool kind_has_body_term(const struct kind *kind)
+{
+    return kind == kind_deployment || kind == kind_statefulset || kind == kind_daemonset;
+}
 past_term term_of_kind(const struct kind *kind);
 past_term term_of_namespace(struct str ns);
 /* Narrows the term of a kind, of a person, of people or of origins to a namespace, unless that is empty. */

@@ -266,7 +266,7 @@ int past_slices_read(struct past_log *log, const struct block_set *slices, uint6
     struct slice_range s = {slices, to};
     const struct range r = {
         slice_range_next(&s, from), to, wants, fn, ctx, .next = slice_range_next, .next_ctx = &s};
-    return range_read(log, r, err);
+    return r.from > to ? check_still_wanted(log, err) : range_read(log, r, err);
 }
 
 static int keep_loaded(void *list, const struct entry_head *head, const struct txn *txn,

@@ -14,7 +14,8 @@ enum term_type {
     TERM_REQUEST,
     TERM_ORIGINS,
     TERM_CALLER,
-    TERM_PEOPLE
+    TERM_PEOPLE,
+    TERM_BODY
 };
 
 /* The seeds, which come from enum term_type, are part of the index's file format and must not change. */
@@ -43,6 +44,11 @@ past_term term_of_object(const struct kind *kind, struct str ns, struct str name
 past_term term_of_created(const struct kind *kind, struct str ns, struct str name)
 {
     return (past_term){hash_names(TERM_CREATED, kind, ns, name), 0};
+}
+
+past_term term_of_body(const struct kind *kind, struct str ns, struct str name)
+{
+    return (past_term){hash_names(TERM_BODY, kind, ns, name), 0};
 }
 
 past_term term_of_namespace(struct str ns)

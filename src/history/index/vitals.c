@@ -1,7 +1,9 @@
 #include "history/index/vitals.h"
 
 #include "actors/controllers/common/object_body.h"
+#include "history/index/texts.h"
 #include "history/replay/caller_finder.h"
+#include "proto/log/erased_entry.h"
 #include "proto/log/recording.h"
 #include "proto/object/disruption_budget.h"
 
@@ -235,10 +237,26 @@ static void note_workload(struct vitals *v, struct mp spec)
     v->pod_spec = (uint16_t)name_hash(0, mp_path(spec, "template.spec").raw);
 }
 
+bool vitals_pod_needs_devices(const struct doc *body)
+{
+    for (struct mp_iter list = mp_items(doc_path(body, "spec")); mp_iter_next(&list);) {
+        if (str_is(list.key, "resourceClaims") && list.value.count) return true;
+        if (!str_is(list.key, "containers") && !str_is(list.key, "initContainers")) continue;
+        for (struct mp_iter c = mp_items(list.value); mp_iter_next(&c);)
+            for (struct mp_iter it = mp_items(mp_path(c.value, "resources.limits"));
+                 mp_iter_next(&it);)
+                if (it.key.n && memchr(it.key.p, '/', it.key.n) && !mp_is(it.value, "0"))
+                    return true;
+    }
+    return false;
+}
+
 struct vitals_scan {
     struct vitals *items;
     uint64_t first;
     struct caller_finder callers;
+    struct texts *texts;
+    bool needs_documents; /* The vitals of the current event depend on them. */
 };
 
 static bool may_be_user(struct vitals_scan *s, const struct txn *txn)
@@ -271,11 +289,22 @@ static bool vitals_see_head(void *ctx, const struct txn *txn, uint64_t revision,
     return false;
 }
 
+static bool vitals_scan_wants(void *ctx, const struct txn *txn, uint64_t revision,
+                              const struct event *e)
+{
+    struct vitals_scan *s = ctx;
+    s->items[revision - s->first].offset = (revision - 1) % VITALS_CHUNK_REVISIONS;
+    s->needs_documents = vitals_see_head(s, txn, revision, e);
+    return (s->texts && texts_want(s->texts, txn, revision, e)) || s->needs_documents;
+}
+
 static int vitals_see_event(void *ctx, const struct entry_head *head, const struct txn *txn,
                             uint64_t revision, const struct event *e)
 {
     struct vitals_scan *s = ctx;
     struct vitals *v = &s->items[revision - s->first];
+    if (s->texts) texts_collect(s->texts, head->time_ms, e);
+    if (!s->needs_documents) return 0;
     if (e->kind == kind_event && !mp_is(doc_path(e->body, "type"), "Warning")) return 0;
     size_t size = event_document_bytes(e) / VITALS_SIZE_UNIT;
     v->size = size < UINT8_MAX ? size : UINT8_MAX;
@@ -296,17 +325,23 @@ static int vitals_see_event(void *ctx, const struct entry_head *head, const stru
     if (v->role == VITALS_POD && e->type == EVENT_CREATED) {
         struct str owner = text_at(body_controller(e->body), "name");
         v->family = vitals_family(e->ns, owner.n ? owner : e->name);
+        v->value =
+            vitals_pod_needs_devices(e->body) ||
+            mp_get(doc_path(e->body, "metadata.annotations"), ERASED_ANNOTATION).type != MP_END;
     }
     return 0;
 }
 
-int vitals_compute(struct past_log *log, uint64_t from, uint64_t to, struct buf *out)
+int vitals_compute(struct past_log *log, uint64_t from, uint64_t to, struct texts *texts,
+                   struct buf *out)
 {
     size_t bytes = (to - from + 1) * sizeof(struct vitals);
     struct vitals_scan s = {memset(buf_reserve(out, bytes), 0, bytes), from,
-                            .callers.store = log->store};
+                            .callers.store = log->store, .texts = texts};
     uint64_t left_out = log->left_out_count;
-    int rc = past_log_scan(log, from, to, vitals_see_head, vitals_see_event, &s, NULL);
+    log->documents.reads_all = true;
+    int rc = past_log_scan(log, from, to, vitals_scan_wants, vitals_see_event, &s, NULL);
+    log->documents.reads_all = false;
     caller_finder_clear(&s.callers);
     if (!rc && log->left_out_count != left_out) rc = E_CORRUPT;
     if (!rc) out->len += bytes;

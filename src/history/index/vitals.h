@@ -4,20 +4,14 @@
  * They depend on their event alone, and hold no text. A change to their meaning needs a new VITALS_FORMAT. */
 #pragma once
 
-#include "history/index/past_index.h"
+#include "history/index/chunk_file.h"
 
-enum { VITALS_FORMAT = 3 };
-/* Vitals come in chunks, of which only the newest are kept. A log that is shorter than a chunk needs none. */
-enum { VITALS_CHUNK_REVISIONS = 64 * BLOCK_REVISIONS, VITALS_CHUNKS = 128 };
-static inline uint64_t vitals_chunk_of(uint64_t revision)
-{
-    return (revision - 1) / VITALS_CHUNK_REVISIONS;
-}
+enum { VITALS_FORMAT = 4 };
 enum { VITALS_SIZE_UNIT = 256, VITALS_UNKNOWN_COUNT = UINT16_MAX };
 
 enum vitals_role {
     VITALS_IGNORED, /* No diagnosis reads the event, or the revision has none. */
-    VITALS_POD,
+    VITALS_POD,     /* `value` is 1 for the creation of one that needs devices or was erased. */
     VITALS_REPLICASET,
     VITALS_JOB,
     VITALS_ENDPOINTS, /* `value` counts the ready addresses. */
@@ -48,13 +42,19 @@ struct vitals {
      * That of a node is the resources and versions that it reports. */
     uint32_t shape;
     uint16_t pod_spec, author;
+    uint16_t offset; /* The number of earlier revisions in the chunk. */
 };
 
 uint32_t vitals_namespace(struct str ns);
 uint64_t vitals_object(const struct kind *kind, struct str ns, struct str name);
 uint32_t vitals_family(struct str ns, struct str workload);
-/* Appends a struct vitals for each revision in the range, or none if it fails. Damage fails with E_CORRUPT. */
-MUST_CHECK int vitals_compute(struct past_log *log, uint64_t from, uint64_t to, struct buf *out);
+/* Appends a struct vitals for each revision in the range, or none if it fails. Damage fails with E_CORRUPT. Unless
+ * `texts` is NULL, the same pass collects those. */
+struct texts;
+MUST_CHECK int vitals_compute(struct past_log *log, uint64_t from, uint64_t to, struct texts *texts,
+                              struct buf *out);
+/* Returns whether a pod with this body has resource claims or requests an extended resource. */
+bool vitals_pod_needs_devices(const struct doc *body);
 
 /* These kinds change often, and only mirror the state of other objects. */
 bool kind_only_mirrors(const struct kind *kind);
@@ -68,14 +68,18 @@ struct mp vitals_failure(struct mp status, struct str type);
 
 struct vitals_store {
     const char *dir;
-    uint64_t revision; /* vitals_work has dealt with the log up to here. */
-    uint64_t first_revision, paused_until_ms;
+    /* vitals_work has dealt with the recent vitals up to `revision`, and with everything up to `complete`. */
+    uint64_t revision, complete;
+    uint64_t first_revision, epoch, paused_until_ms, busy_since_ms, busy_until_ms, warm_until_ms;
     uint64_t seen_revision,
         seen_ms; /* The end of the log at the last call, and the time of that. */
 };
 struct vitals_store *past_index_vitals(struct past_index *x);
-/* Fills the empty buffer with the vitals of a chunk, up to the log's end. Those that are not kept are computed. Returns
- * false if that fails, or if the clock_now_ms time `end_ms` has passed. */
-bool vitals_get(struct past_log *log, uint64_t chunk, uint64_t end_ms, struct buf *out);
-/* Computes some missing vitals of a log with an index, and returns whether there may be more to do. */
+/* Returns the sections with the vitals of a namespace, or all of them if it is empty. */
+struct chunk_sections vitals_sections(struct str ns);
+/* Fills an empty `out` with the vitals of a chunk, up to the log's end, except the ignored ones. Those that are not
+ * kept are computed. Returns false if that fails, or if the clock_now_ms time `end_ms` has passed. */
+bool vitals_get(struct past_log *log, uint64_t chunk, uint64_t end_ms, struct chunk_file *out);
+/* Computes some missing vitals of a log with an index, and returns whether there may be more to do. It clears
+ * log->documents unless it will soon need them again. */
 bool vitals_work(struct past_log *log);

@@ -1,122 +1,135 @@
-/* Keeps each chunk of vitals in a file, which is replaced as the chunk grows. The file is one zstd frame with a
- * checksum, and its content ends with a number that identifies the log, the chunk and the format. */
+/* Keeps the file of each chunk (chunk_file.h) up to date. It is replaced as the chunk grows, and gets its texts when
+ * the chunk is complete. A log that is shorter than a chunk needs none. */
 #include "base/clock.h"
-#include "base/files.h"
-#include "base/mem.h"
-#include "history/index/index_groups.h"
+#include "history/index/texts.h"
 #include "history/index/vitals.h"
 
-#include <inttypes.h>
-#include <zstd.h>
+/* A file may lag behind by LAG_REVISIONS, which each query computes. The RECENT_CHUNKS are written first. */
+enum { LAG_REVISIONS = 512, RECENT_CHUNKS = 128, STEP_MS = 150, COSTLY_PAUSE_MS = 600000 };
+/* The work waits for the end of a burst, whose writes need the CPU more. A master that is merely busy waits until a
+ * chunk is complete, and leaves the texts for later unless it has been busy for LONG_BUSY_MS. */
+enum {
+    BURST_REVISIONS_PER_MS = 20,
+    BUSY_MS_PER_REVISION = 10,
+    BUSY_MS = 4000,
+    LONG_BUSY_MS = 120000
+};
+/* Finding the bases of deltas again would cost such a master more than the texts do, so it keeps them this long. */
+enum { WARM_MS = 12000 };
 
-/* A file may lag behind by LAG_REVISIONS, which each query computes. */
-enum { LAG_REVISIONS = 512, STEP_MS = 150, COSTLY_PAUSE_MS = 600000 };
-/* The work waits for the end of a burst, whose writes need the CPU more. */
-enum { BURST_REVISIONS_PER_MS = 20 };
-
-static char *vitals_path(const struct past_log *log, uint64_t chunk)
+struct chunk_sections vitals_sections(struct str ns)
 {
-    return mem_printf("%s/%" PRIu64 ".vitals", past_index_vitals(log->index)->dir, chunk);
+    unsigned bucket = chunk_bucket(vitals_namespace(ns));
+    return (struct chunk_sections){bucket, ns.n ? bucket + 1 : CHUNK_BUCKETS};
 }
 
-/* The start of the log is part of the mark, because a backfill may add to the oldest chunk. */
-static uint64_t vitals_mark(const struct past_log *log, uint64_t chunk)
+/* Adds the revisions up to `last` to those that `f` has. */
+static bool vitals_extend(struct past_log *log, uint64_t last, uint64_t epoch, struct texts *texts,
+                          struct chunk_file *f)
 {
-    uint64_t start = chunk == vitals_chunk_of(log->first_revision) ? log->first_revision : 0;
-    return index_part_seed(&(struct index_place){.cluster = log->cluster}, chunk) + (start << 8) +
-           VITALS_FORMAT;
+    uint64_t chunk = vitals_chunk_of(last), start = chunk * VITALS_CHUNK_REVISIONS,
+             known = start + f->head.revisions;
+    struct buf sections[CHUNK_SECTIONS] = {0};
+    buf_auto struct buf items = BUF_INIT;
+    bool is_good = chunk_file_unpack(f, vitals_sections(STR("")), &items) &&
+                   !vitals_compute(log, known + 1, last, texts, &items);
+    const struct vitals *v = (const struct vitals *)items.data;
+    for (size_t left = items.len / sizeof *v; left--; v++)
+        if (v->role != VITALS_IGNORED) buf_append(&sections[chunk_bucket(v->ns)], v, sizeof *v);
+    if (texts) texts_finish(texts, sections + CHUNK_BUCKETS);
+    chunk_file_pack(f, sections);
+    f->head.revisions = (uint32_t)(last - start);
+    f->head.has_texts = texts != NULL;
+    if (is_good && (last % VITALS_CHUNK_REVISIONS == 0 || last - known >= LAG_REVISIONS))
+        chunk_file_write(log, chunk, epoch, f);
+    return is_good;
 }
 
-static uint64_t vitals_oldest_kept(const struct past_log *log)
+bool vitals_get(struct past_log *log, uint64_t chunk, uint64_t end_ms, struct chunk_file *out)
 {
+    uint64_t epoch = chunk_files_epoch(), end = (chunk + 1) * VITALS_CHUNK_REVISIONS,
+             last = end < log->last_revision ? end : log->last_revision;
+    chunk_file_read(log, chunk, vitals_sections(STR("")), out);
+    if (chunk * VITALS_CHUNK_REVISIONS + out->head.revisions >= last) return true;
+    return clock_now_ms() < end_ms && vitals_extend(log, last, epoch, NULL, out);
+}
+
+/* Writes the file of the next chunk with revisions after *done and up to `goal`. After a failure, queries try again. */
+static void vitals_step(struct past_log *log, uint64_t *done, uint64_t goal, bool with_texts)
+{
+    chunk_file_auto struct chunk_file f = {0};
+    uint64_t block = past_index_after(log, NULL, 0, block_of(*done + 1));
+    uint64_t chunk = block / CHUNK_BLOCKS, end = (chunk + 1) * VITALS_CHUNK_REVISIONS;
+    *done = block == NO_BLOCK || end > goal ? goal : end;
+    if (block > block_of(goal)) return;
+    if (!with_texts || end > log->last_revision ||
+        end - VITALS_CHUNK_REVISIONS + 1 < log->first_revision) {
+        vitals_get(log, chunk, UINT64_MAX, &f);
+        return;
+    }
+    chunk_file_read(log, chunk, (struct chunk_sections){0}, &f);
+    if (f.head.has_texts) return;
+    chunk_file_free(&f);
+    vitals_extend(log, end, chunk_files_epoch(), &(struct texts){0}, &f);
+}
+
+/* Starts over if files were discarded, or have to be. */
+static void vitals_check_files(struct vitals_store *s, struct past_log *log, bool is_low)
+{
+    bool has_moved = s->first_revision != log->first_revision;
+    if (is_low || (has_moved && log->first_revision > 1))
+        chunk_files_discard(s->dir, 0,
+                            is_low ? UINT64_MAX : vitals_chunk_of(log->first_revision - 1), NULL);
+    if (!has_moved && s->epoch == chunk_files_epoch()) return;
     uint64_t first = vitals_chunk_of(log->first_revision),
              last = vitals_chunk_of(log->last_revision);
-    return last - first < VITALS_CHUNKS ? first : last - VITALS_CHUNKS + 1;
+    s->epoch = chunk_files_epoch();
+    s->first_revision = log->first_revision;
+    s->complete = first * VITALS_CHUNK_REVISIONS;
+    s->revision = last < first + RECENT_CHUNKS ? s->complete
+                                               : (last - RECENT_CHUNKS) * VITALS_CHUNK_REVISIONS;
+    log_documents_clear(&log->documents);
 }
 
-static void vitals_remove_before(const struct past_log *log, uint64_t chunk)
+static bool vitals_catch_up(struct vitals_store *s, struct past_log *log)
 {
-    mem_auto uint64_t *numbers = NULL;
-    size_t count = 0;
-    if (files_numbers(past_index_vitals(log->index)->dir, ".vitals", &numbers, &count, NULL))
-        return;
-    for (size_t i = 0; i < count && numbers[i] < chunk; i++) {
-        mem_auto char *path = vitals_path(log, numbers[i]);
-        files_remove(path, NULL);
+    uint64_t began_ms = clock_now_ms(), passed_ms = began_ms - s->seen_ms,
+             goal = log->last_revision;
+    uint64_t added = s->seen_revision && goal > s->seen_revision ? goal - s->seen_revision : 0;
+    bool is_low = store_usage(log->store).low;
+    if (added > passed_ms / BUSY_MS_PER_REVISION) s->busy_until_ms = began_ms + BUSY_MS;
+    bool is_busy = began_ms < s->busy_until_ms;
+    if (!is_busy) s->busy_since_ms = began_ms;
+    s->seen_revision = goal;
+    s->seen_ms = began_ms;
+    if (!log->first_revision || goal < VITALS_CHUNK_REVISIONS) return false;
+    vitals_check_files(s, log, is_low);
+    if (is_low || added > LAG_REVISIONS + passed_ms * BURST_REVISIONS_PER_MS ||
+        began_ms < s->paused_until_ms)
+        return false;
+    bool with_texts = !is_busy || began_ms > s->busy_since_ms + LONG_BUSY_MS;
+    uint64_t whole = goal - goal % VITALS_CHUNK_REVISIONS, text_goal = with_texts ? whole : 0;
+    if (is_busy || s->revision + LAG_REVISIONS > goal) goal = whole;
+    if (s->revision >= goal && s->complete >= text_goal) return false;
+    if (is_busy && with_texts) s->warm_until_ms = began_ms + WARM_MS;
+    while (s->revision < goal || s->complete < text_goal) {
+        if (clock_now_ms() >= began_ms + STEP_MS) return true;
+        if (s->revision < goal)
+            vitals_step(log, &s->revision, goal, with_texts);
+        else
+            vitals_step(log, &s->complete, text_goal, true);
     }
-}
-
-/* A file that cannot be written only makes queries slower. */
-static void vitals_write(const struct past_log *log, uint64_t chunk, struct buf *items)
-{
-    uint64_t mark = vitals_mark(log, chunk);
-    size_t size = items->len + sizeof mark, bound = ZSTD_compressBound(size);
-    mem_auto char *path = vitals_path(log, chunk), *frame = mem_alloc(bound);
-    ZSTD_CCtx *context = ZSTD_createCCtx();
-    if (!context) return;
-    memcpy(buf_reserve(items, sizeof mark), &mark, sizeof mark);
-    ZSTD_CCtx_setParameter(context, ZSTD_c_checksumFlag, 1);
-    size = ZSTD_compress2(context, frame, bound, items->data, size);
-    ZSTD_freeCCtx(context);
-    if (!ZSTD_isError(size) && !files_make_dir(past_index_vitals(log->index)->dir, NULL))
-        files_replace(path, frame, size, 0600, false, NULL);
-}
-
-/* Leaves `out` empty if the file is missing or damaged. */
-static void vitals_read(const struct past_log *log, uint64_t chunk, struct buf *out)
-{
-    uint64_t mark = vitals_mark(log, chunk);
-    size_t size = VITALS_CHUNK_REVISIONS * sizeof(struct vitals) + sizeof mark;
-    mem_auto char *path = vitals_path(log, chunk);
-    buf_auto struct buf frame = BUF_INIT;
-    if (files_read_all(path, &frame, NULL)) return;
-    size = ZSTD_decompress(buf_reserve(out, size), size, frame.data, frame.len);
-    if (!ZSTD_isError(size) && size % sizeof(struct vitals) == sizeof mark &&
-        !memcmp(out->data + size - sizeof mark, &mark, sizeof mark))
-        out->len = size - sizeof mark;
-}
-
-bool vitals_get(struct past_log *log, uint64_t chunk, uint64_t end_ms, struct buf *out)
-{
-    bool is_kept = log->index && chunk >= vitals_oldest_kept(log);
-    if (is_kept) vitals_read(log, chunk, out);
-    uint64_t known = chunk * VITALS_CHUNK_REVISIONS + out->len / sizeof(struct vitals);
-    uint64_t end = (chunk + 1) * VITALS_CHUNK_REVISIONS,
-             last = end < log->last_revision ? end : log->last_revision;
-    if (known >= last) return true;
-    if (clock_now_ms() >= end_ms || vitals_compute(log, known + 1, last, out)) return false;
-    if (is_kept && (last == end || last - known >= LAG_REVISIONS) && !store_usage(log->store).low)
-        vitals_write(log, chunk, out);
-    return true;
+    /* If the log keeps very little history, every step has to load the whole state from the base keyframe. That is
+     * expensive, so the index pauses once it has caught up. */
+    if (log_documents_hold_state(&log->documents)) s->paused_until_ms = began_ms + COSTLY_PAUSE_MS;
+    return false;
 }
 
 bool vitals_work(struct past_log *log)
 {
     struct vitals_store *s = past_index_vitals(log->index);
-    uint64_t began_ms = clock_now_ms();
-    bool is_low = store_usage(log->store).low;
-    bool is_burst = s->seen_revision &&
-                    log->last_revision > s->seen_revision + LAG_REVISIONS +
-                                             (began_ms - s->seen_ms) * BURST_REVISIONS_PER_MS;
-    s->seen_revision = log->last_revision;
-    s->seen_ms = began_ms;
-    if (!log->first_revision || log->last_revision < VITALS_CHUNK_REVISIONS) return false;
-    if (is_low || s->first_revision != log->first_revision) s->revision = 0;
-    s->first_revision = log->first_revision;
-    if (s->revision + LAG_REVISIONS > log->last_revision) return false;
-    uint64_t oldest = vitals_oldest_kept(log), chunk = vitals_chunk_of(s->revision + 1);
-    vitals_remove_before(log, is_low ? UINT64_MAX : oldest);
-    if (is_low || is_burst || began_ms < s->paused_until_ms) return false;
-    for (chunk = chunk < oldest ? oldest : chunk;
-         s->revision < log->last_revision && clock_now_ms() < began_ms + STEP_MS; chunk++) {
-        buf_auto struct buf items = BUF_INIT;
-        vitals_get(log, chunk, UINT64_MAX, &items); /* After a failure, queries try again. */
-        s->revision = (chunk + 1) * VITALS_CHUNK_REVISIONS;
-        if (s->revision > log->last_revision) s->revision = log->last_revision;
-    }
-    /* If the log keeps very little history, every step has to load the whole state from the base keyframe. That is
-     * expensive, so the index pauses once it has caught up. */
-    if (s->revision == log->last_revision && log_documents_hold_state(&log->documents))
-        s->paused_until_ms = began_ms + COSTLY_PAUSE_MS;
-    return s->revision < log->last_revision;
+    if (vitals_catch_up(s, log)) return true;
+    if (s->seen_ms >= s->warm_until_ms || log_documents_hold_state(&log->documents))
+        log_documents_clear(&log->documents);
+    return false;
 }

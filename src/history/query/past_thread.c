@@ -60,8 +60,9 @@ static void *thread_main(void *arg)
     for (;;) {
         struct past_task *t = take(p, wait_ms);
         if (t) run_guarded(p, t);
-        bool lacks_vitals = (t || !past_log_refresh(&p->log, NULL)) && vitals_work(&p->log);
-        if (t || !lacks_vitals) log_documents_clear(&p->log.documents);
+        bool is_readable = t || !past_log_refresh(&p->log, NULL);
+        bool lacks_vitals = is_readable && vitals_work(&p->log);
+        if (t || !is_readable) log_documents_clear(&p->log.documents);
         bool lacks_summaries = summaries_work(&p->summaries, &p->log);
         wipe_stack();
         if (t && !more && !lacks_summaries && !lacks_vitals) continue;

@@ -38,7 +38,7 @@ struct document_cache {
         size_t bytes;
     } whole, deltas;
     struct world *base_state; /* The state before the log, or NULL until it is needed. */
-    bool must_not_wait;
+    bool must_not_wait, reads_all;
 };
 
 /* --- the cache --- */
@@ -99,6 +99,19 @@ static struct cached_document *cache_get(struct document_cache *c, struct docume
     return d;
 }
 
+static void cache_put_entry(struct document_cache *c, const struct record *r)
+{
+    enum { LIKELY_BYTES_MAX = 16 << 10 };
+    for (struct listed_docs it = listed_docs_of(r->payload); listed_docs_next(&it);) {
+        const struct document_place place = {r->index, it.next - 1, 0};
+        bool is_likely = it.doc.type == LISTED_DELTA ||
+                         (it.doc.type == LISTED_WHOLE && it.doc.bytes.n >= DELTA_DOCUMENT_MIN);
+        if (is_likely && it.doc.bytes.n < LIKELY_BYTES_MAX &&
+            !map_get(&c->by_place, &place, sizeof place))
+            cache_put(c, place, &it.doc);
+    }
+}
+
 void log_documents_clear(struct log_documents *d)
 {
     if (!d->cache) return;
@@ -138,6 +151,7 @@ static int load_from_log(struct document_cache *c, struct store *s, struct docum
     while (it.next <= place.number && listed_docs_next(&it)) continue;
     if (rc == E_NOTFOUND || (!rc && it.next <= place.number)) rc = wrong_base(place.index, err);
     if (!rc) *out = cache_put(c, place, &it.doc);
+    if (!rc && c->reads_all) cache_put_entry(c, &r);
     store_cursor_close(cursor);
     return rc;
 }
@@ -258,6 +272,7 @@ static struct document_cache *cache_of(struct log_documents *d)
     }
     cache_trim(d->cache, CACHED_BYTES);
     d->cache->must_not_wait = d->must_not_wait;
+    d->cache->reads_all = d->reads_all;
     return d->cache;
 }
 
@@ -335,7 +350,9 @@ int log_documents_read(struct log_documents *d, struct store *s, const struct re
                        entry_wants_fn *wants, entry_event_fn *fn, void *ctx, struct error *err)
 {
     struct log_resolver resolver = {{resolve_in_log}, d, s, r->index};
-    return entry_find_with(r->payload, &resolver.resolver, wants, fn, ctx, err);
+    if (d->reads_all) cache_put_entry(cache_of(d), r);
+    return entry_find_with(r->payload, d->omits_deltas ? &deltas_as_empty : &resolver.resolver,
+                           wants, fn, ctx, err);
 }
 
 void log_documents_preload(struct log_documents *d, struct store *s, uint64_t index)

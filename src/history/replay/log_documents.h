@@ -19,6 +19,9 @@ struct log_documents { /* A zeroed struct is ready for use. */
     void *ctx;
     /* Makes a read fail with E_BUSY if it needs a base that is not cached. See log_documents_preload. */
     bool must_not_wait;
+    /* The reader wants nearly every event, so all likely bases of an entry are cached while it is at hand. */
+    bool reads_all;
+    bool omits_deltas; /* An empty document replaces each delta from an earlier entry. */
     struct document_cache *cache;
 };
 /* Frees the cache. */

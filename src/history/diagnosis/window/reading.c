@@ -23,8 +23,7 @@ enum {
 
 /* One kind whose events are searched for in the log. */
 struct source {
-    past_term terms[2];
-    unsigned term_count;
+    past_term term;
     uint64_t block; /* The next block to examine, or NO_BLOCK if the source is finished. */
     bool found;     /* The index says that the block may have events of this source. */
     size_t stretches, events, bytes;
@@ -149,8 +148,8 @@ static uint64_t next_block(struct reading *r, uint64_t oldest)
         if (!top || top->block < oldest) return NO_BLOCK;
         if (top->found || block_first(top->block) >= screening_start(r->window->screening))
             return top->block;
-        top->block = past_index_step_before(r->window->describer->log, top->terms, top->term_count,
-                                            top->block, &top->found);
+        top->block = past_index_step_before(r->window->describer->log, &top->term, 1, top->block,
+                                            &top->found);
     }
 }
 
@@ -286,6 +285,10 @@ static void window_read(struct window *w, bool cluster_scope, struct str ns)
 {
     struct reading r = {w, cluster_scope, ns, .count = kind_count()};
     mem_auto struct source *sources = r.sources = mem_zalloc(r.count * sizeof *sources);
+    if (w->screening && !w->rc)
+        w->rc = screening_follow(w->screening, cluster_scope, ns, &w->describer->q->err);
+    for (struct timeline *t = w->all; t && w->screening; t = t->next)
+        if (!t->screened) t->screened = screening_find(w->screening, t->kind, t->ns, t->name);
     /* The built-in kinds come first, so the CRDs are known when the scope of a custom resource is needed. */
     for (unsigned i = 0; i < r.count; i++) {
         const struct kind *kind = kind_at(i);
@@ -293,8 +296,7 @@ static void window_read(struct window *w, bool cluster_scope, struct str ns)
         if (!kind) continue;
         bool wanted = kind == kind_event ||
                       (!kind_only_mirrors(kind) && window_is_namespaced(w, kind) != cluster_scope);
-        sources[i] = (struct source){{term_of_kind(kind), term_of_namespace(ns)},
-                                     ns.n ? 2 : 1,
+        sources[i] = (struct source){term_within(term_of_kind(kind), ns),
                                      .block = wanted ? block_of(w->end.revision) : NO_BLOCK};
         if (wanted && kind != kind_event && kind != kind_endpointslice) add_present(&r, kind);
     }

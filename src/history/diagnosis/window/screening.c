@@ -1,6 +1,10 @@
 /* Follows each object through the vitals, and notes which ones a diagnosis needs. */
 #include "history/diagnosis/window/screening_internal.h"
 
+#include "base/compare.h"
+
+#include <stdlib.h>
+
 static struct family *family_get(struct screening *s, uint32_t key)
 {
     struct family *f = map_get(&s->families, &key, sizeof key);
@@ -24,15 +28,23 @@ static void need_recent_jobs(struct screening *s, uint32_t ns)
     for (int i = 0; job && i < RECENT_KEPT; i++, job = job->older_job) job->is_needed = true;
 }
 
+/* A workload that has grown since the last good start may have taken the space or the quota. */
+static void need_grown(struct screening *s, int64_t started_ms)
+{
+    for (size_t i = 0; i < RECENT_KEPT && s->grown[i]; i++)
+        s->grown[i]->is_needed |= s->grown[i]->rollouts->grown_ms + SLOW_START_MS >= started_ms;
+}
+
 static void note_problem(struct screening *s, struct screened *o, int64_t from_ms, int64_t to_ms)
 {
     struct family *f = o->family;
     if (!o->has_problem) need_recent_jobs(s, o->ns);
     if (!o->has_problem) need_members_around(f->newest);
-    /* A workload that has grown since the last good start may have taken the space or the quota. */
-    for (size_t i = 0; i < RECENT_KEPT && s->grown[i]; i++)
-        s->grown[i]->is_needed |=
-            !o->has_problem && s->grown[i]->rollouts->grown_ms + SLOW_START_MS >= f->started_ms;
+    if (!o->has_problem) {
+        need_grown(s, f->started_ms);
+        mem_grow(s->problems, s->problem_count, s->problem_cap, 16);
+        s->problems[s->problem_count++] = (struct problem_start){s->revision, f->started_ms};
+    }
     if (o->role == VITALS_REPLICASET) map_put(&s->alarmed, &o->ns, sizeof o->ns, o);
     o->is_needed = o->has_problem = f->has_problem = true;
     if (from_ms < f->problem_from_ms) f->problem_from_ms = from_ms;
@@ -130,14 +142,15 @@ static void follow_workload(struct screening *s, struct screened *o, const struc
 static struct screened *screened_get(struct screening *s, const struct vitals *v)
 {
     uint64_t key = v->object;
-    struct screened *o = map_get(&s->objects, &key, sizeof key);
+    struct screened **recent = &s->recent[key % COUNT_OF(s->recent)], *o = *recent;
+    if (!o || o->key != key) o = *recent = map_get(&s->objects, &key, sizeof key);
     if (o && o->role != VITALS_WARNING) return o;
     if (!o) {
         o = arena_new_of(s->arena, struct screened);
         *o = (struct screened){key, .ns = v->ns, .value = VITALS_UNKNOWN_COUNT,
                                .family = family_get(s, v->family), .next = s->all};
         map_put(&s->objects, &o->key, sizeof key, o);
-        s->all = o;
+        s->all = *recent = o;
     }
     /* A Warning does not tell the role of its subject, so the subject's first own event does. */
     o->role = v->role == VITALS_SERVICE ? VITALS_ENDPOINTS : v->role;
@@ -213,15 +226,14 @@ static void screening_add(struct screening *s, const struct vitals *v, uint64_t 
     if (!e->is_routine && o->role >= VITALS_DATA) (e - e->distance)->is_routine = false;
     o->last = revision;
     o->count++;
-    s->count++;
     o->is_deleted |= is_own && v->type == EVENT_DELETING;
     o->is_removed |= is_own && v->type == EVENT_REMOVED;
 }
 
-/* What is still under way at the end may yet turn out to be a problem. */
-static void screening_conclude(struct screening *s, int64_t end_ms)
+/* What is still under way at the end may yet turn out to be a problem. The objects from `known` on are done. */
+static void screening_conclude(struct screening *s, const struct screened *known, int64_t end_ms)
 {
-    screening_each(o, s) {
+    for (struct screened *o = s->all; o != known; o = o->next) {
         if (o->role >= VITALS_DATA) {
             /* The newest version has not yet proven to be like the others. */
             struct screened_event *last = screened_event_at(s, o->last);
@@ -242,7 +254,7 @@ static void screening_conclude(struct screening *s, int64_t end_ms)
         if (o->has_problem && is_member(o)) need_members_around(o);
         if (o->role == VITALS_JOB) need_recent_jobs(s, o->ns);
     }
-    screening_each(o, s) {
+    for (struct screened *o = s->all; o != known; o = o->next) {
         if (o->family->has_problem && o == o->family->newest) need_members_around(o);
         for (struct loss *l = o->losses; l; l = l->earlier) {
             if (!l->to) l->to_ms = end_ms;
@@ -255,44 +267,83 @@ static void screening_conclude(struct screening *s, int64_t end_ms)
     }
 }
 
+int screening_follow(struct screening *s, bool cluster_scope, struct str ns, struct error *err)
+{
+    struct chunk_sections scope =
+        cluster_scope ? (struct chunk_sections){0, 1} : vitals_sections(ns);
+    if (s->chunk_count <= FEW_CHUNKS) scope = vitals_sections(ALL_NAMESPACES);
+    uint64_t buckets = ((1ULL << scope.end) - (1ULL << scope.first)) & ~s->followed;
+    if (!buckets) return 0;
+    buf_auto struct buf items = BUF_INIT;
+    const struct screened *known = s->all;
+    size_t problem = 0, problems = s->problem_count;
+    if (problems) qsort(s->problems, problems, sizeof *s->problems, compare_u64s);
+    memset(s->grown, 0, sizeof s->grown);
+    s->grown_count = 0;
+    s->followed |= buckets;
+    for (size_t age = s->chunk_count; age--;) {
+        uint16_t order[VITALS_CHUNK_REVISIONS] = {0};
+        if (!chunk_file_unpack(&s->chunks[age], scope, &items))
+            return error_set(err, E_CORRUPT, "the history index is damaged: delete past-index");
+        const struct vitals *v = (const struct vitals *)items.data;
+        for (size_t i = 0; i < items.len / sizeof *v && i < COUNT_OF(order); i++)
+            if (buckets >> chunk_bucket(v[i].ns) & 1)
+                order[v[i].offset % COUNT_OF(order)] = (uint16_t)(i + 1);
+        uint64_t first = (vitals_chunk_of(s->last) - age) * VITALS_CHUNK_REVISIONS + 1;
+        for (size_t i = s->first > first ? s->first - first : 0; i < COUNT_OF(order); i++) {
+            if (!order[i]) continue;
+            s->revision = first + i;
+            while (problem < problems && s->problems[problem].revision < s->revision)
+                need_grown(s, s->problems[problem++].started_ms);
+            screening_add(s, &v[order[i] - 1], s->revision);
+        }
+    }
+    while (problem < problems) need_grown(s, s->problems[problem++].started_ms);
+    s->revision = UINT64_MAX;
+    screening_conclude(s, known, s->end_ms);
+    return 0;
+}
+
 struct screening *screening_new(const struct window *w)
 {
     struct past_log *log = w->describer->log;
     uint64_t from = w->first_revision, to = w->end.revision, end_ms = w->describer->q->end_ms;
     end_ms = end_ms > SCREENING_RESERVE_MS ? end_ms - SCREENING_RESERVE_MS : 0;
-    struct buf chunks[VITALS_CHUNKS] = {0};
-    uint64_t last_chunk = vitals_chunk_of(to), count = 0;
     if (to < from + VITALS_CHUNK_REVISIONS) return NULL;
-    while (count < VITALS_CHUNKS && vitals_chunk_of(from) + count <= last_chunk &&
-           vitals_get(log, last_chunk - count, end_ms, &chunks[count]))
-        count++;
-    if (count < VITALS_CHUNKS) buf_free(&chunks[count]);
-    if (!count) return NULL;
-    uint64_t revision = (last_chunk + 1 - count) * VITALS_CHUNK_REVISIONS + 1;
     struct screening *s = mem_new(struct screening);
-    *s = (struct screening){arena_new(), from > revision ? block_first(block_of(from)) : revision,
-                            .last = to, .since_ms = w->since_ms};
-    s->picks = mem_zalloc(to - s->first + 1);
-    s->events = mem_zalloc((to - s->first + 1) * sizeof *s->events);
-    while (count--) {
-        const struct vitals *v = (const struct vitals *)chunks[count].data;
-        for (size_t left = chunks[count].len / sizeof *v; left--; v++, revision++) {
-            if (v->role != VITALS_IGNORED && revision >= s->first) screening_add(s, v, revision);
-        }
-        buf_free(&chunks[count]);
+    s->arena = arena_new();
+    s->first = s->last = to;
+    s->since_ms = w->since_ms;
+    s->end_ms = w->end.ms;
+    for (uint64_t chunk = vitals_chunk_of(to); s->chunk_count < CHUNKS_MAX; chunk--) {
+        chunk_file_auto struct chunk_file f = {0};
+        uint64_t block = chunk * CHUNK_BLOCKS;
+        /* A restore skips billions of revisions, and the screening starts after them. */
+        if (past_index_after(log, NULL, 0, block) >= block + CHUNK_BLOCKS ||
+            !vitals_get(log, chunk, end_ms, &f))
+            break;
+        mem_grow(s->chunks, s->chunk_count, s->chunk_cap, 16);
+        s->chunks[s->chunk_count++] = f;
+        s->count += f.head.plain[CHUNK_BUCKETS] / sizeof(struct vitals);
+        f.bytes = BUF_INIT;
+        s->first = block_first(block > block_of(from) ? block : block_of(from));
+        if (s->first <= from) break;
     }
-    /* A restore skips revisions, so a window that seems long may have few events. */
     if (s->count < VITALS_CHUNK_REVISIONS / 4) {
         screening_free(s);
         return NULL;
     }
-    screening_conclude(s, w->end.ms);
+    s->picks = mem_zalloc(to - s->first + 1);
+    s->events = mem_zalloc((to - s->first + 1) * sizeof *s->events);
     return s;
 }
 
 void screening_free(struct screening *s)
 {
     if (!s) return;
+    while (s->chunk_count) chunk_file_free(&s->chunks[--s->chunk_count]);
+    mem_free(s->chunks);
+    mem_free(s->problems);
     map_free(&s->objects);
     map_free(&s->families);
     map_free(&s->alarmed);

@@ -16,9 +16,12 @@ enum { ROLLOUT_MS = 30000 };
 /* What a screening knows about all objects with one name. */
 struct screened;
 
-/* Screens as much of the end of the window as it can. Returns NULL if the window is too short to need it. */
+/* Prepares to screen as much of the end of the window as it can. Returns NULL if it is too short to need that. */
 struct window;
 struct screening *screening_new(const struct window *w);
+/* Follows the objects of a scope, as in screening_pick_scope, unless that was done before. */
+MUST_CHECK int screening_follow(struct screening *s, bool cluster_scope, struct str ns,
+                                struct error *err);
 void screening_free(struct screening *s);
 /* Returns the first screened revision, which starts a block. These five functions accept NULL. */
 uint64_t screening_start(const struct screening *s);

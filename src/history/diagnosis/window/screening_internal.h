@@ -20,6 +20,9 @@ enum {
     HABIT = 4,           /* What an object has done this often is normal for it. */
     SPECS_KEPT = 20,
     LARGE_SCREENING = 500000,
+    /* A screening covers at most CHUNKS_MAX chunks. With up to FEW_CHUNKS, it follows all namespaces at once. */
+    CHUNKS_MAX = 1024,
+    FEW_CHUNKS = 32,
     SMALL_SCOPE = 1024, /* A scope with so few events is read completely. */
 };
 
@@ -79,11 +82,22 @@ struct screening {
     struct arena *arena;
     uint64_t first, last, count;
     struct screened_event *events;
+    struct chunk_file *chunks; /* The vitals, newest first. */
+    size_t chunk_count, chunk_cap;
+    uint64_t followed; /* The buckets of namespaces that have been followed, one bit each. */
+    uint64_t revision; /* Where the current pass is. */
+    /* When problems began, for the workloads of the namespaces that are followed later. */
+    struct problem_start {
+        uint64_t revision;
+        int64_t started_ms;
+    } * problems;
+    size_t problem_count, problem_cap;
+    struct screened *recent[1 << 14]; /* A cache for `objects`, most of which are long gone. */
     struct map objects, families, newest_jobs;
     struct map alarmed; /* The namespaces in which a pod may have been refused. */
     struct screened *all, *grown[RECENT_KEPT];
     unsigned grown_count;
-    int64_t since_ms;
+    int64_t since_ms, end_ms;
     char *picks; /* For each revision, 1 if it is picked. */
     bool has_picks;
 };

@@ -2,10 +2,13 @@
 
 #include "actors/objects/volumes/claims.h"
 #include "base/mem.h"
+#include "history/index/sift.h"
+#include "history/index/vitals.h"
 #include "history/query/devices/holds.h"
 #include "history/query/period.h"
 #include "history/query/permission_cache.h"
 #include "history/query/states/object_states.h"
+#include "history/query/states/partial_state.h"
 #include "history/replay/event_line.h"
 #include "proto/log/erased_entry.h"
 #include "proto/log/recording.h"
@@ -16,7 +19,7 @@
 
 #include <stdlib.h>
 
-enum { HOLDS_MAX = 200000, WAITING_MAX = 1000, HOLDER_KINDS = 2, RUN_BLOCKS = 16 };
+enum { HOLDS_MAX = 200000, WAITING_MAX = 1000, HOLDER_KINDS = 2 };
 
 struct device_query {
     struct past_question *q;
@@ -27,6 +30,7 @@ struct device_query {
     struct past_span span;
     struct holds *holds;
     struct permission_cache permissions;
+    struct sift sift; /* It follows the pods in `holds`. */
     bool has_erased;
 };
 
@@ -56,26 +60,50 @@ static bool may_list_all(struct device_query *d, const struct kind *kind, struct
 static bool is_followed(struct device_query *d, const struct object *o)
 {
     bool is_erased = object_annotation(o, ERASED_ANNOTATION).n;
-    if ((o->id->kind == kind_pod && !is_erased && !holds_pod_needs_devices(o->body)) ||
+    if ((o->id->kind == kind_pod && !is_erased && !vitals_pod_needs_devices(o->body)) ||
         !may_list_all(d, o->id->kind, istr_str(o->id->ns)))
         return false;
     d->has_erased |= is_erased;
     return true;
 }
 
+static void apply_holder(struct device_query *d, const struct ident *id, struct object *after,
+                         struct hold_moment at)
+{
+    if (id->kind == kind_pod)
+        sift_follow(
+            &d->sift,
+            term_of_object(kind_pod, istr_str(id->ns), (struct str){id->name, id->name_len}),
+            after != NULL);
+    holds_apply(d->holds, id, after, at);
+}
+
+static void apply_first_holders(struct device_query *d, struct world *w, const struct kind *kind)
+{
+    istr ns = d->ns.n ? istr_find(d->ns) : NULL;
+    if (d->ns.n && !ns) return;
+    for (struct actor *a = world_first(w, kind, ns); a && holds_count(d->holds) <= HOLDS_MAX;
+         a = world_next(a, ns))
+        if (is_followed(d, a->object))
+            apply_holder(d, a->object->id, a->object,
+                         (struct hold_moment){.time_ms = w->time_ms, .or_earlier = true});
+}
+
 static int read_first_state(struct device_query *d)
 {
     const struct period start = {.log = *d->log, .before = d->span.since - 1};
-    struct world *w = NULL;
-    int rc = start.before ? period_state(&start, &w, &d->q->err) : 0;
-    istr ns = d->ns.n ? istr_find(d->ns) : NULL;
-    for (size_t i = 0; w && (ns || !d->ns.n) && i < HOLDER_KINDS; i++)
-        for (struct actor *a = world_first(w, d->kinds[i], ns);
-             a && holds_count(d->holds) <= HOLDS_MAX; a = world_next(a, ns))
-            if (is_followed(d, a->object))
-                holds_apply(d->holds, a->object->id, a->object,
-                            (struct hold_moment){.time_ms = w->time_ms, .or_earlier = true});
-    world_free(w);
+    const struct checkpoint_replay wanted = {d->log->store, start.before, d->log->last_index,
+                                             d->log->left};
+    struct world *whole = NULL;
+    int rc = 0;
+    for (size_t i = 0; !rc && start.before && i < HOLDER_KINDS; i++) {
+        const struct state_scope scope = state_scope_of(d->kinds[i]->key, d->ns, STR(""));
+        struct world *part = whole ? NULL : partial_state_world(&wanted, &scope);
+        if (!part && !whole) rc = period_state(&start, &whole, &d->q->err);
+        if (part || whole) apply_first_holders(d, part ? part : whole, d->kinds[i]);
+        world_free(part);
+    }
+    world_free(whole);
     return rc;
 }
 
@@ -100,29 +128,41 @@ static int fold_holder_event(void *ctx, const struct entry_head *head, const str
     /* What a recorder finds in its first lists is older than the entry. */
     bool existed = !before && str_is(txn->user, RECORDER_USER);
     if (before || (after && is_followed(d, after)))
-        holds_apply(d->holds, before ? before->id : after->id, after,
-                    (struct hold_moment){existed ? 0 : revision, head->time_ms, existed});
+        apply_holder(d, before ? before->id : after->id, after,
+                     (struct hold_moment){existed ? 0 : revision, head->time_ms, existed});
     object_unref(after);
     return holds_count(d->holds) > HOLDS_MAX ? E_TOOBIG : 0;
 }
 
+/* Returns the blocks of the current chunk that may have the creation of a pod to follow. */
+static uint64_t blocks_with_new_holders(const struct device_query *d)
+{
+    chunk_file_auto struct chunk_file file = {0};
+    buf_auto struct buf items = BUF_INIT;
+    uint64_t blocks = 0;
+    chunk_file_read(d->log, vitals_chunk_of(d->sift.to), vitals_sections(d->ns), &file);
+    if (file.head.revisions < VITALS_CHUNK_REVISIONS ||
+        !chunk_file_unpack(&file, vitals_sections(d->ns), &items))
+        return UINT64_MAX;
+    const struct vitals *v = (const struct vitals *)items.data;
+    for (size_t left = items.len / sizeof *v; left--; v++)
+        if (v->role == VITALS_POD && v->value && (!d->ns.n || v->ns == vitals_namespace(d->ns)))
+            blocks |= 1ULL << v->offset / BLOCK_REVISIONS % CHUNK_BLOCKS;
+    return blocks;
+}
+
 static int read_changes(struct device_query *d)
 {
-    uint64_t next[HOLDER_KINDS] = {0};
+    const past_term pods = term_within(term_of_kind(kind_pod), d->ns),
+                    claims = term_within(term_of_kind(kind_resourceclaim), d->ns);
     int rc = 0;
-    for (uint64_t from = d->span.since; !rc && from <= d->span.until;) {
-        for (size_t i = 0; i < HOLDER_KINDS; i++) {
-            const past_term terms[] = {term_of_kind(d->kinds[i]), term_of_namespace(d->ns)};
-            if (next[i] <= block_of(from))
-                next[i] = past_index_after(d->log, terms, d->ns.n ? 2 : 1, block_of(from));
-        }
-        uint64_t block = next[0] < next[1] ? next[0] : next[1];
-        if (block > block_of(d->span.until)) break;
-        uint64_t last = block_last(block + RUN_BLOCKS - 1);
-        rc = past_log_read(d->log, block_first(block) > from ? block_first(block) : from,
-                           last < d->span.until ? last : d->span.until, wants_holder_event,
-                           fold_holder_event, d, &d->q->err);
-        from = last + 1;
+    for (uint64_t from = d->span.since; !rc && sift_move(&d->sift, NULL, 0, from, d->span.until);
+         from = d->sift.to + 1) {
+        uint64_t blocks = blocks_with_new_holders(d);
+        d->sift.has_all = blocks == UINT64_MAX;
+        sift_add(&d->sift, &pods, 1, blocks);
+        sift_add(&d->sift, &claims, 1, UINT64_MAX);
+        rc = sift_read(&d->sift, wants_holder_event, fold_holder_event, d, &d->q->err);
     }
     if (holds_count(d->holds) > HOLDS_MAX)
         return error_set(&d->q->err, E_TOOBIG,
@@ -194,7 +234,7 @@ static bool is_waiting(const struct hold_filter *f, const struct object *o)
 {
     return o->id->kind == kind_pod && !o->deleted_s && str_is(pod_phase(o), "Pending") &&
            !f->claim.n && !f->device.n && (!f->pod.n || str_eq(f->pod, object_name(o))) &&
-           (!f->node.n || str_eq(f->node, istr_str(o->node))) && holds_pod_needs_devices(o->body);
+           (!f->node.n || str_eq(f->node, istr_str(o->node))) && vitals_pod_needs_devices(o->body);
 }
 
 static int compare_creation(const void *left, const void *right)
@@ -255,6 +295,7 @@ int past_devices(struct past_question *q, struct past_log *log)
 {
     struct device_query d = {.q = q,
                              .log = log,
+                             .sift.log = log,
                              .kinds = {kind_pod, kind_resourceclaim},
                              .permissions.reader = q->reader};
     int rc = read_selection(&d);
@@ -263,6 +304,7 @@ int past_devices(struct past_question *q, struct past_log *log)
     if (!rc) rc = read_first_state(&d);
     if (!rc) rc = read_changes(&d);
     if (!rc) put_device_answer(&d);
+    sift_free(&d.sift);
     holds_free(d.holds);
     permission_cache_free(&d.permissions);
     return rc;

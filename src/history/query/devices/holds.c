@@ -156,15 +156,6 @@ static void list_extended_resources(struct mp spec, struct map *names)
                     map_put(names, it.key.p, it.key.n, names);
 }
 
-bool holds_pod_needs_devices(const struct doc *body)
-{
-    struct map names = {0};
-    list_extended_resources(doc_path(body, "spec"), &names);
-    bool needs = names.count || doc_path(body, "spec.resourceClaims").count;
-    map_free(&names);
-    return needs;
-}
-
 /* Sees a hold for each device of the resource that the node has reported, and returns their number. */
 static size_t see_reported_devices(struct holds *h, struct holder *holder, struct mp status,
                                    struct hold hold)

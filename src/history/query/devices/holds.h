@@ -31,8 +31,6 @@ struct holds;
 struct holds *holds_new(const struct hold_filter *filter);
 void holds_free(struct holds *h);
 
-/* Returns whether a pod with this body has resource claims or requests an extended resource. */
-bool holds_pod_needs_devices(const struct doc *body);
 /* Returns the version that was last applied, or NULL. */
 struct object *holds_object(struct holds *h, const struct kind *kind, struct str ns,
                             struct str name);

@@ -148,6 +148,12 @@ void occurrences_settle(struct occurrences *all, const struct searched_version *
     look_at_version(&(struct version_look){all, v, .settles = true});
 }
 
+bool occurrences_are_open(struct occurrences *all, const struct event *of)
+{
+    const struct holder *h = all->holder_count ? holder_find(all, of) : NULL;
+    return h && h->open;
+}
+
 void occurrences_end_open(struct occurrences *all, const struct event *of)
 {
     struct holder *h = holder_find(all, of);

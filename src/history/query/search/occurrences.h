@@ -37,6 +37,7 @@ void occurrences_add(struct occurrences *all, const struct searched_version *v);
 /* Processes a version that is newer than the searched range. It only determines whether the object's open occurrences
  * end or continue, and starts no new ones. */
 void occurrences_settle(struct occurrences *all, const struct searched_version *v);
+bool occurrences_are_open(struct occurrences *all, const struct event *of);
 /* Ends the object's open occurrences at an unknown time. It is used when the object's next version is not known. */
 void occurrences_end_open(struct occurrences *all, const struct event *of);
 /* Adds all occurrences to `out` as JSON. Those that are still open are reported as present. */

@@ -2,14 +2,21 @@
 
 #include "api/encoding/seal.h"
 #include "base/clock.h"
+#include "history/index/sift.h"
+#include "history/index/texts.h"
+#include "history/index/vitals.h"
 #include "history/query/permission_cache.h"
 #include "history/query/search/occurrences.h"
-#include "history/query/states/object_states.h"
 #include "history/replay/moment_fields.h"
 #include "history/replay/replay.h"
 #include "proto/codec/base64.h"
+#include "proto/log/recording.h"
+#include "proto/schema/kind_holds.h"
 
+#include <assert.h>
 #include <inttypes.h>
+
+static_assert((int)SOUGHT_MIN >= TEXT_BYTES_MIN, "the index must list whatever can match");
 
 enum { LIMIT_DEFAULT = 100, PAGE_MS = 1000 };
 
@@ -18,6 +25,8 @@ struct search {
     struct past_filter filter;
     struct permission_cache permissions;
     struct occurrences found;
+    struct sift sift; /* It follows the objects with open occurrences. */
+    uint64_t counted; /* The number of versions in its chunk that the filter accepts. */
     uint64_t limit, end_ms;
     uint64_t versions, hidden, hidden_secrets;
     /* Versions older than the log are not ordered by revision, so pages address them by count. These are the number to
@@ -169,57 +178,161 @@ static int search_base_state(struct search *s, struct past_log *log)
 
 /* --- the log --- */
 
+static void sift_all_versions(struct search *s)
+{
+    if (!s->sift.has_all) sift_add(&s->sift, s->filter.terms, s->filter.term_count, UINT64_MAX);
+    s->sift.has_all = true;
+}
+
+static bool sift_group(struct search *s, const struct text_group *g)
+{
+    const struct past_filter *f = &s->filter;
+    if (f->ns.n && !str_eq(f->ns, g->ns)) return true;
+    const struct kind *kind = kind_borrow(g->kind);
+    if (!kind) return false;
+    if (f->kind ? kind != f->kind : kind_is_of_recorder(kind)) return true;
+    s->counted += g->versions - (f->hides_bookkeeping ? g->bookkeeping : 0);
+    bool may = permission_cache_may(&s->permissions, PAST_RIGHT_LIST, kind, g->ns, STR(""));
+    uint64_t blocks = may ? g->unlisted : UINT64_MAX, of_text;
+    struct mp text;
+    for (struct mp_cursor c = {g->texts.p, g->texts.p + g->texts.n}; may && c.p < c.end;) {
+        if (!text_next(&c, &text, &of_text)) return false;
+        if (of_text & ~blocks && value_in_scalar(&s->found.matcher, text)) blocks |= of_text;
+    }
+    if (may && g->expired_ms > s->q->expired_ms) s->q->expired_ms = g->expired_ms;
+    const past_term term = term_within(term_of_kind(kind), g->ns);
+    sift_add(&s->sift, &term, 1, blocks);
+    return true;
+}
+
+/* Adds the slices of the chunk that may have the text, and counts its versions. Returns false if the index cannot. */
+static bool sift_by_texts(struct search *s)
+{
+    chunk_file_auto struct chunk_file file = {0};
+    buf_auto struct buf groups = BUF_INIT;
+    struct chunk_sections sections = vitals_sections(s->filter.ns);
+    struct text_group g;
+    if (s->filter.name.n || s->sift.to - s->sift.from + 1 < VITALS_CHUNK_REVISIONS ||
+        page_is_full(s))
+        return false;
+    sections.first += CHUNK_BUCKETS;
+    sections.end += CHUNK_BUCKETS;
+    chunk_file_read(s->sift.log, vitals_chunk_of(s->sift.to), sections, &file);
+    if (!file.head.has_texts || !chunk_file_unpack(&file, sections, &groups)) return false;
+    s->counted = 0;
+    for (struct mp_cursor c = {groups.data, groups.data + groups.len}; c.p < c.end;)
+        if (!text_group_next(&c, &g) || !sift_group(s, &g)) return false;
+    return true;
+}
+
+static bool is_version(const struct search *s, const struct txn *txn, const struct event *e)
+{
+    return event_changes_object(e->type) && past_filter_wants(&s->filter, txn, e);
+}
+
 static bool search_wants(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
 {
     struct search *s = ctx;
-    if (s->next_revision || !event_changes_object(e->type) ||
-        !past_filter_wants(&s->filter, txn, e))
-        return false;
-    if (page_is_full(s)) s->next_revision = revision;
-    return !s->next_revision && may_search(s, e);
+    if (s->next_revision) return false;
+    bool wanted = is_version(s, txn, e),
+         starts_block = revision % BLOCK_REVISIONS == 1 && revision > s->sift.from;
+    if (wanted ? page_is_full(s) : starts_block && clock_now_ms() >= s->end_ms) {
+        s->next_revision = revision;
+        s->sift.slices = (struct block_set){0};
+    }
+    return wanted && !s->next_revision && may_search(s, e);
 }
 
 static int search_event(void *ctx, const struct entry_head *head, const struct txn *txn,
                         uint64_t revision, const struct event *e)
 {
-    search_version(ctx, version_of(e, txn, revision, head->time_ms), false);
+    struct search *s = ctx;
+    search_version(s, version_of(e, txn, revision, head->time_ms), false);
+    sift_follow(&s->sift, term_of_object(e->kind, e->ns, e->name),
+                occurrences_are_open(&s->found, e));
+    /* The next page starts at the very next version, with or without the index. */
+    if (s->found.count >= s->limit) sift_all_versions(s);
     return 0;
 }
 
-static int search_log(struct search *s, struct past_log *log)
+static bool count_version(void *ctx, const struct txn *txn, uint64_t revision,
+                          const struct event *e)
+{
+    (void)revision;
+    ((struct search *)ctx)->counted += is_version(ctx, txn, e);
+    return false;
+}
+
+static int search_chunk(struct search *s)
 {
     const struct past_filter *f = &s->filter;
-    uint64_t block = past_filter_after(f, block_of(f->since));
+    uint64_t before = s->versions + s->hidden;
+    bool skips = sift_by_texts(s);
+    if (!skips) sift_all_versions(s);
+    int rc = sift_read(&s->sift, search_wants, search_event, s, &s->q->err);
+    if (rc || !skips) return rc;
+    if (s->next_revision) {
+        s->counted = 0;
+        rc = past_index_read(f->log, f->terms, f->term_count, s->sift.from, s->next_revision - 1,
+                             count_version, NULL, s, &s->q->err);
+    }
+    if (before + s->counted > s->versions + s->hidden)
+        s->versions = before + s->counted - s->hidden;
+    return rc;
+}
+
+static void restart_sift(struct search *s)
+{
+    sift_free(&s->sift);
+    for (size_t i = 0; i < s->found.holder_count; i++) {
+        const struct holder *h = s->found.holders[i];
+        sift_follow(&s->sift, term_of_object(h->kind, h->ns, h->name), h->open != NULL);
+    }
+}
+
+static int search_log(struct search *s)
+{
+    const struct past_filter *f = &s->filter;
     int rc = 0;
-    while (!rc && block != NO_BLOCK && !s->next_revision) {
-        uint64_t from = block_first(block), to = block_last(block);
-        rc = past_log_read(log, from > f->since ? from : f->since, to < f->until ? to : f->until,
-                           search_wants, search_event, s, &s->q->err);
-        block = past_filter_after(f, block + 1);
-        if (!s->next_revision && block != NO_BLOCK && clock_now_ms() >= s->end_ms)
-            s->next_revision = block_first(block);
+    restart_sift(s);
+    for (uint64_t from = f->since;
+         !rc && !s->next_revision && sift_move(&s->sift, f->terms, f->term_count, from, f->until);
+         from = s->sift.to + 1) {
+        if (from > f->since && clock_now_ms() >= s->end_ms)
+            s->next_revision = s->sift.from;
+        else
+            rc = search_chunk(s);
     }
     if (s->next_revision) buf_printf(&s->next, "%" PRIu64, s->next_revision);
     return rc;
 }
 
-/* Reads the object's later versions to find out whether the occurrences that are open at the end of the page are still
- * present. */
-static int settle_holder(struct search *s, struct past_log *log, const struct holder *h,
-                         uint64_t from)
+static bool settle_wants(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    (void)txn, (void)revision;
+    return event_changes_object(e->type) && occurrences_are_open(&((struct search *)ctx)->found, e);
+}
+
+static int settle_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                        uint64_t revision, const struct event *e)
+{
+    struct search *s = ctx;
+    search_version(s, version_of(e, txn, revision, head->time_ms), true);
+    sift_follow(&s->sift, term_of_object(e->kind, e->ns, e->name),
+                occurrences_are_open(&s->found, e));
+    if (!s->sift.followed.count) s->sift.slices = (struct block_set){0};
+    return 0;
+}
+
+/* Reads later versions to find out whether the occurrences that are open at the end of the page are still present. */
+static int settle_holders(struct search *s, uint64_t from)
 {
     int rc = 0;
-    while (!rc && h->open && from <= log->last_revision) {
-        struct past_events events = {0};
-        rc = past_events_of(log, h->kind, h->ns, h->name, &from, log->last_revision, &events,
-                            &s->q->err);
-        for (size_t i = 0; i < events.count && h->open; i++) {
-            const struct past_event *p = &events.items[i];
-            if (event_changes_object(p->event.type))
-                search_version(s, version_of(&p->event, &p->txn, p->revision, p->time_ms), true);
-        }
-        past_events_clear(&events);
-    }
+    restart_sift(s);
+    for (; !rc && s->sift.followed.count &&
+           sift_move(&s->sift, NULL, 0, from, s->sift.log->last_revision);
+         from = s->sift.to + 1)
+        rc = sift_read(&s->sift, settle_wants, settle_event, s, &s->q->err);
     return rc;
 }
 
@@ -233,7 +346,7 @@ static int search_page(struct search *s, struct past_log *log, uint64_t *behind)
     if (!rc && !from && s->q->not_kept && !s->next.len) rc = search_base_state(s, log);
     *behind = log->base_revision + 1;
     if (rc || s->next.len) return rc;
-    rc = search_log(s, log);
+    rc = search_log(s);
     if (s->filter.until >= *behind) *behind = s->filter.until + 1;
     if (s->next_revision) *behind = s->next_revision;
     return rc;
@@ -241,7 +354,8 @@ static int search_page(struct search *s, struct past_log *log, uint64_t *behind)
 
 int past_search(struct past_question *q, struct past_log *log)
 {
-    struct search s = {.q = q, .permissions.reader = q->reader, .limit = LIMIT_DEFAULT};
+    struct search s = {
+        .q = q, .permissions.reader = q->reader, .sift.log = log, .limit = LIMIT_DEFAULT};
     record_list_auto struct record_list items = {0};
     uint64_t behind = 0;
     s.end_ms = clock_now_ms() + PAGE_MS;
@@ -249,8 +363,8 @@ int past_search(struct past_question *q, struct past_log *log)
     int rc = read_sought(&s);
     if (!rc) rc = past_filter_read(q, log, &s.filter);
     if (!rc) rc = search_page(&s, log, &behind);
-    for (size_t i = 0; !rc && i < s.found.holder_count; i++)
-        rc = settle_holder(&s, log, s.found.holders[i], behind);
+    if (!rc) rc = settle_holders(&s, behind);
+    sift_free(&s.sift);
     occurrences_put_json(&s.found, &items);
     if (!rc)
         record_write_json(&q->json,

@@ -1,9 +1,8 @@
-/* The search query finds where a value occurs now and where it occurred earlier. It reads all versions of all objects,
- * oldest first, one page at a time.
+/* The search query finds where a value occurs now and where it occurred earlier. It covers all versions of all
+ * objects, oldest first, one page at a time, and skips those in which the index (index/texts.h) rules the text out.
  *
- * Values are not indexed, because an index would be one more copy of them. A page takes at most one second, so that
- * other queries can run. Objects that the client may not read are not searched at all, because even the number of
- * matches could reveal a password. */
+ * A page takes at most one second, so that other queries can run. Objects that the client may not read are not searched
+ * at all, not even in the index, because the number of matches or the time taken could reveal a password. */
 #pragma once
 
 #include "history/query/question.h"

@@ -18,10 +18,24 @@ static void put_lowered(struct str text, struct buf *out)
     out->len = text.n;
 }
 
+/* Returns the value of a digit in the standard or the URL-safe base64 alphabet, or -1 for any other character. */
+static int base64_digit(char c)
+{
+    if (c >= 'A' && c <= 'Z') return c - 'A';
+    if (c >= 'a' && c <= 'z') return c - 'a' + 26;
+    if (c >= '0' && c <= '9') return c - '0' + 52;
+    return c == '+' || c == '-' ? 62 : c == '/' || c == '_' ? 63 : -1;
+}
+
 struct value_matcher value_matcher_new(struct str sought)
 {
     struct value_matcher m = {0};
     put_lowered(sought, &m.sought);
+    for (int c = 0; c < 256; c++) {
+        m.digits[c] = (int8_t)base64_digit((char)c);
+        m.is_plausible[c] = m.digits[c] >= 0 || c == '\n' || c == '\r' || c == ' ';
+    }
+    for (size_t i = 0; i < sought.n; i++) m.is_plausible[(uint8_t)sought.p[i]] = true;
     return m;
 }
 
@@ -34,23 +48,15 @@ void value_matcher_free(struct value_matcher *m)
 
 /* --- in a text --- */
 
-/* Returns the value of a digit in the standard or the URL-safe base64 alphabet, or -1 for any other character. */
-static int base64_digit(char c)
-{
-    if (c >= 'A' && c <= 'Z') return c - 'A';
-    if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-    if (c >= '0' && c <= '9') return c - '0' + 52;
-    return c == '+' || c == '-' ? 62 : c == '/' || c == '_' ? 63 : -1;
-}
-
 /* Returns the run of base64 digits that starts at `at`. A run continues across line breaks and indentation. */
-static struct str run_at(struct str text, size_t at, size_t *digits)
+static struct str run_at(const struct value_matcher *m, struct str text, size_t at, size_t *digits)
 {
     size_t end = at;
     bool line_begins = false;
-    for (*digits = 0; end < text.n; end++) {
+    while (end < text.n && m->digits[(uint8_t)text.p[end]] >= 0) end++;
+    for (*digits = end - at; end < text.n; end++) {
         char c = text.p[end];
-        bool digit = base64_digit(c) >= 0;
+        bool digit = m->digits[(uint8_t)c] >= 0;
         line_begins = c == '\n' || c == '\r' || (line_begins && c == ' ');
         if (!digit && !line_begins) break;
         *digits += digit;
@@ -79,6 +85,21 @@ static void run_decode(struct str run, unsigned skipped, struct buf *out)
     }
 }
 
+/* Most runs are names and IDs, which decode to noise. A few samples show that these digits cannot yield as many
+ * plausible bytes in a row as the text has. */
+static bool run_is_noise(const struct value_matcher *m, const char *digits, size_t count)
+{
+    size_t start = 0, at = m->sought.len;
+    while (at > start && at <= count * 3 / 4) {
+        const uint8_t *pair = (const uint8_t *)digits + --at * 4 / 3;
+        unsigned bits = (unsigned)(m->digits[pair[0]] * 64 + m->digits[pair[1]]);
+        if (m->is_plausible[bits >> (4 - at % 3 * 2) & 0xff]) continue;
+        start = at + 1;
+        at = start + m->sought.len;
+    }
+    return at > start;
+}
+
 static enum value_form find_below(struct value_matcher *m, struct str text, unsigned layer);
 
 /* A run may start with a word or a path that is not part of the base64, which shifts the groups of four digits. So all
@@ -87,9 +108,10 @@ static bool in_base64(struct value_matcher *m, struct str text, unsigned layer)
 {
     unsigned beginnings = m->sought.len < ANYWHERE_MIN ? 1 : 4;
     for (size_t at = 0, digits; at < text.n;) {
-        struct str run = run_at(text, at, &digits);
+        struct str run = run_at(m, text, at, &digits);
         at += run.n + 1;
         for (unsigned i = 0; i < beginnings && digits * 3 >= m->sought.len * 4; i++) {
+            if (run.n == digits && run_is_noise(m, run.p + i, digits - i)) continue;
             run_decode(run, i, &m->decoded[layer]);
             if (find_below(m, buf_str(&m->decoded[layer]), layer + 1)) return true;
         }
@@ -97,11 +119,23 @@ static bool in_base64(struct value_matcher *m, struct str text, unsigned layer)
     return false;
 }
 
+/* memmem takes longer to start than this loop takes to rule out a short text. Setting bit 5 ignores the case. */
+static bool in_plain(struct value_matcher *m, struct str text)
+{
+    const char *sought = m->sought.data;
+    size_t last = m->sought.len - 1, at = 0;
+    while (at + last < text.n &&
+           ((text.p[at] ^ sought[0]) | (text.p[at + last] ^ sought[last]) | 0x20) != 0x20)
+        at++;
+    if (at + last == text.n) return false;
+    put_lowered(text, &m->lowered);
+    return memmem(m->lowered.data, text.n, sought, m->sought.len);
+}
+
 static enum value_form find_below(struct value_matcher *m, struct str text, unsigned layer)
 {
     if (text.n < m->sought.len) return VALUE_ABSENT;
-    put_lowered(text, &m->lowered);
-    if (memmem(m->lowered.data, text.n, m->sought.data, m->sought.len)) return VALUE_PLAIN;
+    if (in_plain(m, text)) return VALUE_PLAIN;
     return layer < BASE64_LAYERS && in_base64(m, text, layer) ? VALUE_BASE64 : VALUE_ABSENT;
 }
 
@@ -112,7 +146,7 @@ enum value_form value_in_text(struct value_matcher *m, struct str text)
 
 /* --- in a document --- */
 
-static enum value_form in_scalar(struct value_matcher *m, struct mp v)
+enum value_form value_in_scalar(struct value_matcher *m, struct mp v)
 {
     char digits[24];
     if (v.type == MP_STR) return value_in_text(m, v.s);
@@ -126,7 +160,7 @@ static bool in_document(struct value_matcher *m, struct mp document)
 {
     struct mp_cursor c = {document.raw.p, document.raw.p + document.raw.n};
     for (struct mp v; c.p < c.end && mp_step(&c, &v);)
-        if (in_scalar(m, v)) return true;
+        if (value_in_scalar(m, v)) return true;
     return false;
 }
 
@@ -171,7 +205,7 @@ static void walk_places(struct place_walk *w, struct mp v)
 {
     size_t path = w->path.len, keys = w->keys.len;
     uint32_t index = 0;
-    tell_place(w, in_scalar(w->matcher, v));
+    tell_place(w, value_in_scalar(w->matcher, v));
     for (struct mp_iter it = mp_items(v); mp_iter_next(&it); index++) {
         if (it.map)
             put_key(it.key, &w->path);

@@ -84,6 +84,8 @@ static void look_from(struct page_states *p, struct step *s, uint64_t block)
 {
     const struct event *e = &s->event->event;
     past_term term = (is_complete(s) ? term_of_created : term_of_object)(e->kind, e->ns, e->name);
+    if (!is_complete(s) && !s->shows_status && kind_has_body_term(e->kind))
+        term = term_of_body(e->kind, e->ns, e->name);
     uint64_t first = s->previous ? block_of(s->previous->event->revision) : 0;
     bool is_known = p->log->index && s->sure && s->hash == term.hash;
     for (; is_known && part_of(block) == part_of(s->block); block--) {
@@ -256,9 +258,10 @@ static void begin_step(struct page_states *p, struct step *s, bool all)
     s->whole_life |= type == EVENT_REMOVED || type == EVENT_DELETING;
     if (s->previous && type != EVENT_CREATED) s->previous->whole_life |= s->whole_life;
     const struct kind *kind = s->event->event.kind;
-    s->shows_status |= type != EVENT_UPDATED || kind->has_status || kind->custom;
+    s->shows_status |=
+        type != EVENT_UPDATED || (kind->has_status && !kind_has_body_term(kind)) || kind->custom;
     if (s->previous) s->previous->shows_status |= s->shows_status;
-    /* The search for a status that does not exist would read every version of the object. */
+    /* The search for a status that does not exist, or is not shown, would read many versions in vain. */
     s->has_status = !s->shows_status;
     if (type == EVENT_CREATED || (all && s->previous) || s->below < 2) return;
     look_from(p, s, block_of(s->below - 1));

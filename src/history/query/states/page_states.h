@@ -14,6 +14,6 @@ MUST_CHECK int page_states_read(struct page_states **out, struct past_log *log,
                                 struct error *err);
 /* Sets *before and *after to new references to the object before and after the next change in the list, or to NULL
  * where it does not exist. The generation, and for an object that is not being deleted also the node and the deletion
- * time, are only accurate enough to show what changed, and may be missing. */
+ * time, are only accurate enough to show what changed, and may be missing. So is the status around an update. */
 void page_states_next(struct page_states *p, struct object **before, struct object **after);
 void page_states_free(struct page_states *p);

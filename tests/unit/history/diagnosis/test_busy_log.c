@@ -103,7 +103,7 @@ static struct fixture write_busy_log(void **state)
     return b.s;
 }
 
-static void problems_are_found_without_reading_the_traffic(void **state)
+static void expect_all_problems(const char *json)
 {
     static const char *const wanted[] = {"app0 had no endpoints",
                                          "app1 had 1 of 2 endpoints",
@@ -115,14 +115,19 @@ static void problems_are_found_without_reading_the_traffic(void **state)
                                          "set back and forth",
                                          "app8 runs an older version",
                                          "cfg was changed by mallory"};
+    for (size_t i = 0; i < COUNT_OF(wanted); i++) expect(json, wanted[i], true);
+    expect(json, "incomplete", false);
+    expect(json, "searchedFrom", false);
+}
+
+static void problems_are_found_without_reading_the_traffic(void **state)
+{
     const struct past_params all = {.limit = "100"};
     struct fixture s = write_busy_log(state);
     mem_auto char *dir = mem_printf("%s/past-index", s.t->dir),
                   *file = mem_printf("%s/0.vitals", dir);
     mem_auto char *unindexed = ask(&s, diagnosis_what_broke, all);
-    for (size_t i = 0; i < COUNT_OF(wanted); i++) expect(unindexed, wanted[i], true);
-    expect(unindexed, "incomplete", false);
-    expect(unindexed, "searchedFrom", false);
+    expect_all_problems(unindexed);
     enum { WRITTEN, RESTARTED, DAMAGED, STAGES };
     for (int stage = WRITTEN; stage < STAGES; stage++) {
         struct entry_cache entries = {0};
@@ -139,6 +144,27 @@ static void problems_are_found_without_reading_the_traffic(void **state)
         entry_cache_clear(&entries);
         past_index_free(s.log.index);
     }
+}
+
+/* Skipped revisions make the log longer than two million. Its namespaces are then screened one by one. */
+static void problems_are_found_far_back(void **state)
+{
+    struct fixture s = write_busy_log(state);
+    for (int i = 0; i < 140; i++) {
+        s.revision += VITALS_CHUNK_REVISIONS - 1;
+        write_at(&s, NOW - SECOND, NODE, i ? EVENT_UPDATED : EVENT_CREATED, kind_lease, "l", "{}");
+    }
+    struct entry_cache entries = {0};
+    mem_auto char *dir = mem_printf("%s/past-index", s.t->dir);
+    s.log.index = past_index_new(dir);
+    assert_ok(s.t, past_log_refresh(&s.log, &s.t->err));
+    while (past_index_work(s.log.index, &s.log) || vitals_work(&s.log)) continue;
+    s.log.entries = &entries;
+    mem_auto char *json = ask(&s, diagnosis_what_broke, (struct past_params){.limit = "100"});
+    expect_all_problems(json);
+    assert_in_range(entries.loads, 1, VITALS_CHUNK_REVISIONS * 2 / 3);
+    entry_cache_clear(&entries);
+    past_index_free(s.log.index);
 }
 
 /* The window begins a day ago, so its first event of these Endpoints is their recovery. */
@@ -167,7 +193,7 @@ static void a_label_named_like_a_field_is_part_of_the_shape(void **state)
     write_at(&s, 0, "ci", EVENT_UPDATED, kind_statefulset, "web",
              "{'spec':{'template':{'metadata':{'labels':{'env':'b'}}}}}");
     assert_ok(s.t, past_log_refresh(&s.log, &s.t->err));
-    assert_int_equal(vitals_compute(&s.log, 1, 2, &items), 0);
+    assert_int_equal(vitals_compute(&s.log, 1, 2, NULL, &items), 0);
     const struct vitals *v = (const struct vitals *)items.data;
     assert_int_not_equal(v[0].shape, v[1].shape);
     callers_forget(&s.callers);
@@ -176,6 +202,7 @@ static void a_label_named_like_a_field_is_part_of_the_shape(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {on_log(problems_are_found_without_reading_the_traffic),
+                                       on_log(problems_are_found_far_back),
                                        on_log(an_outage_from_before_the_window_is_found_by_its_end),
                                        on_log(a_label_named_like_a_field_is_part_of_the_shape)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -64,7 +64,8 @@ static void add_event(struct fixture *s, struct entry_writer *w, unsigned names)
                            : EVENT_CONDITION;
     if (e.type == EVENT_CREATED) s->exists[i] = true;
     if (e.type == EVENT_REMOVED) s->exists[i] = false;
-    if (e.type == EVENT_CREATED || e.type == EVENT_UPDATED)
+    if (e.type == EVENT_CREATED || e.type == EVENT_UPDATED ||
+        (what == 1 && e.kind == kind_deployment))
         e.body = random_doc((unsigned)rand() % 4);
     if (e.type == EVENT_STATUS) e.status = random_doc((unsigned)rand() % 4);
     if (e.type == EVENT_DELETING) e.deleted_s = 1 + rand() % 1000;

@@ -1,6 +1,8 @@
 /* How much a cursor reads at once, and how it and a reader get past damage. */
 #include "store/small_log.h"
 
+#include "store/lookup.h"
+
 static struct store_cursor *cursor_at(struct scratch *t, uint64_t index)
 {
     struct store_cursor *c;
@@ -39,6 +41,16 @@ static void a_skip_passes_all_that_is_lost_together(void **state)
     t->options.repairs = false;
     small_reopen(t);
     expect_gap(t, 15, 16, "entry 15: does not continue", "s11");
+    for (uint64_t first = 10; first <= 14; first++) {
+        struct store_cursor *few = cursor_at(t, first);
+        store_cursor_read_few(few);
+        for (uint64_t i = first; i <= 14; i++) {
+            assert_ok(t, store_cursor_next(few, &(struct record){0}, &t->err));
+            if (first == 13) store_cursor_release_buffer(few);
+        }
+        assert_int_equal(store_cursor_next(few, &(struct record){0}, &t->err), E_CORRUPT);
+        store_cursor_close(few);
+    }
     struct store_cursor *c = cursor_at(t, 14);
     store_cursor_trust_chain(c);
     store_cursor_release_buffer(c);
