@@ -34,11 +34,12 @@ int report_begin(struct report *r, struct past_question *q, struct past_log *log
     return rc;
 }
 
-static void report_open(struct report *r, int64_t oldest_ms)
+static void report_open(struct report *r, int64_t oldest_ms, bool is_hurried)
 {
     struct instant end = r->window.end;
-    r->window = (struct window){&r->describer, .end = end, .lookups = LOOKUPS,
-                                .oldest_ms = oldest_ms, .since_ms = r->since.ms};
+    r->window = (struct window){&r->describer,           .end = end,
+                                .lookups = LOOKUPS,      .oldest_ms = oldest_ms,
+                                .since_ms = r->since.ms, .is_hurried = is_hurried};
     r->symptoms = (struct symptoms){.window = &r->window};
     r->hidden = r->more = 0;
     window_open(&r->window);
@@ -46,17 +47,24 @@ static void report_open(struct report *r, int64_t oldest_ms)
 
 int report_analyze(struct report *r, void (*analyze)(struct report *r, void *ctx), void *ctx)
 {
-    report_open(r, r->since.ms - EARLIER_MS);
+    report_open(r, r->since.ms - EARLIER_MS, false);
     analyze(r, ctx);
+    if (r->window.is_hurried) {
+        symptoms_free(&r->symptoms);
+        window_free(&r->window);
+        report_open(r, r->since.ms - EARLIER_MS, true);
+        analyze(r, ctx);
+    }
     if (!r->window.too_short || r->window.first_revision <= r->describer.log->first_revision ||
         window_is_late(&r->window, SECOND_PASS_MS))
         return r->window.rc;
     struct window first = r->window;
     struct symptoms of_first = r->symptoms;
-    report_open(r, 0);
+    report_open(r, 0, first.is_hurried);
     analyze(r, ctx);
     /* If the time ran out, the verdicts from the shorter window are better than none. */
-    bool goes_back = !r->window.rc && window_is_late(&r->window, 2 * SECOND_MS);
+    bool goes_back = r->window.is_hurried != first.is_hurried ||
+                     (!r->window.rc && window_is_late(&r->window, 2 * SECOND_MS));
     symptoms_free(goes_back ? &r->symptoms : &of_first);
     window_free(goes_back ? &r->window : &first);
     if (!goes_back) return r->window.rc;

@@ -40,15 +40,19 @@ static void requested_end(struct symptom **open, const struct object_change *c)
     *open = NULL;
 }
 
-static bool changes_template(const struct object_change *c)
+static bool changes_template(struct object_change *c)
 {
-    return c->before && c->after && c->before->body != c->after->body &&
-           !mp_same(object_pod_template(c->before), object_pod_template(c->after));
+    if (!c->is_compared)
+        c->changes_template =
+            c->before && c->after && c->before->body != c->after->body &&
+            !mp_same(object_pod_template(c->before), object_pod_template(c->after));
+    c->is_compared = true;
+    return c->changes_template;
 }
 
 struct old_value_search {
     struct window *window;
-    const struct object_change *old;
+    struct object_change *change;
     const struct difference *field;
     bool found;
 };
@@ -63,19 +67,23 @@ static void see_new_field(void *ctx, const struct difference *d)
 {
     struct old_value_search *s = ctx;
     s->field = d;
-    if (!s->found && d->after.type != MP_END && text_has(d->path, "template.spec"))
-        object_each_difference(s->window, s->old->before, s->old->after, see_old_field, s);
+    if (d->after.type == MP_END || !text_has(d->path, "template.spec")) return;
+    struct object_change *old = s->change;
+    for (unsigned count = 0; old > old->of->changes && count < EARLIER_MAX && !s->found;) {
+        if (!changes_template(--old)) continue;
+        count++;
+        /* Most values are new, which is much cheaper to see than to compare two versions. */
+        struct str was = object_contents(s->window, old->before).raw, text = mp_str(d->after);
+        if (!text.n || memmem(was.p, was.n, text.p, text.n))
+            object_each_difference(s->window, old->before, old->after, see_old_field, s);
+    }
 }
 
 bool change_sets_back(struct window *w, struct object_change *c)
 {
-    struct old_value_search search = {.window = w, .old = c};
+    struct old_value_search search = {.window = w, .change = c};
     if (!kind_is_workload(c->of->kind) || !changes_template(c)) return false;
-    for (unsigned count = 0; search.old > c->of->changes && count < EARLIER_MAX && !search.found;) {
-        if (!changes_template(--search.old)) continue;
-        count++;
-        object_each_difference(w, c->before, c->after, see_new_field, &search);
-    }
+    object_each_difference(w, c->before, c->after, see_new_field, &search);
     return search.found;
 }
 

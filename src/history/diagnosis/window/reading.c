@@ -285,8 +285,7 @@ static void window_read(struct window *w, bool cluster_scope, struct str ns)
 {
     struct reading r = {w, cluster_scope, ns, .count = kind_count()};
     mem_auto struct source *sources = r.sources = mem_zalloc(r.count * sizeof *sources);
-    if (w->screening && !w->rc)
-        w->rc = screening_follow(w->screening, cluster_scope, ns, &w->describer->q->err);
+    if (w->screening && !w->rc) w->rc = screening_follow(w, cluster_scope, ns);
     for (struct timeline *t = w->all; t && w->screening; t = t->next)
         if (!t->screened) t->screened = screening_find(w->screening, t->kind, t->ns, t->name);
     /* The built-in kinds come first, so the CRDs are known when the scope of a custom resource is needed. */

@@ -1,7 +1,9 @@
 /* Follows each object through the vitals, and notes which ones a diagnosis needs. */
 #include "history/diagnosis/window/screening_internal.h"
 
+#include "base/clock.h"
 #include "base/compare.h"
+#include "history/replay/replay.h"
 
 #include <stdlib.h>
 
@@ -267,8 +269,20 @@ static void screening_conclude(struct screening *s, const struct screened *known
     }
 }
 
-int screening_follow(struct screening *s, bool cluster_scope, struct str ns, struct error *err)
+/* Judges by the first chunks of a pass. */
+static bool would_be_late(const struct window *w, size_t done, uint64_t began_ms)
 {
+    size_t count = w->screening->chunk_count;
+    return count > USUAL_CHUNKS && done == USUAL_CHUNKS / 2 &&
+           began_ms + (clock_now_ms() - began_ms) * count / done + FOLLOWING_RESERVE_MS >
+               w->describer->q->end_ms;
+}
+
+int screening_follow(struct window *w, bool cluster_scope, struct str ns)
+{
+    struct screening *s = w->screening;
+    struct error *err = &w->describer->q->err;
+    uint64_t began_ms = clock_now_ms();
     struct chunk_sections scope =
         cluster_scope ? (struct chunk_sections){0, 1} : vitals_sections(ns);
     if (s->chunk_count <= FEW_CHUNKS) scope = vitals_sections(ALL_NAMESPACES);
@@ -283,6 +297,10 @@ int screening_follow(struct screening *s, bool cluster_scope, struct str ns, str
     s->followed |= buckets;
     for (size_t age = s->chunk_count; age--;) {
         uint16_t order[VITALS_CHUNK_REVISIONS] = {0};
+        if (would_be_late(w, s->chunk_count - age, began_ms)) {
+            w->is_hurried = true;
+            return error_set(err, E_TOOBIG, "the query takes too long: ask about a shorter period");
+        }
         if (!chunk_file_unpack(&s->chunks[age], scope, &items))
             return error_set(err, E_CORRUPT, "the history index is damaged: delete past-index");
         const struct vitals *v = (const struct vitals *)items.data;
@@ -300,7 +318,7 @@ int screening_follow(struct screening *s, bool cluster_scope, struct str ns, str
     }
     while (problem < problems) need_grown(s, s->problems[problem++].started_ms);
     s->revision = UINT64_MAX;
-    screening_conclude(s, known, s->end_ms);
+    screening_conclude(s, known, w->end.ms);
     return 0;
 }
 
@@ -314,10 +332,14 @@ struct screening *screening_new(const struct window *w)
     s->arena = arena_new();
     s->first = s->last = to;
     s->since_ms = w->since_ms;
-    s->end_ms = w->end.ms;
+    uint64_t since;
+    if (replay_revision_at(log->store, w->since_ms, &since, NULL) || since < from) since = from;
     for (uint64_t chunk = vitals_chunk_of(to); s->chunk_count < CHUNKS_MAX; chunk--) {
         chunk_file_auto struct chunk_file f = {0};
         uint64_t block = chunk * CHUNK_BLOCKS;
+        if (s->chunk_count >= USUAL_CHUNKS &&
+            (w->is_hurried || chunk + FEW_CHUNKS < vitals_chunk_of(since)))
+            break;
         /* A restore skips billions of revisions, and the screening starts after them. */
         if (past_index_after(log, NULL, 0, block) >= block + CHUNK_BLOCKS ||
             !vitals_get(log, chunk, end_ms, &f))

@@ -10,6 +10,7 @@ enum {
     ABORTED_START_MS = 2000,
     NEAR_MS = 5000,
     SCREENING_RESERVE_MS = 5000, /* Computing missing vitals leaves this much time for the rest. */
+    FOLLOWING_RESERVE_MS = 3000,
     /* This many members of a family are read before and after a problem, to show what is normal. */
     MEMBERS_BEFORE = 48,
     MEMBERS_AFTER = 4,
@@ -20,7 +21,9 @@ enum {
     HABIT = 4,           /* What an object has done this often is normal for it. */
     SPECS_KEPT = 20,
     LARGE_SCREENING = 500000,
-    /* A screening covers at most CHUNKS_MAX chunks. With up to FEW_CHUNKS, it follows all namespaces at once. */
+    /* A screening covers USUAL_CHUNKS, or up to CHUNKS_MAX for the period that was asked about and FEW_CHUNKS before
+     * it. With up to FEW_CHUNKS, it follows all namespaces at once. */
+    USUAL_CHUNKS = 128,
     CHUNKS_MAX = 1024,
     FEW_CHUNKS = 32,
     SMALL_SCOPE = 1024, /* A scope with so few events is read completely. */
@@ -97,7 +100,7 @@ struct screening {
     struct map alarmed; /* The namespaces in which a pod may have been refused. */
     struct screened *all, *grown[RECENT_KEPT];
     unsigned grown_count;
-    int64_t since_ms, end_ms;
+    int64_t since_ms;
     char *picks; /* For each revision, 1 if it is picked. */
     bool has_picks;
 };

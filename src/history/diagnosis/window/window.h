@@ -31,6 +31,7 @@ struct object_change {
     struct object *before, *after; /* Each is NULL if the object did not exist. */
     struct object_change *origin;  /* The result of origin_of, once `is_traced` is set. */
     bool is_traced;
+    bool changes_template, is_compared; /* The first is known once the second is set. */
 };
 
 /* One write of a Kubernetes Event of the type Warning. Lists are ordered from oldest to newest. */
@@ -95,6 +96,7 @@ struct window {
     struct timeline *all;
     struct screening *screening;
     size_t deferred_bytes; /* The size of the deferred events that have been read after all. */
+    bool is_hurried;       /* A screening of the whole period would take too long. */
     bool is_loading;
     struct map timelines, lists, loaded, kinds_by_name, decrypted;
 };

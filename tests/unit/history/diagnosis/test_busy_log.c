@@ -1,6 +1,7 @@
 /* A diagnosis finds each kind of problem amid healthy rollouts, without reading those. */
 #include "history/diagnosis/web_log.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "history/index/entry_cache.h"
 #include "history/index/vitals.h"
@@ -146,12 +147,19 @@ static void problems_are_found_without_reading_the_traffic(void **state)
     }
 }
 
+static bool may_everything(struct past_reader *r, enum past_right right, const struct kind *kind,
+                           struct str ns, struct str name)
+{
+    (void)r, (void)right, (void)kind, (void)ns, (void)name;
+    return true;
+}
+
 /* Skipped revisions make the log longer than two million. Its namespaces are then screened one by one. */
 static void problems_are_found_far_back(void **state)
 {
     struct fixture s = write_busy_log(state);
     for (int i = 0; i < 140; i++) {
-        s.revision += VITALS_CHUNK_REVISIONS - 1;
+        s.revision = (vitals_chunk_of(s.revision + 1) + 1) * VITALS_CHUNK_REVISIONS - 1;
         write_at(&s, NOW - SECOND, NODE, i ? EVENT_UPDATED : EVENT_CREATED, kind_lease, "l", "{}");
     }
     struct entry_cache entries = {0};
@@ -163,6 +171,13 @@ static void problems_are_found_far_back(void **state)
     mem_auto char *json = ask(&s, diagnosis_what_broke, (struct past_params){.limit = "100"});
     expect_all_problems(json);
     assert_in_range(entries.loads, 1, VITALS_CHUNK_REVISIONS * 2 / 3);
+    /* With little time, the screening covers less, and the answer says so. */
+    struct past_question q = {.reader = &(struct past_reader){.may = may_everything},
+                              .now_ms = BEGIN + NOW,
+                              .end_ms = clock_now_ms() + 2900};
+    assert_int_equal(diagnosis_what_broke(&q, &s.log), 0);
+    expect(q.json.data, "incomplete", true);
+    buf_free(&q.json);
     entry_cache_clear(&entries);
     past_index_free(s.log.index);
 }
