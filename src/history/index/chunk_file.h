@@ -1,4 +1,4 @@
-/* For each chunk of revisions, the index has a file with its vitals (vitals.h) and its texts (texts.h). Both are divided
+/* For each chunk of revisions, the index has a file with its vitals (vitals.h) and its texts (texts.h). Both are split
  * into buckets of namespaces. Each bucket is a separately compressed section, so a query reads only its own.
  *
  * The texts are copies of values, so the files are overwritten when they are deleted. They are named N.vitals, which

@@ -359,7 +359,7 @@ int past_search(struct past_question *q, struct past_log *log)
     record_list_auto struct record_list items = {0};
     uint64_t behind = 0;
     s.end_ms = clock_now_ms() + PAGE_MS;
-    if (q->end_ms < s.end_ms) s.end_ms = q->end_ms;
+    if (q->end_ms < s.end_ms || q->end_ms == UINT64_MAX) s.end_ms = q->end_ms;
     int rc = read_sought(&s);
     if (!rc) rc = past_filter_read(q, log, &s.filter);
     if (!rc) rc = search_page(&s, log, &behind);
