@@ -126,6 +126,14 @@ def count_leaders(client: Client) -> int:
     return sum((client.directory / f"logs/{master}.log").read_text().count(" leads in term ") for master in MASTERS)
 
 
+def count_spares(client: Client) -> dict[str, int]:
+    """Counts the established connections to each follower's port for nodes."""
+    rows = map(str.split, pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:])
+    ports = [int(row[1][-4:], 16) for row in rows if row[3] == "01"]
+    leader = client.get(STATUS)["leader"]
+    return {master: ports.count(client.port + 200 + k) for k, master in enumerate(MASTERS) if master != leader}
+
+
 @dataclasses.dataclass
 class Failover:
     leaders: int  # The number of times that a master became the leader.
@@ -155,7 +163,7 @@ def describe_turns(client: Client) -> str:
     return "longest turns in ms of CPU time: " + ", ".join(f"{name} {1000 * s:.0f}" for name, s in turns.items())
 
 
-def measure(cluster: Generator, kills: int, restart: Callable[[], object]) -> None:
+def measure(cluster: Generator, kills: int, pause: float, restart: Callable[[], object]) -> None:
     client, began = cluster.client, time.monotonic()
     client.master = client.get(STATUS)["leader"]
     if SHARED not in names(client, "/api/v1/namespaces"):
@@ -165,10 +173,11 @@ def measure(cluster: Generator, kills: int, restart: Callable[[], object]) -> No
           f"{describe_turns(client)}", flush=True)
     with Load(cluster).running() as load:
         for kill in range(1, kills + 1):
-            time.sleep(2)
+            time.sleep(pause)
+            spares = ", ".join(f"{count} to {master}" for master, count in count_spares(client).items())
             result = fail_over(load, cluster.size, restart)
             print(f"kill {kill}: {result.leaders} new leader, writes paused for {result.pause:.2f} s, nodes back after "
-                  f"{result.nodes:.1f} s; {describe_turns(client)}", flush=True)
+                  f"{result.nodes:.1f} s; spares at the kill: {spares}; {describe_turns(client)}", flush=True)
     wait_for_pods(cluster, cluster.size)
     wait_for_gpus(cluster)
     lost = load.lost()
@@ -181,18 +190,21 @@ def main() -> None:
     parser.add_argument("--size", type=int, default=5000, help="number of Deployments and of nodes (default: 5000)")
     parser.add_argument("--seed", type=int, default=1, help="seed of all random choices (default: 1)")
     parser.add_argument("--kills", type=int, default=10, help="number of failovers (default: 10)")
+    parser.add_argument("--pause", type=float, default=2, help="seconds of load before each kill (default: 2)")
     parser.add_argument("--api-port", type=int, default=28643, help="API port of the first master (default: 28643)")
     parser.add_argument("--dir", help="directory that keeps the cluster for a later run of the same size")
     args = parser.parse_args()
     if args.size < 1:
         parser.error("--size must be at least 1")
+    if args.pause < 0:
+        parser.error("--pause must not be negative")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     options = "--nodes", "0", "--sim-nodes", str(args.size)
     with tempfile.TemporaryDirectory() as temporary:
         directory = pathlib.Path(args.dir or temporary)
         try:
             with running_cluster(directory, args.api_port, *options) as client:
-                measure(Generator(client, args.size, args.seed), args.kills,
+                measure(Generator(client, args.size, args.seed), args.kills, args.pause,
                         lambda: start_processes(directory, args.api_port, *options))
         except RequestError as error:
             sys.exit(str(error))
