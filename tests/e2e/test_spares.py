@@ -37,6 +37,18 @@ class Spares(unittest.TestCase):
         path = f"/apis/apps/v1/namespaces/default/replicasets/{name}"
         eventually(lambda: self.cluster.get(path)["status"].get("readyReplicas"), equals=NODES)
 
+    def test_nodes_leave_a_hung_leader_on_their_spares(self) -> None:
+        c = self.cluster
+        ports = self.wait_for_spares()
+        self.run_pods("before")
+        old = c.leader()
+        c.talk_to(int(old[1:]) % 3 + 1)
+        c.kill(["sim", old], signal.SIGSTOP)
+        c.create(config_map("elected"))
+        c.kill("sim", signal.SIGCONT)
+        leader = c.status(c.entry)["leader"]
+        eventually(lambda: self.joined_ports(leader), equals=ports[leader])
+
     def test_nodes_return_on_their_spares_again_and_again(self) -> None:
         c = self.cluster
         for turn in range(3):

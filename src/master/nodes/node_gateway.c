@@ -219,13 +219,15 @@ static void *gateway_on_accept(void *arg, struct link *link)
     return nl;
 }
 
-/* Keeps a spare connection from timing out until this master leads. Then it calls the node, and returns true. */
+/* Keeps a spare connection from timing out, unless this master has called on it and no longer leads. A leader calls the
+ * node once, and then true is returned. */
 static bool gateway_sweep_spare(struct node_link *nl, uint64_t now_ms)
 {
-    bool leads = nl->gateway->leads;
-    if ((!leads && now_ms - nl->heard_ms < HELLO_MS) || !node_link_check_spare(nl)) return false;
+    bool leads = nl->gateway->leads, calls = leads && nl->spare == SPARE_KEPT;
+    if (!leads && nl->spare == SPARE_CALLED) return false;
+    if ((!calls && now_ms - nl->heard_ms < HELLO_MS) || !node_link_check_spare(nl)) return false;
     nl->heard_ms = now_ms;
-    if (!leads) return false;
+    if (!calls) return false;
     nl->spare = SPARE_CALLED;
     node_link_send(nl, &(struct node_message){.type = NODE_MESSAGE_SPARE_CALL});
     return true;
@@ -247,7 +249,7 @@ static void gateway_on_sweep(uv_timer_t *timer)
         struct node_link *nl = container_of(it, struct node_link, all);
         /* Move the link to the end, so that the next sweep starts with the others. */
         list_push(&g->links, it);
-        if (nl->spare == SPARE_KEPT) calls += gateway_sweep_spare(nl, now);
+        if (nl->spare && !nl->name) calls += gateway_sweep_spare(nl, now);
         uint64_t limit = nl->name ? SILENCE_MS : HELLO_MS;
         node_access_renew(nl, now);
         if (nl->closing || !nl->heard_ms || now - nl->heard_ms < limit) continue;

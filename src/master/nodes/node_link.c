@@ -362,7 +362,8 @@ void node_link_deliver(struct node_link *nl, const struct remote_message *messag
             trace_info("nodes", "%s joined from %s", nl->name, link_address(nl->link));
             nl->is_welcomed = true;
             /* Signing a token costs more than all the rest of a return on a spare. The node still has one, so the next
-             * waits for its first heartbeat. */
+             * waits for its first heartbeat. But the old token is not valid for a Node that the hello creates. */
+            if (!message->node) nl->spare = SPARE_NONE;
             if (!nl->spare) node_access_grant(nl);
         }
     }

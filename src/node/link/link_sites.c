@@ -14,6 +14,7 @@ bool link_sites_trust(struct master_link *l, struct masters_seen *seen,
     /* A leader keeps running during a restore on its own machine, but the restored master then replaces it. */
     if (m->is_trusted) seen->led_ms = m->led_at == istr_of(link_address(l->link)) ? 0 : m->led_ms;
     m->is_trusted = masters_seen_trust(seen, l->name, welcome, why, n);
+    m->is_distrusted = !m->is_trusted;
     if (!search) return m->is_trusted;
     site_search_note_welcome(search, &seen->branch,
                              !m->is_trusted &&

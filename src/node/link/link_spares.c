@@ -9,9 +9,8 @@
 
 enum {
     SPARES_MAX = 7,
-    /* A cluster that has just started, or that exists only for a short test, has better uses for its CPU time. */
-    SPARES_FIRST_BEATS = 6,
-    SPARES_PAUSE_MAX_BEATS = 32,
+    SPARES_PAUSE_MAX_BEATS = 6,
+    SPARES_SKIP_MS = 50,   /* The pause before the node considers the next address. */
     SPARES_DIALS_MAX = 32, /* The limit on concurrent attempts for all nodes of a process. */
 };
 
@@ -68,10 +67,11 @@ static void spare_on_frame(struct link *link, const void *bytes, size_t n)
     struct spare *s = link_data(link);
     struct node_message m;
     s->is_called = !node_message_read(bytes, n, &m, NULL) && m.type == NODE_MESSAGE_SPARE_CALL;
-    if (s->is_called)
-        s->owner->spares.called(s->owner);
-    else
+    struct master_link *l = s->owner;
+    if (!s->is_called)
         link_close(link, E_DENIED, "the master keeps no spare connection");
+    else if (!l->link || strcmp(link_address(l->link), s->address) != 0)
+        l->spares.called(l);
 }
 
 static void spare_on_dialed(void *arg, const char *address, struct conn *c,
@@ -162,31 +162,45 @@ void link_spares_note_welcome(struct master_link *l, bool are_wanted, unsigned p
 {
     l->spares.are_wanted = are_wanted;
     l->spares.period_ms = period_ms;
-    if (!l->spares.from_ms)
-        l->spares.from_ms = uv_now(l->masters->loop) + (uint64_t)SPARES_FIRST_BEATS * period_ms;
+    /* Nodes that start together should all have joined before any of them opens spares. */
+    if (!l->spares.from_ms) l->spares.from_ms = uv_now(l->masters->loop) + period_ms;
     if (!are_wanted) link_spares_close(l);
 }
 
-unsigned link_spares_note_loss(struct master_link *l)
+bool link_spares_note_loss(struct master_link *l)
 {
-    bool may_be_called = false, is_called = false;
+    uint64_t now_ms = uv_now(l->masters->loop);
+    bool may_be_called = false;
     /* New spares must not compete with the nodes that are still returning. */
-    l->spares.from_ms = l->spares.patient_ms = uv_now(l->masters->loop) + l->spares.period_ms / 2;
+    l->spares.from_ms = now_ms + l->spares.period_ms / 2;
     for (unsigned i = 0; l->spares.at && i < SPARES_MAX; i++) {
         list_remove(&l->spares.at[i].waiting);
         may_be_called |= l->spares.at[i].link != NULL;
-        is_called |= l->spares.at[i].is_called;
     }
-    if (!may_be_called || is_called) return 0;
-    return (unsigned)backoff_jitter(l->spares.period_ms / 8, randombytes_random());
+    l->spares.patient_ms = may_be_called ? l->spares.from_ms : 0;
+    l->spares.quiet_ms = now_ms + backoff_jitter(l->spares.period_ms / 8, randombytes_random());
+    return may_be_called;
 }
 
-bool link_spares_await(const struct master_link *l, const char *address)
+static bool spares_reach(const struct master_link *l, struct str address)
 {
-    if (!l->spares.at || uv_now(l->masters->loop) >= l->spares.patient_ms) return false;
-    for (unsigned i = 0; i < SPARES_MAX; i++)
-        if (l->spares.at[i].link && strcmp(l->spares.at[i].address, address) == 0) return true;
+    for (unsigned i = 0; l->spares.at && i < SPARES_MAX; i++)
+        if (l->spares.at[i].link && str_is(address, l->spares.at[i].address)) return true;
     return false;
+}
+
+void link_spares_note_redirect(struct master_link *l, struct str leader)
+{
+    if (spares_reach(l, leader)) l->spares.patient_ms = l->spares.quiet_ms;
+}
+
+uint64_t link_spares_wait_ms(const struct master_link *l, const char *address)
+{
+    uint64_t now_ms = uv_now(l->masters->loop);
+    bool may_call = spares_reach(l, str_of(address));
+    if (now_ms >= l->spares.patient_ms || (address == l->masters->leader && !may_call)) return 0;
+    if (now_ms < l->spares.quiet_ms) return l->spares.quiet_ms - now_ms;
+    return may_call ? SPARES_SKIP_MS : 0;
 }
 
 struct conn *link_spares_take(struct master_link *l, struct master_path *path)

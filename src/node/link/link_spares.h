@@ -11,22 +11,25 @@ struct master_link;
 struct link_spares {
     /* One for each of the first addresses of the masters, or NULL until the first is opened. */
     struct spare *at;
-    uint64_t from_ms;    /* No spare is opened before this loop time. */
-    uint64_t patient_ms; /* After losing its leader, the node waits for a call until this time. */
-    unsigned period_ms;  /* The interval between heartbeats, from which all delays are derived. */
-    bool are_wanted;     /* The leader knows spares, and the node's route suits them. */
+    uint64_t from_ms; /* No spare is opened before this loop time. */
+    /* After losing its leader, the node waits for a call. It does not search for the leader before `quiet_ms`, and
+     * does not connect to a master that could call before `patient_ms`. */
+    uint64_t quiet_ms, patient_ms;
+    unsigned period_ms; /* The interval between heartbeats, from which all delays are derived. */
+    bool are_wanted;    /* The leader knows spares, and the node's route suits them. */
     void (*called)(struct master_link *l);
 };
 
 void link_spares_note_welcome(struct master_link *l, bool are_wanted, unsigned period_ms);
-/* Returns how long the node, which has just lost its leader, should leave the masters alone. It is 0 if no call can be
- * expected. */
-unsigned link_spares_note_loss(struct master_link *l);
+/* Returns whether the node, which has just lost its leader, can expect a call. */
+bool link_spares_note_loss(struct master_link *l);
+/* A leader that does not call may have lost its end of the spare, so the node stops waiting for that one. */
+void link_spares_note_redirect(struct master_link *l, struct str leader);
 /* Opens the spares that are missing, and replaces outdated ones. It is called at each heartbeat, which spreads the
  * handshakes of many nodes over the interval. */
 void link_spares_refill(struct master_link *l);
-/* Returns whether connecting to this address is pointless for now, because that master would call if it led. */
-bool link_spares_await(const struct master_link *l, const char *address);
+/* Returns how long the node should wait for a call instead of connecting to this address, or 0. */
+uint64_t link_spares_wait_ms(const struct master_link *l, const char *address);
 /* Returns the connection of a spare on which a master has called, or NULL. The caller must set its owner. */
 struct conn *link_spares_take(struct master_link *l, struct master_path *path);
 void link_spares_close(struct master_link *l);

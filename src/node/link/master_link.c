@@ -120,6 +120,14 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
     link_spares_refill(l);
 }
 
+/* A random first delay spreads the heartbeats of many nodes over the period. */
+static void master_link_start_heartbeats(struct master_link *l, bool at_once)
+{
+    unsigned period = l->spares.period_ms;
+    uv_timer_start(&l->timer, master_link_on_heartbeat, at_once ? 0 : randombytes_uniform(period),
+                   period);
+}
+
 /* Records the route on which the leader has accepted the node. `seen_from` is the node's address as the leader sees it,
  * which older masters do not send. */
 static void master_link_note_route(struct master_link *l, struct str seen_from)
@@ -151,13 +159,12 @@ static void master_link_welcomed(struct master_link *l, const struct node_messag
     master_link_note_route(l, m->address);
     uint64_t longest = l->is_fragile ? FRAGILE_HEARTBEAT_MS : USAGE_MS;
     uint64_t period = l->heartbeat_ms < longest ? l->heartbeat_ms : longest;
-    /* A random first delay spreads the heartbeats of many nodes over the period. */
-    uint64_t first = randombytes_uniform((uint32_t)period);
-    /* On a spare, the first heartbeat brings a new API token, which is urgent only after a long absence. */
-    if (l->was_spare && uv_now(l->masters->loop) > l->spares.patient_ms + period) first = 0;
-    uv_timer_start(&l->timer, master_link_on_heartbeat, first, period);
     link_spares_note_welcome(l, m->keeps_spares && !l->is_fragile && !l->masters->pool,
                              (unsigned)period);
+    /* On a spare, the first heartbeat brings a new API token. That is urgent after a long absence, or if the node has
+     * ignored the tokens of its last leader. */
+    bool needs_token = l->masters->is_distrusted || l->heard_ms > l->spares.from_ms + period;
+    master_link_start_heartbeats(l, l->was_spare && needs_token);
     l->events->welcome(l, m);
     if (!l->was_spare || !l->masters->is_trusted) node_identity_wake(l->masters->identity);
 }
@@ -175,6 +182,8 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
         return;
     }
     l->failures = 0;
+    if (l->is_doubted && l->welcomed) master_link_start_heartbeats(l, false);
+    l->is_doubted = false;
     switch (m.type) {
     case NODE_MESSAGE_WELCOME:
         master_link_welcomed(l, &m);
@@ -253,7 +262,8 @@ static void master_link_failed(struct master_link *l, const char *address, const
     struct masters *m = l->masters;
     trace_debug("node", "%s: master %s: %s", l->name, address, why->text);
     if (l->refused || l->stopping || why->code == E_NOTLEADER) return;
-    node_identity_wake(m->identity);
+    /* The identity thread's query costs a handshake, which a node that expects a call can do without. */
+    if (uv_now(m->loop) >= l->spares.patient_ms) node_identity_wake(m->identity);
     m->routes.failures++;
     /* A follower's redirect resets the backoff, which must not speed up the attempts to reach an overloaded leader. */
     if (why->code == E_TIMEOUT) l->tries += 2 * l->timeouts++;
@@ -266,16 +276,19 @@ static void master_link_failed(struct master_link *l, const char *address, const
 static void master_link_lost(struct master_link *l, const char *address, const struct error *why)
 {
     struct masters *m = l->masters;
+    bool keeps_leader = why->code == E_NOTLEADER;
     /* A node that must stay away must not follow a call either. */
     if (l->refused || l->away_ms) link_spares_close(l);
     if (l->welcomed) {
         trace_info("node", "%s: link to master %s lost: %s", l->name, address, why->text);
         link_sites_note_loss(l, why);
-        if (!l->away_ms) l->away_ms = link_spares_note_loss(l);
+        /* No call comes if only the connection has failed, so the node tries the same master once before it waits. */
+        keeps_leader |= link_spares_note_loss(l) && why->code != E_TIMEOUT;
     } else {
         master_link_failed(l, address, why);
     }
-    if (why->code != E_NOTLEADER) master_link_try_last(l, address);
+    if (why->code == E_NOTLEADER) link_spares_note_redirect(l, str_of(m->leader));
+    if (!keeps_leader) master_link_try_last(l, address);
     l->link = NULL;
     l->welcomed = l->was_spare = false;
     master_link_attempt_done(l);
@@ -304,11 +317,12 @@ static struct link_options master_link_options(const struct masters *m)
                                             .closed = master_link_on_closed}};
 }
 
-/* Nothing else would end a relayed link or a spare whose master dies between the hello and its response. */
-static void master_link_on_no_welcome(uv_timer_t *timer)
+/* Nothing else would end a link soon whose master hangs, or dies between the hello and its response. */
+static void master_link_on_silence(uv_timer_t *timer)
 {
     struct master_link *l = timer->data;
-    link_close(l->link, E_TIMEOUT, "the handshake timed out");
+    link_close(l->link, E_TIMEOUT,
+               l->welcomed ? "the master stopped responding" : "the handshake timed out");
 }
 
 static void master_link_on_dialed(void *arg, const char *address, struct conn *c,
@@ -325,7 +339,7 @@ static void master_link_on_dialed(void *arg, const char *address, struct conn *c
     m->path = *path;
     if (path->route.relay[0]) {
         memcpy(m->routes.relay, path->route.relay, sizeof m->routes.relay);
-        uv_timer_start(&l->timer, master_link_on_no_welcome, FRAGILE_SILENCE_MS, 0);
+        uv_timer_start(&l->timer, master_link_on_silence, FRAGILE_SILENCE_MS, 0);
     }
     l->link = link_adopt(c, &options, l);
     master_link_on_open(l->link);
@@ -347,17 +361,22 @@ static bool master_link_use_spare(struct master_link *l)
     if (!c) return false;
     master_link_cancel_attempt(l);
     l->was_spare = true;
-    uv_timer_start(&l->timer, master_link_on_no_welcome, FRAGILE_SILENCE_MS, 0);
+    uv_timer_start(&l->timer, master_link_on_silence, HANDSHAKE_MAX_MS, 0);
     master_link_on_dialed(l, NULL, c, &path, NULL);
     return true;
 }
 
-/* A call does not end a link that works, because it may come from a site that no longer leads. But if the leader's
- * machine is gone, an early heartbeat reveals that. */
+/* A call does not end a link that works, because it may come from a site that no longer leads. An early heartbeat shows
+ * whether the link works. */
 static void master_link_on_called(struct master_link *l)
 {
-    if (l->welcomed) uv_timer_start(&l->timer, master_link_on_heartbeat, 0, l->spares.period_ms);
-    if (!l->link && master_link_use_spare(l)) masters_connect_waiting(l->masters);
+    if (l->link) {
+        if (l->welcomed) master_link_on_heartbeat(&l->timer);
+        l->is_doubted = true;
+        uv_timer_start(&l->timer, master_link_on_silence, l->spares.period_ms / 5, 0);
+    } else if (master_link_use_spare(l)) {
+        masters_connect_waiting(l->masters);
+    }
 }
 
 static void master_link_connect(struct master_link *l)
@@ -366,8 +385,9 @@ static void master_link_connect(struct master_link *l)
     if (master_link_use_spare(l)) return;
     masters_learn(m);
     const char *address = m->leader ? m->leader : m->addresses[l->turn++ % m->address_count];
-    if (link_spares_await(l, address)) {
-        uv_timer_start(&l->timer, master_link_on_timer, RETRY_FIRST_MS, 0);
+    uint64_t wait_ms = link_spares_wait_ms(l, address);
+    if (wait_ms) {
+        uv_timer_start(&l->timer, master_link_on_timer, wait_ms, 0);
         return;
     }
     l->counted = true;

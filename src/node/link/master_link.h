@@ -58,6 +58,7 @@ struct masters {
     struct master_path path;
     struct list tunnel_dials; /* The connections that are being opened for tunnels. */
     bool is_trusted;          /* The node has accepted the last welcome message. */
+    bool is_distrusted;       /* It has rejected it. Neither is set if it has checked none. */
     /* The address of the last leader that was lost, and the wall time until which it is known to have run. */
     istr led_at;
     int64_t led_ms;
@@ -115,7 +116,8 @@ struct master_link {
     bool counted;     /* This link is included in masters->connecting. */
     /* The link passes through a NAT or a relay, either of which may drop it without notice. */
     bool is_fragile;
-    bool was_spare; /* The connection began as a spare. */
+    bool was_spare;  /* The connection began as a spare. */
+    bool is_doubted; /* Another master has called, and this one has sent nothing since. */
     bool welcomed, refused, stopping;
 };
 void master_link_start(struct master_link *l, struct masters *masters, const char *name,

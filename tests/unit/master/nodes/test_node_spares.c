@@ -52,12 +52,18 @@ static void assert_closed(struct door *d, const char *refusal)
     assert_int_equal(d->welcomed, 0);
 }
 
+static void pass_hello_timeout(struct door *d)
+{
+    uint64_t long_ago_ms = only_link(d)->heard_ms -= 11000;
+    UNTIL(d, !d->gateway->by_id.count || only_link(d)->heard_ms != long_ago_ms);
+}
+
 static void a_spare_stays_until_it_is_called_and_gets_its_token_with_a_heartbeat(void **state)
 {
     struct door *d = *state;
+    fixture_create(d->s, kind_node, "{'metadata':{'name':'n1'}}");
     keep_spare(d);
-    uint64_t long_ago_ms = only_link(d)->heard_ms -= 11000;
-    UNTIL(d, d->closed || only_link(d)->heard_ms != long_ago_ms);
+    pass_hello_timeout(d);
     assert_int_equal(d->closed + d->calls, 0);
     call_spare(d);
     send_hello(d);
@@ -65,6 +71,29 @@ static void a_spare_stays_until_it_is_called_and_gets_its_token_with_a_heartbeat
     assert_int_equal(d->grants, 0);
     node_send(d, &(struct node_message){.type = NODE_MESSAGE_HEARTBEAT});
     UNTIL(d, d->grants == 1);
+}
+
+static void a_called_spare_stays_while_the_master_leads(void **state)
+{
+    struct door *d = *state;
+    keep_spare(d);
+    call_spare(d);
+    pass_hello_timeout(d);
+    assert_int_equal(d->gateway->by_id.count, 1);
+    lead(d, false);
+    pass_hello_timeout(d);
+    assert_closed(d, "");
+    assert_int_equal(d->calls, 1);
+}
+
+static void a_hello_that_creates_the_node_gets_its_token_at_once(void **state)
+{
+    struct door *d = *state;
+    keep_spare(d);
+    call_spare(d);
+    send_hello(d);
+    UNTIL(d, d->synced);
+    assert_int_equal(d->grants, 1);
 }
 
 static void a_stranger_gets_no_spare(void **state)
@@ -138,6 +167,8 @@ int main(void)
 #define STORY(name) cmocka_unit_test_setup_teardown(name, door_open, door_close)
     const struct CMUnitTest tests[] = {
         STORY(a_spare_stays_until_it_is_called_and_gets_its_token_with_a_heartbeat),
+        STORY(a_called_spare_stays_while_the_master_leads),
+        STORY(a_hello_that_creates_the_node_gets_its_token_at_once),
         STORY(a_stranger_gets_no_spare),
         STORY(the_leader_keeps_no_spare),
         STORY(a_master_that_is_short_of_descriptors_keeps_no_spare),
