@@ -192,7 +192,9 @@ static void read_log(struct reading *r)
         }
         for (size_t i = r->stretch.count; i--;) reading_keep(r, &r->stretch.items[i]);
         past_events_clear(&r->stretch);
-        bool is_late = window_is_late(w, r->is_deferred ? 0 : READ_RESERVE_MS);
+        /* Nothing is missing if a screened stretch has reached the start of the window. */
+        bool is_late = (last < start || low > oldest) &&
+                       window_is_late(w, r->is_deferred ? 0 : READ_RESERVE_MS);
         w->is_partial |= is_late;
         sources_pass(r, low, oldest,
                      n >= (r->is_dense ? ALL_STRETCHES_AFTER_SCREENING : ALL_STRETCHES) || is_late);
