@@ -14,7 +14,9 @@ enum {
     BUSY_MS = 4000,
     LONG_BUSY_MS = 120000
 };
-/* Finding the bases of deltas again would cost such a master more than the texts do, so it keeps them this long. */
+/* Texts double the cost of a chunk, so they keep waiting while the average load is above this. */
+enum { TEXTS_REVISIONS_PER_MS = 2 };
+/* Finding the bases of deltas again would cost more than the texts do, so a busy master keeps them this long. */
 enum { WARM_MS = 12000 };
 
 struct chunk_sections vitals_sections(struct str ns)
@@ -100,6 +102,7 @@ static bool vitals_catch_up(struct vitals_store *s, struct past_log *log)
     if (added > passed_ms / BUSY_MS_PER_REVISION) s->busy_until_ms = began_ms + BUSY_MS;
     bool is_busy = began_ms < s->busy_until_ms;
     if (!is_busy) s->busy_since_ms = began_ms;
+    if (!is_busy) s->busy_since_revision = goal;
     s->seen_revision = goal;
     s->seen_ms = began_ms;
     if (!log->first_revision || goal < VITALS_CHUNK_REVISIONS) return false;
@@ -107,7 +110,10 @@ static bool vitals_catch_up(struct vitals_store *s, struct past_log *log)
     if (is_low || added > LAG_REVISIONS + passed_ms * BURST_REVISIONS_PER_MS ||
         began_ms < s->paused_until_ms)
         return false;
-    bool with_texts = !is_busy || began_ms > s->busy_since_ms + LONG_BUSY_MS;
+    uint64_t busy_ms = began_ms - s->busy_since_ms;
+    bool with_texts =
+        !is_busy || (busy_ms > LONG_BUSY_MS &&
+                     goal < s->busy_since_revision + busy_ms * TEXTS_REVISIONS_PER_MS);
     uint64_t whole = goal - goal % VITALS_CHUNK_REVISIONS, text_goal = with_texts ? whole : 0;
     if (is_busy || s->revision + LAG_REVISIONS > goal) goal = whole;
     if (s->revision >= goal && s->complete >= text_goal) return false;
