@@ -21,10 +21,11 @@
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
-#include "base/real_host.h"
 #include "base/utf8_cut.h"
 #include "proto/object/edit.h"
 #include "proto/scalar/names.h"
+
+#include <sodium.h>
 
 enum { CREATE_TRIES = 8, GENERATED_BASE_MAX = 58 };
 
@@ -68,8 +69,7 @@ static void create_choose_name(struct creation *c, struct str name, struct str b
     if (!c->generates) return;
     unsigned char random[8];
     char suffix[6];
-    struct host host = real_host();
-    host.random(&host, random, sizeof random);
+    randombytes_buf(random, sizeof random);
     name_suffix(random, suffix);
     size_t n = base.n < GENERATED_BASE_MAX ? base.n : utf8_whole_length(base.p, GENERATED_BASE_MAX);
     memcpy(c->name, base.p, n);
