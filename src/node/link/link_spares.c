@@ -9,6 +9,7 @@
 
 enum {
     SPARES_MAX = 7,
+    SPARES_NEW_BEATS = 6,
     SPARES_PAUSE_MAX_BEATS = 6,
     SPARES_SKIP_MS = 50,   /* The pause before the node considers the next address. */
     SPARES_DIALS_MAX = 32, /* The limit on concurrent attempts for all nodes of a process. */
@@ -106,6 +107,7 @@ static void spare_on_dialed(void *arg, const char *address, struct conn *c,
 static void spares_dial_waiting(struct masters *m)
 {
     struct list *it;
+    if (uv_now(m->loop) < m->spares_paused_ms) return;
     while (!m->connecting && m->spare_dials < SPARES_DIALS_MAX &&
            (it = list_shift(&m->waiting_spares))) {
         struct spare *s = container_of(it, struct spare, waiting);
@@ -163,8 +165,20 @@ void link_spares_note_welcome(struct master_link *l, bool are_wanted, unsigned p
     l->spares.are_wanted = are_wanted;
     l->spares.period_ms = period_ms;
     /* Nodes that start together should all have joined before any of them opens spares. */
-    if (!l->spares.from_ms) l->spares.from_ms = uv_now(l->masters->loop) + period_ms;
+    if (!l->spares.from_ms) {
+        uint64_t now_ms = uv_now(l->masters->loop);
+        l->spares.from_ms = now_ms + period_ms;
+        l->spares.new_until_ms = now_ms + (uint64_t)SPARES_NEW_BEATS * period_ms;
+        link_spares_note_pod(l);
+    }
     if (!are_wanted) link_spares_close(l);
+}
+
+void link_spares_note_pod(struct master_link *l)
+{
+    uint64_t now_ms = uv_now(l->masters->loop);
+    if (now_ms < l->spares.new_until_ms)
+        l->masters->spares_paused_ms = now_ms + l->spares.period_ms / 2;
 }
 
 bool link_spares_note_loss(struct master_link *l)
@@ -173,6 +187,7 @@ bool link_spares_note_loss(struct master_link *l)
     bool may_be_called = false;
     /* New spares must not compete with the nodes that are still returning. */
     l->spares.from_ms = now_ms + l->spares.period_ms / 2;
+    l->spares.new_until_ms = 0;
     for (unsigned i = 0; l->spares.at && i < SPARES_MAX; i++) {
         list_remove(&l->spares.at[i].waiting);
         may_be_called |= l->spares.at[i].link != NULL;

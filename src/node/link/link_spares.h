@@ -15,12 +15,17 @@ struct link_spares {
     /* After losing its leader, the node waits for a call. It does not search for the leader before `quiet_ms`, and
      * does not connect to a master that could call before `patient_ms`. */
     uint64_t quiet_ms, patient_ms;
+    /* The node counts as new until this time, or until it loses a leader. */
+    uint64_t new_until_ms;
     unsigned period_ms; /* The interval between heartbeats, from which all delays are derived. */
     bool are_wanted;    /* The leader knows spares, and the node's route suits them. */
     void (*called)(struct master_link *l);
 };
 
 void link_spares_note_welcome(struct master_link *l, bool are_wanted, unsigned period_ms);
+/* Postpones the spares of a new node while pods arrive. Nodes are usually added for pods that wait, and those have a
+ * better use for the masters' CPU time. */
+void link_spares_note_pod(struct master_link *l);
 /* Returns whether the node, which has just lost its leader, can expect a call. */
 bool link_spares_note_loss(struct master_link *l);
 /* A leader that does not call may have lost its end of the spare, so the node stops waiting for that one. */

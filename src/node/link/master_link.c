@@ -212,6 +212,7 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
         if (l->welcomed && l->events->tunnel) link_tunnels_dial(l, &m.uid);
         break;
     default:
+        if (m.type == NODE_MESSAGE_POD) link_spares_note_pod(l);
         if (m.type == NODE_MESSAGE_API_ACCESS) node_identity_wake(l->masters->identity);
         if (l->welcomed) l->events->message(l, &m);
         break;

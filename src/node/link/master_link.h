@@ -48,6 +48,7 @@ struct masters {
     struct list waiting;        /* The links that are waiting for their turn to connect. */
     struct buf frame;           /* A buffer that is reused for each outgoing message. */
     struct list waiting_spares; /* The spares that are waiting for their turn to connect. */
+    uint64_t spares_paused_ms;  /* None of them connects before this loop time. */
     unsigned spare_dials;       /* The number of spares that are connecting. */
     unsigned sockets; /* The descriptors of all spares, and one that is reserved for each node. */
     struct link_problem problem;
