@@ -226,9 +226,11 @@ int segment_create(struct store *s, const struct record_base *base, const char *
     mem_auto char *temporary = mem_printf("%s/segment.tmp", s->log_dir);
     int rc = segment_file_create(s, temporary, base, NULL, s->no_sync ? MDB_NOSYNC : 0, err);
     if (!rc && rename(temporary, path)) rc = files_errno(err, "rename to", path);
-    const char *created = rc ? temporary : path;
-    if (!rc && !s->no_sync) rc = files_sync_dir(s->log_dir, err);
-    /* After a failure, appends continue in the old segment. A restart must not find a newer one that hides them. */
-    if (rc) unlink(created);
+    if (rc) unlink(temporary);
+    if (rc || s->no_sync) return rc;
+    rc = files_sync_dir(s->log_dir, err);
+    /* After a failure, appends continue in the old segment. A restart must not find a newer one that hides them, so
+     * they are refused unless the new one is durably gone. */
+    if (rc && (unlink(path) || files_sync_dir(s->log_dir, NULL))) s->failed = true;
     return rc;
 }

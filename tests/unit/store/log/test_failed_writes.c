@@ -78,6 +78,24 @@ static void only_a_full_disk_allows_further_writes(void **state)
     }
 }
 
+/* After a restart, the empty segment would hide everything that was appended to its predecessor. */
+static void nothing_is_appended_while_an_abandoned_segment_may_exist(void **state)
+{
+    struct scratch *t = *state;
+    const char *const calls[] = {"@(fsync */log|unlink *31.mdb)", "fsync */log"};
+    for (size_t i = 0; i < COUNT_OF(calls); i++) {
+        small_log(t);
+        t->store->no_sync = false;
+        fail_always(calls[i], EIO);
+        assert_fails(t, store_roll(t->store, &t->err), E_IO, "cannot sync");
+        failing_calls_end();
+        assert_fails(t, store_append(t->store, &link_of(31)->record, 1, &t->err), E_IO,
+                     "an earlier write failed");
+        restart(t);
+        expect_log(t, 1, 30);
+    }
+}
+
 static int cut(struct scratch *t)
 {
     return store_truncate(t->store, 8, &t->err);
@@ -321,6 +339,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         repair_story(an_append_that_starts_a_segment_is_complete_or_absent),
         small_story(only_a_full_disk_allows_further_writes),
+        small_story(nothing_is_appended_while_an_abandoned_segment_may_exist),
         small_story(a_truncation_leaves_a_prefix),
         repair_story(a_segment_is_deleted_only_after_it_is_no_longer_noted_as_the_newest),
         small_story(a_reset_leaves_the_old_log_or_the_new_one),
