@@ -56,11 +56,11 @@ static void clocks_check_job(struct sim *s, const struct change *c)
     int64_t life_s = mp_i64(doc_path(c->before->body, "spec.ttlSecondsAfterFinished"), -1);
     int64_t ended_s = job_ended_s(c->before), now_s = clocks_latest_ms(s) / 1000;
     s->counts.outlived++;
-    if (judges_by_true_time(
-            s)) { /* A master whose clock is days off can only count from the write. */
+    if (s->clocks_jump) { /* A master whose clock is days off can only count from the write. */
         int64_t written_s =
             clock_jumps_true_ms(s, truth_record(s, c->before->revision)->time_ms) / 1000;
-        if (ended_s >= 0) ended_s = clock_jumps_true_ms(s, ended_s * 1000) / 1000;
+        if (ended_s >= 0 && judges_by_true_time(s))
+            ended_s = clock_jumps_true_ms(s, ended_s * 1000) / 1000;
         if (written_s < ended_s) ended_s = written_s;
     }
     if (lie_now(s, LIE_JOB_EARLY)) ended_s = -1;
