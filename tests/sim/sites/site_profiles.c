@@ -131,8 +131,12 @@ static void play_switches(struct sim *s, unsigned count)
     for (uint64_t end_us = s->now_us + SWITCHES_WITHIN_US; s->sites->counts.switches < count;) {
         if (s->now_us > end_us) sim_fail(s, "only %u switches", s->sites->counts.switches);
         if (s->now_us > FAULTS_UNTIL_US) memset(s->profile.weight, 0, sizeof s->profile.weight);
+        /* With tiny pieces, a slow link can carry less than the clients write, and a standby would never catch up. */
+        if (s->now_us > FAULTS_UNTIL_US && s->piece_bytes)
+            s->clients_active = s->now_us / US % 4 == 0;
         sim_run(s, 100 * MS);
     }
+    s->clients_active = true;
 }
 
 /* Without other faults, the rogue must delay no write and add nothing to the log. Switches must still work. */
