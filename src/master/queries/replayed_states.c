@@ -139,21 +139,30 @@ void replayed_states_tick(struct core *core, uint64_t now_ms)
     }
 }
 
-bool replayed_states_make_room(struct core *core, uint64_t revision)
+static struct replayed_state *state_first_part(struct replayed_states *all, uint64_t revision)
 {
-    struct replayed_states *all = core->replayed_states;
-    if (all->state_count < STATES_MAX) return true;
-    /* A client may read many parts of one state at once. */
-    bool is_open = false;
     list_each(it, &all->states)
     {
         struct replayed_state *s = container_of(it, struct replayed_state, link);
-        is_open |= s->scope.is_partial && s->world->revision == revision;
-        if (s->readers) continue;
-        state_drop(s);
-        return true;
+        if (s->scope.is_partial && s->world->revision == revision) return s;
     }
-    return is_open && all->state_count < PARTS_MAX;
+    return NULL;
+}
+
+bool replayed_states_make_room(struct core *core, uint64_t revision)
+{
+    struct replayed_states *all = core->replayed_states;
+    /* A client may read many parts of one state at once, so they count as one. */
+    unsigned count = 0;
+    list_each_safe(it, &all->states)
+    {
+        struct replayed_state *s = container_of(it, struct replayed_state, link);
+        if (!s->readers && all->state_count >= STATES_MAX)
+            state_drop(s);
+        else
+            count += !s->scope.is_partial || s == state_first_part(all, s->world->revision);
+    }
+    return state_first_part(all, revision) ? all->state_count < PARTS_MAX : count < STATES_MAX;
 }
 
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,

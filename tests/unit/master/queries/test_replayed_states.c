@@ -3,6 +3,7 @@
 #include "history/replay/small_log.h"
 
 #include "actors/system/gate_status.h"
+#include "history/replay/replay_gate.h"
 #include "master/queries/history.h"
 #include "master/queries/replayed_states.h"
 
@@ -178,6 +179,27 @@ static void states_without_readers_make_room_for_other_moments(void **state)
         assert_reads(&c, revision);
         client_release(&c);
     }
+}
+
+static void the_parts_of_one_moment_leave_room_for_others(void **state)
+{
+    struct fixture *f = *state;
+    struct past_query parts[64] = {0};
+    replayed_states_of(&f->core);
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        struct world *w = world_new("5f0e2c0a-0000-4000-8000-000000000001");
+        w->revision = 1;
+        assert_true(replayed_states_make_room(&f->core, 1));
+        struct replayed_state *s =
+            replayed_state_new(&f->core, w, replay_gate_new(w, NULL), replayed_log_of(&f->core),
+                               &(struct state_scope){.is_partial = true});
+        replayed_state_add_reader(s, &parts[i]);
+    }
+    assert_false(replayed_states_make_room(&f->core, 1));
+    assert_true(replayed_states_make_room(&f->core, 2));
+    for (size_t i = 0; i < COUNT_OF(parts); i++)
+        replayed_state_release(&f->core.gate.gate, parts[i].gate);
+    run_all(f);
 }
 
 static void a_moment_is_refused_while_too_many_others_are_read(void **state)
@@ -367,6 +389,8 @@ int main(void)
     schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_state_lives_as_long_as_it_has_readers, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_parts_of_one_moment_leave_room_for_others, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(states_without_readers_make_room_for_other_moments, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_moment_is_refused_while_too_many_others_are_read, setup,
