@@ -18,7 +18,8 @@ static const char about[] =
     "Show the differences between two points in time: the fields that changed in each object,\n"
     "and who changed them. Anything that was changed and then changed back is listed as\n"
     "'reverted'. Specify a TYPE or TYPE/NAME to limit the output to those objects. Status\n"
-    "changes are shown with -o wide.\n\n"
+    "changes are shown with -o wide. Without --limit, a table of more than 5000 objects ends\n"
+    "after 1000, and the exit status is 3.\n\n"
     "    kubectl past diff --since 00:05 --until 00:10\n"
     "    kubectl past diff deployments --since 1d -A\n\n"
     "With two --clusters and no --since, show how those clusters differ in an object, a workload\n"
@@ -272,16 +273,24 @@ static int diff_work(void *ctx, struct error *err)
         session_add_header(p->session, OMIT_OBJECTS_HEADER, STR("true"));
     rc = w->limit == ULLONG_MAX ? past_cli_ask(p, target.data, &answer, err)
                                 : past_cli_list(p, target.data, w->limit, &answer.packed, err);
+    /* Programs and filters need every object. Older masters reject `limit`, but never send a token. */
+    if (!rc && w->limit == ULLONG_MAX && (p->json || p->yaml || p->csv || w->no_consequences) &&
+        mp_str(mp_get(mp_read_buf(&answer.packed), "continue")).n) {
+        buf_clear(&answer.packed);
+        rc = past_cli_list(p, target.data, 0, &answer.packed, err);
+    }
     if (rc) return rc;
     struct mp root = mp_read_buf(&answer.packed), items = mp_get(root, "items");
     bool is_document = !p->csv && past_cli_print_document(p, buf_str(&answer.packed));
     if (!is_document && (p->csv || items.count))
         (p->csv ? diff_export : diff_show)(p, items, w->no_consequences);
-    if (mp_str(mp_get(root, "continue")).n)
+    bool is_cut = mp_str(mp_get(root, "continue")).n;
+    if (is_cut)
         fprintf(stderr, "Only the first %u objects were compared: --limit 0 compares all.\n",
                 items.count);
     if (p->csv && mp_bool(mp_get(root, "omitsTemporary"), false))
         fprintf(stderr, "Objects that controllers created and deleted in between are left out.\n");
+    if (is_cut) return w->limit == ULLONG_MAX ? SITES_EXIT_INCOMPLETE : 0;
     if (!is_document && !items.count && (!t->name || !(rc = past_cli_check_existed(p, t, err))))
         fprintf(stderr, "Nothing differs%s.\n", past_cli_qualifier(p, root));
     return rc;
@@ -313,10 +322,7 @@ int cmd_past_diff(struct invocation *c, struct error *err)
         {.name = "no-consequences",
          OPTION_IN(w.no_consequences),
          .help = "omit objects that only controllers and nodes changed"},
-        {.name = "limit",
-         OPTION_IN(w.limit),
-         .help =
-             "N  maximum number of objects (default: 1000 if more than 5000 changed; 0: no limit)"},
+        {.name = "limit", OPTION_IN(w.limit), .help = "N  maximum number of objects (0: no limit)"},
         {PAST_AT_OPTION(w.past),
          .help = "TIME  compare two clusters as they were at this time (default: now)"},
     };
