@@ -56,3 +56,12 @@ class LongPast(unittest.TestCase):
         whole, first = (c.logship(*diff, "-o", "json", *limit) for limit in ((), ("--limit", "510")))
         self.assertEqual(json.loads(first.stdout)["items"], json.loads(whole.stdout)["items"][:510])
         self.assertIn("Only the first 2 ", c.logship(*diff, "--limit", "2").stderr)
+
+        pages = "/logship/at/now/api/v1/namespaces?limit=1"
+        token = c.get(pages)["metadata"]["continue"]
+        c.call("POST", REPLICA_SETS, replica_set("many", 5001))
+        eventually(lambda: c.get(f"{REPLICA_SETS}/many")["status"].get("replicas") == 5001)
+        self.assertEqual(c.call("GET", f"{pages}&continue={token}")[0], 200)
+        large = "past", "diff", "pods", "--since", str(revision + 1), "--kubeconfig", str(c.kubeconfig)
+        self.assertEqual(c.logship(*large, check=False).returncode, 3)
+        self.assertEqual(len(json.loads(c.logship(*large, "-o", "json").stdout)["items"]), 5001)

@@ -54,6 +54,8 @@ struct diff {
     struct str after; /* The key of the previous page's last object. */
     struct buf next;  /* The token for the next page, if there is one. */
     bool omits_temporary;
+    struct summaries candidates; /* The objects from which the page is chosen. */
+    struct buf ceiling; /* If there were too many candidates, the last key that is considered. */
 };
 
 static void add_actor(struct changed_object *o, struct str user, struct str impersonator)
@@ -235,13 +237,32 @@ static int diff_from_log(struct diff *d)
 
 /* --- from summaries --- */
 
-/* Summaries know neither one user's share of the changes, nor the users that a recording learns later. */
+/* Summaries know neither one user's share of the changes, nor the users that a recording learns later. A full
+ * disk has none. */
 static bool diff_suits_summaries(const struct diff *d)
 {
     const struct past_filter *f = &d->filter;
     return !f->user.n && !d->q->coverage && f->kind != kind_event &&
-           f->log->last_revision > OBJECTS_MAX &&
+           !store_usage(f->log->store).low && f->log->last_revision > OBJECTS_MAX &&
            f->until > f->since + (f->name.n ? 2 * SUMMARY_SPAN : 2 * BLOCK_REVISIONS);
+}
+
+/* Bounds the candidates, by leaving keys to other pages. Every page counts the same first OBJECTS_MAX of them, so that
+ * all agree on whether to omit temporary objects. */
+static bool diff_has_room_for(struct diff *d, struct str key)
+{
+    enum { CANDIDATES_MAX = 20 * OBJECTS_MAX };
+    struct summaries *t = &d->candidates;
+    if (t->by_key.count >= CANDIDATES_MAX) {
+        mem_auto struct summary **sorted = summaries_sorted(t);
+        struct summary **s = sorted + CANDIDATES_MAX / 2;
+        buf_clear(&d->ceiling);
+        buf_puts(&d->ceiling, (*s)->key.p);
+        while (*++s) summaries_remove(t, *s);
+        t->has_forgotten = true;
+    }
+    if (str_cmp(key, d->after) <= 0) return !t->has_forgotten && t->by_key.count < t->crowded;
+    return !d->ceiling.len || str_cmp(key, buf_str(&d->ceiling)) <= 0;
 }
 
 static bool diff_shows(void *ctx, const struct summary *s)
@@ -254,7 +275,8 @@ static bool diff_shows(void *ctx, const struct summary *s)
     return kind && (f->kind ? kind == f->kind : !kind_is_of_recorder(kind)) &&
            (!f->ns.n || str_eq(n.ns, f->ns)) && (!f->name.n || str_eq(n.name, f->name)) &&
            (!f->hides_bookkeeping || s->flags & SUMMARY_NOT_BOOKKEEPING) &&
-           permission_cache_may(&d->permissions, PAST_RIGHT_LIST, kind, n.ns, n.name);
+           permission_cache_may(&d->permissions, PAST_RIGHT_LIST, kind, n.ns, n.name) &&
+           diff_has_room_for(d, s->key);
 }
 
 /* Accepts the objects of the page whose versions are needed, or none if `page` is NULL. */
@@ -268,25 +290,29 @@ static bool diff_page_has(void *page, const struct summary *s)
  * came and went without a person's doing, so that neither memory nor the answer grows with the period. */
 static int diff_choose_page(struct diff *d, struct summaries *page)
 {
-    summaries_auto struct summaries all = {.scope = page->scope,
-                                           .wants = diff_shows,
-                                           .ctx = d,
-                                           .crowded = OBJECTS_MAX + 1,
-                                           .spared = SUMMARY_BY_PERSON};
-    int rc = summaries_read(&all, d->filter.log, d->filter.since - 1, d->filter.until,
-                            d->filter.name.n ? MISSING_SPANS : UINT64_MAX);
+    const struct past_filter *f = &d->filter;
+    d->candidates = (struct summaries){.scope = page->scope,
+                                       .wants = diff_shows,
+                                       .ctx = d,
+                                       .crowded = OBJECTS_MAX + 1,
+                                       .spared = SUMMARY_BY_PERSON};
+    /* The index finds a part of the cluster sooner than all of it is summarized. */
+    int rc = summaries_read(&d->candidates, f->log, f->since - 1, f->until,
+                            f->kind || f->ns.n || f->name.n ? MISSING_SPANS : UINT64_MAX);
     if (rc) return rc;
-    mem_auto struct summary **sorted = summaries_sorted(&all);
+    mem_auto struct summary **sorted = summaries_sorted(&d->candidates);
     size_t first = 0, count = 0;
     while (sorted[first] && str_cmp(sorted[first]->key, d->after) <= 0) first++;
     while (sorted[first + count]) count++;
-    if (count > OBJECTS_MAX && !d->limit && !d->q->accepts_pages) return E_TOOBIG;
+    if ((count > OBJECTS_MAX || d->ceiling.len) && !d->limit && !d->q->accepts_pages)
+        return E_TOOBIG;
     size_t most = d->limit ? d->limit : count > OBJECTS_MAX ? PAST_LIMIT_MAX : count;
     for (size_t i = 0; i < count && i < most; i++)
         summaries_add(page, &(struct summary){.key = sorted[first + i]->key,
                                               .flags = sorted[first + i]->flags});
     if (count > most) end_page_after(d, sorted[first + most - 1]->key.p);
-    d->omits_temporary = all.has_forgotten;
+    if (d->ceiling.len) end_page_after(d, d->ceiling.data);
+    d->omits_temporary = d->candidates.has_forgotten;
     return 0;
 }
 
@@ -324,10 +350,13 @@ static int diff_from_summaries(struct diff *d)
         .scope = scope, .keeps_steps = true, .keeps_actors = true, .crowded = SIZE_MAX};
     summaries_auto struct summaries before = {
         .scope = scope, .wants = diff_page_has, .ctx = &page.by_key};
+    const uint64_t began_ms = clock_now_ms();
     int rc = diff_choose_page(d, &page);
+    summaries_free(&d->candidates);
+    buf_free(&d->ceiling);
     if (!rc && !page.by_key.count) return 0;
     page.wants = diff_page_has;
-    if (!rc) rc = summaries_read(&page, f->log, f->since - 1, f->until, UINT64_MAX);
+    if (!rc) rc = summaries_read(&page, f->log, f->since - 1, f->until, MISSING_SPANS);
     mem_auto struct summary **sorted = summaries_sorted(&page);
     for (struct summary **s = sorted; *s; s++)
         if (diff_omits(d, *s)) buf_free(&(*s)->steps);
@@ -342,6 +371,8 @@ static int diff_from_summaries(struct diff *d)
     if (!rc || rc == E_TOOBIG) return rc ? refuse_size(d) : 0;
     buf_clear(&d->next);
     d->omits_temporary = false;
+    /* The attempt does not count against the search, which the later deadline of the log still ends. */
+    if (d->q->end_ms < f->log->end_ms) d->q->end_ms += clock_now_ms() - began_ms;
     return diff_from_log(d);
 }
 

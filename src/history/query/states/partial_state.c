@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct partial_fold {
-    const char *cluster;
+    const struct past_log *log;
     struct partial_step {
         struct summary_step step;
         struct summary *of;
@@ -46,23 +46,26 @@ static int partial_fold_event(void *ctx, const struct entry_head *head, const st
     if (partial_fold_next(f, revision) != revision) return 0;
     const struct partial_step *p = &f->steps[f->next++];
     summary_put_key(e->ns, e->kind, e->name, &f->key);
-    if (!str_eq(buf_str(&f->key), p->of->key) || e->type != p->step.type ||
-        (!p->of->object && e->type != EVENT_CREATED))
+    if (!str_eq(buf_str(&f->key), p->of->key) || e->type != p->step.type) {
+        summaries_discard(f->log);
         return E_CORRUPT;
+    }
+    if (!p->of->object && e->type != EVENT_CREATED) return E_CORRUPT;
+    if (summaries_must_stop(f->log)) return E_CLOSED;
     if (p->step.bumps && p->of->object) {
         /* An empty update stands in for the omitted ones, and yields a version that nobody else has. */
-        partial_fold_into(p->of, f->cluster,
+        partial_fold_into(p->of, f->log->cluster,
                           &(struct past_event){.event = {.type = EVENT_UPDATED, .kind = e->kind}});
         if (p->of->object) p->of->object->generation += p->step.bumps;
     }
-    partial_fold_into(p->of, f->cluster,
+    partial_fold_into(p->of, f->log->cluster,
                       &(struct past_event){*e, *txn, revision, .time_ms = head->time_ms});
     return 0;
 }
 
 int partial_state_fold(struct summaries *t, struct past_log *log)
 {
-    struct partial_fold f = {.cluster = log->cluster};
+    struct partial_fold f = {.log = log};
     struct error ignored = {0};
     struct summary *s;
     for (size_t at = 0; (s = map_next(&t->by_key, &at)); buf_free(&s->steps))
@@ -134,7 +137,6 @@ static int partial_set_position(void *world, const struct entry_head *head, cons
     w->revision = w->absent_changed = revision;
     w->time_ms = head->time_ms;
     w->format = head->format;
-    for (unsigned i = 0; i < w->kind_count; i++) w->kinds[i].changed = revision;
     return 0;
 }
 
@@ -154,6 +156,12 @@ static struct world *partial_world_of(struct summaries *t, struct past_log *log,
         object_seal(o);
         world_put(w, o);
     }
+    /* A list that began at an earlier revision can continue here if its kind has not changed since. */
+    for (unsigned i = 0; i < w->kind_count; i++) {
+        const struct kind *kind = world_kind_at(w, i);
+        uint64_t changed = kind ? t->changed[summary_kind_slot(str_of(kind->key))] : revision;
+        w->kinds[i].changed = changed > t->total_revision ? changed : t->total_revision;
+    }
     return w;
 }
 
@@ -165,7 +173,8 @@ struct world *partial_state_world(const struct checkpoint_replay *wanted,
     if (!scope->is_partial) return NULL;
     uint64_t revision = wanted->revision, cost = partial_replay_cost(wanted->store, revision);
     if (cost <= COST_NEGLIGIBLE) return NULL;
-    summaries_auto struct summaries t = {.scope = *scope};
+    summaries_auto struct summaries t = {.scope = *scope,
+                                         .changed = (uint64_t[SUMMARY_KIND_SLOTS]){0}};
     /* A state has no authors, so a recording's attributions need not be searched. */
     struct past_log log = {
         .store = wanted->store, .left = wanted->left, .attributions.is_ordinary = true};

@@ -4,12 +4,15 @@
 #include "base/mem.h"
 #include "history/index/past_index.h"
 #include "proto/codec/mp_take.h"
+#include "proto/log/erased_entry.h"
 #include "proto/log/recording.h"
 #include "proto/object/ip_address.h"
 
 #include <stdlib.h>
 
 enum { SUMMARY_STEP_BUMPS = 1, SUMMARY_STEP_RECORDED = 2 };
+/* An expired Event may have been about any object, and a list has to see it to warn of that. */
+enum { SUMMARY_ANY_SUBJECT = UINT16_MAX + 1 };
 
 void summary_put_key(struct str ns, const struct kind *kind, struct str name, struct buf *out)
 {
@@ -68,7 +71,9 @@ void summary_of_event(const struct txn *txn, struct str impersonator, uint64_t r
     buf_append(&out->steps, &step, sizeof step);
     /* Events are numerous, and only their versions are asked for. */
     if (e->kind == kind_event) {
-        if (e->body)
+        if (body_has_expired(e->body))
+            out->subject = SUMMARY_ANY_SUBJECT;
+        else if (e->body)
             out->subject = summary_subject(mp_str(doc_path(e->body, "involvedObject.name")));
         return;
     }
@@ -142,7 +147,7 @@ static void summary_add_actor(struct buf *list, struct str actor)
     if (count < SUMMARY_ACTORS_MAX) buf_append(list, actor.p, actor.n);
 }
 
-static void summaries_remove(struct summaries *t, struct summary *s)
+void summaries_remove(struct summaries *t, struct summary *s)
 {
     map_del(&t->by_key, s->key.p, s->key.n);
     buf_free(&s->steps);
@@ -161,8 +166,18 @@ static bool summaries_forget(struct summaries *t, const struct summary *s)
     return forgets;
 }
 
+static void summaries_note_change(struct summaries *t, const struct summary *s)
+{
+    const struct summary_names names = summary_names_of(s->key);
+    uint64_t *changed = &t->changed[summary_kind_slot(names.kind)];
+    struct summary_step last;
+    memcpy(&last, s->steps.data + s->steps.len - sizeof last, sizeof last);
+    if (last.revision > *changed && summary_scope_has(&t->scope, names)) *changed = last.revision;
+}
+
 struct summary *summaries_add(struct summaries *t, const struct summary *next)
 {
+    if (t->changed && next->steps.len) summaries_note_change(t, next);
     struct summary *s = map_get(&t->by_key, next->key.p, next->key.n);
     if (!s) {
         if (t->has_forgotten && summaries_forget(t, next)) return NULL;
@@ -170,6 +185,7 @@ struct summary *summaries_add(struct summaries *t, const struct summary *next)
         if (!summary_scope_has(&t->scope, names) || (t->wants && !t->wants(t->ctx, next)))
             return NULL;
         if (*t->scope.subject && next->changes && str_is(names.kind, kind_event->key) &&
+            next->subject != SUMMARY_ANY_SUBJECT &&
             next->subject != summary_subject(str_of(t->scope.subject)))
             return NULL;
         s = mem_zalloc(sizeof *s + next->key.n + 1);

@@ -20,7 +20,7 @@ enum summary_flag {
     SUMMARY_BY_PERSON = 4,
     SUMMARY_NOT_BOOKKEEPING = 8, /* Some event was not the bookkeeping of a Service's address. */
 };
-enum { SUMMARY_ACTORS_MAX = 16 };
+enum { SUMMARY_ACTORS_MAX = 16, SUMMARY_KIND_SLOTS = 1024 };
 
 struct summary {
     struct str key; /* NAMESPACE/KIND/NAME */
@@ -48,6 +48,9 @@ struct summaries {
     unsigned spared;
     bool has_forgotten;
     size_t count_max; /* This is 0 for no limit. */
+    /* If set, it receives the revision of the last change within the scope for each summary_kind_slot. Changes up
+     * to `total_revision` may be missing. */
+    uint64_t *changed, total_revision;
     struct map by_key;
 };
 
@@ -57,6 +60,10 @@ struct summary_names {
 };
 struct summary_names summary_names_of(struct str key);
 uint64_t summary_subject(struct str name);
+static inline size_t summary_kind_slot(struct str kind)
+{
+    return summary_subject(kind) % SUMMARY_KIND_SLOTS;
+}
 bool summary_scope_has(const struct state_scope *scope, struct summary_names names);
 
 /* Makes *out the summary of one event, and reuses its buffers. The key is in `key`. */
@@ -70,5 +77,6 @@ MUST_CHECK bool summary_decode(struct mp_cursor *c, struct summary *out);
 struct summary *summaries_add(struct summaries *t, const struct summary *next);
 /* Returns the summaries ordered by their keys, followed by NULL. The caller frees the array. */
 struct summary **summaries_sorted(struct summaries *t);
+void summaries_remove(struct summaries *t, struct summary *s);
 void summaries_free(struct summaries *t);
 #define summaries_auto __attribute__((cleanup(summaries_free)))

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 /* A change to the content of summaries, or to past_is_person, needs a new format. */
-enum { SUMMARY_FORMAT = 1, SUMMARY_BUCKETS = 32, SUMMARY_BLOCK_BYTES = 256 << 10 };
+enum { SUMMARY_FORMAT = 2, SUMMARY_BUCKETS = 32, SUMMARY_BLOCK_BYTES = 256 << 10 };
 
 /* --- files --- */
 
@@ -36,23 +36,35 @@ static size_t summary_list(const struct past_log *log, enum summary_file type, u
     return files_numbers(dir, summary_suffixes[type], out, &count, NULL) ? 0 : count;
 }
 
-/* The note identifies the log and the range. A total begins where the log does, so a truncation outdates it. */
-static struct block_summary summary_trailer(const struct past_log *log, enum summary_file type,
-                                            uint64_t span)
+/* The note has the format, an entry at or after the last summarized one, the range, and the hash chain at that entry.
+ * Losing the end of the log thus outdates a file. A total begins where the log does, so a truncation outdates it. */
+static int summary_trailer(const struct past_log *log, enum summary_file type, uint64_t span,
+                           uint64_t index, struct block_summary *out)
 {
-    const uint64_t range[] = {span, type == SUMMARY_FILE_TOTAL ? log->base_revision : UINT64_MAX};
-    struct block_summary s = {
-        .end_key = UINT64_MAX, .uncompressed_bytes = UINT64_MAX, .note = {SUMMARY_FORMAT}};
-    memcpy(s.note + 1, range, sizeof range);
-    memcpy(s.note + 1 + sizeof range, log->cluster, sizeof log->cluster);
-    return s;
+    struct digest chain = {0};
+    int rc = store_chain_at(log->store, index, &chain, NULL);
+    const uint64_t base = type == SUMMARY_FILE_TOTAL ? log->base_revision : UINT64_MAX;
+    const uint64_t note[] = {index, span, base, chain.lane[0], chain.lane[1]};
+    *out = (struct block_summary){UINT64_MAX, UINT64_MAX, .note = {SUMMARY_FORMAT}};
+    memcpy(out->note + 1, note, sizeof note);
+    return rc;
+}
+
+static bool summary_trailer_fits(const struct past_log *log, enum summary_file type, uint64_t span,
+                                 const struct block_summary *found)
+{
+    struct block_summary wanted;
+    uint64_t index;
+    memcpy(&index, found->note + 1, sizeof index);
+    return !summary_trailer(log, type, span, index, &wanted) &&
+           !memcmp(found, &wanted, sizeof wanted);
 }
 
 static bool summary_file_exists(const struct past_log *log, enum summary_file type, uint64_t span)
 {
-    struct block_summary found, wanted = summary_trailer(log, type, span);
+    struct block_summary found;
     mem_auto char *path = summary_path(log, type, span);
-    return block_summary_of(path, &found) && !memcmp(&found, &wanted, sizeof found);
+    return block_summary_of(path, &found) && summary_trailer_fits(log, type, span, &found);
 }
 
 /* Events have bucket 0 to themselves, because they outnumber everything else. */
@@ -107,12 +119,13 @@ static void summary_file_write(struct summaries *t, const struct past_log *log,
     mem_auto char *dir = mem_printf("%s/past-index", store_dir(log->store)),
                   *path = summary_path(log, type, span),
                   *temporary = summary_path(log, SUMMARY_FILE_UNFINISHED, (uint64_t)gettid());
-    const struct block_writer_options options = {.path = temporary,
-                                                 .level = 1,
-                                                 .summary = summary_trailer(log, type, span),
-                                                 .free_bytes = usage.disk_free_bytes};
+    struct block_writer_options options = {.path = temporary,
+                                           .level = 1,
+
+                                           .free_bytes = usage.disk_free_bytes};
     struct block_writer *w = NULL;
     if (usage.low || files_make_dir(dir, NULL)) return;
+    if (summary_trailer(log, type, span, log->last_index, &options.summary)) return;
     if (block_writer_open(&options, &w, NULL) || summary_file_fill(w, t) || rename(temporary, path))
         files_remove(temporary, NULL);
     block_writer_free(w);
@@ -122,14 +135,14 @@ static void summary_file_write(struct summaries *t, const struct past_log *log,
 static int summary_file_read(struct summaries *t, const struct past_log *log,
                              enum summary_file type, uint64_t span)
 {
-    const struct block_summary wanted = summary_trailer(log, type, span);
     mem_auto char *path = summary_path(log, type, span);
     struct block_file *f = NULL;
     struct block_label label;
     bool has_added = false;
     int rc = block_file_open(path, path, &f, NULL);
-    if (!rc && (!f || memcmp(block_file_summary(f), &wanted, sizeof wanted) != 0)) rc = E_NOTFOUND;
-    for (size_t i = 1; !rc && (label = block_file_label(f, i)).key != wanted.end_key; i++) {
+    if (!rc && (!f || !summary_trailer_fits(log, type, span, block_file_summary(f))))
+        rc = E_NOTFOUND;
+    for (size_t i = 1; !rc && (label = block_file_label(f, i)).key != UINT64_MAX; i++) {
         struct block *b = NULL;
         struct summary s = {0};
         if (!summary_bucket_is_wanted(&t->scope, label.revision) ||
@@ -190,7 +203,9 @@ static int summary_scan_log(struct summaries *t, const struct past_log *log, uin
     int rc = store_find_revision(log->store, *at + 1, &index, NULL);
     if (!rc) rc = store_cursor_open(log->store, index, &cursor, NULL);
     while (!rc && seen < last && !(rc = store_cursor_next(cursor, &r, NULL))) {
-        if (r.type != RAFT_COMMAND) continue;
+        /* Another leader may still replace an uncommitted entry. */
+        if (r.index > log->last_index) rc = E_GONE;
+        if (rc || r.type != RAFT_COMMAND) continue;
         rc = entry_outlines_except(r.payload, kind_event, summary_scan_wants, summary_scan_event,
                                    &s, &head, NULL);
         if (!rc && head.event_count && head.first_revision > seen + 1) rc = E_CORRUPT;
@@ -237,6 +252,11 @@ static bool summary_span_is_idle(const struct summaries *t, const struct past_lo
     return !summary_file_read(&changed, log, SUMMARY_FILE_SPAN, span) && !changed.by_key.count;
 }
 
+bool summaries_must_stop(const struct past_log *log)
+{
+    return (log->left && atomic_load(log->left)) || (log->end_ms && clock_now_ms() > log->end_ms);
+}
+
 int summaries_read(struct summaries *t, struct past_log *log, uint64_t after, uint64_t last,
                    uint64_t missing_max)
 {
@@ -246,8 +266,7 @@ int summaries_read(struct summaries *t, struct past_log *log, uint64_t after, ui
     for (uint64_t at = after; !rc && at < last;) {
         uint64_t span = at / SUMMARY_SPAN, end = (span + 1) * SUMMARY_SPAN;
         bool is_whole = at % SUMMARY_SPAN == 0 && end <= last;
-        if ((log->left && atomic_load(log->left)) || (log->end_ms && clock_now_ms() > log->end_ms))
-            return E_CLOSED;
+        if (summaries_must_stop(log)) return E_CLOSED;
         if (t->count_max && t->by_key.count > t->count_max) return E_BUSY;
         if (!is_whole && !summary_span_is_idle(t, log, span))
             rc = summary_scan_log(t, log, &at, end < last ? end : last);
@@ -270,9 +289,11 @@ int summaries_read_total(struct summaries *t, struct past_log *log, uint64_t las
         int rc = spans[i] > last / SUMMARY_SPAN
                      ? E_NOTFOUND
                      : summary_file_read(t, log, SUMMARY_FILE_TOTAL, spans[i]);
+        t->total_revision = spans[i] * SUMMARY_SPAN;
         if (rc != E_NOTFOUND)
-            return rc ? rc : summaries_read(t, log, spans[i] * SUMMARY_SPAN, last, missing_max);
+            return rc ? rc : summaries_read(t, log, t->total_revision, last, missing_max);
     }
+    t->total_revision = log->base_revision;
     return summaries_read(t, log, log->base_revision, last, missing_max);
 }
 
@@ -301,6 +322,11 @@ static void summary_remove_before(const struct past_log *log, uint64_t span)
             if (numbers[i] < span || type == SUMMARY_FILE_UNFINISHED) files_remove(path, NULL);
         }
     }
+}
+
+void summaries_discard(const struct past_log *log)
+{
+    summary_remove_before(log, UINT64_MAX);
 }
 
 /* After a failure, the next round tries again. */

@@ -24,6 +24,11 @@ MUST_CHECK int summaries_read(struct summaries *t, struct past_log *log, uint64_
 MUST_CHECK int summaries_read_total(struct summaries *t, struct past_log *log, uint64_t last,
                                     uint64_t missing_max);
 
+/* Returns whether the client has left or the deadline has passed. */
+bool summaries_must_stop(const struct past_log *log);
+/* Deletes all summary files, after one has turned out to describe another log. */
+void summaries_discard(const struct past_log *log);
+
 /* Tells the blocks in which at most the status of one object changed. Zero it and set the first four members. */
 struct status_blocks {
     struct past_log *log;

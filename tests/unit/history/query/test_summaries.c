@@ -5,6 +5,7 @@
 #include "history/query/question.h"
 #include "history/query/states/object_states.h"
 #include "history/query/states/partial_state.h"
+#include "proto/log/erased_entry.h"
 
 enum { FIRST_TOTAL = SUMMARY_TOTAL_SPANS * SUMMARY_SPAN };
 
@@ -315,6 +316,131 @@ static void only_the_events_of_one_object_are_read(void **state)
     world_free(w);
 }
 
+static bool can_read_part(struct leader_log *l, uint64_t revision)
+{
+    struct world *w = read_part(l, revision, state_scope_of(NULL, STR(""), STR("")));
+    bool is_read = w;
+    world_free(w);
+    return is_read;
+}
+
+static void summaries_do_not_outlive_their_entries(void **state)
+{
+    struct leader_log *l = *state;
+    buf_auto struct buf stale = BUF_INIT;
+    const char *path = leader_path(l, "past-index/0.span");
+    for (int i = 0; i < 2; i++) {
+        leader_reset(l);
+        leader_change(l, 1 + i);
+        if (!i) leader_remove(l, kind_configmap, "shop/c");
+        write_around(l, FIRST_TOTAL);
+        assert_true(can_read_part(l, FIRST_TOTAL));
+        if (!i) assert_int_equal(files_read_all(path, &stale, NULL), 0);
+    }
+    assert_int_equal(files_replace(path, stale.data, stale.len, 0600, false, NULL), 0);
+    expect_state(l, FIRST_TOTAL);
+}
+
+static void a_wrong_step_discards_the_files(void **state)
+{
+    struct leader_log *l = *state;
+    leader_change(l, 1);
+    write_around(l, SUMMARY_SPAN);
+    log_auto struct past_log log = summarized_log(l);
+    summaries_auto struct summaries t = {0};
+    assert_int_equal(summaries_read_total(&t, &log, SUMMARY_SPAN, 0), 0);
+    struct summary *s = map_next(&t.by_key, &(size_t){0});
+    ((struct summary_step *)s->steps.data)->type = EVENT_REMOVED;
+    assert_int_equal(partial_state_fold(&t, &log), E_CORRUPT);
+    assert_int_equal(leader_count_files(l, "past-index/*.span"), 0);
+}
+
+static void uncommitted_entries_are_not_summarized(void **state)
+{
+    struct leader_log *l = *state;
+    leader_change(l, 3);
+    write_around(l, SUMMARY_SPAN);
+    log_auto struct past_log log = {.store = l->t->store};
+    summaries_auto struct summaries t = {0};
+    assert_ok(l->t, past_log_refresh(&log, &l->t->err));
+    log.last_index = 3;
+    assert_int_equal(summaries_read(&t, &log, 0, SUMMARY_SPAN, 1), E_GONE);
+    assert_int_equal(leader_count_files(l, "past-index/*.span"), 0);
+}
+
+static void an_expired_event_may_be_about_anything(void **state)
+{
+    (void)state;
+    doc_auto struct doc *body = expired_body(&(struct digest){0});
+    const struct event e = {
+        .type = EVENT_CREATED, .kind = kind_event, .ns = STR("a"), .name = STR("e"), .body = body};
+    summaries_auto struct summaries t = {.scope.subject = "web"};
+    buf_auto struct buf key = BUF_INIT;
+    struct summary s = {0};
+    summary_of_event(&(struct txn){0}, STR(""), 1, &e, &key, &s);
+    assert_non_null(summaries_add(&t, &s));
+    buf_free(&s.steps);
+}
+
+static void a_narrow_diff_does_not_summarize_the_cluster(void **state)
+{
+    struct leader_log *l = *state;
+    for (uint64_t span = 1; span < MISSING_SPANS + 9; span++) {
+        leader_change(l, 2);
+        leader_commit_at(l, span * SUMMARY_SPAN);
+    }
+    log_auto struct past_log log = {.store = l->t->store};
+    assert_ok(l->t, past_log_refresh(&log, &l->t->err));
+    assert_non_null(
+        strstr(answer_of(l, &log, past_diff, (struct past_question){.params.ns = "shop"}),
+               "\"changes\":80"));
+    assert_in_range(leader_count_files(l, "past-index/*.span"), 0, MISSING_SPANS);
+}
+
+static void a_part_knows_when_its_kinds_changed(void **state)
+{
+    struct leader_log *l = *state;
+    leader_put(l, kind_service, "shop/stays", "", 0);
+    leader_put(l, kind_service, "shop/goes", "", 0);
+    leader_remove(l, kind_service, "shop/goes");
+    write_around(l, FIRST_TOTAL);
+    write_around(l, FIRST_TOTAL + SUMMARY_SPAN);
+    for (int has_total = 0; has_total < 2; has_total++) {
+        struct world *w = read_part(l, l->world->revision, state_scope_of(NULL, STR(""), STR("")));
+        assert_int_equal(world_changed(w, kind_service), has_total ? FIRST_TOTAL : 3);
+        assert_int_equal(world_changed(w, kind_pod), world_changed(l->world, kind_pod));
+        world_free(w);
+        log_auto struct past_log log = summarized_log(l);
+    }
+}
+
+static void a_huge_diff_loses_nothing_between_pages(void **state)
+{
+    enum { PODS = 120000 };
+    struct leader_log *l = *state;
+    doc_auto struct doc *body = doc_empty();
+    leader_put(l, kind_configmap, "a/first", "", 0);
+    leader_put(l, kind_configmap, "z/last", "", 0);
+    for (unsigned i = 0; i < 2 * PODS; i++) {
+        mem_auto char *name = mem_printf("%06u", i % PODS);
+        if (i % 1000 == 0) entry_txn(&l->entry, &(struct txn){.user = STR("system:c")});
+        entry_event(&l->entry, &(struct event){.type = i < PODS ? EVENT_CREATED : EVENT_REMOVED,
+                                               .kind = kind_configmap,
+                                               .ns = STR("busy"),
+                                               .name = str_of(name),
+                                               .body = body});
+        if (i % 1000 == 999) leader_commit(l);
+    }
+    log_auto struct past_log log = {.store = l->t->store};
+    assert_ok(l->t, past_log_refresh(&log, &l->t->err));
+    struct past_question q = {.accepts_pages = true};
+    const char *text = answer_of(l, &log, past_diff, q), *token = strstr(text, "\"1/");
+    assert_true(token && strstr(text, "\"first\"") && !strstr(text, "\"last\""));
+    q.params.next = leader_text(l, "%.*s", (int)strcspn(token + 1, "\""), token + 1);
+    text = answer_of(l, &log, past_diff, q);
+    assert_true(strstr(text, "\"last\"") && !strstr(text, "\"first\"") && !strstr(text, "busy"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -323,6 +449,13 @@ int main(void)
         leader_story(one_object_costs_little_in_a_long_log),
         leader_story(a_large_diff_has_pages_and_no_passing_pods),
         leader_story(only_the_events_of_one_object_are_read),
+        leader_story(summaries_do_not_outlive_their_entries),
+        leader_story(a_wrong_step_discards_the_files),
+        leader_story(uncommitted_entries_are_not_summarized),
+        leader_story(an_expired_event_may_be_about_anything),
+        leader_story(a_narrow_diff_does_not_summarize_the_cluster),
+        leader_story(a_part_knows_when_its_kinds_changed),
+        leader_story(a_huge_diff_loses_nothing_between_pages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
