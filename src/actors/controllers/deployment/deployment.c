@@ -141,12 +141,13 @@ static bool waits_for_old_pods(struct deployments *d, const struct object *o,
     return false;
 }
 
-/* Under load, the status waits for those of the ReplicaSets that have just been changed. */
+/* Under load, the status waits for those of the ReplicaSets that have just been changed. The first status
+ * of a rollback does not wait, because only its drop in updatedReplicas lets the next one count as progress. */
 static bool status_waits(struct deployments *d, struct work_item *item, const struct object *o,
                          const struct rollout *rollout)
 {
     struct set_index *index = dependents_state(&d->sets, o);
-    bool waits = !rollout->observed &&
+    bool waits = !rollout->observed && !progress_begins_rollback(o, rollout) &&
                  pace_holds(d->reconciler.system, &index->held_until_ms, item->queue->now_ms);
     if (waits)
         work_item_requeue_at(item, index->held_until_ms);

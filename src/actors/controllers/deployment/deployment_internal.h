@@ -96,5 +96,7 @@ struct doc *deployment_renew_condition(struct doc *status, const char *type, con
 /* Takes ownership of `status` and returns it with an updated Progressing condition (progress.c). */
 struct doc *progress_update(const struct object *deployment, const struct rollout *r,
                             struct doc *status, int64_t now_s, int64_t *check_s);
+/* Returns whether an old ReplicaSet has become the current one since the Deployment's last status. */
+bool progress_begins_rollback(const struct object *deployment, const struct rollout *r);
 /* Returns whether all desired pods are available and all pods have the current template. */
 bool progress_is_complete(const struct rollout *r, const struct doc *status);

@@ -57,6 +57,14 @@ static bool is_new(const struct object *deployment, const struct rollout_set *cu
            current->age > deployment->id->created_revision;
 }
 
+bool progress_begins_rollback(const struct object *deployment, const struct rollout *r)
+{
+    const struct rollout_set *current = rollout_current(r);
+    return current->object && !is_new(deployment, current) &&
+           !str_eq(body_annotation(current->object->body, REVISION_ANNOTATION),
+                   body_annotation(deployment->body, REVISION_ANNOTATION));
+}
+
 static struct doc *note_replica_set(struct doc *status, const struct rollout_set *current,
                                     bool found, int64_t now_s)
 {
@@ -73,6 +81,11 @@ bool progress_is_complete(const struct rollout *r, const struct doc *status)
     return !r->halted && count(status, "updatedReplicas") == r->replicas &&
            count(status, "replicas") == r->replicas &&
            count(status, "availableReplicas") == r->replicas;
+}
+
+static bool has_old_pods(const struct doc *status)
+{
+    return count(status, "replicas") != count(status, "updatedReplicas");
 }
 
 static bool has_moved(const struct doc *before, const struct doc *now)
@@ -97,12 +110,13 @@ static struct doc *note_progress(const struct object *deployment, const struct r
                                  int64_t *check_s)
 {
     bool was_complete = has_reason(status, "NewReplicaSetAvailable");
-    if (was_complete && count(status, "replicas") == count(status, "updatedReplicas"))
-        return status;
+    const struct doc *before = status_doc(deployment->status);
+    /* The last status counts too, because all later ones of a quick rollback may have been skipped. */
+    if (was_complete && !has_old_pods(status) && !has_old_pods(before)) return status;
     if (progress_is_complete(r, status))
         return note(deployment, r, status, "True", "NewReplicaSetAvailable",
-                    "has successfully progressed.", false, now_s);
-    if (!r->halted && has_moved(status_doc(deployment->status), status)) {
+                    "has successfully progressed.", was_complete, now_s);
+    if (!r->halted && has_moved(before, status)) {
         *check_s = deadline_s + 1;
         return note(deployment, r, status, "True", "ReplicaSetUpdated", "is progressing.", true,
                     now_s);

@@ -133,6 +133,48 @@ static void under_load_a_status_does_not_wait_for_terminating_pods(void **state)
     fixture_close(s);
 }
 
+/* The load ends at various times, so that either status can be the first to stop waiting. */
+static void under_load_a_stuck_rollback_exceeds_its_deadline(void **state)
+{
+    (void)state;
+    for (uint64_t delay_ms = 0; delay_ms < 500; delay_ms += 50) {
+        struct counted c;
+        struct fixture *s = open_counted(&c);
+        deploy(s, "v1", "'replicas':3,'progressDeadlineSeconds':2");
+        run_without_timers(s);
+        deploy_image(s, "v2");
+        run_without_timers(s);
+        load_make_busy(s);
+        fixture_advance(s, delay_ms);
+        deploy_image(s, "v1");
+        fixture_settle(s);
+        while (pace_is_busy(s->system, s->now_ms)) fixture_advance(s, 10);
+        for (struct actor *a = world_first(s->world, kind_pod, NULL); a; a = world_next(a, NULL))
+            if (!a->object->node) fixture_bind_pod(s, a->object);
+        fixture_advance(s, 5000);
+        assert_string_equal(condition_of(web(s), "Progressing"), "False/ProgressDeadlineExceeded");
+        fixture_close(s);
+    }
+}
+
+static void under_load_a_quick_rollback_names_its_replica_set(void **state)
+{
+    (void)state;
+    struct counted c;
+    struct fixture *s = open_counted(&c);
+    deploy(s, "v1", "'replicas':1");
+    run_without_timers(s);
+    deploy_image(s, "v2");
+    run_without_timers(s);
+    load_make_busy(s);
+    deploy_image(s, "v1");
+    run_without_timers(s);
+    assert_rolled_out(s, 1);
+    struct mp message = mp_get(status_condition(web(s)->status, "Progressing"), "message");
+    assert_non_null(strstr(istr_get(mp_str(message)), set_with(s, "v1")->id->name));
+    fixture_close(s);
+}
+
 static void a_flapping_pod_is_paced_in_a_quiet_cluster(void **state)
 {
     (void)state;
@@ -164,6 +206,8 @@ int main(void)
         cmocka_unit_test(under_load_a_quick_application_gets_one_write_of_each_kind),
         cmocka_unit_test(under_load_pods_that_do_not_start_are_reported_in_time),
         cmocka_unit_test(under_load_a_status_does_not_wait_for_terminating_pods),
+        cmocka_unit_test(under_load_a_stuck_rollback_exceeds_its_deadline),
+        cmocka_unit_test(under_load_a_quick_rollback_names_its_replica_set),
         cmocka_unit_test(a_flapping_pod_is_paced_in_a_quiet_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
