@@ -30,7 +30,6 @@ static void set_drop_object(struct replica_set *s)
 static void set_free(struct replica_set *s)
 {
     doc_unref(s->last_body);
-    doc_unref(s->template_of);
     doc_unref(s->pod_body);
     mem_free(s->failure);
     mem_free(s);
@@ -163,16 +162,20 @@ static void set_body_changed(struct replica_set *s, const struct object *before)
     const struct doc *body = s->owner.object->body;
     int64_t min_ready_s = mp_i64(doc_path(body, "spec.minReadySeconds"), 0);
     bool same_selector = before && doc_same_at(body, before->body, "spec.selector");
-    bool same_counts = same_selector && min_ready_s == s->min_ready_s &&
-                       doc_same_at(body, before->body, "spec.template.metadata.labels");
+    bool same_template = before && str_eq(doc_path(body, "spec.template").raw,
+                                          doc_path(before->body, "spec.template").raw);
+    bool same_counts =
+        same_selector && min_ready_s == s->min_ready_s &&
+        (same_template || doc_same_at(body, before->body, "spec.template.metadata.labels"));
     s->replicas = mp_i64(doc_path(body, "spec.replicas"), 1);
     s->min_ready_s = min_ready_s;
     if (!same_selector) set_read_selector(s);
     if (!same_counts) replica_count_reset(s);
-    doc_unref(s->template_of);
-    doc_unref(s->pod_body);
-    s->template_of = s->pod_body = NULL;
     s->next_create_ms = 0; /* Creating pods may succeed with the new body. */
+    /* Each step of a rollout changes the set, but not the body of its pods. An idle set does not keep that body. */
+    if (same_template && s->replicas) return;
+    doc_unref(s->pod_body);
+    s->pod_body = NULL;
 }
 
 static void index_set(struct replica_controller *c, const struct object *before,

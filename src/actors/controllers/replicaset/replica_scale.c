@@ -82,10 +82,8 @@ static void create_one(struct replica_set *s, struct str prefix)
 static void update_pod_body(struct replica_set *s)
 {
     /* The cached body is no longer interned if the world, and with it all interned documents, has been replaced. */
-    if (s->template_of == s->owner.object->body && s->pod_body->interned) return;
-    doc_unref(s->template_of);
+    if (s->pod_body && s->pod_body->interned) return;
     doc_unref(s->pod_body);
-    s->template_of = doc_ref(s->owner.object->body);
     struct doc *body = pod_template_body(
         s->owner.object, doc_path(s->owner.object->body, "spec.template"), &s->pod_node);
     s->pod_body = docs_intern(&s->controller->world->docs, body);

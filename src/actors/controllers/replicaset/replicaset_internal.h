@@ -62,9 +62,8 @@ struct replica_set {
      * is first scaled down. */
     struct pod_ranking *ranking;
     int64_t ranked_until;
-    struct doc *template_of; /* The body of the set from which pod_body was built. */
-    struct doc *pod_body;    /* The interned body of every new pod, before admission. */
-    istr pod_node;           /* The template's spec.nodeName, or NULL if it has none. */
+    struct doc *pod_body; /* The interned body of every new pod, before admission, or NULL. */
+    istr pod_node;        /* The template's spec.nodeName, or NULL if it has none. */
 
     /* --- writing the status --- */
     bool status_in_flight;
