@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/str_inline.h"
 #include "proto/codec/mp_pairs.h"
 
 /* Classifies the fields of a pod's status. FIELD_OWN is a string that differs between pods, and FIELD_ABOVE is a map or
@@ -143,7 +144,7 @@ struct splitter {
 static enum field field_of(struct str key)
 {
     for (unsigned i = 0; i < FIELDS && fields[i].name.n <= key.n; i++)
-        if (str_eq(fields[i].name, key)) return fields[i].field;
+        if (str_eq_inline(fields[i].name, key)) return fields[i].field;
     return FIELD_SHARED;
 }
 
@@ -159,7 +160,7 @@ static void split_piece(struct splitter *s, const char *end)
 static bool split_value(struct splitter *s, struct str value)
 {
     unsigned i = 0;
-    while (i < s->count && !str_eq(s->own[i], value)) i++;
+    while (i < s->count && !str_eq_inline(s->own[i], value)) i++;
     if (i == OWN_VALUES_MAX) return false;
     if (i == s->count) s->own[s->count++] = value;
     split_piece(s, value.p);
