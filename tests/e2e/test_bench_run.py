@@ -180,6 +180,13 @@ class BenchRun(unittest.TestCase):
         self.assertGreater(idle["memory_mb"], 0)
         self.assertNotIn("start_ms", idle)
 
+    def test_unknown_servers_do_not_fail_a_selection_with_the_idle_cluster(self) -> None:
+        done = self.cluster.logship("bench", "run", SHIPPED, "--name", "Idle", "--param", "rest=1ms",
+                                    "--kubeconfig", self.cluster.dir / "kubeconfig", "-o", "json")
+        (result,) = json.loads(done.stdout)["workloads"]
+        self.assertIn("--processes", " ".join(result["notes"]))
+        self.assertNotIn("memory_mb", result["idle"][0])
+
     def test_a_workload_that_cannot_run_does_not_stop_the_others(self) -> None:
         with tempfile.TemporaryDirectory() as directory:
             for name, text in {**TEMPLATES, "performance-config.yaml": WORKLOADS}.items():

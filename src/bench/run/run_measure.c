@@ -221,9 +221,13 @@ int run_stop_measurement(struct run *r, const struct plan_step *step)
 int run_measure_idle(struct run *r, const struct plan_step *step)
 {
     const struct control_plane *servers = &r->cluster->control_plane;
-    if (!servers->count)
-        return api_fail(&r->api, E_UNSUPPORTED,
-                        "the servers are unknown; name them with --processes");
+    if (!servers->count) {
+        workload_note(&r->result->notes,
+                      "the idle cluster was not measured; name its servers with --processes");
+        record_list_add(&r->result->measurements,
+                        RECORD(FIELD_TEXT("name", "idle"), FIELD_UINT("processes", 0)));
+        return 0;
+    }
     uint64_t start_ns = uv_hrtime();
     double before_s = control_plane_cpu_s(servers);
     int rc = api_pause(&r->api, (double)step->duration_ns / 1e9);
