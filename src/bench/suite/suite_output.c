@@ -399,7 +399,8 @@ static void put_markdown_heading(const struct suite *s, const struct markdown_ta
     buf_putc(out, '\n');
 }
 
-/* A table without rows is left out. A workload without results gets an empty row in the first table. */
+/* A table without rows is left out. A workload without results gets an empty row in the first table, or
+ * in the second if no steady state is measured. */
 static void put_markdown_table(const struct suite *s, const struct markdown_table *table,
                                struct buf *out)
 {
@@ -409,7 +410,7 @@ static void put_markdown_table(const struct suite *s, const struct markdown_tabl
         for (uint32_t which = 0;; which++) {
             bool exists = suite_measurements(e, 0, which, rounds) ||
                           suite_measurements(e, TABLE_KUBERNETES_SIDE, which, rounds);
-            if (!exists && (which || table != markdown_tables)) break;
+            if (!exists && (which || table != &markdown_tables[!s->options.steady_s])) break;
             if (exists && mp_get(rounds[0], table->sizes->field).type == MP_END) continue;
             if (exists && table->unless && mp_get(rounds[0], table->unless).type != MP_END)
                 continue;

@@ -101,12 +101,32 @@ static void a_table_pools_rounds_and_omits_percentiles_with_too_few_samples(void
     for (int side = 0; side < 2; side++) record_list_free(&entry.rounds[side]);
 }
 
+static void a_workload_without_results_is_in_the_table_that_was_asked_for(void **state)
+{
+    (void)state;
+    const struct workload workload = {.name = "w"};
+    struct suite_entry entry = {.workload = &workload};
+    struct suite s = {.entries = &entry,
+                      .count = 1,
+                      .sides = {{.title = "A"}, {.title = "B"}},
+                      .side_count = 2,
+                      .rounds = 1};
+    for (int steady_s = 0; steady_s < 2; steady_s++) {
+        buf_auto struct buf text = BUF_INIT;
+        s.options.steady_s = steady_s;
+        suite_put_markdown(&s, "A caption.", &text);
+        assert_int_equal(strstr(text.data, "in a steady state") != NULL, steady_s);
+        assert_int_equal(strstr(text.data, "as one batch") != NULL, !steady_s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_timeline_keeps_counts_and_latencies_at_any_length),
         cmocka_unit_test(text_stays_text_and_the_data_can_be_read_back),
         cmocka_unit_test(a_table_pools_rounds_and_omits_percentiles_with_too_few_samples),
+        cmocka_unit_test(a_workload_without_results_is_in_the_table_that_was_asked_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
