@@ -53,6 +53,8 @@ bool vitals_get(struct past_log *log, uint64_t chunk, uint64_t end_ms, struct ch
              last = end < log->last_revision ? end : log->last_revision;
     chunk_file_read(log, chunk, vitals_sections(STR("")), out);
     if (chunk * VITALS_CHUNK_REVISIONS + out->head.revisions >= last) return true;
+    /* Reading an unusable file discards it, which begins a new epoch. Nothing from the old one is used then. */
+    if (!out->head.revisions) epoch = chunk_files_epoch();
     return clock_now_ms() < end_ms && vitals_extend(log, last, epoch, NULL, out);
 }
 

@@ -179,9 +179,23 @@ static void erased_and_dropped_values_leave_the_index(void **state)
     free_log(&log);
 }
 
+static void a_damaged_file_is_replaced_by_the_query_that_finds_it(void **state)
+{
+    struct leader_log *l = *state;
+    struct past_log log = write_indexed_log(l);
+    chunk_file_auto struct chunk_file f = {0};
+    scratch_flip(leader_path(l, "past-index/0.vitals"), 20, 1);
+    assert_true(vitals_get(&log, 0, UINT64_MAX, &f));
+    assert_int_equal(leader_count_files(l, "past-index/0.vitals"), 1);
+    free_log(&log);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {leader_story(the_index_saves_reads_and_changes_no_answer),
-                                       leader_story(erased_and_dropped_values_leave_the_index)};
+    const struct CMUnitTest tests[] = {
+        leader_story(the_index_saves_reads_and_changes_no_answer),
+        leader_story(erased_and_dropped_values_leave_the_index),
+        leader_story(a_damaged_file_is_replaced_by_the_query_that_finds_it),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
