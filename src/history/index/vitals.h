@@ -70,7 +70,7 @@ struct vitals_store {
     const char *dir;
     /* vitals_work has dealt with the recent vitals up to `revision`, and with everything up to `complete`. */
     uint64_t revision, complete;
-    uint64_t first_revision, epoch, paused_until_ms;
+    uint64_t first_revision, epoch, paused_until_ms, restart_ms;
     uint64_t busy_since_revision, busy_since_ms, busy_until_ms, warm_until_ms;
     uint64_t seen_revision,
         seen_ms; /* The end of the log at the last call, and the time of that. */

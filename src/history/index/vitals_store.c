@@ -77,16 +77,19 @@ static void vitals_step(struct past_log *log, uint64_t *done, uint64_t goal, boo
     vitals_extend(log, end, chunk_files_epoch(), &(struct texts){0}, &f);
 }
 
-/* Starts over if files were discarded, or have to be. */
+/* Starts over if files were discarded, or have to be. It also does so every ROUND_MS, because someone may have deleted
+ * files, and a failed step is not repeated otherwise. */
 static void vitals_check_files(struct vitals_store *s, struct past_log *log, bool is_low)
 {
+    enum { ROUND_MS = 600000 };
     bool has_moved = s->first_revision != log->first_revision;
     if (is_low || (has_moved && log->first_revision > 1))
         chunk_files_discard(s->dir, 0,
                             is_low ? UINT64_MAX : vitals_chunk_of(log->first_revision - 1), NULL);
-    if (!has_moved && s->epoch == chunk_files_epoch()) return;
+    if (!has_moved && s->epoch == chunk_files_epoch() && s->seen_ms < s->restart_ms) return;
     uint64_t first = vitals_chunk_of(log->first_revision),
              last = vitals_chunk_of(log->last_revision);
+    s->restart_ms = s->seen_ms + ROUND_MS;
     s->epoch = chunk_files_epoch();
     s->first_revision = log->first_revision;
     s->complete = first * VITALS_CHUNK_REVISIONS;

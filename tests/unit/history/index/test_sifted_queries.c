@@ -190,12 +190,24 @@ static void a_damaged_file_is_replaced_by_the_query_that_finds_it(void **state)
     free_log(&log);
 }
 
+static void deleted_texts_return_in_the_next_round(void **state)
+{
+    struct leader_log *l = *state;
+    struct past_log log = write_indexed_log(l);
+    scratch_remove(leader_path(l, "past-index"));
+    past_index_vitals(log.index)->restart_ms = 0;
+    while (vitals_work(&log)) continue;
+    assert_true(first_file_has(&log, "a Needle"));
+    free_log(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         leader_story(the_index_saves_reads_and_changes_no_answer),
         leader_story(erased_and_dropped_values_leave_the_index),
         leader_story(a_damaged_file_is_replaced_by_the_query_that_finds_it),
+        leader_story(deleted_texts_return_in_the_next_round),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
