@@ -2,8 +2,10 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/trace.h"
 #include "history/index/index_groups.h"
 #include "history/index/vitals.h"
+#include "node/host/tree_walk.h"
 #include "store/discard.h"
 
 #include <fcntl.h>
@@ -132,12 +134,29 @@ static int discard_suffix(const char *dir, const char *suffix, uint64_t first, u
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-int chunk_files_discard(const char *dir, uint64_t first, uint64_t last, struct error *err)
+static int discard_locked(const char *dir, uint64_t first, uint64_t last, struct error *err)
 {
-    pthread_mutex_lock(&chunk_files_lock);
     int rc = discard_suffix(dir, ".vitals", first, last, err);
     if (!rc) rc = discard_suffix(dir, ".vitals.tmp", 0, UINT64_MAX, err);
     atomic_fetch_add(&chunk_epoch, 1);
+    return rc;
+}
+
+int chunk_files_discard(const char *dir, uint64_t first, uint64_t last, struct error *err)
+{
+    pthread_mutex_lock(&chunk_files_lock);
+    int rc = discard_locked(dir, first, last, err);
     pthread_mutex_unlock(&chunk_files_lock);
     return rc;
+}
+
+/* The lock is held throughout, or else a new file could be deleted without being overwritten. */
+void index_files_discard(const char *data_dir)
+{
+    mem_auto char *dir = mem_printf("%s/past-index", data_dir);
+    struct error err = {0};
+    pthread_mutex_lock(&chunk_files_lock);
+    (void)discard_locked(dir, 0, UINT64_MAX, NULL); /* The next call reports what remains. */
+    if (tree_erase(dir, &err)) trace_warn("past", "the history index stays: %s", err.text);
+    pthread_mutex_unlock(&chunk_files_lock);
 }

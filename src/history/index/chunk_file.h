@@ -55,3 +55,5 @@ uint64_t chunk_files_epoch(void);
 void chunk_file_write(struct past_log *log, uint64_t chunk, uint64_t epoch, struct chunk_file *f);
 /* Durably deletes and overwrites the files from chunk `first` to `last`. Any thread may call it. */
 int chunk_files_discard(const char *dir, uint64_t first, uint64_t last, struct error *err);
+/* Discards all these files, and deletes the rest of the index in this data directory. Any thread may call it. */
+void index_files_discard(const char *data_dir);

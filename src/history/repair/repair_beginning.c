@@ -4,8 +4,8 @@
 #include "history/repair/repair_internal.h"
 
 #include "base/mem.h"
+#include "history/index/chunk_file.h"
 #include "history/replay/kept_past.h"
-#include "node/host/tree_walk.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -106,10 +106,9 @@ static enum repair_step gap_write(struct repair *r)
     const struct log_range scope = {links[0].record.index, r->segment.scope.last};
     while (below < f->lost_count && f->lost[below].first < scope.first) below++;
     /* The index of the old first revisions would pass for complete. It may be written again during the patch. */
-    mem_auto char *index = mem_printf("%s/past-index", store_dir(r->store));
-    (void)tree_erase(index, NULL);
+    index_files_discard(store_dir(r->store));
     int rc = entries_patch(r, scope, r->segment.generation, &why);
-    (void)tree_erase(index, NULL);
+    index_files_discard(store_dir(r->store));
     if (!rc)
         rc = store_holes_set(r->store, scope, below ? f->lost + below : f->lost,
                              f->lost_count - below, false, &why);

@@ -4,6 +4,7 @@
 #include "base/trace.h"
 #include "history/backup/single/backup_reader.h"
 #include "history/backup/single/backup_writer.h"
+#include "history/index/chunk_file.h"
 #include "node/host/paths.h"
 
 #include <inttypes.h>
@@ -120,12 +121,11 @@ static int rewind_save(struct store *s, const char *dir, struct site_file *f, bo
  * that it can no longer vouch for. */
 static int rewind_cut(struct store *s, const char *dir, struct site_file *f, struct error *err)
 {
-    mem_auto char *index = mem_printf("%s/past-index", dir);
     struct lost_tail tail = {0};
     uint64_t keep = f->rewind_to.index;
     bool cuts_changes = !keep || tail_read(s, keep + 1, &tail, NULL) || tail.last_revision;
     int rc = 0;
-    if (cuts_changes && files_exists(index)) path_remove_tree(index);
+    if (cuts_changes) index_files_discard(dir);
     if (!keep || tail.rewrites_history) rc = store_erased_set(s, 0, err);
     if (!rc) rc = store_rewind(s, keep, err);
     if (rc) return error_wrap(err, rc, "cannot roll the log back to entry %" PRIu64, keep);

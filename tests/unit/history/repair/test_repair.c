@@ -3,6 +3,7 @@
 #include "store/scratch.h"
 
 #include "base/files.h"
+#include "failing_calls.h"
 #include "history/repair/repair.h"
 #include "store/compression/compressor.h"
 #include "store/integrity/scrub.h"
@@ -161,6 +162,27 @@ static void only_the_damaged_entries_are_copied(void **state)
     expect_whole_log(p);
 }
 
+static void a_filled_gap_overwrites_the_texts_of_the_index(void **state)
+{
+    struct pair *p = *state;
+    struct scratch *t = p->own;
+    mem_auto char *dir = mem_printf("%s/past-index", t->dir),
+                  *path = mem_printf("%s/0.vitals", dir),
+                  *first = mem_printf("%s/log/%020d.mdb", t->dir, 1);
+    log_make(t, 1, 1, false);
+    log_make(p->other, 1, 1, false);
+    scratch_close(t);
+    assert_ok(t, files_remove(first, &t->err));
+    assert_ok(t, files_make_dir(dir, &t->err));
+    assert_ok(t, files_update(path, STR("a value"), 0600, &t->err));
+    failing_calls_begin((struct failing_calls){.pattern = "* *.vitals*"});
+    assert_ok(t, repair_from_other(p));
+    failing_calls_end();
+    assert_false(files_exists(dir));
+    assert_calls_in_order("pwrite *", "fdatasync *");
+    expect_whole_log(p);
+}
+
 static void a_copy_from_another_history_is_refused(void **state)
 {
     struct pair *p = *state;
@@ -211,6 +233,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         pair_story(any_damage_is_repaired),
         pair_story(only_the_damaged_entries_are_copied),
+        pair_story(a_filled_gap_overwrites_the_texts_of_the_index),
         pair_story(a_copy_from_another_history_is_refused),
         pair_story(a_lost_end_leaves_a_floor),
         cmocka_unit_test(repairs_in_close_succession_are_one_incident),

@@ -2,6 +2,7 @@
 #include "history/sites/site_fixture.h"
 
 #include "base/files.h"
+#include "failing_calls.h"
 #include "history/sites/site_start.h"
 
 #include <sodium.h>
@@ -90,6 +91,21 @@ static void a_rewind_saves_changes_despite_the_remains_of_an_attempt(void **stat
     rewind_and_expect_backup(t);
 }
 
+static void a_rewind_overwrites_the_texts_of_the_index(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *dir = mem_printf("%s/past-index", t->dir),
+                  *path = mem_printf("%s/0.vitals", dir);
+    fixture_master(t, 1, LAST);
+    assert_ok(t, files_make_dir(dir, &t->err));
+    assert_ok(t, files_update(path, STR("a value"), 0600, &t->err));
+    failing_calls_begin((struct failing_calls){.pattern = "* *.vitals*"});
+    rewind_and_expect_backup(t);
+    failing_calls_end();
+    assert_calls_in_order("pwrite *", "fdatasync *");
+    assert_false(files_exists(dir));
+}
+
 /* Returns the term, type, first revision, time and payload of each entry after the fork, one entry per line. */
 static char *found(struct scratch *t, uint64_t skips_to)
 {
@@ -140,6 +156,7 @@ int main(void)
         story(a_damaged_or_shortened_file_is_refused),
         story(a_rewind_saves_changes_beyond_the_committed_index),
         story(a_rewind_saves_changes_despite_the_remains_of_an_attempt),
+        story(a_rewind_overwrites_the_texts_of_the_index),
         story(the_founding_entry_of_a_switch_never_changes),
         story(the_founding_entries_of_a_promotion_never_change),
     };
