@@ -1,6 +1,7 @@
 #include "history/repair/startable.h"
 
 #include "base/trace.h"
+#include "history/index/chunk_file.h"
 #include "history/repair/loss.h"
 #include "history/repair/repair.h"
 #include "store/keyframe/keyframe.h"
@@ -105,11 +106,16 @@ static int empty_log(struct store *s, struct error *err)
     return rc ? rc : store_end_at(s, 0, err);
 }
 
+/* The history index would keep the values of the entries that are cut off, and pass for that of their successors. It
+ * goes first in case of a crash, and again afterwards because it may be written during the cut. */
 int startable_cut(struct store *s, uint64_t last, struct error *err)
 {
     uint64_t known = 0;
     int rc = last_readable(s, last, &last, err);
-    if (!rc) rc = last ? store_end_at(s, last, err) : empty_log(s, err);
+    if (rc) return rc;
+    index_files_discard(store_dir(s));
+    rc = last ? store_end_at(s, last, err) : empty_log(s, err);
+    index_files_discard(store_dir(s));
     if (!rc) rc = store_holes_set(s, (struct log_range){last + 1, UINT64_MAX}, NULL, 0, false, err);
     if (!rc && !store_backfill_get(s, &known, NULL) && known >= last)
         rc = store_backfill_end(s, err);

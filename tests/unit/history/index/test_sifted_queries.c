@@ -5,6 +5,7 @@
 #include "history/index/vitals.h"
 #include "history/query/devices/devices.h"
 #include "history/query/search/search.h"
+#include "history/repair/startable.h"
 #include "proto/codec/base64.h"
 
 enum { ENTRY_EVENTS = 32, ENTRIES = 2 * VITALS_CHUNK_REVISIONS / ENTRY_EVENTS + 4, FEW = 40 };
@@ -179,6 +180,15 @@ static void erased_and_dropped_values_leave_the_index(void **state)
     free_log(&log);
 }
 
+static void values_that_a_repair_cuts_off_leave_the_index(void **state)
+{
+    struct leader_log *l = *state;
+    struct past_log log = write_indexed_log(l);
+    free_log(&log);
+    assert_ok(l->t, startable_cut(l->t->store, 5, &l->t->err));
+    assert_int_equal(leader_count_files(l, "past-index/*"), 0);
+}
+
 static void a_damaged_file_is_replaced_by_the_query_that_finds_it(void **state)
 {
     struct leader_log *l = *state;
@@ -206,6 +216,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         leader_story(the_index_saves_reads_and_changes_no_answer),
         leader_story(erased_and_dropped_values_leave_the_index),
+        leader_story(values_that_a_repair_cuts_off_leave_the_index),
         leader_story(a_damaged_file_is_replaced_by_the_query_that_finds_it),
         leader_story(deleted_texts_return_in_the_next_round),
     };
