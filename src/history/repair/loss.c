@@ -1,6 +1,7 @@
 /* Says which revisions and objects are lost (loss.h). */
 #include "history/repair/loss.h"
 
+#include "history/index/chunk_file.h"
 #include "history/repair/copy.h"
 #include "history/repair/loss_objects.h"
 #include "raft/wire/wire.h"
@@ -45,6 +46,14 @@ static uint64_t last_revision_of(struct store *s, struct log_range hole)
     const uint64_t revision = keyframe_meta(k)->revision;
     keyframe_close(k);
     return revision;
+}
+
+int loss_discard_texts(struct store *s, struct log_range hole, struct error *err)
+{
+    mem_auto char *dir = mem_printf("%s/past-index", store_dir(s));
+    const uint64_t last = last_revision_of(s, hole);
+    return chunk_files_discard(dir, vitals_chunk_of(loss_revision_before(s, hole.first) + 1),
+                               last ? vitals_chunk_of(last) : UINT64_MAX, err);
 }
 
 static void put_range(struct buf *out, const char *one, const char *many, uint64_t first,

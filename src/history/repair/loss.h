@@ -10,6 +10,8 @@
 
 /* Returns the last revision before this entry that the log or its base keyframe shows. */
 uint64_t loss_revision_before(struct store *s, uint64_t index);
+/* Discards the history index's copies of the values in these entries, because no erasure can name them any more. */
+int loss_discard_texts(struct store *s, struct log_range hole, struct error *err);
 /* Saves the names in the damaged bytes of these entries, before their file is replaced. */
 void loss_keep_names(struct store *s, const struct log_range *holes, size_t count);
 /* Lists those names as far as they fit. */

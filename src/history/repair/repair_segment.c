@@ -54,6 +54,8 @@ static int segment_store(struct repair *r, struct log_range scope, bool is_final
     int rc = rewrites ? entries_patch(r, scope, r->segment.generation, err) : 0;
     if (!rc && rewrites && (f->run_count || !f->lost_count)) report_segment(r, scope.first);
     r->outcome.has_changed_files |= rewrites;
+    for (size_t i = 0; !rc && is_final && i < f->lost_count; i++)
+        rc = loss_discard_texts(r->store, f->lost[i], err);
     return rc ? rc : store_holes_set(r->store, scope, f->lost, f->lost_count, is_final, err);
 }
 

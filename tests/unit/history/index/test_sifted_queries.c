@@ -5,6 +5,7 @@
 #include "history/index/vitals.h"
 #include "history/query/devices/devices.h"
 #include "history/query/search/search.h"
+#include "history/repair/repair.h"
 #include "history/repair/startable.h"
 #include "proto/codec/base64.h"
 
@@ -189,6 +190,29 @@ static void values_that_a_repair_cuts_off_leave_the_index(void **state)
     assert_int_equal(leader_count_files(l, "past-index/*"), 0);
 }
 
+static void the_values_of_lost_entries_leave_the_index(void **state)
+{
+    struct leader_log *l = *state;
+    l->t->options.repairs = true;
+    scratch_reopen(l->t);
+    struct past_log log = write_indexed_log(l);
+    leader_keyframe(l);
+    leader_roll(l);
+    leader_damage(l, "log", 1, "a Needle");
+    store_note_damage(l->t->store, DAMAGE_SEGMENT, 1, &(struct error){0});
+    struct repair *r = repair_new(l->t->store);
+    repair_begin(r, &(struct repair_situation){.now_ms = 1, .voters = 1});
+    while (repair_run(r) != REPAIR_DONE) continue;
+    repair_free(r);
+    assert_true(store_lost_until(l->t->store));
+    assert_false(first_file_has(&log, "a Needle"));
+    while (vitals_work(&log)) continue;
+    assert_false(first_file_has(&log, "a Needle"));
+    assert_int_equal(leader_count_files(l, "past-index/1.vitals"), 1);
+    buf_free(&log.left_out);
+    free_log(&log);
+}
+
 static void a_damaged_file_is_replaced_by_the_query_that_finds_it(void **state)
 {
     struct leader_log *l = *state;
@@ -217,6 +241,7 @@ int main(void)
         leader_story(the_index_saves_reads_and_changes_no_answer),
         leader_story(erased_and_dropped_values_leave_the_index),
         leader_story(values_that_a_repair_cuts_off_leave_the_index),
+        leader_story(the_values_of_lost_entries_leave_the_index),
         leader_story(a_damaged_file_is_replaced_by_the_query_that_finds_it),
         leader_story(deleted_texts_return_in_the_next_round),
     };
