@@ -18,6 +18,16 @@ void store_lend_reserve(struct store *s, bool is_lent);
 MUST_CHECK int store_check_drop_room(struct store *s, uint64_t index, uint64_t written_bytes,
                                      uint64_t freed_bytes, struct error *err);
 
+/* The history index can be rebuilt, so it takes only space that nothing else needs. It may grow while three times the
+ * reserve is free, which is far more than any of its files. */
+bool store_index_may_grow(struct store *s);
+/* Returns the size from which the index has to be deleted, or 0 if it may stay. Any index has to go shortly before the
+ * disk is low, because a master then rejects writes and may delete keyframes and history. */
+uint64_t store_take_shortage(struct store *s);
+/* Makes the index leave this much more free until the store is closed. An index that had to go has shown that its
+ * space is needed, and would otherwise be rebuilt and deleted over and over. */
+void store_widen_index_margin(struct store *s, uint64_t bytes);
+
 /* A rewrite copies one file at a time, without compression. These functions return the sizes of such copies. */
 struct segment_extent {
     uint64_t first, bytes; /* Both are 0 if the log starts after the entry. */

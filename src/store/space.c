@@ -66,6 +66,24 @@ int store_check_room(struct store *s, uint64_t bytes, const char *purpose, struc
                      room_mib(bytes));
 }
 
+bool store_index_may_grow(struct store *s)
+{
+    uint64_t left, all;
+    return !space_read(s->dir, &left, &all) || !all ||
+           left >= 3 * space_limit(all) + s->index_margin;
+}
+
+uint64_t store_take_shortage(struct store *s)
+{
+    uint64_t left, all;
+    return space_read(s->dir, &left, &all) && left < space_limit(all) * 3 / 2 ? 1 : 0;
+}
+
+void store_widen_index_margin(struct store *s, uint64_t bytes)
+{
+    s->index_margin += bytes;
+}
+
 /* Compression takes at most half of the result. It frees space, so it may use the reserve once that is in use. */
 uint64_t space_free_bytes(const struct store *s)
 {

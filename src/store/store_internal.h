@@ -86,7 +86,8 @@ struct store {
     struct hard_state hard_state;
     _Atomic uint64_t committed;
     _Atomic bool ballast_spent;
-    atomic_bool reserve_is_lent; /* See store_lend_reserve. */
+    atomic_bool reserve_is_lent;   /* See store_lend_reserve. */
+    _Atomic uint64_t index_margin; /* See store_widen_index_margin. */
     bool failed; /* An earlier commit failed permanently. Only the writer uses this field. */
 
     /* Guards evidence_sequence, evidence_version and the file of stale-disk evidence. */

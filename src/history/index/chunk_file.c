@@ -7,6 +7,7 @@
 #include "history/index/vitals.h"
 #include "node/host/tree_walk.h"
 #include "store/discard.h"
+#include "store/room.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -105,7 +106,7 @@ uint64_t chunk_files_epoch(void)
 
 void chunk_file_write(struct past_log *log, uint64_t chunk, uint64_t epoch, struct chunk_file *f)
 {
-    if (!log->index || store_usage(log->store).low) return;
+    if (!log->index || !store_index_may_grow(log->store)) return;
     mem_auto char *path = chunk_path(log, chunk);
     buf_auto struct buf all = BUF_INIT;
     f->head.checksum = chunk_checksum(log, chunk, &f->head);

@@ -9,7 +9,9 @@
 #include "history/index/index_postings.h"
 #include "history/index/index_reader.h"
 #include "history/index/vitals.h"
+#include "node/host/fs_usage.h"
 #include "store/repair.h"
+#include "store/room.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -38,7 +40,7 @@ struct past_index {
     uint64_t generation;     /* The value of store_generation at that time. */
     struct postings head;
     uint64_t head_revision; /* The revision up to which the last part is indexed. */
-    bool given_up;          /* Set if disk space is low or writing a file has failed. */
+    bool given_up;          /* Set from a failure to write a file until the next work. */
     struct found found[FOUND_KEPT];
     struct index_groups *groups;
     struct index_reader reader;
@@ -159,19 +161,18 @@ static void write_part(struct past_index *x, struct past_log *log, struct index_
     p->sorted = p->blocks = 0; /* Writing the file reordered the postings. */
 }
 
-/* Deletes all index files, because the log needs the disk space more. */
-static void give_up_files(struct past_index *x, const struct past_log *log)
+void past_index_give_way(struct past_index *x, struct past_log *log)
 {
-    struct index_place place = place_of(x, log);
-    for (size_t i = 0; i < x->count; i++) {
-        uint64_t number = x->parts[i].number;
-        mem_auto char *path = index_part_path(&place, number);
-        index_groups_remove(x->groups, &place, number / GROUP_PARTS);
-        if (x->parts[i].has_file) files_remove(path, NULL);
-        x->parts[i].has_file = false;
-    }
+    struct fs_usage size;
+    uint64_t shortage = store_take_shortage(log->store);
+    if (!shortage || !fs_measure_tree(x->dir, false, &size) || size.used < shortage) return;
+    trace_warn("past", "deleting the history index, because its disk space is needed");
+    index_reader_clear(&x->reader);
+    index_files_discard(store_dir(log->store));
+    /* The margin must not grow with each attempt if the files cannot be deleted. */
+    if (!files_exists(x->dir)) store_widen_index_margin(log->store, size.used);
+    for (size_t i = 0; i < x->count; i++) x->parts[i].has_file = false;
     memset(x->found, 0, sizeof x->found);
-    x->given_up = true;
 }
 
 /* Returns the position of the first part with at least this number, or x->count if there is none. */
@@ -225,7 +226,7 @@ void past_index_follow(struct past_index *x, struct past_log *log)
             last->unreadable = true;
         remove_outdated(x, log, &x->head);
         if (!last->unreadable && !last->has_file && part_is_whole(log, last->number) &&
-            !x->given_up)
+            !x->given_up && store_index_may_grow(log->store))
             write_part(x, log, last, &x->head);
     }
     if (!same || log->last_revision > part_last_revision(last->number)) list_parts(x, log);
@@ -270,10 +271,9 @@ static bool write_group(struct past_index *x, struct past_log *log)
 
 bool past_index_work(struct past_index *x, struct past_log *log)
 {
-    bool low = store_usage(log->store).low;
-    if (low && !x->given_up) give_up_files(x, log);
-    x->given_up = low;
-    for (size_t i = x->count; i-- > 0 && !low;) {
+    x->given_up = false;
+    if (!store_index_may_grow(log->store)) return false;
+    for (size_t i = x->count; i-- > 0;) {
         struct index_part *part = &x->parts[i];
         if (part->has_file || part->unreadable || !part_is_whole(log, part->number)) continue;
         struct postings p = {.block = part->number * PART_BLOCKS, .callers.store = log->store};
@@ -285,7 +285,7 @@ bool past_index_work(struct past_index *x, struct past_log *log)
         mem_free(p.items);
         return part->has_file || part->unreadable;
     }
-    return !low && write_group(x, log);
+    return write_group(x, log);
 }
 
 /* --- looking up --- */

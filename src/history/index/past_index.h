@@ -6,8 +6,7 @@
  * always returned, so queries are correct without the index, only slower.
  *
  * The log is indexed in parts of 131,072 revisions, each in a file (index_file.h) of about 1 MB. The newest part stays
- * in memory until it is complete. When the disk is full, all index files are deleted. Only one thread may use the
- * index. */
+ * in memory until it is complete. Only one thread may use the index. */
 #pragma once
 
 #include "history/index/index_file.h"
@@ -97,6 +96,7 @@ struct past_index *past_index_new(const char *dir);
 void past_index_free(struct past_index *x);
 /* Indexes the entries that were appended since the last call. Every query starts with this call. */
 void past_index_follow(struct past_index *x, struct past_log *log);
-/* Writes one missing index file, and returns whether there may be more to write. If disk space is low, it deletes all
- * index files instead and returns false. */
+/* Writes one missing index file, and returns whether there may be more to write. */
 bool past_index_work(struct past_index *x, struct past_log *log);
+/* Deletes all files of the index, including vitals and summaries, if their space is needed (store/room.h). */
+void past_index_give_way(struct past_index *x, struct past_log *log);

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "history/index/texts.h"
 #include "history/index/vitals.h"
+#include "store/room.h"
 
 /* A file may lag behind by LAG_REVISIONS, which each query computes. The RECENT_CHUNKS are written first. */
 enum { LAG_REVISIONS = 512, RECENT_CHUNKS = 128, STEP_MS = 150, COSTLY_PAUSE_MS = 600000 };
@@ -79,13 +80,12 @@ static void vitals_step(struct past_log *log, uint64_t *done, uint64_t goal, boo
 
 /* Starts over if files were discarded, or have to be. It also does so every ROUND_MS, because someone may have deleted
  * files, and a failed step is not repeated otherwise. */
-static void vitals_check_files(struct vitals_store *s, struct past_log *log, bool is_low)
+static void vitals_check_files(struct vitals_store *s, struct past_log *log)
 {
     enum { ROUND_MS = 600000 };
     bool has_moved = s->first_revision != log->first_revision;
-    if (is_low || (has_moved && log->first_revision > 1))
-        chunk_files_discard(s->dir, 0,
-                            is_low ? UINT64_MAX : vitals_chunk_of(log->first_revision - 1), NULL);
+    if (has_moved && log->first_revision > 1)
+        chunk_files_discard(s->dir, 0, vitals_chunk_of(log->first_revision - 1), NULL);
     if (!has_moved && s->epoch == chunk_files_epoch() && s->seen_ms < s->restart_ms) return;
     uint64_t first = vitals_chunk_of(log->first_revision),
              last = vitals_chunk_of(log->last_revision);
@@ -103,7 +103,6 @@ static bool vitals_catch_up(struct vitals_store *s, struct past_log *log)
     uint64_t began_ms = clock_now_ms(), passed_ms = began_ms - s->seen_ms,
              goal = log->last_revision;
     uint64_t added = s->seen_revision && goal > s->seen_revision ? goal - s->seen_revision : 0;
-    bool is_low = store_usage(log->store).low;
     if (added > passed_ms / BUSY_MS_PER_REVISION) s->busy_until_ms = began_ms + BUSY_MS;
     bool is_busy = began_ms < s->busy_until_ms;
     if (!is_busy) s->busy_since_ms = began_ms;
@@ -111,9 +110,9 @@ static bool vitals_catch_up(struct vitals_store *s, struct past_log *log)
     s->seen_revision = goal;
     s->seen_ms = began_ms;
     if (!log->first_revision || goal < VITALS_CHUNK_REVISIONS) return false;
-    vitals_check_files(s, log, is_low);
-    if (is_low || added > LAG_REVISIONS + passed_ms * BURST_REVISIONS_PER_MS ||
-        began_ms < s->paused_until_ms)
+    vitals_check_files(s, log);
+    if (!store_index_may_grow(log->store) ||
+        added > LAG_REVISIONS + passed_ms * BURST_REVISIONS_PER_MS || began_ms < s->paused_until_ms)
         return false;
     uint64_t busy_ms = began_ms - s->busy_since_ms;
     bool with_texts =

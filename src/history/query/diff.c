@@ -14,6 +14,7 @@
 #include "proto/log/recording.h"
 #include "proto/record/record.h"
 #include "proto/schema/kind_holds.h"
+#include "store/room.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -296,9 +297,11 @@ static int diff_choose_page(struct diff *d, struct summaries *page)
                                        .ctx = d,
                                        .crowded = OBJECTS_MAX + 1,
                                        .spared = SUMMARY_BY_PERSON};
-    /* The index finds a part of the cluster sooner than all of it is summarized. */
+    /* The index finds a part of the cluster sooner than all of it is summarized. Summaries that cannot be
+     * written would be missing again when the page is read. */
+    bool makes_all = !f->kind && !f->ns.n && !f->name.n && store_index_may_grow(f->log->store);
     int rc = summaries_read(&d->candidates, f->log, f->since - 1, f->until,
-                            f->kind || f->ns.n || f->name.n ? MISSING_SPANS : UINT64_MAX);
+                            makes_all ? UINT64_MAX : MISSING_SPANS);
     if (rc) return rc;
     mem_auto struct summary **sorted = summaries_sorted(&d->candidates);
     size_t first = 0, count = 0;

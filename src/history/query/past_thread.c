@@ -60,6 +60,7 @@ static void *thread_main(void *arg)
     for (;;) {
         struct past_task *t = take(p, wait_ms);
         if (t) run_guarded(p, t);
+        past_index_give_way(p->log.index, &p->log);
         bool is_readable = t || !past_log_refresh(&p->log, NULL);
         bool lacks_vitals = is_readable && vitals_work(&p->log);
         if (t || !is_readable) log_documents_clear(&p->log.documents);

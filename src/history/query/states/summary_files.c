@@ -9,6 +9,7 @@
 #include "proto/log/recording.h"
 #include "store/blocks/block_file.h"
 #include "store/repair.h"
+#include "store/room.h"
 
 #include <inttypes.h>
 #include <raft.h>
@@ -124,7 +125,7 @@ static void summary_file_write(struct summaries *t, const struct past_log *log,
 
                                            .free_bytes = usage.disk_free_bytes};
     struct block_writer *w = NULL;
-    if (usage.low || files_make_dir(dir, NULL)) return;
+    if (!store_index_may_grow(log->store) || files_make_dir(dir, NULL)) return;
     if (summary_trailer(log, type, span, log->last_index, &options.summary)) return;
     if (block_writer_open(&options, &w, NULL) || summary_file_fill(w, t) || rename(temporary, path))
         files_remove(temporary, NULL);
@@ -357,15 +358,17 @@ bool summaries_work(struct summary_progress *p, struct past_log *log)
         p->seen_ms = now_ms;
     }
     if (log->last_revision < SUMMARY_SPAN) return false;
-    bool is_low = store_usage(log->store).low;
-    if (is_low || now_ms >= p->restart_ms || p->base_revision != log->base_revision) {
-        summary_remove_before(log, is_low ? UINT64_MAX : first);
+    if (now_ms >= p->restart_ms || p->base_revision != log->base_revision) {
+        summary_remove_before(log, first);
         p->done = first * SUMMARY_SPAN;
         p->base_revision = log->base_revision;
         p->restart_ms = now_ms + ROUND_MS;
     }
-    while (!is_low &&
-           p->done + (uint64_t)(p->is_burst ? BURST_SPANS : 1) * SUMMARY_SPAN <=
+    if (!store_index_may_grow(log->store)) {
+        p->done = first * SUMMARY_SPAN; /* The files may have had to give way. */
+        return false;
+    }
+    while (p->done + (uint64_t)(p->is_burst ? BURST_SPANS : 1) * SUMMARY_SPAN <=
                log->last_revision &&
            summary_log_is_whole(log)) {
         if (clock_now_ms() > now_ms + TURN_MS) return true;

@@ -50,5 +50,5 @@ struct summary_progress { /* A zeroed struct is ready for use. */
     uint64_t seen_revision, seen_ms;
     bool is_burst;
 };
-/* Writes some missing files, and returns whether there may be more to write. It deletes them all on a full disk. */
+/* Writes some missing files, and returns whether there may be more to write. */
 bool summaries_work(struct summary_progress *p, struct past_log *log);
