@@ -22,7 +22,8 @@ MUST_CHECK int store_check_drop_room(struct store *s, uint64_t index, uint64_t w
  * reserve is free, which is far more than any of its files. */
 bool store_index_may_grow(struct store *s);
 /* Returns the size from which the index has to be deleted, or 0 if it may stay. Any index has to go shortly before the
- * disk is low, because a master then rejects writes and may delete keyframes and history. */
+ * disk is low, because a master then rejects writes and may delete keyframes and history. Otherwise, this is
+ * what store_check_room has last lacked since the previous call. */
 uint64_t store_take_shortage(struct store *s);
 /* Makes the index leave this much more free until the store is closed. An index that had to go has shown that its
  * space is needed, and would otherwise be rebuilt and deleted over and over. */

@@ -61,6 +61,7 @@ int store_check_room(struct store *s, uint64_t bytes, const char *purpose, struc
     uint64_t room =
         store_room(disk.disk_free_bytes + space_loan(s, disk.disk_bytes), disk.disk_bytes);
     if (bytes <= room) return 0;
+    s->shortage = bytes - room;
     return error_set(err, E_FULL,
                      "not enough disk space to %s, which needs %llu MiB above the reserve", purpose,
                      room_mib(bytes));
@@ -75,8 +76,8 @@ bool store_index_may_grow(struct store *s)
 
 uint64_t store_take_shortage(struct store *s)
 {
-    uint64_t left, all;
-    return space_read(s->dir, &left, &all) && left < space_limit(all) * 3 / 2 ? 1 : 0;
+    uint64_t left, all, shortage = atomic_exchange(&s->shortage, 0);
+    return space_read(s->dir, &left, &all) && left < space_limit(all) * 3 / 2 ? 1 : shortage;
 }
 
 void store_widen_index_margin(struct store *s, uint64_t bytes)

@@ -88,6 +88,7 @@ struct store {
     _Atomic bool ballast_spent;
     atomic_bool reserve_is_lent;   /* See store_lend_reserve. */
     _Atomic uint64_t index_margin; /* See store_widen_index_margin. */
+    _Atomic uint64_t shortage;     /* What the last refusal of store_check_room lacked. */
     bool failed; /* An earlier commit failed permanently. Only the writer uses this field. */
 
     /* Guards evidence_sequence, evidence_version and the file of stale-disk evidence. */

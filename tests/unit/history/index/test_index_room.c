@@ -3,6 +3,7 @@
 
 #include "history/index/vitals.h"
 #include "history/query/states/summary_files.h"
+#include "store/room.h"
 
 #include <sys/statvfs.h>
 
@@ -96,6 +97,19 @@ static void the_index_gives_way_to_the_log_and_stays_away(void **state)
     assert_int_equal(settle(AMPLE), whole);
 }
 
+static void the_index_gives_way_to_a_rewrite_if_that_helps(void **state)
+{
+    struct leader_log *l = *state;
+    write_log(l);
+    uint64_t whole = settle(AMPLE), tight = whole + 2 * RESERVE;
+    assert_int_equal(settle(tight), whole);
+    assert_int_equal(store_check_room(l->t->store, tight, "erase", NULL), E_FULL);
+    assert_int_equal(settle(tight), whole);
+    assert_int_equal(store_check_room(l->t->store, whole, "erase", NULL), E_FULL);
+    assert_int_equal(settle(tight), 0);
+    assert_ok(l->t, store_check_room(l->t->store, whole, "erase", &l->t->err));
+}
+
 #define disk_story(name) cmocka_unit_test_setup_teardown(name, leader_setup, disk_teardown)
 
 int main(void)
@@ -103,6 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         disk_story(the_index_stops_well_above_the_reserve),
         disk_story(the_index_gives_way_to_the_log_and_stays_away),
+        disk_story(the_index_gives_way_to_a_rewrite_if_that_helps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
