@@ -1,5 +1,6 @@
 /* Input: a search text, a newline, and a JSON object. The object is also parsed as an audit event, and the whole input
- * as the query parameter `except` and as a section of the index's texts. */
+ * as the query parameter `except` and as a section and a file of the index's texts. */
+#include "base/files.h"
 #include "history/index/texts.h"
 #include "history/query/exceptions.h"
 #include "history/query/search/value_match.h"
@@ -7,6 +8,8 @@
 #include "proto/codec/json.h"
 
 #include <assert.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -38,11 +41,34 @@ static void check_texts(struct str section)
             assert(t.p <= c.p && c.p <= c.end);
 }
 
+/* The checksums are corrected, because hardly any input would get past them. */
+static void check_chunk_file(struct str file, struct chunk_sections s)
+{
+    chunk_file_auto struct chunk_file f = {0};
+    buf_auto struct buf plain = BUF_INIT;
+    if (file.n < sizeof f.head) return;
+    memcpy(&f.head, file.p, sizeof f.head);
+    const uint32_t *at = f.head.packed;
+    for (unsigned i = s.first; i < s.end; i++)
+        if (at[i] <= at[i + 1] && at[i + 1] <= file.n - sizeof f.head)
+            f.head.crc[i] = crc32c(0, file.p + sizeof f.head + at[i], at[i + 1] - at[i]);
+    int fd = memfd_create("chunk", MFD_CLOEXEC);
+    if (fd < 0) return;
+    if (!files_write_at(fd, file.p, file.n, 0) && chunk_read_sections(fd, s, &f) &&
+        chunk_file_unpack(&f, s, &plain)) {
+        assert(plain.len == f.head.plain[s.end] - f.head.plain[s.first]);
+        if (plain.len) check_texts(buf_str(&plain));
+    }
+    close(fd);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str rest = {(const char *)data, size}, sought;
     buf_auto struct buf packed = BUF_INIT, words = BUF_INIT;
     if (size) check_texts(rest);
+    check_chunk_file(rest, (struct chunk_sections){0, CHUNK_SECTIONS});
+    check_chunk_file(rest, (struct chunk_sections){CHUNK_BUCKETS, CHUNK_BUCKETS + 1});
     if (size) check_exceptions(rest);
     if (!size || !str_split(&rest, '\n', &sought) || sought.n < SOUGHT_MIN || !rest.n) return 0;
     struct value_matcher m = value_matcher_new(sought);

@@ -68,7 +68,7 @@ static uint64_t chunk_checksum(const struct past_log *log, uint64_t chunk,
                                 seed + (start << 8) + VITALS_FORMAT);
 }
 
-static bool chunk_read_sections(int fd, struct chunk_sections s, struct chunk_file *f)
+bool chunk_read_sections(int fd, struct chunk_sections s, struct chunk_file *f)
 {
     const uint32_t *at = f->head.packed, *plain = f->head.plain;
     for (int i = 1; i <= CHUNK_SECTIONS; i++)

@@ -45,6 +45,8 @@ void chunk_file_pack(struct chunk_file *f, struct buf sections[CHUNK_SECTIONS]);
 /* Replaces the content of `out` with sections that `f` holds. */
 MUST_CHECK bool chunk_file_unpack(const struct chunk_file *f, struct chunk_sections s,
                                   struct buf *out);
+/* Reads and checks sections of the open file whose head `f` has. */
+MUST_CHECK bool chunk_read_sections(int fd, struct chunk_sections s, struct chunk_file *f);
 /* Reads sections into an empty `f`, which stays empty if the file is missing or damaged. */
 void chunk_file_read(struct past_log *log, uint64_t chunk, struct chunk_sections s,
                      struct chunk_file *f);
