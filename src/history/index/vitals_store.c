@@ -15,8 +15,9 @@ enum {
     BUSY_MS = 4000,
     LONG_BUSY_MS = 120000
 };
-/* Texts double the cost of a chunk, so they keep waiting while the average load is above this. */
-enum { TEXTS_REVISIONS_PER_MS = 2 };
+/* Texts double the cost of a chunk, so they keep waiting while the average load is above this. Their pass computes
+ * the vitals again, so the newest HEAVY_CHUNKS then wait for it, which costs a diagnosis at most about a second. */
+enum { TEXTS_REVISIONS_PER_MS = 2, HEAVY_CHUNKS = 8 };
 /* Finding the bases of deltas again would cost more than the texts do, so a busy master keeps them this long. */
 enum { WARM_MS = 12000 };
 
@@ -115,11 +116,12 @@ static bool vitals_catch_up(struct vitals_store *s, struct past_log *log)
         added > LAG_REVISIONS + passed_ms * BURST_REVISIONS_PER_MS || began_ms < s->paused_until_ms)
         return false;
     uint64_t busy_ms = began_ms - s->busy_since_ms;
-    bool with_texts =
-        !is_busy || (busy_ms > LONG_BUSY_MS &&
-                     goal < s->busy_since_revision + busy_ms * TEXTS_REVISIONS_PER_MS);
+    bool is_heavy = goal > s->busy_since_revision + busy_ms * TEXTS_REVISIONS_PER_MS;
+    bool with_texts = !is_busy || (busy_ms > LONG_BUSY_MS && !is_heavy);
     uint64_t whole = goal - goal % VITALS_CHUNK_REVISIONS, text_goal = with_texts ? whole : 0;
     if (is_busy || s->revision + LAG_REVISIONS > goal) goal = whole;
+    uint64_t lag = is_heavy ? HEAVY_CHUNKS * VITALS_CHUNK_REVISIONS : 0;
+    goal = goal > lag ? goal - lag : 0;
     if (s->revision >= goal && s->complete >= text_goal) return false;
     if (is_busy && with_texts) s->warm_until_ms = began_ms + WARM_MS;
     while (s->revision < goal || s->complete < text_goal) {

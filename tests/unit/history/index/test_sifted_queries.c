@@ -1,6 +1,7 @@
 /* With the index, queries give the same answers and read only the entries that those need. */
 #include "history/leader_log.h"
 
+#include "base/clock.h"
 #include "history/index/entry_cache.h"
 #include "history/index/vitals.h"
 #include "history/query/devices/devices.h"
@@ -235,6 +236,23 @@ static void deleted_texts_return_in_the_next_round(void **state)
     free_log(&log);
 }
 
+static void under_heavy_load_the_newest_chunks_wait_for_their_texts(void **state)
+{
+    struct leader_log *l = *state;
+    struct past_log log = write_indexed_log(l);
+    struct vitals_store *s = past_index_vitals(log.index);
+    assert_ok(l->t, chunk_files_discard(s->dir, 0, UINT64_MAX, &l->t->err));
+    s->busy_since_revision = 0;
+    s->busy_since_ms = clock_now_ms();
+    s->busy_until_ms = UINT64_MAX;
+    vitals_work(&log);
+    assert_int_equal(leader_count_files(l, "past-index/*.vitals"), 0);
+    s->busy_until_ms = 0;
+    while (vitals_work(&log)) continue;
+    assert_true(first_file_has(&log, "a Needle"));
+    free_log(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -244,6 +262,7 @@ int main(void)
         leader_story(the_values_of_lost_entries_leave_the_index),
         leader_story(a_damaged_file_is_replaced_by_the_query_that_finds_it),
         leader_story(deleted_texts_return_in_the_next_round),
+        leader_story(under_heavy_load_the_newest_chunks_wait_for_their_texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
