@@ -78,7 +78,7 @@ static void close_log(struct past_log *log)
     attributions_clear(&log->attributions);
     buf_free(&log->left_out);
 }
-#define log_auto __attribute__((cleanup(close_log)))
+#define log_auto __attribute__((cleanup(close_log), unused))
 
 static void expect_same_version(struct object *found, struct object *expected)
 {
