@@ -65,6 +65,8 @@ class Incident(ClusterTest):
         cls.kubectl_as("mallory", "delete", "namespace", "old", "--wait=false")
         cls.kubectl_as("dave", "apply", "-f", "-", stdin=SHOP)
         cls.wait_for_endpoints(2)
+        # The endpoints can be published before the Deployment's last status, which must not count as a change.
+        cls.kubectl_as("dave", "-n", "payments", "rollout", "status", "deployment/web")
         cls.calm = c.status(c.entry)["revision"]
         cls.patch_as("carol", "configmap/web-config", {"data": {"url": "http://bd:5432"}})
         cls.patch_as("dave", "secret/db", {"stringData": {"password": "second"}})
