@@ -54,14 +54,15 @@ static void master_get(struct stale_source *s, const struct kind *kind, const ch
     if (o) put_current(o, out);
 }
 
-static void master_diagnose(struct stale_source *s, struct buf *out)
+static void master_diagnose(struct stale_source *s, const char *ns, struct buf *out)
 {
     struct master_source *m = container_of(s, struct master_source, source);
     const struct past_question *q = m->current.q;
     struct past_log *log = m->current.log;
     char since[] = "1s", limit[] = "100";
+    mem_auto char *scope = *ns ? mem_strdup(ns) : NULL;
     struct past_question inner = {
-        .params = {.ns = log->confined_ns ? q->params.ns : NULL, .since = since, .limit = limit},
+        .params = {.ns = log->confined_ns ? q->params.ns : scope, .since = since, .limit = limit},
         .reader = q->reader,
         .hides_secrets = true,
         .now_ms = q->now_ms,

@@ -7,6 +7,9 @@
 #include "kube/apply/difference.h"
 #include "kube/references/references.h"
 
+/* Diagnosing a namespace costs far less than the whole cluster, so only the last diagnosis is of all of them. */
+enum { STALE_DIAGNOSES_MAX = 4 };
+
 struct stale_search {
     const struct undo_steps *steps;
     struct stale_source *source;
@@ -18,8 +21,12 @@ struct stale_search {
     /* The steps that can affect pods without being named by them, followed by NULL. */
     const struct undo_step **ambient;
     struct stale_mutator *mutators;
-    struct buf diagnosis;
-    bool is_diagnosed, incomplete;
+    struct stale_diagnosis {
+        const char *ns; /* It is empty for the whole cluster. */
+        struct buf response;
+    } diagnoses[STALE_DIAGNOSES_MAX];
+    size_t diagnosis_count;
+    bool incomplete;
     struct record_list *out;
 };
 

@@ -112,15 +112,24 @@ static void check_causes(struct candidate *c, struct mp symptom, bool likely)
     }
 }
 
+static const struct buf *diagnosis_of(struct stale_search *s, struct str ns)
+{
+    struct stale_diagnosis *d = s->diagnoses;
+    for (; d < s->diagnoses + s->diagnosis_count; d++)
+        if (!*d->ns || str_is(ns, d->ns)) return &d->response;
+    d->ns = ++s->diagnosis_count < STALE_DIAGNOSES_MAX ? arena_text(s->memory, ns) : "";
+    s->source->diagnose(s->source, d->ns, &d->response);
+    return &d->response;
+}
+
 /* The diagnosis is expensive, so it runs only when an object that may be failing has no strong evidence. */
 static void check_diagnosis(struct candidate *c)
 {
     struct stale_search *s = c->search;
     if ((c->cause && !c->optional) || !s->source->diagnose) return;
-    if (!s->is_diagnosed) s->source->diagnose(s->source, &s->diagnosis);
-    s->is_diagnosed = true;
-    struct mp diagnosis = mp_read_buf(&s->diagnosis);
-    s->incomplete |= !s->diagnosis.len || mp_bool(mp_get(diagnosis, "incomplete"), false) ||
+    const struct buf *response = diagnosis_of(s, c->ns);
+    struct mp diagnosis = mp_whole(response->data, response->len);
+    s->incomplete |= !response->len || mp_bool(mp_get(diagnosis, "incomplete"), false) ||
                      mp_i64(mp_get(diagnosis, "more"), 0);
     for (int likely = 1; likely >= 0; likely--)
         stale_each(it, diagnosis, "items")
@@ -419,7 +428,7 @@ bool stale_find(const struct undo_steps *steps, struct stale_source *source,
     map_free(&s.by_uid);
     map_free(&s.by_revision);
     map_free(&s.controllers);
-    buf_free(&s.diagnosis);
+    while (s.diagnosis_count) buf_free(&s.diagnoses[--s.diagnosis_count].response);
     arena_free(s.memory);
     return !s.incomplete;
 }

@@ -21,7 +21,7 @@ struct stale_source {
     void (*get)(struct stale_source *s, const struct kind *kind, const char *ns, const char *name,
                 struct buf *out);
     /* Appends the response of what-broke, or nothing if that fails. This callback may be NULL. */
-    void (*diagnose)(struct stale_source *s, struct buf *out);
+    void (*diagnose)(struct stale_source *s, const char *ns, struct buf *out);
 };
 
 /* Adds the items of a plan's `staleObjects` (docs/reference/undo.md). Returns false if some could not be checked. */

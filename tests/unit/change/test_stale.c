@@ -157,9 +157,9 @@ static void the_namespace_of_the_change_is_searched_first(void **state)
     buf_free(&c.pod);
 }
 
-static void small_diagnose(struct stale_source *s, struct buf *out)
+static void small_diagnose(struct stale_source *s, const char *ns, struct buf *out)
 {
-    (void)s;
+    (void)s, (void)ns;
     parse("{items: [{resource: pods, name: p, podCount: 1, likely: [{revision: 10}]}]}", out);
 }
 
@@ -190,6 +190,60 @@ static void a_starting_pod_without_a_trace_goes_only_if_the_diagnosis_agrees(voi
     }
 }
 
+struct failing_cluster {
+    struct stale_source source;
+    const char *namespaces; /* Each letter is the namespace of a pod that is not ready. */
+    struct buf diagnosed;
+};
+
+static bool failing_each(struct stale_source *s, const struct kind *kind, const char *ns,
+                         uint64_t after, void (*fn)(void *ctx, struct mp object), void *ctx)
+{
+    (void)after;
+    const struct failing_cluster *c = container_of(s, struct failing_cluster, source);
+    for (const char *letter = c->namespaces; kind == kind_pod && !*ns && *letter; letter++) {
+        buf_auto struct buf pod = BUF_INIT;
+        mem_auto char *yaml =
+            mem_printf("{createdRevision: 11, metadata: {name: p, namespace: %c}}", *letter);
+        fn(ctx, parse(yaml, &pod));
+    }
+    return true;
+}
+
+static void failing_diagnose(struct stale_source *s, const char *ns, struct buf *out)
+{
+    buf_puts(&container_of(s, struct failing_cluster, source)->diagnosed, *ns ? ns : "*");
+    mem_auto char *yaml = mem_printf("{items: [{resource: pods, namespace: %s, name: p, podCount: "
+                                     "1, likely: [{revision: 10}]}]}",
+                                     *ns ? ns : "e");
+    parse(yaml, out);
+}
+
+static void only_the_namespaces_of_failing_pods_are_diagnosed_unless_they_are_many(void **state)
+{
+    static const struct {
+        const char *namespaces, *diagnosed;
+        uint32_t stale;
+    } cases[] = {{"aba", "ab", 3}, {"abcdea", "abc*", 5}};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        buf_auto struct buf plan = BUF_INIT;
+        record_list_auto struct record_list found = {0};
+        struct failing_cluster c = {.source = {failing_each, small_get, failing_diagnose},
+                                    .namespaces = cases[i].namespaces};
+        struct undo_steps steps;
+        parse("{items: [{action: change, resource: services, namespace: db, name: a, "
+              "revisions: [10], now: {spec: {}}, wanted: {spec: {}}}]}",
+              &plan);
+        undo_steps_make(&steps, mp_read_buf(&plan));
+        assert_true(stale_find(&steps, &c.source, &found));
+        assert_string_equal(c.diagnosed.data, cases[i].diagnosed);
+        assert_int_equal(found.count, cases[i].stale);
+        undo_steps_free(&steps);
+        buf_free(&c.diagnosed);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +251,7 @@ int main(void)
         cmocka_unit_test(a_webhook_counts_only_for_the_pods_that_it_treats_differently),
         cmocka_unit_test(the_namespace_of_the_change_is_searched_first),
         cmocka_unit_test(a_starting_pod_without_a_trace_goes_only_if_the_diagnosis_agrees),
+        cmocka_unit_test(only_the_namespaces_of_failing_pods_are_diagnosed_unless_they_are_many),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
