@@ -269,12 +269,12 @@ static void screening_conclude(struct screening *s, const struct screened *known
     }
 }
 
-/* Judges by the first chunks of a pass. */
+/* Judges by the first chunks of a pass. Reading what the pass picks takes about as long again. */
 static bool would_be_late(const struct window *w, size_t done, uint64_t began_ms)
 {
     size_t count = w->screening->chunk_count;
     return count > USUAL_CHUNKS && done == USUAL_CHUNKS / 2 &&
-           began_ms + (clock_now_ms() - began_ms) * count / done + FOLLOWING_RESERVE_MS >
+           began_ms + 2 * (clock_now_ms() - began_ms) * count / done + FOLLOWING_RESERVE_MS >
                w->describer->q->end_ms;
 }
 
