@@ -1,6 +1,7 @@
 /* Says which revisions and objects are lost (loss.h). */
 #include "history/repair/loss.h"
 
+#include "base/mem.h"
 #include "history/index/chunk_file.h"
 #include "history/repair/copy.h"
 #include "history/repair/loss_objects.h"
