@@ -164,7 +164,7 @@ class Incident(ClusterTest):
         self.assertEqual(out.count("\n"), 3, out)
 
     def test_what_changed_in_between(self):
-        out = self.past("diff", "-n", "payments", "--since", self.calm)
+        out = self.past("diff", "-n", "payments", "--since", self.calm + 1)
         self.assertRegex(out, r"configmaps/web-config +changed +kubernetes-admin as carol\S* +data\.url +"
                               r"http://db:5432 +http://bd:5432\n")
         self.assertRegex(out, r"deployments\.apps/web +reverted +kubernetes-admin as erin,")
