@@ -145,6 +145,7 @@ static void problems_are_found_without_reading_the_traffic(void **state)
         entry_cache_clear(&entries);
         past_index_free(s.log.index);
     }
+    log_documents_clear(&s.log.documents);
 }
 
 static bool may_everything(struct past_reader *r, enum past_right right, const struct kind *kind,
@@ -180,6 +181,7 @@ static void problems_are_found_far_back(void **state)
     buf_free(&q.json);
     entry_cache_clear(&entries);
     past_index_free(s.log.index);
+    log_documents_clear(&s.log.documents);
 }
 
 /* The window begins a day ago, so its first event of these Endpoints is their recovery. */
@@ -197,6 +199,7 @@ static void an_outage_from_before_the_window_is_found_by_its_end(void **state)
         "{'subsets':[{'addresses':[" ADDRESS "," ADDRESS "]}]}", APPS, 0, APPS, 1);
     mem_auto char *json = ask(&b.s, diagnosis_what_broke, (struct past_params){0});
     expect(json, "app80 had no endpoints", true);
+    log_documents_clear(&b.s.log.documents);
 }
 
 static void a_label_named_like_a_field_is_part_of_the_shape(void **state)
@@ -212,6 +215,7 @@ static void a_label_named_like_a_field_is_part_of_the_shape(void **state)
     const struct vitals *v = (const struct vitals *)items.data;
     assert_int_not_equal(v[0].shape, v[1].shape);
     callers_forget(&s.callers);
+    log_documents_clear(&s.log.documents);
 }
 
 int main(void)
