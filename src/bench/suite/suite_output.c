@@ -399,8 +399,8 @@ static void put_markdown_heading(const struct suite *s, const struct markdown_ta
     buf_putc(out, '\n');
 }
 
-/* A table without rows is left out. A workload without results gets an empty row in the first table, or
- * in the second if no steady state is measured. */
+/* A table without rows is left out. A workload without results gets an empty row in the table of steady
+ * states, or with --steady 0 in the table of batches. */
 static void put_markdown_table(const struct suite *s, const struct markdown_table *table,
                                struct buf *out)
 {

@@ -15,8 +15,8 @@ enum {
     BUSY_MS = 4000,
     LONG_BUSY_MS = 120000
 };
-/* Texts double the cost of a chunk, so they keep waiting while the average load is above this. Their pass computes
- * the vitals again, so the newest HEAVY_CHUNKS then wait for it, which costs a diagnosis at most about a second. */
+/* Texts double the cost of a chunk, so they keep waiting while the average load is above this. Indexing the texts
+ * also computes the vitals, so under such load the newest HEAVY_CHUNKS get neither. A diagnosis computes its own. */
 enum { TEXTS_REVISIONS_PER_MS = 2, HEAVY_CHUNKS = 8 };
 /* Finding the bases of deltas again would cost more than the texts do, so a busy master keeps them this long. */
 enum { WARM_MS = 12000 };
@@ -55,7 +55,7 @@ bool vitals_get(struct past_log *log, uint64_t chunk, uint64_t end_ms, struct ch
              last = end < log->last_revision ? end : log->last_revision;
     chunk_file_read(log, chunk, vitals_sections(STR("")), out);
     if (chunk * VITALS_CHUNK_REVISIONS + out->head.revisions >= last) return true;
-    /* Reading an unusable file discards it, which begins a new epoch. Nothing from the old one is used then. */
+    /* Reading a damaged file discards it and raises the epoch. The chunk is then computed from the log alone. */
     if (!out->head.revisions) epoch = chunk_files_epoch();
     return clock_now_ms() < end_ms && vitals_extend(log, last, epoch, NULL, out);
 }

@@ -111,7 +111,7 @@ static struct doc *note_progress(const struct object *deployment, const struct r
 {
     bool was_complete = has_reason(status, "NewReplicaSetAvailable");
     const struct doc *before = status_doc(deployment->status);
-    /* The last status counts too, because all later ones of a quick rollback may have been skipped. */
+    /* The stored status is checked too, because under load it may be the only one that showed a quick rollback. */
     if (was_complete && !has_old_pods(status) && !has_old_pods(before)) return status;
     if (progress_is_complete(r, status))
         return note(deployment, r, status, "True", "NewReplicaSetAvailable",
