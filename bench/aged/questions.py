@@ -19,7 +19,7 @@ import time
 
 import api_client
 from api_client import Client, RequestError, running_cluster, wait_for
-from diagnosis import CLUSTER, LATE, NAMESPACES, PENDING, cpu_seconds, is_idle, write_history
+from diagnosis import CLUSTER, CRASHING, LATE, NAMESPACES, PENDING, cpu_seconds, is_idle, write_history
 
 QUESTIONS = (
     "changes deploy/{app} -n {ns}",
@@ -52,6 +52,7 @@ QUESTIONS = (
     "devices -A --since {start}",
     "what-broke svc/{broken} -n {broken_ns} --since 24h",
     "what-broke -n {broken_ns} --since 24h",
+    "what-broke -n {crashing_ns} --since 24h",
     "what-broke -A --since 24h",
     "outages svc/{broken} -n {broken_ns}",
     "outages -n {broken_ns}",
@@ -73,7 +74,8 @@ def fill_in(question: str, turn: int, revisions: int) -> str:
     app = PENDING + 1 + turn
     shift = turn * revisions // 97
     return question.format(app=f"app-{app}", ns=f"team-{app % NAMESPACES}", broken=f"app-{LATE}",
-                           broken_ns=f"team-{LATE}", start=min(START, revisions // 4) + turn,
+                           broken_ns=f"team-{LATE}", crashing_ns=f"team-{CRASHING}",
+                           start=min(START, revisions // 4) + turn,
                            middle=revisions // 2 + shift, third=revisions // 3 - shift)
 
 

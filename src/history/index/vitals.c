@@ -234,7 +234,7 @@ static void note_workload(struct vitals *v, struct mp spec)
     uint64_t replicas = (uint64_t)mp_i64(mp_get(spec, "replicas"), -1);
     v->value = replicas < VITALS_UNKNOWN_COUNT ? replicas : VITALS_UNKNOWN_COUNT;
     v->shape = (uint32_t)shape_of(spec);
-    v->pod_spec = (uint16_t)name_hash(0, mp_path(spec, "template.spec").raw);
+    v->pod_spec = (uint32_t)name_hash(0, mp_path(spec, "template.spec").raw);
 }
 
 bool vitals_pod_needs_devices(const struct doc *body)

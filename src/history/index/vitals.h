@@ -6,7 +6,7 @@
 
 #include "history/index/chunk_file.h"
 
-enum { VITALS_FORMAT = 4 };
+enum { VITALS_FORMAT = 5 };
 enum { VITALS_SIZE_UNIT = 256, VITALS_UNKNOWN_COUNT = UINT16_MAX };
 
 enum vitals_role {
@@ -40,8 +40,8 @@ struct vitals {
     uint32_t ns, family;
     /* The shape of a workload is its specification, apart from its replicas and from what its containers run.
      * That of a node is the resources and versions that it reports. */
-    uint32_t shape;
-    uint16_t pod_spec, author;
+    uint32_t shape, pod_spec;
+    uint16_t author;
     uint16_t offset; /* The number of earlier revisions in the chunk. */
 };
 

@@ -17,8 +17,7 @@ enum {
     SCREENINGED_STRETCH_BYTES = 96 << 20,
     DEFERRED_BYTES = 128 << 20,
     PRESENT_MAX = 100000,
-    NAMESPACES_MAX = 12,   /* Beyond this number, it is cheaper to load all namespaces at once. */
-    READ_RESERVE_MS = 4000 /* Reading leaves this much time for the analysis. */
+    NAMESPACES_MAX = 12, /* Beyond this number, it is cheaper to load all namespaces at once. */
 };
 
 /* One kind whose events are searched for in the log. */
@@ -153,6 +152,16 @@ static uint64_t next_block(struct reading *r, uint64_t oldest)
     }
 }
 
+/* Beyond the cut of a busy log, pods would mostly be read without their creation, and tracing each of them back would
+ * use up the lookups. */
+static bool source_is_futile(const struct reading *r, const struct source *s, uint64_t low)
+{
+    const struct window *w = r->window;
+    const struct kind *kind = kind_at((unsigned)(s - r->sources));
+    return r->is_dense && (kind == kind_pod || kind == kind_replicaset) &&
+           block_first(low) <= screening_start(w->screening) && block_first(low) <= w->cut.revision;
+}
+
 /* Records that the blocks from `low` on have been read, and ends the sources that have used up their budget. */
 static void sources_pass(struct reading *r, uint64_t low, uint64_t oldest, bool all_spent)
 {
@@ -161,7 +170,7 @@ static void sources_pass(struct reading *r, uint64_t low, uint64_t oldest, bool 
         if (s->block == NO_BLOCK || (s->block < low && !all_spent)) continue;
         s->stretches += s->found;
         bool spent = all_spent || s->stretches == SOURCE_STRETCHES || s->events > SOURCE_EVENTS ||
-                     s->bytes > SOURCE_BYTES;
+                     s->bytes > SOURCE_BYTES || source_is_futile(r, s, low);
         if (spent && low > oldest && block_first(low) > cut->revision)
             cut->revision = block_first(low);
         s->block = spent || !low ? NO_BLOCK : low - 1;

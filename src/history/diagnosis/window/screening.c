@@ -274,7 +274,7 @@ static bool would_be_late(const struct window *w, size_t done, uint64_t began_ms
 {
     size_t count = w->screening->chunk_count;
     return count > USUAL_CHUNKS && done == USUAL_CHUNKS / 2 &&
-           began_ms + 2 * (clock_now_ms() - began_ms) * count / done + FOLLOWING_RESERVE_MS >
+           began_ms + 2 * (clock_now_ms() - began_ms) * count / done + READ_RESERVE_MS >
                w->describer->q->end_ms;
 }
 
@@ -322,7 +322,20 @@ int screening_follow(struct window *w, bool cluster_scope, struct str ns)
     return 0;
 }
 
-struct screening *screening_new(const struct window *w)
+/* The first change of each object in a screening is suspect if it lies in the period, because its predecessor is
+ * unknown. A screening that starts within the period would thus have every workload read, so the period is shortened,
+ * and the response says where it begins. */
+static void shorten_period(struct window *w, struct screening *s)
+{
+    struct instant start = {s->first - 1 + (uint64_t)FEW_CHUNKS * VITALS_CHUNK_REVISIONS, 0};
+    if (start.revision >= s->last || w->rc) return;
+    w->rc = window_time_of(w->describer, start.revision, &start.ms);
+    if (w->rc || start.ms <= s->since_ms) return;
+    w->cut = start;
+    s->since_ms = start.ms;
+}
+
+struct screening *screening_new(struct window *w)
 {
     struct past_log *log = w->describer->log;
     uint64_t from = w->first_revision, to = w->end.revision, end_ms = w->describer->q->end_ms;
@@ -355,6 +368,7 @@ struct screening *screening_new(const struct window *w)
         screening_free(s);
         return NULL;
     }
+    if (w->is_hurried && since < s->first) shorten_period(w, s);
     s->picks = mem_zalloc(to - s->first + 1);
     s->events = mem_zalloc((to - s->first + 1) * sizeof *s->events);
     return s;

@@ -18,7 +18,7 @@ struct screened;
 
 /* Prepares to screen as much of the end of the window as it can. Returns NULL if it is too short to need that. */
 struct window;
-struct screening *screening_new(const struct window *w);
+struct screening *screening_new(struct window *w);
 /* Follows the objects of a scope, as in screening_pick_scope, unless that was done before. If that would take too long,
  * it fails early and sets the window's `is_hurried`, with which a new window covers less. */
 MUST_CHECK int screening_follow(struct window *w, bool cluster_scope, struct str ns);

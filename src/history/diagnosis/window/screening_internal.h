@@ -10,7 +10,6 @@ enum {
     ABORTED_START_MS = 2000,
     NEAR_MS = 5000,
     SCREENING_RESERVE_MS = 5000, /* Computing missing vitals leaves this much time for the rest. */
-    FOLLOWING_RESERVE_MS = 3000,
     /* This many members of a family are read before and after a problem, to show what is normal. */
     MEMBERS_BEFORE = 48,
     MEMBERS_AFTER = 4,
@@ -53,7 +52,8 @@ struct loss {
 /* The changes of a workload's specification. */
 struct rollouts {
     struct vitals last;
-    uint16_t specs[SPECS_KEPT], scaler;
+    uint32_t specs[SPECS_KEPT];
+    uint16_t scaler;
     unsigned count, spec_count, rollbacks;
     int64_t grown_ms;
 };

@@ -14,6 +14,7 @@
 #include "history/query/describer.h"
 
 enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, HOUR_MS = 60 * MINUTE_MS };
+enum { READ_RESERVE_MS = 4000 }; /* Reading leaves this much time for the analysis. */
 #define ALL_NAMESPACES ((struct str){0})
 
 struct instant {

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "history/diagnosis/window/window.h"
 #include "history/index/entry_cache.h"
 #include "history/index/vitals.h"
 
@@ -155,14 +156,20 @@ static bool may_everything(struct past_reader *r, enum past_right right, const s
     return true;
 }
 
-/* Skipped revisions make the log longer than two million. Its namespaces are then screened one by one. */
+/* Makes the log longer by skipping all revisions of some chunks but their last. */
+static void skip_chunks(struct fixture *s, int count, int64_t ms, const char *lease)
+{
+    for (int i = 0; i < count; i++) {
+        s->revision = (vitals_chunk_of(s->revision + 1) + 1) * VITALS_CHUNK_REVISIONS - 1;
+        write_at(s, ms, NODE, i ? EVENT_UPDATED : EVENT_CREATED, kind_lease, lease, "{}");
+    }
+}
+
+/* The log has more than two million revisions, so its namespaces are screened one by one. */
 static void problems_are_found_far_back(void **state)
 {
     struct fixture s = write_busy_log(state);
-    for (int i = 0; i < 140; i++) {
-        s.revision = (vitals_chunk_of(s.revision + 1) + 1) * VITALS_CHUNK_REVISIONS - 1;
-        write_at(&s, NOW - SECOND, NODE, i ? EVENT_UPDATED : EVENT_CREATED, kind_lease, "l", "{}");
-    }
+    skip_chunks(&s, 140, NOW - SECOND, "l");
     struct entry_cache entries = {0};
     mem_auto char *dir = mem_printf("%s/past-index", s.t->dir);
     s.log.index = past_index_new(dir);
@@ -182,6 +189,40 @@ static void problems_are_found_far_back(void **state)
     entry_cache_clear(&entries);
     past_index_free(s.log.index);
     log_documents_clear(&s.log.documents);
+}
+
+/* The applications were created before the newest two million revisions, and rolled out at their start. */
+static void a_hurried_screening_shortens_the_period_instead_of_reading_all(void **state)
+{
+    struct busy_log b = {fixture_new(*state), .ms = NOW - 50 * MINUTE};
+    for (int round = 0; round < ROUNDS; round++) {
+        if (round == 16) skip_chunks(&b.s, 20, b.ms, "early");
+        for (b.app = BAD_CONFIG + 1; b.app < APPS; b.app++) roll_out(&b, round);
+    }
+    uint64_t last_rollout = b.s.revision;
+    skip_chunks(&b.s, 120, NOW - SECOND, "late");
+    mem_auto char *dir = mem_printf("%s/past-index", b.s.t->dir);
+    b.s.log.index = past_index_new(dir);
+    assert_ok(b.s.t, past_log_refresh(&b.s.log, &b.s.t->err));
+    while (past_index_work(b.s.log.index, &b.s.log) || vitals_work(&b.s.log)) continue;
+    struct past_question q = {.reader = &(struct past_reader){.may = may_everything},
+                              .end_ms = UINT64_MAX};
+    struct describer describer = describer_new(&q, &b.s.log);
+    struct window w = {&describer, .since_ms = BEGIN, .end = {b.s.revision, BEGIN + NOW},
+                       .is_hurried = true};
+    window_open(&w);
+    window_load(&w, ALL_NAMESPACES);
+    assert_int_equal(w.rc, 0);
+    assert_true(screened_is_deferred(
+        screening_find(w.screening, kind_statefulset, STR("shop"), STR("app50"))));
+    assert_in_range(w.cut.revision, last_rollout, b.s.revision / 2);
+    /* Pods that were gone before the screening are left out, but other kinds are still read there. */
+    assert_null(timeline_find(&w, kind_pod, STR("shop"), STR("app50-1")));
+    assert_int_equal(timeline_find(&w, kind_service, STR("shop"), STR("app50"))->events.count, 1);
+    window_free(&w);
+    describer_free(&describer);
+    past_index_free(b.s.log.index);
+    log_documents_clear(&b.s.log.documents);
 }
 
 /* The window begins a day ago, so its first event of these Endpoints is their recovery. */
@@ -218,11 +259,31 @@ static void a_label_named_like_a_field_is_part_of_the_shape(void **state)
     log_documents_clear(&s.log.documents);
 }
 
+/* A template that is taken for an earlier one looks like a rollback, for which the whole workload is read. */
+static void thousands_of_templates_are_told_apart(void **state)
+{
+    enum { VERSIONS = 2000 };
+    struct busy_log b = {fixture_new(*state), .ms = 0};
+    buf_auto struct buf items = BUF_INIT;
+    for (int version = 0; version < VERSIONS; version++) put_set(&b, "ci", version, 80);
+    assert_ok(b.s.t, past_log_refresh(&b.s.log, &b.s.t->err));
+    assert_int_equal(vitals_compute(&b.s.log, 1, VERSIONS, NULL, &items), 0);
+    const struct vitals *v = (const struct vitals *)items.data;
+    for (int i = 0; i < VERSIONS; i++)
+        for (int earlier = 0; earlier < i; earlier++)
+            assert_int_not_equal(v[i].pod_spec, v[earlier].pod_spec);
+    callers_forget(&b.s.callers);
+    log_documents_clear(&b.s.log.documents);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {on_log(problems_are_found_without_reading_the_traffic),
-                                       on_log(problems_are_found_far_back),
-                                       on_log(an_outage_from_before_the_window_is_found_by_its_end),
-                                       on_log(a_label_named_like_a_field_is_part_of_the_shape)};
+    const struct CMUnitTest tests[] = {
+        on_log(problems_are_found_without_reading_the_traffic),
+        on_log(problems_are_found_far_back),
+        on_log(a_hurried_screening_shortens_the_period_instead_of_reading_all),
+        on_log(an_outage_from_before_the_window_is_found_by_its_end),
+        on_log(a_label_named_like_a_field_is_part_of_the_shape),
+        on_log(thousands_of_templates_are_told_apart)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
