@@ -1,9 +1,11 @@
 """`logship bench run` on a running cluster that has a node and a namespace of its own. No rate is checked here."""
+import http.server
 import json
 import pathlib
 import socket
 import subprocess
 import tempfile
+import threading
 import unittest
 from typing import Any
 
@@ -116,6 +118,36 @@ STEADY = """
   workloads: [{name: w}]
 """
 
+WATCHED = """
+- name: Watched
+  workloadTemplate:
+  - {opcode: createAny, namespace: watched, templatePath: config.yaml}
+  - {opcode: measureOperations, operation: patch, namespace: watched, templatePath: config.yaml, clients: 1, count: 15,
+     watchers: 2, field: metadata.annotations.at}
+  workloads: [{name: w}]
+"""
+
+
+class ImpatientServer(http.server.BaseHTTPRequestHandler):
+    """Forwards requests to a cluster, and ends each watch after one event, as Kubernetes does with a slow client."""
+
+    def forward(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        connection = self.server.cluster.connect()
+        self.server.paths.append(self.path)
+        connection.request(self.command, self.path, body, dict(self.headers))
+        response = connection.getresponse()
+        self.send_response(response.status)
+        self.send_header("Content-Type", response.headers["Content-Type"])
+        self.end_headers()
+        self.wfile.write(response.readline() if "watch=true" in self.path else response.read())
+        connection.close()
+
+    do_GET = do_POST = do_PATCH = do_DELETE = forward  # noqa: N815
+
+    def log_message(self, *_):
+        pass
+
 
 class BenchRun(unittest.TestCase):
     cluster: Cluster
@@ -207,6 +239,24 @@ class BenchRun(unittest.TestCase):
         self.assertIn("has not stored the timestamp in spec.at", results["Dropped"]["error"])
         self.assertEqual(results["Steps"]["not_applied"], ["featureGates SomeGate=true"])
         self.assertEqual([each["pods"] for each in results["Steps"]["measurements"]], [2, 4])
+
+    def test_watchers_resume_when_the_server_ends_their_watch(self) -> None:
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), ImpatientServer))
+        server.cluster, server.paths, server.block_on_close = self.cluster, [], False
+        server.handle_error = lambda *_: None  # The last watches lose their client.
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "config.yaml").write_text(TEMPLATES["config.yaml"])
+        (directory / "watched.yaml").write_text(WATCHED)
+        (directory / "kubeconfig").write_text(json.dumps({
+            "current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}],
+            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}]}))
+        done = subprocess.run([LOGSHIP, "bench", "run", directory / "watched.yaml", "--kubeconfig",
+                               directory / "kubeconfig", "-o", "json"], capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(json.loads(done.stdout)["workloads"][0]["operations"][0]["operations"], 15)
+        self.assertGreaterEqual(len({path for path in server.paths if "configmaps?watch=true" in path}), 15)
 
     def test_a_kubeconfig_with_a_proxy_and_a_lost_master(self) -> None:
         proxy, pki = ConnectProxy(self.addCleanup), self.cluster.dir / "pki"

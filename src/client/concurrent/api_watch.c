@@ -10,7 +10,8 @@ struct api_watch {
     struct api_watch_options options;
     struct list link;
     struct buf path, version;
-    struct buf text; /* The incomplete last line. */
+    struct buf text;     /* The incomplete last line. */
+    struct buf unparsed; /* The last line that was passed on as text. */
     unsigned failures;
     bool stopped;
 };
@@ -31,22 +32,32 @@ static void watch_expire(struct api_watch *w)
         watch_fail(w, "it fell behind, and the server no longer has the missed events");
 }
 
+/* Parses an event, after which the watch would resume. */
+static int watch_advance(struct api_watch *w, struct str line, struct watch_line *event,
+                         struct error *err)
+{
+    int rc = watch_stream_parse(line, &w->api->packed, event, err);
+    if (rc) return rc;
+    w->failures = 0;
+    buf_clear(&w->version);
+    buf_append(&w->version, event->version.p, event->version.n);
+    return 0;
+}
+
 static int watch_take_line(void *watch, struct str line, struct error *err)
 {
     struct api_watch *w = watch;
     struct watch_line event;
     if (w->stopped) return 0;
     if (w->options.line) {
+        buf_clear(&w->unparsed);
+        buf_append(&w->unparsed, line.p, line.n);
         w->options.line(w->options.ctx, line);
         return 0;
     }
-    int rc = watch_stream_parse(line, &w->api->packed, &event, err);
-    if (rc) return rc;
-    w->failures = 0;
-    buf_clear(&w->version);
-    buf_append(&w->version, event.version.p, event.version.n);
-    w->options.event(w->options.ctx, event.object, event.type == WATCH_LINE_DELETED);
-    return 0;
+    int rc = watch_advance(w, line, &event, err);
+    if (!rc) w->options.event(w->options.ctx, event.object, event.type == WATCH_LINE_DELETED);
+    return rc;
 }
 
 static int watch_consume(void *watch, struct str bytes, struct error *err)
@@ -76,7 +87,10 @@ static enum retry_action watch_review(struct engine_request *r)
 {
     struct api_watch *w = container_of(r, struct api_watch, request);
     if (r->answer.status != 200) return api_review(w->api, r, r->answer.status == 404);
-    if (r->err.code == E_GONE || r->err.code == E_INVALID || w->options.line ||
+    struct watch_line last;
+    int rc = w->unparsed.len ? watch_advance(w, buf_str(&w->unparsed), &last, &r->err) : 0;
+    buf_clear(&w->unparsed);
+    if (rc || r->err.code == E_GONE || r->err.code == E_INVALID ||
         w->failures >= WATCH_FAILURES_MAX)
         return RETRY_NEVER;
     watch_prepare(w);
@@ -147,6 +161,7 @@ void api_free_watches(struct api_client *api)
         engine_free_request(&w->request);
         buf_free(&w->path);
         buf_free(&w->text);
+        buf_free(&w->unparsed);
         buf_free(&w->version);
         mem_free(w);
     }

@@ -7,8 +7,8 @@
 struct api_watch_options {
     const char *path; /* The collection, with any selectors. It must outlive the client. */
     void (*event)(void *ctx, struct mp object, bool deleted);
-    /* If this is set instead of `event`, it receives each event as text, which saves the time for parsing it. Such a
-     * watch does not learn versions, so it cannot resume. */
+    /* If this is set instead of `event`, it receives each event as text, which saves the time for parsing it. Only
+     * the last one before an interruption is parsed. */
     void (*line)(void *ctx, struct str line);
     /* Called when the server no longer has the missed events. The watch then starts again with all existing objects. If
      * this is NULL, the client fails instead. */
