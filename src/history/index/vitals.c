@@ -83,11 +83,14 @@ static bool condition_is_bad(struct mp condition)
 /* Conditions may be nested, as in the `parents` of an HTTPRoute. */
 static struct mp find_failure(struct mp status, struct str type, int depth)
 {
+    const struct str key = STR("conditions");
     for (struct mp_iter it = mp_items(status); depth && mp_iter_next(&it);) {
         struct mp_iter c = mp_items(it.value);
-        while (str_is(it.key, "conditions") && mp_iter_next(&c))
+        while (str_eq(it.key, key) && mp_iter_next(&c))
             if (condition_is_bad(c.value) && (!type.n || str_eq(type, text_at(c.value, "type"))))
                 return c.value;
+        /* A status may list thousands of resources, and searching their bytes is faster than walking them. */
+        if (!memmem(it.value.raw.p, it.value.raw.n, key.p, key.n)) continue;
         struct mp nested = find_failure(it.value, type, depth - 1);
         if (nested.type == MP_MAP) return nested;
     }
@@ -96,10 +99,14 @@ static struct mp find_failure(struct mp status, struct str type, int depth)
 
 static struct mp bad_phase(struct mp status)
 {
-    static const char *const paths[] = {"phase", "state", "status", "health.status"};
-    for (size_t i = 0; i < COUNT_OF(paths); i++)
-        if (has_any(mp_str(mp_path(status, paths[i])), BAD_PHASES))
-            return mp_path(status, paths[i]);
+    static const char *const keys[] = {"phase", "state", "status", "health"};
+    struct mp phases[COUNT_OF(keys)] = {0};
+    for (struct mp_iter it = mp_items(status); mp_iter_next(&it);)
+        for (size_t i = 0; i < COUNT_OF(keys); i++)
+            if (str_is(it.key, keys[i]))
+                phases[i] = str_is(it.key, "health") ? mp_get(it.value, "status") : it.value;
+    for (size_t i = 0; i < COUNT_OF(keys); i++)
+        if (has_any(mp_str(phases[i]), BAD_PHASES)) return phases[i];
     return (struct mp){0};
 }
 

@@ -66,6 +66,11 @@ struct timeline {
     bool is_indexed, is_linked, is_reloaded;
     struct pod_run *runs;
     struct workload_record *record;
+    struct listed_workload {
+        const struct object *version;
+        struct mp pod;
+        int64_t wanted;
+    } listed;
 };
 
 /* A change of an object's specification that a client requested, as opposed to a status or a controller's reaction. */
