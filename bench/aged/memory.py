@@ -3,7 +3,8 @@
 
     bench/aged/memory.py [--revisions N ...] [--traffic KIND ...] [--programs OLD NEW]
 
-A longer history leaves more Events and ReplicaSets. They are live objects, so they are counted."""
+A longer history leaves more Events and ReplicaSets. They are live objects, so they are counted, and the last figure is
+taken after the Events have been deleted."""
 import argparse
 import itertools
 import pathlib
@@ -14,7 +15,7 @@ import time
 
 import api_client
 from api_client import Client, running_cluster
-from diagnosis import CLUSTER, write_history
+from diagnosis import CLUSTER, NAMESPACES, write_history
 
 QUESTIONS = ("changes deploy/app-7 -n team-7", "blame deploy/app-7 -n team-7", "why deploy/app-7 -n team-7",
              "who-can get secrets -n team-7", "changes -A --people --limit 20", "get pods -n team-7 --at {middle}",
@@ -50,6 +51,10 @@ def measure(directory: pathlib.Path, revisions: int, options: argparse.Namespace
         time.sleep(options.rest)
         print_memory(client, f"{options.rest} s later")
         print(f"  {count(client, '/api/v1/events')} Events, {count(client, '/apis/apps/v1/replicasets')} ReplicaSets")
+        for number in range(NAMESPACES):
+            client.request("DELETE", f"/api/v1/namespaces/team-{number}/events")
+        time.sleep(options.rest)
+        print_memory(client, "without Events")
 
 
 def main() -> None:
