@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+enum { STEP_BYTES = 512 << 10 };
+
 enum readers { READERS_NONE, READERS_SOME, READERS_UNKNOWN };
 
 /* The kernel grants a write lease only if the file is not open anywhere else, so a refused lease reveals readers. Some
@@ -42,11 +44,10 @@ static off_t size_to_wipe(int fd)
 /* The zeros are synced in small steps, because a commit may have to wait for all pending writes of its filesystem. */
 static void write_zeros(int fd, off_t size, const char *name)
 {
-    enum { SYNC_BYTES = 8 << 20 };
     static const char zeros[1 << 16];
     int rc = 0;
     for (off_t at = 0; !rc && at < size; at += (off_t)sizeof zeros) {
-        if (at && at % SYNC_BYTES == 0) rc = fdatasync(fd);
+        if (at && at % STEP_BYTES == 0) rc = fdatasync(fd);
         if (!rc) rc = files_write_at(fd, zeros, sizeof zeros, (uint64_t)at);
     }
     if (rc || fdatasync(fd))
@@ -79,6 +80,12 @@ void store_discard(const char *path)
     close(fd);
 }
 
+/* A commit also waits while the disk discards freed blocks. After a failure, closing the file frees the rest. */
+static void free_gradually(int fd, off_t size)
+{
+    while (size > STEP_BYTES && !ftruncate(fd, size - STEP_BYTES)) size -= STEP_BYTES;
+}
+
 /* Overwrites and closes the file, unless it has readers. Returns whether it was closed. */
 static bool wipe_try(int fd, enum wipe_rule rule)
 {
@@ -87,6 +94,7 @@ static bool wipe_try(int fd, enum wipe_rule rule)
     if (readers == READERS_SOME) return false;
     if (size && (readers == READERS_NONE || rule == WIPE_UNLESS_READ))
         write_zeros(fd, size, "compression");
+    if (readers == READERS_NONE) free_gradually(fd, size);
     close(fd);
     return true;
 }

@@ -26,11 +26,11 @@ static void zeros_are_synced_in_steps_until_a_call_fails(void **state)
     fail_once("@(pwrite|fdatasync) *", EIO);
     store_wipe(fd, "old");
     assert_int_equal(recorded_calls(), 1);
-    assert_int_equal(ftruncate(fd, 9 << 20), 0);
+    assert_int_equal(ftruncate(fd, 1 << 20), 0);
     failing_calls_begin(
-        (struct failing_calls){.pattern = "@(pwrite|fdatasync) *", .after = 128, .error = EIO});
+        (struct failing_calls){.pattern = "@(pwrite|fdatasync) *", .after = 8, .error = EIO});
     store_wipe(fd, "old");
-    assert_int_equal(recorded_calls(), 129);
+    assert_int_equal(recorded_calls(), 9);
     assert_calls_in_order("fdatasync *");
     close(fd);
 }
@@ -75,6 +75,21 @@ static void a_limited_number_of_files_wait_for_their_readers(void **state)
     for (size_t i = 3; i < COUNT_OF(readers); i++) close(readers[i]);
 }
 
+/* The duplicate shares the open file, so it is no reader. */
+static void blocks_are_freed_in_steps_after_the_zeros(void **state)
+{
+    struct scratch *t = *state;
+    struct stat st;
+    empty_log(t);
+    int fd = deleted_file(t, 2 << 20, NULL), duplicate = dup(fd);
+    record_calls("pwrite *");
+    store_wipe_later(t->store, fd, WIPE_UNLESS_READ);
+    assert_int_equal(recorded_calls(), 32);
+    assert_int_equal(fstat(duplicate, &st), 0);
+    assert_int_equal(st.st_size, 512 << 10);
+    close(duplicate);
+}
+
 static void a_scratch_directory_is_not_overwritten(void **state)
 {
     struct scratch *t = *state;
@@ -91,6 +106,7 @@ int main(void)
         small_story(zeros_are_synced_in_steps_until_a_call_fails),
         small_story(a_file_is_spared_while_it_has_another_name),
         small_story(a_limited_number_of_files_wait_for_their_readers),
+        small_story(blocks_are_freed_in_steps_after_the_zeros),
         small_story(a_scratch_directory_is_not_overwritten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
