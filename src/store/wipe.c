@@ -80,7 +80,8 @@ void store_discard(const char *path)
     close(fd);
 }
 
-/* A commit also waits while the disk discards freed blocks. After a failure, closing the file frees the rest. */
+/* Freeing a large file at once can delay the log's syncs while the disk discards its blocks, so the file is truncated
+ * in steps. If a step fails, closing the file frees the rest. */
 static void free_gradually(int fd, off_t size)
 {
     while (size > STEP_BYTES && !ftruncate(fd, size - STEP_BYTES)) size -= STEP_BYTES;

@@ -21,8 +21,8 @@ static int await_idle_period(struct run *r, double period_s, double limit_s)
     return r->api.err.code;
 }
 
-/* Followers, Events and controllers lag behind the bindings. Waiting for them keeps the work of the setup out of a
- * measurement, and that of the measured pods in it. */
+/* Followers and controllers are still working after a pod is bound. Waiting for them excludes the setup's CPU time
+ * from a measurement, and includes all CPU time of the measured pods. */
 int run_await_idle_servers(struct run *r, double limit_s)
 {
     return await_idle_period(r, IDLE_PERIOD_S, limit_s);

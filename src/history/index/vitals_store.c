@@ -15,8 +15,9 @@ enum {
     BUSY_MS = 4000,
     LONG_BUSY_MS = 120000
 };
-/* Texts double the cost of a chunk, so they keep waiting while the average load is above this. Indexing the texts
- * also computes the vitals, so under such load the newest HEAVY_CHUNKS get neither. A diagnosis computes its own. */
+/* Indexing texts doubles the cost of a chunk, so it is postponed while the average load is above this rate. That pass
+ * also computes the vitals, so those of the newest HEAVY_CHUNKS are postponed too. A diagnosis that needs them
+ * computes them itself. */
 enum { TEXTS_REVISIONS_PER_MS = 2, HEAVY_CHUNKS = 8 };
 /* Finding the bases of deltas again would cost more than the texts do, so a busy master keeps them this long. */
 enum { WARM_MS = 12000 };

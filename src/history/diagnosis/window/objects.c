@@ -210,7 +210,7 @@ struct timeline *window_next_workload(struct window *w, struct str ns, uint64_t 
     if (!previous) previous = window_index_namespace(w, ns);
     for (struct timeline *t = previous->next_workload; t; t = t->next_workload) {
         const struct object *o = timeline_shape_at(w, t, revision);
-        /* Each change of a workload has the others listed again, nearly always in the same version. */
+        /* The result is cached, because a diagnosis lists all workloads again for every change that it checks. */
         if (o != t->listed.version)
             t->listed = (struct listed_workload){o, object_pod_template(o), object_wanted_pods(o)};
         *pod = t->listed.pod;

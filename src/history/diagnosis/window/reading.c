@@ -152,8 +152,9 @@ static uint64_t next_block(struct reading *r, uint64_t oldest)
     }
 }
 
-/* Beyond the cut of a busy log, pods would mostly be read without their creation, and tracing each of them back would
- * use up the lookups. */
+/* Returns whether to stop reading pods or ReplicaSets, because the response already reports that the search ended at a
+ * newer revision. Older ones would mostly be read without their creation, and each would then cost one of the window's
+ * limited lookups. */
 static bool source_is_futile(const struct reading *r, const struct source *s, uint64_t low)
 {
     const struct window *w = r->window;

@@ -322,9 +322,9 @@ int screening_follow(struct window *w, bool cluster_scope, struct str ns)
     return 0;
 }
 
-/* The first change of each object in a screening is suspect if it lies in the period, because its predecessor is
- * unknown. A screening that starts within the period would thus have every workload read, so the period is shortened,
- * and the response says where it begins. */
+/* A screening cannot judge the first change that it sees of a workload, because it lacks the version before. If that
+ * change is within the queried period, the whole workload is read. To avoid reading all of them, the period is made to
+ * begin FEW_CHUNKS after the screening does. The response reports that revision as `searchedFrom`. */
 static void shorten_period(struct window *w, struct screening *s)
 {
     struct instant start = {s->first - 1 + (uint64_t)FEW_CHUNKS * VITALS_CHUNK_REVISIONS, 0};

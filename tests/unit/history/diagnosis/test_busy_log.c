@@ -156,7 +156,7 @@ static bool may_everything(struct past_reader *r, enum past_right right, const s
     return true;
 }
 
-/* Makes the log longer by skipping all revisions of some chunks but their last. */
+/* Advances the log by `count` chunks cheaply, by writing only the last revision of each. */
 static void skip_chunks(struct fixture *s, int count, int64_t ms, const char *lease)
 {
     for (int i = 0; i < count; i++) {
@@ -259,7 +259,7 @@ static void a_label_named_like_a_field_is_part_of_the_shape(void **state)
     log_documents_clear(&s.log.documents);
 }
 
-/* A template that is taken for an earlier one looks like a rollback, for which the whole workload is read. */
+/* If two pod templates have the same hash, the second looks like a rollback, which is slow to diagnose. */
 static void thousands_of_templates_are_told_apart(void **state)
 {
     enum { VERSIONS = 2000 };
