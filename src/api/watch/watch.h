@@ -19,6 +19,9 @@ enum {
     /* The limits for the replaced versions in the ring. A recording has few watches, and may run on a laptop. */
     RING_BYTES = 64 << 20,
     RING_RECORDING_BYTES = 2 << 20,
+    /* Kubernetes compacts changes after this time. Older ones stay only in a ring of at most RING_OLD_BYTES. */
+    RING_RECENT_MS = 5 * 60 * 1000,
+    RING_OLD_BYTES = 2 << 20,
     /* A pulling watch pauses when more than this many bytes are buffered for its client. */
     WATCH_AHEAD = 1024 * 1024,
     /* A live watch goes back to pulling when more than this many bytes are buffered for its client. */

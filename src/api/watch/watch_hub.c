@@ -71,6 +71,14 @@ static void hub_keep(struct watch_hub *h, struct feed_batch *b)
     h->changes += b->count;
 }
 
+/* In a quiet cluster, no new changes displace the objects that a burst has replaced or deleted. */
+static void hub_drop_old(struct watch_hub *h)
+{
+    int64_t oldest_ms = gate_wall_ms(h->api->options.gate) - RING_RECENT_MS;
+    while (h->replaced_bytes > RING_OLD_BYTES && (*hub_slot(h, 0))->time_ms < oldest_ms)
+        hub_drop_oldest(h);
+}
+
 size_t watch_hub_find(const struct watch_hub *h, uint64_t revision)
 {
     return search_partition(i, h->batches, watch_hub_batch(h, i)->last <= revision);
@@ -281,6 +289,7 @@ enum { BOOKMARK_MS = 30 * 1000 };
 void watch_hub_tick(struct watch_hub *h, uint64_t now_ms)
 {
     if (burst_has_ended(&h->burst, h->last, now_ms)) hub_clear_caches(h);
+    hub_drop_old(h);
     bool not_serving = atomic_load(&h->api->options.gate->not_serving);
     list_each_safe(it, &h->watches)
     {

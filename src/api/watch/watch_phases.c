@@ -124,9 +124,8 @@ static bool pump_history(struct watch *w)
  * five minutes. */
 static bool has_guarded_past(const struct watch *w, const struct feed_batch *b)
 {
-    enum { RECENT_MS = 5 * 60 * 1000 };
     if (!authorize_guards_past(w->request) ||
-        b->time_ms > gate_wall_ms(w->request->api->options.gate) - RECENT_MS)
+        b->time_ms > gate_wall_ms(w->request->api->options.gate) - RING_RECENT_MS)
         return false;
     for (size_t i = 0; i < b->count; i++) {
         const struct feed_change *c = &b->changes[i];

@@ -126,6 +126,32 @@ static void a_watch_from_before_the_ring_reads_the_log(void **state)
     response_free(c, w);
 }
 
+static void the_ring_releases_deleted_objects_after_five_minutes(void **state)
+{
+    enum { SIZE = 500000, COUNT = 2 * RING_OLD_BYTES / SIZE };
+    struct local_cluster *c = *state;
+    struct watch_hub *h = c->api->watches;
+    mem_auto char *body =
+        mem_printf("{\"metadata\":{\"name\":\"a\"},\"data\":{\"k\":\"%0*d\"}}", SIZE, 0);
+    for (int i = 0; i < COUNT; i++) {
+        request(c, "POST", CONFIGMAPS, body);
+        del(c, "a");
+    }
+    put(c, "last", "1");
+    watch_hub_tick(h, uv_now(&c->loop));
+    assert_true(h->replaced_bytes >= (size_t)COUNT * SIZE);
+
+    atomic_store(&c->api->options.gate->correction_ms, RING_RECENT_MS + 1000);
+    watch_hub_tick(h, uv_now(&c->loop));
+    assert_in_range(h->replaced_bytes, SIZE, RING_OLD_BYTES);
+
+    struct response *w = watch_open(c, CONFIGMAPS "?watch=true&resourceVersion=1");
+    watch_wait(c, w, 2 * COUNT + 1);
+    assert_event(w, 0, "ADDED", "a");
+    assert_event(w, 2 * COUNT, "ADDED", "last");
+    response_free(c, w);
+}
+
 static void a_watch_from_before_the_log_ends_with_an_error(void **state)
 {
     struct local_cluster *c = local_cluster_new();
@@ -310,6 +336,7 @@ int main(void)
         TEST(a_watch_may_begin_with_what_comes_next),
         TEST(a_watch_resumes_after_its_revision),
         ALONE(a_watch_from_before_the_ring_reads_the_log),
+        TEST(the_ring_releases_deleted_objects_after_five_minutes),
         ALONE(a_watch_from_before_the_log_ends_with_an_error),
         TEST(a_watch_from_a_future_revision_is_refused),
         TEST(objects_that_start_or_stop_matching_are_added_or_deleted),
