@@ -17,6 +17,7 @@ from api_client import Client, Json, collection, running_cluster, wait_for
 
 NAMESPACES, DEPLOYMENTS, REPLICAS = 20, 400, 10
 CLUSTER = "--masters", "1", "--nodes", "0", "--runtime", "sim", "--sim-nodes", "200"
+TRAFFIC = "rollouts", "scaling", "jobs", "configmaps", "cleanup"
 EARLY, MIDDLE, LATE, CRASHING, PENDING = range(5)  # The applications with an incident.
 QUESTIONS = "what-broke -A", "outages -A", f"what-broke -n team-{LATE}", f"what-broke -n team-{LATE} svc/app-{LATE}"
 
@@ -59,6 +60,10 @@ def add_traffic(client: Client, kind: str, app: int, turn: int) -> None:
         patch(client, deployment(app, template={"spec": pod_spec(app, turn)}))
     elif kind == "scaling":
         patch(client, deployment(app, replicas=REPLICAS + turn % 2 * 5))
+    elif kind == "cleanup":
+        patch(client, deployment(app, revisionHistoryLimit=1))
+        if app >= DEPLOYMENTS - NAMESPACES:
+            client.request("DELETE", f"/api/v1/namespaces/team-{app % NAMESPACES}/events")
     elif kind == "jobs":
         template = {"metadata": {"annotations": {"sim.logship/runs-ms": "100"}},
                     "spec": {**pod_spec(app, 0), "restartPolicy": "Never"}}
@@ -122,8 +127,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("directory", type=pathlib.Path)
     parser.add_argument("--revisions", type=int, default=1_000_000)
-    parser.add_argument("--traffic", nargs="+", choices=("rollouts", "scaling", "jobs", "configmaps"),
-                        default=["rollouts"])
+    parser.add_argument("--traffic", nargs="+", choices=TRAFFIC, default=["rollouts"])
     parser.add_argument("--programs", nargs="*", default=[api_client.LOGSHIP])
     parser.add_argument("--port", type=int, default=7900)
     options = parser.parse_args()

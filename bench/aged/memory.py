@@ -3,8 +3,8 @@
 
     bench/aged/memory.py [--revisions N ...] [--traffic KIND ...] [--programs OLD NEW]
 
-A longer history leaves more Events and ReplicaSets. They are live objects, so they are counted, and the last figure is
-taken after the Events have been deleted."""
+A longer history leaves more Events and ReplicaSets. They are live objects, so they are counted. With
+`--traffic cleanup rollouts`, they are deleted before each round, so that all histories end with about as many."""
 import argparse
 import itertools
 import pathlib
@@ -15,7 +15,7 @@ import time
 
 import api_client
 from api_client import Client, running_cluster
-from diagnosis import CLUSTER, NAMESPACES, write_history
+from diagnosis import CLUSTER, TRAFFIC, write_history
 
 QUESTIONS = ("changes deploy/app-7 -n team-7", "blame deploy/app-7 -n team-7", "why deploy/app-7 -n team-7",
              "who-can get secrets -n team-7", "changes -A --people --limit 20", "get pods -n team-7 --at {middle}",
@@ -26,12 +26,13 @@ QUESTIONS = ("changes deploy/app-7 -n team-7", "blame deploy/app-7 -n team-7", "
 def print_memory(client: Client, when: str) -> None:
     status = pathlib.Path(f"/proc/{client.pids()['m1']}/status").read_text()
     mib = {name: int(kib) / 1024 for name, kib in re.findall(r"(\w+):\s+(\d+) kB", status)}
-    print(f"  {when:20}{mib['RssAnon']:5.0f} MiB anonymous, at most {mib['VmHWM']:.0f} MiB resident", flush=True)
+    print(f"  {when:20}{mib['RssAnon']:5.0f} MiB anonymous, at most {mib['VmHWM']:.0f} MiB resident, "
+          f"{count(client, 'events')} Events, {count(client, 'replicasets.apps')} ReplicaSets", flush=True)
 
 
-def count(client: Client, path: str) -> int:
-    page = client.get(f"{path}?limit=1")
-    return len(page["items"]) + int(page["metadata"].get("remainingItemCount", 0))
+def count(client: Client, resource: str) -> int:
+    """Reads a metric, because the first page of a list would make the master keep all objects for the next pages."""
+    return int(client.metric("etcd_object_counts", "m1").get(f'resource="{resource}"', 0))
 
 
 def ask(client: Client, question: str) -> None:
@@ -50,18 +51,12 @@ def measure(directory: pathlib.Path, revisions: int, options: argparse.Namespace
         print_memory(client, "after the questions")
         time.sleep(options.rest)
         print_memory(client, f"{options.rest} s later")
-        print(f"  {count(client, '/api/v1/events')} Events, {count(client, '/apis/apps/v1/replicasets')} ReplicaSets")
-        for number in range(NAMESPACES):
-            client.request("DELETE", f"/api/v1/namespaces/team-{number}/events")
-        time.sleep(options.rest)
-        print_memory(client, "without Events")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--revisions", type=int, nargs="+", default=[72_000, 720_000])
-    parser.add_argument("--traffic", nargs="+", choices=("rollouts", "scaling", "jobs", "configmaps"),
-                        default=["rollouts"])
+    parser.add_argument("--traffic", nargs="+", choices=TRAFFIC, default=["rollouts"])
     parser.add_argument("--programs", nargs="+", default=[api_client.LOGSHIP])
     parser.add_argument("--rest", type=int, default=15, metavar="SECONDS")
     parser.add_argument("--port", type=int, default=7900)
