@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/compare.h"
+#include "base/hash.h"
 #include "history/replay/replay.h"
 
 #include <stdlib.h>
@@ -141,17 +142,33 @@ static void follow_workload(struct screening *s, struct screened *o, const struc
         need_members_around(f->newest);
 }
 
+/* A struct screened begins with its key, so these two functions accept either. */
+static uint64_t screened_hash(const void *key)
+{
+    return hash_bytes(key, sizeof(uint64_t));
+}
+
+static bool screened_has_key(const void *o, const void *key)
+{
+    return *(const uint64_t *)o == *(const uint64_t *)key;
+}
+
+struct screened *screened_find(const struct screening *s, uint64_t key)
+{
+    return hash_set_find(&s->objects, screened_hash(&key), screened_has_key, &key);
+}
+
 static struct screened *screened_get(struct screening *s, const struct vitals *v)
 {
     uint64_t key = v->object;
     struct screened **recent = &s->recent[key % COUNT_OF(s->recent)], *o = *recent;
-    if (!o || o->key != key) o = *recent = map_get(&s->objects, &key, sizeof key);
+    if (!o || o->key != key) o = *recent = screened_find(s, key);
     if (o && o->role != VITALS_WARNING) return o;
     if (!o) {
         o = arena_new_of(s->arena, struct screened);
         *o = (struct screened){key, .ns = v->ns, .value = VITALS_UNKNOWN_COUNT,
                                .family = family_get(s, v->family), .next = s->all};
-        map_put(&s->objects, &o->key, sizeof key, o);
+        hash_set_add(&s->objects, screened_hash(o), o);
         s->all = *recent = o;
     }
     /* A Warning does not tell the role of its subject, so the subject's first own event does. */
@@ -207,7 +224,7 @@ static bool follow_event(struct screening *s, struct screened *o, const struct v
 static void screening_add(struct screening *s, const struct vitals *v, uint64_t revision)
 {
     if (v->type == EVENT_ATTRIBUTED) {
-        struct screened *known = map_get(&s->objects, &(uint64_t){v->object}, sizeof(uint64_t));
+        struct screened *known = screened_find(s, v->object);
         if (known && !(known->rollouts && known->rollouts->last.by_user))
             known->is_needed |= v->by_user;
         return;
@@ -278,6 +295,27 @@ static bool would_be_late(const struct window *w, size_t done, uint64_t began_ms
                w->describer->q->end_ms;
 }
 
+/* Fills `order` with the indexes of a chunk's vitals in these buckets, sorted by revision, and returns their number. */
+static size_t order_vitals(const struct screening *s, const struct buf *items, uint64_t buckets,
+                           uint16_t order[VITALS_CHUNK_REVISIONS])
+{
+    const struct vitals *v = (const struct vitals *)items->data;
+    uint64_t taken[VITALS_CHUNK_REVISIONS / 64] = {0};
+    size_t count = 0;
+    for (size_t i = 0; i < items->len / sizeof *v && i < VITALS_CHUNK_REVISIONS; i++) {
+        unsigned offset = v[i].offset % VITALS_CHUNK_REVISIONS;
+        if (!(buckets >> chunk_bucket(v[i].ns) & 1)) continue;
+        order[offset] = (uint16_t)i;
+        taken[offset / 64] |= UINT64_C(1) << offset % 64;
+        if (v[i].type == EVENT_CREATED)
+            hash_set_prefetch(&s->objects, screened_hash(&(uint64_t){v[i].object}));
+    }
+    for (size_t word = 0; word < COUNT_OF(taken); word++)
+        for (uint64_t bits = taken[word]; bits; bits &= bits - 1)
+            order[count++] = order[word * 64 + (size_t)__builtin_ctzll(bits)];
+    return count;
+}
+
 int screening_follow(struct window *w, bool cluster_scope, struct str ns)
 {
     struct screening *s = w->screening;
@@ -289,6 +327,7 @@ int screening_follow(struct window *w, bool cluster_scope, struct str ns)
     uint64_t buckets = ((1ULL << scope.end) - (1ULL << scope.first)) & ~s->followed;
     if (!buckets) return 0;
     buf_auto struct buf items = BUF_INIT;
+    uint16_t order[VITALS_CHUNK_REVISIONS] = {0};
     const struct screened *known = s->all;
     size_t problem = 0, problems = s->problem_count;
     if (problems) qsort(s->problems, problems, sizeof *s->problems, compare_u64s);
@@ -296,24 +335,20 @@ int screening_follow(struct window *w, bool cluster_scope, struct str ns)
     s->grown_count = 0;
     s->followed |= buckets;
     for (size_t age = s->chunk_count; age--;) {
-        uint16_t order[VITALS_CHUNK_REVISIONS] = {0};
         if (would_be_late(w, s->chunk_count - age, began_ms)) {
             w->is_hurried = true;
             return error_set(err, E_TOOBIG, "the query takes too long: ask about a shorter period");
         }
         if (!chunk_file_unpack(&s->chunks[age], scope, &items))
             return error_set(err, E_CORRUPT, "the history index is damaged: delete past-index");
-        const struct vitals *v = (const struct vitals *)items.data;
-        for (size_t i = 0; i < items.len / sizeof *v && i < COUNT_OF(order); i++)
-            if (buckets >> chunk_bucket(v[i].ns) & 1)
-                order[v[i].offset % COUNT_OF(order)] = (uint16_t)(i + 1);
         uint64_t first = (vitals_chunk_of(s->last) - age) * VITALS_CHUNK_REVISIONS + 1;
-        for (size_t i = s->first > first ? s->first - first : 0; i < COUNT_OF(order); i++) {
-            if (!order[i]) continue;
-            s->revision = first + i;
+        for (size_t i = 0, count = order_vitals(s, &items, buckets, order); i < count; i++) {
+            const struct vitals *v = (const struct vitals *)items.data + order[i];
+            s->revision = first + v->offset % VITALS_CHUNK_REVISIONS;
+            if (s->revision < s->first) continue;
             while (problem < problems && s->problems[problem].revision < s->revision)
                 need_grown(s, s->problems[problem++].started_ms);
-            screening_add(s, &v[order[i] - 1], s->revision);
+            screening_add(s, v, s->revision);
         }
     }
     while (problem < problems) need_grown(s, s->problems[problem++].started_ms);
@@ -343,6 +378,7 @@ struct screening *screening_new(struct window *w)
     if (to < from + VITALS_CHUNK_REVISIONS) return NULL;
     struct screening *s = mem_new(struct screening);
     s->arena = arena_new();
+    s->objects.hash = screened_hash;
     s->first = s->last = to;
     s->since_ms = w->since_ms;
     uint64_t since;
@@ -380,7 +416,7 @@ void screening_free(struct screening *s)
     while (s->chunk_count) chunk_file_free(&s->chunks[--s->chunk_count]);
     mem_free(s->chunks);
     mem_free(s->problems);
-    map_free(&s->objects);
+    hash_set_free(&s->objects);
     map_free(&s->families);
     map_free(&s->alarmed);
     map_free(&s->newest_jobs);

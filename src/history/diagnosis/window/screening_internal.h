@@ -1,6 +1,7 @@
 /* What screening.c finds out, and screening_picks.c chooses by. */
 #pragma once
 
+#include "base/hash_set.h"
 #include "history/diagnosis/window/window.h"
 #include "history/index/vitals.h"
 
@@ -96,14 +97,19 @@ struct screening {
     } * problems;
     size_t problem_count, problem_cap;
     struct screened *recent[1 << 14]; /* A cache for `objects`, most of which are long gone. */
-    struct map objects, families, newest_jobs;
+    struct hash_set objects;
+    struct map families, newest_jobs;
     struct map alarmed; /* The namespaces in which a pod may have been refused. */
     struct screened *all, *grown[RECENT_KEPT];
     unsigned grown_count;
     int64_t since_ms;
     char *picks; /* For each revision, 1 if it is picked. */
     bool has_picks;
+    /* The revision at which all pods were last picked, or 0 if a scope has been added since. */
+    uint64_t picked_state;
 };
+
+struct screened *screened_find(const struct screening *s, uint64_t key);
 
 static inline struct screened_event *screened_event_at(const struct screening *s, uint64_t revision)
 {

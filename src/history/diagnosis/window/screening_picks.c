@@ -9,8 +9,7 @@ uint64_t screening_start(const struct screening *s)
 struct screened *screening_find(const struct screening *s, const struct kind *kind, struct str ns,
                                 struct str name)
 {
-    return s ? map_get(&s->objects, &(uint64_t){vitals_object(kind, ns, name)}, sizeof(uint64_t))
-             : NULL;
+    return s ? screened_find(s, vitals_object(kind, ns, name)) : NULL;
 }
 
 bool screened_is_deferred(const struct screened *o)
@@ -64,8 +63,8 @@ static bool is_in_scope(const struct screened *o, bool cluster_scope, uint32_t n
 void screening_pick_scope(struct screening *s, bool cluster_scope, struct str name)
 {
     uint32_t ns = vitals_namespace(name);
-
     size_t count = 0, rollouts = 0, rewrites = 0;
+    s->picked_state = 0;
     screening_each(o, s) {
         if (!is_in_scope(o, cluster_scope, ns)) continue;
         count += o->count;
@@ -114,7 +113,9 @@ void screening_pick_pods(struct screening *s, struct str ns, struct str workload
 void screening_pick_state(struct screening *s, struct str name, uint64_t revision)
 {
     uint32_t ns = vitals_namespace(name);
-
+    /* Each fork of an experiment asks for the same state, and the list may have a million objects. */
+    if (revision == s->picked_state) return;
+    if (!ns) s->picked_state = revision;
     screening_each(o, s)
         if (o->role == VITALS_POD && (!ns || o->ns == ns) && screened_may_exist(o, revision) &&
             (!o->present || o->present > revision))
