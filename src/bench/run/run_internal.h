@@ -152,8 +152,6 @@ int run_measure_operations(struct run *r, const struct plan_step *step);
 int run_open_connections(struct run *r, unsigned count);
 enum { RUN_IDLE_WAIT_S = 1 };
 int run_await_idle_servers(struct run *r, double limit_s);
-/* Waits only in runs with a long steady state. */
-int run_await_postponed_work(struct run *r);
 int run_start_measurement(struct run *r, const struct plan_step *step);
 int run_stop_measurement(struct run *r, const struct plan_step *step);
 int run_measure_idle(struct run *r, const struct plan_step *step);

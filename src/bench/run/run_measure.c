@@ -5,37 +5,22 @@
 #include "bench/workload/throughput.h"
 
 /* The servers count as idle when they use less than a fifth of a CPU during one period. */
-static const double IDLE_PERIOD_S = 0.05, IDLE_CPUS = 0.2;
+static const double IDLE_PERIOD_S = 0.05, IDLE_CPU_S = 0.01;
 /* The log's files grow in steps of 1 MiB, so a smaller growth says little about the cost of a pod. */
 enum { DISK_GROWTH_LEAST_MB = 3 };
 
-static int await_idle_period(struct run *r, double period_s, double limit_s)
+/* Followers, Events and controllers lag behind the bindings. Waiting for them keeps the work of the setup out of a
+ * measurement, and that of the measured pods in it. */
+int run_await_idle_servers(struct run *r, double limit_s)
 {
     const struct control_plane *servers = &r->cluster->control_plane;
-    for (int i = 0; servers->count && i * period_s < limit_s; i++) {
+    for (int i = 0; servers->count && i * IDLE_PERIOD_S < limit_s; i++) {
         double before_s = control_plane_cpu_s(servers);
-        if (api_pause(&r->api, period_s) ||
-            control_plane_cpu_s(servers) - before_s < IDLE_CPUS * period_s)
+        if (api_pause(&r->api, IDLE_PERIOD_S) ||
+            control_plane_cpu_s(servers) - before_s < IDLE_CPU_S)
             break;
     }
     return r->api.err.code;
-}
-
-/* Followers and controllers are still working after a pod is bound. Waiting for them excludes the setup's CPU time
- * from a measurement, and includes all CPU time of the measured pods. */
-int run_await_idle_servers(struct run *r, double limit_s)
-{
-    return await_idle_period(r, IDLE_PERIOD_S, limit_s);
-}
-
-/* A master compresses and indexes a burst only after five quiet seconds. The faster side has written far more in the
- * last burst, so latencies that included this work would not be those of equal loads. */
-int run_await_postponed_work(struct run *r)
-{
-    enum { QUIET_S = 6, LIMIT_S = 20 };
-    if (r->options->steady_s < QUIET_S) return 0;
-    int rc = api_pause(&r->api, QUIET_S);
-    return rc ? rc : await_idle_period(r, 1, LIMIT_S);
 }
 
 static void connect_next(struct api_task *t)

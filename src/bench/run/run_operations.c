@@ -144,8 +144,7 @@ static int measure_fixed_rate(struct operations *o, struct operation_results *x)
         x->samples = (uint64_t)fmin(least, WORKLOAD_COUNT_MAX);
     o->latency_ms = arena_array(o->run->arena, double, x->samples);
     o->late_ms = arena_array(o->run->arena, double, x->samples);
-    int rc = run_await_postponed_work(o->run);
-    if (!rc) rc = run_await_idle_servers(o->run, SETUP_WAIT_S);
+    int rc = run_await_idle_servers(o->run, SETUP_WAIT_S);
     double client_cpu_s = process_cpu_s(uv_os_getpid());
     if (!rc) rc = run_series(o, x->samples, step->per_s, 0);
     if (rc) return rc;
