@@ -253,6 +253,8 @@ struct core {
     struct compression_job *compression;
     /* Whether an erasure, a repair, the retention job, compression or make_room is rewriting files. */
     bool rewrites_files;
+    /* This is nonzero if urgent work waits for `rewrites_files`, so that a compression must not pause. */
+    atomic_uint rewrite_waiters;
     /* Replays kept open for clients that may request more (master/queries/history_query.c). */
     struct list idle_replays;
     struct list waiting_replays;

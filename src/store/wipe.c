@@ -2,6 +2,7 @@
  * free blocks. A file that compression replaces is overwritten too, because its values may be erased later. */
 #include "store/store_internal.h"
 
+#include "base/background.h"
 #include "base/trace.h"
 
 #include <errno.h>
@@ -47,6 +48,7 @@ static void write_zeros(int fd, off_t size, const char *name)
     static const char zeros[1 << 16];
     int rc = 0;
     for (off_t at = 0; !rc && at < size; at += (off_t)sizeof zeros) {
+        background_yield();
         if (at && at % STEP_BYTES == 0) rc = fdatasync(fd);
         if (!rc) rc = files_write_at(fd, zeros, sizeof zeros, (uint64_t)at);
     }
@@ -84,7 +86,8 @@ void store_discard(const char *path)
  * in steps. If a step fails, closing the file frees the rest. */
 static void free_gradually(int fd, off_t size)
 {
-    while (size > STEP_BYTES && !ftruncate(fd, size - STEP_BYTES)) size -= STEP_BYTES;
+    for (; size > STEP_BYTES && !ftruncate(fd, size - STEP_BYTES); size -= STEP_BYTES)
+        background_yield();
 }
 
 /* Overwrites and closes the file, unless it has readers. Returns whether it was closed. */

@@ -1,5 +1,6 @@
 #include "history/index/chunk_file.h"
 
+#include "base/background.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -28,6 +29,7 @@ void chunk_file_pack(struct chunk_file *f, struct buf sections[CHUNK_SECTIONS])
     if (!context) abort(); /* Running out of memory is fatal. */
     chunk_file_free(f);
     for (int i = 0; i < CHUNK_SECTIONS; buf_free(&sections[i++])) {
+        background_yield();
         size_t n = sections[i].len, bound = ZSTD_compressBound(n);
         char *place = buf_reserve(&f->bytes, bound);
         size_t size = n ? ZSTD_compressCCtx(context, place, bound, sections[i].data, n, 1) : 0;

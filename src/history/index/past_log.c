@@ -1,5 +1,6 @@
 #include "history/index/past_log.h"
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/index/entry_cache.h"
@@ -105,6 +106,7 @@ struct range {
 static bool range_wants(void *ctx, const struct txn *txn, uint64_t revision,
                         const struct event *head)
 {
+    background_yield();
     struct range *r = ctx;
     r->seen = revision;
     if (r->next && revision > r->from) r->from = r->next(r->next_ctx, revision);

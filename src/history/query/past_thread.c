@@ -1,5 +1,6 @@
 #include "history/query/past_thread.h"
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/wipe.h"
@@ -12,13 +13,16 @@
 #include <unistd.h>
 
 enum { WAITING_MAX = 100, NICENESS = 10, IDLE_MS = 5000, WORK_PAUSE_MS = 100, WORK_ENTRIES = 8192 };
+/* An index that has been behind for this long no longer pauses for writes, because it might never catch up. */
+enum { BACKLOG_MS = 30000 };
 
 struct past_thread {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t posted;
     struct past_task *head, **tail;
-    unsigned waiting;
+    atomic_uint waiting;
+    bool lacks_files; /* Index files are still missing, which makes queries slow. */
     struct past_log log;
     struct summary_progress summaries;
 };
@@ -49,28 +53,38 @@ static void run_guarded(struct past_thread *p, struct past_task *t)
     t->run(t, &p->log);
 }
 
+/* Extends the index by a step, and returns whether there is more to do. */
+static bool index_step(struct past_thread *p, bool follows_query)
+{
+    bool is_readable = follows_query || !past_log_refresh(&p->log, NULL);
+    bool lacks_vitals = is_readable && vitals_work(&p->log);
+    if (follows_query || !is_readable) log_documents_clear(&p->log.documents);
+    bool lacks_summaries = summaries_work(&p->summaries, &p->log);
+    wipe_stack();
+    if (follows_query && !p->lacks_files && !lacks_summaries && !lacks_vitals) return false;
+    p->lacks_files = !past_log_refresh(&p->log, NULL) && past_index_work(p->log.index, &p->log);
+    p->lacks_files |= lacks_summaries;
+    p->lacks_files |= attributions_prepare(&p->log.attributions, p->log.store, NULL, WORK_ENTRIES);
+    return p->lacks_files || lacks_vitals;
+}
+
 static void *thread_main(void *arg)
 {
     struct past_thread *p = arg;
-    unsigned wait_ms = 0;
-    bool more = true; /* Whether index files are still missing, which makes queries slow. */
+    uint64_t caught_up_ms = clock_now_ms();
     pthread_setname_np(pthread_self(), "logship-past");
     /* On Linux this affects only this thread. */
     setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS);
-    for (;;) {
+    for (unsigned wait_ms = 0;;) {
         struct past_task *t = take(p, wait_ms);
         if (t) run_guarded(p, t);
         past_index_give_way(p->log.index, &p->log);
-        bool is_readable = t || !past_log_refresh(&p->log, NULL);
-        bool lacks_vitals = is_readable && vitals_work(&p->log);
-        if (t || !is_readable) log_documents_clear(&p->log.documents);
-        bool lacks_summaries = summaries_work(&p->summaries, &p->log);
-        wipe_stack();
-        if (t && !more && !lacks_summaries && !lacks_vitals) continue;
-        more = !past_log_refresh(&p->log, NULL) && past_index_work(p->log.index, &p->log);
-        more |= lacks_summaries;
-        more |= attributions_prepare(&p->log.attributions, p->log.store, NULL, WORK_ENTRIES);
-        wait_ms = more || lacks_vitals ? WORK_PAUSE_MS : IDLE_MS;
+        bool gives_way = clock_now_ms() < caught_up_ms + BACKLOG_MS;
+        if (gives_way) background_begin(&p->waiting);
+        bool has_more = index_step(p, t != NULL);
+        bool has_paused = gives_way && background_end() >= WORK_PAUSE_MS;
+        if (!has_more) caught_up_ms = clock_now_ms();
+        wait_ms = !has_more ? IDLE_MS : has_paused ? 0 : WORK_PAUSE_MS;
     }
     return NULL;
 }
@@ -81,6 +95,7 @@ struct past_thread *past_thread_start(struct store *store, const char *index_dir
     pthread_mutex_init(&p->lock, NULL);
     pthread_cond_init(&p->posted, NULL);
     p->tail = &p->head;
+    p->lacks_files = true;
     p->log.store = store;
     p->log.index = past_index_new(index_dir);
     if (pthread_create(&p->thread, NULL, thread_main, p)) {

@@ -1,6 +1,7 @@
 #include "history/replay/log_documents.h"
 
 #include "actors/objects/world/world_bases.h"
+#include "base/background.h"
 #include "base/hash.h"
 #include "history/replay/replay.h"
 #include "proto/log/delta.h"
@@ -50,6 +51,7 @@ static struct cached_list *cache_list_of(struct document_cache *c, const struct 
 
 static void cache_remove(struct document_cache *c, struct cached_document *d)
 {
+    background_yield();
     map_del(&c->by_place, &d->place, sizeof d->place);
     list_remove(&d->link);
     cache_list_of(c, d)->bytes -= d->size;

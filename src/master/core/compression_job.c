@@ -2,6 +2,7 @@
  * off. The job alternates between an inventory of the files and one step, both on a bulk thread. */
 #include "master/core/core_internal.h"
 
+#include "base/background.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "store/compression/schedule.h"
@@ -30,7 +31,8 @@ struct compression_job {
     /* While the job is running, only its other thread may use the remaining fields. */
     struct compression_inventory taken;
     enum compression_action action;
-    bool expands; /* The value of expands_history when the step began. */
+    bool expands;       /* The value of expands_history when the step began. */
+    uint64_t paused_ms; /* How long the step has paused for writes. */
     int status;
     struct error err;
 };
@@ -59,11 +61,19 @@ static void compression_submit(struct compression_job *job, void (*work)(struct 
 
 /* --- steps --- */
 
+/* The pauses within a step count toward the pause after it. */
+static uint64_t compression_pause_ms(const struct compression_job *job, uint64_t now_ms)
+{
+    int64_t paused_ms = (int64_t)job->paused_ms,
+            worked_ms = (int64_t)(now_ms - job->began_ms) - paused_ms;
+    int64_t left_ms = worked_ms * (job->load.quiet || job->expands ? 1 : BUSY_PAUSES) - paused_ms;
+    return left_ms > 0 ? (uint64_t)left_ms : 0;
+}
+
 static void compression_step_end(struct compression_job *job)
 {
-    uint64_t now_ms = core_now_ms(job->core), pause_ms = now_ms - job->began_ms;
+    uint64_t now_ms = core_now_ms(job->core), pause_ms = compression_pause_ms(job, now_ms);
     bool expands = job->expands;
-    if (!job->load.quiet && !expands) pause_ms *= BUSY_PAUSES;
     if (job->status) pause_ms += job->limits->quiet_ms;
     /* These errors are transient: the log has changed in the meantime. */
     if (job->status && job->status != E_BUSY && job->status != E_NOTFOUND &&
@@ -85,10 +95,14 @@ static void compression_step_end(struct compression_job *job)
 static void compression_convert(struct bulk_job *bulk)
 {
     struct compression_job *job = container_of(bulk, struct compression_job, bulk);
+    if (job->expands) {
+        job->status = compressor_expand(job->compressor, &job->err);
+        return;
+    }
+    background_begin(&job->core->rewrite_waiters);
     job->status =
-        job->expands
-            ? compressor_expand(job->compressor, &job->err)
-            : compressor_compress(job->compressor, job->action == COMPRESSION_ANY_FILE, &job->err);
+        compressor_compress(job->compressor, job->action == COMPRESSION_ANY_FILE, &job->err);
+    job->paused_ms = background_end();
 }
 
 static void compression_converted(struct bulk_job *bulk, int ran)
@@ -125,6 +139,7 @@ static void compression_step_begin(struct compression_job *job)
 {
     struct core *core = job->core;
     job->began_ms = core_now_ms(core);
+    job->paused_ms = 0;
     job->expands = core->options.expands_history;
     if (!job->expands || !job->inventory.marked)
         health_problem_clear(&core->health_problems, HEALTH_EXPANSION);
@@ -139,6 +154,7 @@ static void compression_step_begin(struct compression_job *job)
     } else {
         assert(!core->rewrites_files && !core->keyframe_running);
         core->rewrites_files = true;
+        core->rewrite_waiters = 0;
         compression_submit(job, compression_convert, compression_converted);
     }
 }
@@ -184,6 +200,9 @@ void compression_job_tick(struct compression_job *job)
     compression_load_note(&job->load, job->limits, now_ms, store_appended_bytes(core->store));
     if (core->stopping) return;
     compression_note_leader(job, now_ms);
+    if (core->disk_check.level >= DISK_LOW ||
+        world_last_erasure(core->world) > core->members.own.erased)
+        core->rewrite_waiters = 1;
     if (job->running) return;
     if (now_ms >= job->due_ms || (job->load.quiet && !was_quiet))
         compression_submit(job, compression_take_inventory, compression_inventory_taken);

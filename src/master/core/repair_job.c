@@ -205,6 +205,7 @@ static void job_lock(struct repair_job *job)
 {
     assert(!job->has_lock);
     job->state = JOB_AWAITS_LOCK;
+    job->core->rewrite_waiters = 1;
     if (job->core->rewrites_files) return;
     job->core->rewrites_files = job->has_lock = true;
     job_continue(job);

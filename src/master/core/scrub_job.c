@@ -2,6 +2,7 @@
  * pause in proportion to the bytes that it read. */
 #include "master/core/core_internal.h"
 
+#include "base/background.h"
 #include "base/mem.h"
 #include "store/integrity/scrub.h"
 #include "store/repair.h"
@@ -18,13 +19,16 @@ struct scrub_job {
     struct scrub *scrub;
     bool running;
     uint64_t due_ms, bytes;
+    uint64_t paused_ms;         /* How long the last step has paused for writes. */
     struct scrub_report report; /* The core thread's copy of the report, as of the last step. */
 };
 
 static void scrub_job_work(struct bulk_job *bulk)
 {
     struct scrub_job *job = container_of(bulk, struct scrub_job, bulk);
+    background_begin(NULL);
     job->bytes = scrub_step(job->scrub);
+    job->paused_ms = background_end();
 }
 
 static void scrub_job_warn(struct core *core, const struct scrub_round *found)
@@ -58,6 +62,7 @@ static void scrub_job_done(struct bulk_job *bulk, int ran)
     if (ran) return;
     const struct core_options *o = &job->core->options;
     uint64_t pause = job->bytes * 1000 / o->scrub_bytes_s;
+    pause -= job->paused_ms < pause ? job->paused_ms : pause;
     job->report = *scrub_report(job->scrub);
     if (!job->bytes && job->report.last.unread.code)
         pause = SCRUB_RETRY_MS;

@@ -344,6 +344,7 @@ static int receive_state(struct sites *s, const struct site_message *m, struct e
 {
     struct site_copy *c = &s->copy;
     /* The log is about to be replaced, so no job may be rewriting it or adding a keyframe. */
+    s->core->rewrite_waiters = 1;
     if (s->core->rewrites_files || s->core->keyframe_running) return 0;
     if (!m->state_offset) {
         site_copy_abandon_state(s);

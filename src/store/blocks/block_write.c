@@ -1,6 +1,7 @@
 /* Writes a block file. */
 #include "store/blocks/block_file.h"
 
+#include "base/background.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/mem.h"
@@ -58,6 +59,7 @@ static int writer_flush(struct block_writer *w, struct error *err)
 int block_writer_add(struct block_writer *w, struct block_label label, struct str bytes,
                      struct error *err)
 {
+    background_yield();
     size_t most = ZSTD_compressBound(bytes.n);
     char *place = buf_reserve(&w->pending, most);
     size_t n =

@@ -4,6 +4,7 @@
 #include "store/log/map_guard.h"
 #include "store/marks.h"
 
+#include "base/background.h"
 #include "base/trace.h"
 
 #include <errno.h>
@@ -171,6 +172,7 @@ static int keyframe_read_record(void *arg)
 
 int keyframe_next(struct keyframe *k, struct str *record, struct error *err)
 {
+    background_yield();
     struct keyframe_read read = {.k = k, .record = record, .err = err};
     int rc;
     if (k->next > k->meta.record_count) {
@@ -212,6 +214,7 @@ int keyframe_file_size(struct keyframe *k, uint64_t *out, struct error *err)
 int keyframe_file_read(struct keyframe *k, uint64_t offset, void *bytes, size_t n, size_t *out_n,
                        struct error *err)
 {
+    background_yield();
     if (k->blocks) {
         uint64_t rest = offset < k->size ? k->size - offset : 0;
         *out_n = rest < n ? (size_t)rest : n;

@@ -3,6 +3,7 @@
 #include "store/log/record.h"
 #include "store/store_internal.h"
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/trace.h"
 
@@ -207,6 +208,8 @@ static void *committer_main(void *arg)
     struct committer *c = arg;
     pthread_setname_np(pthread_self(), "logship-commit");
     for (struct inbox_task *jobs; (jobs = committer_take(c));) {
+        /* A commit that waits for disk space or a lock notes no further writes, so the work that frees it speeds up. */
+        background_note_write();
         int status = c->gave_up ? E_CLOSED : committer_run(c, jobs);
         committer_answer(c, jobs, status);
         if (!c->disk.store->no_sync) committer_refill(c);

@@ -1,6 +1,8 @@
 /* Reads a batch of consecutive records and computes their hash chain values together. */
 #include "store/log/log_internal.h"
 
+#include "base/background.h"
+
 #include <assert.h>
 
 /* A batch of this size is enough to keep digest_many busy. A larger one would not fit in the CPU cache, and would leave
@@ -14,6 +16,7 @@ static bool batch_is_enough(const struct batch *b)
 static int batch_copy(struct batch *b, struct reader *r, uint64_t index, struct chain_link *l,
                       struct error *err)
 {
+    background_yield();
     l->follows = false;
     if (!r->compressed) return reader_copy(r, index, &b->bytes, &l->record, &l->previous, err);
     int rc = compressed_get(r, index, !b->count && !b->unchained, l, err);

@@ -5,6 +5,8 @@
 #include "store/log/salvage.h"
 #include "store/marks.h"
 
+#include "base/background.h"
+
 #include <inttypes.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -298,6 +300,7 @@ int reader_note(struct reader *r, uint64_t index, int rc, struct error *err)
 int reader_get(struct reader *r, uint64_t index, struct record *out, struct digest *previous,
                struct error *err)
 {
+    background_yield();
     struct map_read m = {.r = r, .err = err, .index = index, .record = out, .previous = previous};
     struct chain_link link = {0};
     struct str bytes;

@@ -1,5 +1,6 @@
 #include "history/query/states/summary_files.h"
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
@@ -172,6 +173,7 @@ struct summary_scan {
 static bool summary_scan_wants(void *ctx, const struct txn *txn, uint64_t revision,
                                const struct event *e)
 {
+    background_yield();
     const struct summary_scan *s = ctx;
     (void)txn;
     return revision > s->after && revision <= s->last && event_changes_object(e->type) &&
