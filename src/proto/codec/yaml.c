@@ -84,7 +84,7 @@ static int reader_scalar(struct yaml_reader *r, struct buf *out)
                  strcmp(tag, YAML_NULL_TAG) == 0;
     if (!known) return reader_fail(r, "this tag cannot be represented in JSON");
     size_t before = out->len;
-    if (text || (!plain && !tag))
+    if (text || (!plain && !tag) || (r->source->keeps_spelling && !yaml_is_null(reader_text(r))))
         mp_put_str(out, reader_text(r));
     else if (!yaml_put_plain(reader_text(r), out))
         return reader_fail(r, "this number cannot be represented in JSON");
@@ -272,7 +272,7 @@ int yaml_parse_source(const struct yaml_source *source, struct buf *out, struct 
     size_t start = 0, before = out->len;
     if (source_check_size(source, text.n, err)) return E_TOOBIG;
     while (start < text.n && strchr(" \t\r\n", text.p[start]) && text.p[start]) start++;
-    if (start < text.n && text.p[start] == '{' &&
+    if (start < text.n && text.p[start] == '{' && !source->keeps_spelling &&
         json_parse_noting(text.p, text.n, out, source->repeated, NULL) == 0)
         return 0;
     out->len = before;

@@ -28,6 +28,8 @@ struct yaml_source {
     struct buf *repeated;
     /* The size limit for both the text and the resulting document. 0 means the limit for a request body. */
     size_t size_max;
+    /* Plain scalars other than null stay strings, so that 1.20 and `off` keep their spelling. */
+    bool keeps_spelling;
 };
 MUST_CHECK int yaml_parse_source(const struct yaml_source *source, struct buf *out,
                                  struct error *err);

@@ -14,15 +14,20 @@ static bool scalar_in(struct str text, const char *const *words)
     return false;
 }
 
-static bool scalar_word(struct str text, struct buf *out)
+bool yaml_is_null(struct str text)
 {
     static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
+    return scalar_in(text, nulls);
+}
+
+static bool scalar_word(struct str text, struct buf *out)
+{
     static const char *const trues[] = {"true", "True", "TRUE", "yes", "Yes", "YES",
                                         "on",   "On",   "ON",   "y",   "Y",   NULL};
     static const char *const falses[] = {"false", "False", "FALSE", "no", "No", "NO",
                                          "off",   "Off",   "OFF",   "n",  "N",  NULL};
     bool yes = scalar_in(text, trues);
-    if (scalar_in(text, nulls))
+    if (yaml_is_null(text))
         mp_put_nil(out);
     else if (yes || scalar_in(text, falses))
         mp_put_bool(out, yes);

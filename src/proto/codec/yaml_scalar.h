@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "base/str.h"
 
+bool yaml_is_null(struct str text);
 /* Appends the scalar as a msgpack null, boolean or number if it is one, and as a string otherwise. Returns false for
  * .inf and .nan, which documents cannot hold. */
 bool yaml_put_plain(struct str text, struct buf *out);

@@ -2,8 +2,7 @@
 
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "proto/codec/yaml.h"
-#include "proto/codec/yaml_documents.h"
+#include "proto/codec/yaml_file.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/record/record.h"
 #include "setup/master/setting_args.h"
@@ -36,47 +35,18 @@ int settings_read_option(struct settings *s, enum setting which, const char *val
     return rc ? rc : settings_parse(s, which, buf_str(&content), value, err);
 }
 
-/* `note` has one of the two forms that struct yaml_source describes. */
-static int refuse_duplicate(struct mp note, struct error *err)
-{
-    if (note.type == MP_STR)
-        return error_set(err, E_INVALID, "duplicate key %.*s", STR_ARGS(note.s));
-    return error_set(err, E_INVALID, "line %lld: duplicate key %.*s",
-                     (long long)mp_i64(mp_at(note, 0), 0), STR_ARGS(mp_str(mp_at(note, 1))));
-}
-
-/* Editors end lines with LF, CRLF or CR, but the search for documents knows only LF. */
-static void put_with_line_feeds(struct str text, struct buf *out)
-{
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] != '\r')
-            buf_putc(out, text.p[i]);
-        else if (i + 1 == text.n || text.p[i + 1] != '\n')
-            buf_putc(out, '\n');
-    }
-}
-
 /* An empty file is an error, because it is usually the output of a command that failed. */
-static int parse_document(struct str saved, struct buf *packed, struct error *err)
+static int parse_document(struct str saved, struct yaml_file *out, struct error *err)
 {
-    buf_auto struct buf text = BUF_INIT, repeated = BUF_INIT;
-    struct yaml_source source = {.repeated = &repeated};
-    if (!str_is_utf8(saved) || (saved.n && memchr(saved.p, 0, saved.n)))
-        return error_set(err, E_INVALID, "the text is not UTF-8: save the file as UTF-8");
-    put_with_line_feeds(saved, &text);
-    struct str rest = buf_str(&text), second;
-    if (!text.len || !yaml_documents_next(&rest, &source.text))
+    int rc = yaml_file_parse(saved, out, err);
+    if (rc == E_NOTFOUND)
         return error_set(err, E_INVALID,
                          "the file is empty. To use the default for every setting, write {}");
-    if (yaml_documents_next(&rest, &second))
+    if (rc == E_EXISTS)
         return error_set(err, E_INVALID,
                          "the file has several documents. Put all settings into one, with a policy "
                          "or configuration below its key, such as audit-policy");
-    for (const char *c = text.data; c < source.text.p; c++) source.skipped += *c == '\n';
-    int rc = yaml_parse_source(&source, packed, err);
-    if (rc) return rc;
-    if (repeated.len) return refuse_duplicate(mp_read_buf(&repeated), err);
-    if (mp_read_buf(packed).type == MP_MAP) return 0;
+    if (rc || mp_read_buf(&out->packed).type == MP_MAP) return rc;
     return error_set(err, E_INVALID, "the file must have lines such as 'keep-past: 30d'");
 }
 
@@ -145,10 +115,11 @@ static int sort_pair(struct str key, struct mp value, struct record_list *plain,
 int settings_manifest_parse(struct str text, const char *dir, struct settings_manifest *out,
                             struct error *err)
 {
-    buf_auto struct buf packed = BUF_INIT, rest = BUF_INIT;
+    yaml_file_auto struct yaml_file file = {0};
+    buf_auto struct buf rest = BUF_INIT;
     record_list_auto struct record_list plain = {0};
-    int rc = parse_document(text, &packed, err);
-    const struct mp document = mp_read_buf(&packed);
+    int rc = parse_document(text, &file, err);
+    const struct mp document = mp_read_buf(&file.packed);
     for (struct mp_iter it = mp_items(document); !rc && mp_iter_next(&it);)
         rc = sort_pair(it.key, it.value, &plain, out, err);
     if (rc) return rc;
