@@ -243,11 +243,14 @@ static void source_review(void *ctx, const struct access_question *question, acc
 static void source_make_page(void *ctx, enum stats_page page, page_then *then, void *arg)
 {
     buf_auto struct buf text = BUF_INIT;
-    if (page != PAGE_METRICS && page != PAGE_PROBES && page != PAGE_SLIS) {
+    if (page == PAGE_SETTINGS)
+        agent_put_settings(ctx, &text);
+    else if (page == PAGE_METRICS || page == PAGE_PROBES || page == PAGE_SLIS)
+        agent_put_metrics(ctx, page, &text);
+    else {
         agent_make_usage_page(ctx, page, then, arg);
         return;
     }
-    agent_put_metrics(ctx, page, &text);
     then(arg, buf_str(&text));
 }
 

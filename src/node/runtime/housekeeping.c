@@ -19,8 +19,6 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { LOG_MAX = 10 << 20, LOG_FILES = 5 };
-
 /* --- logs --- */
 
 #define STAMP_FORMAT "%Y%m%d-%H%M%S"

@@ -5,6 +5,8 @@
 #include "node/pod/eviction.h"
 #include "node/runtime/runtime.h"
 
+enum { LOG_MAX = 10 << 20, LOG_FILES = 5 };
+
 /* Rotates the log of a running container if it has grown beyond 10 MiB. Old files are renamed to N.log.YYYYMMDD-HHMMSS,
  * and all but the newest of them are compressed. Five files are kept in total. A deleted log is begun again. */
 void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsigned attempt,

@@ -62,6 +62,7 @@ enum stats_page {
     PAGE_SLIS,   /* As on a kubelet, this has only the start time of the process. */
     PAGE_SUMMARY,
     PAGE_BRIEF_SUMMARY, /* The summary with only_cpu_and_memory. */
+    PAGE_SETTINGS,      /* The node's settings as JSON, for /configz. */
     STATS_PAGES
 };
 /* Called exactly once, with a page that is valid during the call. */

@@ -1,8 +1,6 @@
 /* Serves the kubelet's read-only endpoints: /pods, /runningpods, /stats, /metrics, /healthz and /configz. */
 #include "node/server/server_internal.h"
 
-#include "proto/record/record.h"
-
 void serve_pods_page(struct node_server *s, struct http_exchange *x, const struct server_path *path)
 {
     (void)path;
@@ -92,18 +90,9 @@ void serve_health_page(struct node_server *s, struct http_exchange *x,
     http_reply(x, 200, "text/plain; charset=utf-8", NULL, "ok", 2);
 }
 
-/* Tools read a node's limits from /configz. The response contains only the settings that apply to this node. */
 void serve_config_page(struct node_server *s, struct http_exchange *x,
                        const struct server_path *path)
 {
     (void)path;
-    buf_auto struct buf json = BUF_INIT;
-    record_write_json(
-        &json,
-        RECORD(FIELD_MAP("kubeletconfig", FIELD_TEXT("kind", "KubeletConfiguration"),
-                         FIELD_TEXT("apiVersion", "kubelet.config.k8s.io/v1beta1"),
-                         FIELD_UINT("port", s->port), FIELD_TEXT("address", s->options.address),
-                         FIELD_TEXT("streamingConnectionIdleTimeout", "4h0m0s"))));
-    buf_putc(&json, '\n');
-    http_reply(x, 200, "application/json", NULL, json.data, json.len);
+    serve_shared_page(s, x, PAGE_SETTINGS, "application/json");
 }

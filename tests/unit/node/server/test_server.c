@@ -97,6 +97,7 @@ static void on_make_page(void *ctx, enum stats_page page, page_then *then, void 
                                                    [PAGE_RESOURCE] = "resource 1\n",
                                                    [PAGE_SLIS] = "slis 1\n",
                                                    [PAGE_SUMMARY] = "{}",
+                                                   [PAGE_SETTINGS] = "{\"kubeletconfig\":{}}",
                                                    [PAGE_BRIEF_SUMMARY] = "{\"brief\":1}"};
     fixture->pages_made++;
     fixture->page_then = then;
