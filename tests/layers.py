@@ -255,6 +255,7 @@ FOLDERS = {
     "setup": [
         "users",
         "master",
+        "node",
         "envtest",
         "settings",
         "local",

@@ -70,6 +70,8 @@ struct node_options {
     const char *cpu, *memory;
     unsigned pods;
 };
+/* Finds the mistakes in the options that show without changing or contacting anything. */
+MUST_CHECK int node_options_check(const struct node_options *options, struct error *err);
 int node_run(const struct node_options *options, struct error *err);
 
 /* Removes what a stopped node left on this machine: its containers with their mounts, cgroups, iptables rules,

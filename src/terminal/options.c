@@ -23,6 +23,12 @@ char *option_form(const struct option_row *row)
     return buf_detach(&text);
 }
 
+bool option_takes(const struct option_row *row, const char *placeholder)
+{
+    return row->type != OPTION_FLAG && str_starts(str_of(row->help), placeholder) &&
+           row->help[strlen(placeholder)] == ' ';
+}
+
 char *option_meaning(const struct option_row *row)
 {
     struct buf text = BUF_INIT;
@@ -99,8 +105,7 @@ static const char *options_store_duration(struct option_duration *d, const char 
     return NULL;
 }
 
-/* Stores the value in the row's variable. Returns an error message if the value is invalid, and NULL otherwise. */
-static const char *options_store(const struct option_row *row, const char *value)
+const char *option_store(const struct option_row *row, const char *value)
 {
     uint64_t number;
     if (row->type == OPTION_DURATION) return options_store_duration(row->value, value);
@@ -243,7 +248,7 @@ int options_read(const char *verb, struct option_rows rows, int argc, char **arg
         }
         const char *value = w.value ? w.value : ++i < argc ? argv[i] : NULL;
         if (!value) return options_mistake(verb, "needs a value", word);
-        const char *mistake = options_store(row, value);
+        const char *mistake = option_store(row, value);
         if (mistake) return options_mistake(verb, mistake, word);
     }
     return 0;
@@ -264,16 +269,21 @@ bool options_finish(const char *verb, struct option_rows rows, const bool *given
     return true;
 }
 
+bool options_read_all(const char *verb, struct option_rows rows, int argc, char **argv, bool *given)
+{
+    int operands, rc = options_read(verb, rows, argc, argv, &operands, given);
+    if (rc > 0 || (!rc && operands))
+        rc = options_mistake(verb, "unexpected argument", rc ? "--help" : argv[1]);
+    return !rc;
+}
+
 bool options_parse(const char *verb, struct option_rows rows, int argc, char **argv)
 {
     buf_auto struct buf flat = BUF_INIT;
     options_append(rows, &flat);
     const struct option_rows all = options_of(&flat);
     mem_auto bool *given = mem_zalloc(all.count + 1);
-    int operands, rc = options_read(verb, all, argc, argv, &operands, given);
-    if (rc > 0 || (!rc && operands))
-        rc = options_mistake(verb, "unexpected argument", rc ? "--help" : argv[1]);
-    return !rc && options_finish(verb, all, given);
+    return options_read_all(verb, all, argc, argv, given) && options_finish(verb, all, given);
 }
 
 void arg_list_add(struct arg_list *a, const char *name, const char *value)

@@ -73,6 +73,10 @@ struct option_rows {
 void option_list_add(struct option_list *list, const char *item);
 /* Returns the row with this name, or NULL if there is none. */
 const struct option_row *options_find(struct option_rows rows, struct str name);
+/* Returns whether the option's help has this placeholder for its value, such as "FILE". */
+bool option_takes(const struct option_row *row, const char *placeholder);
+/* Stores a value in the variable of a row that is not a flag. Returns what is wrong with the value, or NULL. */
+const char *option_store(const struct option_row *row, const char *value);
 /* Returns the value of an option as it would be written on a command line, or NULL if it was not given or is 0. The
  * values of a repeated option are joined with commas. The result stays valid until the program exits. */
 const char *option_text(const struct option_row *row);
@@ -99,6 +103,9 @@ struct option_rows options_of(const struct buf *array);
  * argv[1..*operands]. It returns 1 if the user asks for help, and a negative value after printing a mistake. */
 MUST_CHECK int options_read(const char *verb, struct option_rows rows, int argc, char **argv,
                             int *operands, bool *given);
+/* Works like options_read for words that must all be options. Returns false after printing a mistake. */
+MUST_CHECK bool options_read_all(const char *verb, struct option_rows rows, int argc, char **argv,
+                                 bool *given);
 /* Checks the required options and runs the readers. Returns false after printing a mistake. */
 MUST_CHECK bool options_finish(const char *verb, struct option_rows rows, const bool *given);
 /* Returns whether the words are known options, none of which lacks its value. */

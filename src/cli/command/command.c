@@ -1,9 +1,11 @@
 #include "cli/command/command.h"
 
 #include "base/arena.h"
+#include "base/files.h"
 #include "base/mem.h"
 #include "cli/command/help.h"
 #include "cli/command/lookup.h"
+#include "setup/machine/machine.h"
 #include "terminal/print.h"
 
 #include <limits.h>
@@ -68,29 +70,58 @@ static int check_operands(const struct invocation *c)
 }
 
 static void add_shared_options(struct invocation *c, const char **output, const char *output_help,
-                               struct buf *rows)
+                               const char **config, struct buf *rows)
 {
     const struct option_row own[] = {
         {.name = "output", .letter = 'o', OPTION_IN(*output), .help = output_help},
         {.name = "yes", .letter = 'y', OPTION_IN(c->yes), .help = "do not ask for confirmation"},
         {.name = "dir", OPTION_IN(c->dir), .help = "DIR  use the kubeconfig of this local cluster"},
+        {.name = "config",
+         OPTION_IN(*config),
+         .help = "FILE  this machine's configuration file in YAML; the command line wins over it"},
+        {.name = "check", OPTION_IN(c->checks_only), .help = "only check the options, and exit"},
     };
     unsigned uses = c->command->uses;
-    const bool is_used[] = {c->command->outputs, uses & USES_CONFIRMATION, uses & USES_LOCAL_DIR};
+    const bool is_used[] = {c->command->outputs, uses & USES_CONFIRMATION, uses & USES_LOCAL_DIR,
+                            c->command->section, uses & USES_CHECK};
     for (size_t i = 0; i < COUNT_OF(own); i++)
         if (is_used[i]) options_append((struct option_rows){&own[i], 1}, rows);
     c->access.writes_to_any_master = uses & USES_ANY_MASTER;
     if (uses & USES_CLUSTER) access_append_options(&c->access, rows);
 }
 
+/* A command that sets a machine up also finds the file in that machine's configuration directory. */
+static const char *find_config(struct option_rows own)
+{
+    const struct option_row *dir = options_find(own, STR("config-dir"));
+    if (!dir) return NULL;
+    const char *path = istr_printf("%s/" CONFIG_FILE_NAME,
+                                   option_text(dir) ? option_text(dir) : MACHINE_CONFIG_DIR);
+    return files_exists(path) ? path : NULL;
+}
+
+static bool apply_config(struct invocation *c, const char *path, struct option_rows own,
+                         bool *given)
+{
+    static struct config_file file;
+    struct error err = {0};
+    c->config = &file;
+    if (!path && c->command->section) path = find_config(own);
+    if (!path) return true;
+    if (config_file_read(path, &file, &err)) return !cli_fail(c->command->path, &err);
+    return config_section_apply(&(struct config_section){&file, c->command->section, own},
+                                c->command->path, given);
+}
+
 int cli_parse(struct invocation *c, const char *about, const struct option_row *rows, size_t count)
 {
     mem_auto char *formats = list_outputs(c->command),
                   *output_help = mem_printf("FORMAT  output format: %s", formats);
-    const char *output = "text";
+    const char *output = "text", *config = NULL;
     buf_auto struct buf flat = BUF_INIT;
     options_append((struct option_rows){rows, count}, &flat);
-    add_shared_options(c, &output, output_help, &flat);
+    size_t own_count = options_of(&flat).count;
+    add_shared_options(c, &output, output_help, &config, &flat);
     const struct option_rows all = options_of(&flat);
     if (c->visitor) {
         c->visitor->visit(c, about, all, c->visitor->ctx);
@@ -102,6 +133,7 @@ int cli_parse(struct invocation *c, const char *about, const struct option_row *
     if (rc > 0) help_print(c, about, all, stdout);
     if (rc) return rc > 0 ? CLI_DESCRIBED : EXIT_USAGE;
     if (check_operands(c) || choose_output(c, output) ||
+        !apply_config(c, config, (struct option_rows){all.items, own_count}, given) ||
         !options_finish(c->command->path, all, given))
         return EXIT_USAGE;
     struct error err = {0};

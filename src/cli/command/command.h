@@ -10,7 +10,7 @@
 #pragma once
 
 #include "client/session.h"
-#include "terminal/options.h"
+#include "terminal/config_file.h"
 
 /* The sections of `logship --help`. A command in CLI_GROUP_NONE appears only in the help of its parent. */
 enum cli_group {
@@ -31,6 +31,7 @@ enum cli_use {
     USES_LOCAL_DIR = 2,    /* --dir selects the kubeconfig of a local cluster. */
     USES_CONFIRMATION = 4, /* This is --yes. */
     USES_ANY_MASTER = 8,   /* Writes fail over even with --context; see struct access_options. */
+    USES_CHECK = 16,       /* This is --check, with which a server only checks its options. */
 };
 
 enum cli_output {
@@ -59,6 +60,8 @@ struct cli_command {
     const char *operands;
     const char *summary;
     const char *about; /* The help of a row that has only subcommands. It may be NULL. */
+    /* The command takes --config, and gets its options from this section of that file. It may be NULL. */
+    const char *section;
     enum cli_group group;
     unsigned uses, outputs;
     int failure_status; /* The exit status after an error, if it is not 1. */
@@ -85,7 +88,8 @@ struct invocation {
     struct access_options access;
     const char *dir;
     enum cli_output output;
-    bool yes;
+    bool yes, checks_only;
+    const struct config_file *config; /* It stays valid until the program exits. */
 
     struct session *session; /* cli_connect opens it, and it is closed when the command returns. */
 };

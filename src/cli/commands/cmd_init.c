@@ -64,6 +64,7 @@ int cmd_init(struct invocation *c, struct error *err)
     int rc = CLI_PARSE(c, about, rows);
     if (rc) return rc;
     const struct machine *m = &w.machine;
+    w.machine.new_config = c->config;
     if (w.masters > MASTERS_MOST)
         return cli_usage(c, "a cluster has at most %d masters", MASTERS_MOST);
     if (!w.backup && fetch_args_are_given(&w.fetch))

@@ -22,14 +22,27 @@ static const char about_move[] =
     "for the new address, the other masters and the nodes are notified, and the local master\n"
     "and node agent are restarted. It is safe to run the command again.";
 
+#define TOKEN_OPTION(token)                                                                        \
+    {                                                                                              \
+        .name = "token", OPTION_IN(token),                                                         \
+        .help = "TOKEN  the same as the argument TOKEN@ADDRESS, for use in a configuration file"   \
+    }
+
+static const char *token_word(const struct invocation *c, const char *option)
+{
+    return c->operand_count ? c->operands[0] : str_not_null(option);
+}
+
 int cmd_join(struct invocation *c, struct error *err)
 {
     static struct machine m;
     struct join_token token = {0};
-    const struct option_row rows[] = {MACHINE_OPTIONS(m)};
+    const char *word = NULL;
+    const struct option_row rows[] = {MACHINE_OPTIONS(m), TOKEN_OPTION(word)};
     int rc = CLI_PARSE(c, about_join, rows);
     if (rc) return rc;
-    rc = join_read_token(c->operands[0], "join", &token, err);
+    m.new_config = c->config;
+    rc = join_read_token(token_word(c, word), "join", &token, err);
     if (!rc && token.follower)
         rc = error_set(err, E_INVALID,
                        "this token is for a standby master; use it with 'logship site follow'");
@@ -80,6 +93,7 @@ static int follow_check_args(struct standby_setup *w, struct error *err)
 int cmd_site_follow(struct invocation *c, struct error *err)
 {
     static struct standby_setup w;
+    const char *word = NULL;
     const struct option_row rows[] = {
         {.name = "site",
          OPTION_IN(w.site),
@@ -88,10 +102,12 @@ int cmd_site_follow(struct invocation *c, struct error *err)
          OPTION_IN(w.leading_site),
          .help =
              "NAME  for the first standby master: name to give the leading site (default: site-1)"},
-        MACHINE_MASTER_OPTIONS(w.machine)};
+        MACHINE_MASTER_OPTIONS(w.machine),
+        TOKEN_OPTION(word)};
     int rc = CLI_PARSE(c, about_follow, rows);
     if (rc) return rc;
-    if (join_read_token(c->operands[0], "follow", &w.token, err) || follow_check_args(&w, err))
+    w.machine.new_config = c->config;
+    if (join_read_token(token_word(c, word), "follow", &w.token, err) || follow_check_args(&w, err))
         return cli_usage(c, "%s", err->text);
     return standby_setup_run(&w, err);
 }

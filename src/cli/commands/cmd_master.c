@@ -66,7 +66,7 @@ int cmd_master_prepare(struct invocation *c, struct error *err)
     static const char purpose[] =
         "Prepare the sandbox of logship-master.service for a master with these options.";
     int rc = cli_parse(c, purpose, master_rows.items, master_rows.count);
-    return rc ? rc : confinement_prepare(master_args(), err);
+    return rc ? rc : confinement_prepare(master_args(), c->config->path, err);
 }
 
 int cmd_master_broker(struct invocation *c, struct error *err)
@@ -83,10 +83,12 @@ int cmd_master(struct invocation *c, struct error *err)
     mem_auto char **words = mem_copy(c->argv, (size_t)c->argc * sizeof *c->argv);
     words[0] = "master";
     if (!c->visitor) large_pages_use(c->argc, words);
-    int rc = cli_parse(c, about, master_rows.items, master_rows.count);
-    if (!rc) rc = confinement_enter(master_args(), err);
+    int rc = c->visitor ? 0 : confinement_enter(err);
+    if (!rc) rc = cli_parse(c, about, master_rows.items, master_rows.count);
+    if (!rc) rc = confinement_set_data_dir(master_args()->dir, err);
     if (rc) return rc;
-    if (!master_args_complete()) return EXIT_USAGE;
+    if (!master_args_complete(c->config)) return EXIT_USAGE;
+    if (c->checks_only) return 0;
     rc = master_run(master_args(), err);
     if (rc == MASTER_CHANGES_ROLE) start_again(c->argc, words);
     int status = rc ? cli_fail("master", err) : 0;

@@ -10,8 +10,8 @@ int commands_run(int argc, char **argv);
 extern const char about_token[], about_settings[], about_keys[], about_bench[];
 
 cli_run_fn cmd_capsule, cmd_down, cmd_import, cmd_init, cmd_join, cmd_kubeconfig, cmd_log, cmd_mcp,
-    cmd_connect, cmd_move, cmd_preflight, cmd_record, cmd_replay, cmd_reset, cmd_restore,
-    cmd_simnodes, cmd_status, cmd_ui, cmd_up, cmd_verify, cmd_version;
+    cmd_configure, cmd_connect, cmd_move, cmd_preflight, cmd_record, cmd_replay, cmd_reset,
+    cmd_restore, cmd_simnodes, cmd_status, cmd_ui, cmd_up, cmd_verify, cmd_version;
 cli_run_fn cmd_address_add_name, cmd_address_remove_name, cmd_address_set, cmd_address_show,
     cmd_address_unset;
 cli_run_fn cmd_backup, cmd_backup_delete, cmd_backup_fetch, cmd_backup_list, cmd_backup_now,

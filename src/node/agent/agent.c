@@ -236,6 +236,16 @@ static void agent_start(struct agent *a)
     master_link_start(&a->link, &a->masters, a->options.name, &agent_link_events);
 }
 
+static int agent_parse_limits(struct agent *a, struct error *err)
+{
+    const struct node_options *o = &a->options;
+    if (eviction_limits_parse(o->eviction_hard, &a->limits, err))
+        return error_wrap(err, E_INVALID, "--eviction-hard");
+    /* Only a node that `logship init` or `join` has set up has a certificate. */
+    return shutdown_periods_parse(o->shutdown_grace_period, o->shutdown_grace_period_critical_pods,
+                                  o->certificate_file != NULL, &a->shutdown.periods, err);
+}
+
 static int agent_prepare(struct agent *a, struct error *err)
 {
     struct node_options *o = &a->options;
@@ -246,12 +256,7 @@ static int agent_prepare(struct agent *a, struct error *err)
     const struct masters_access masters = {o->masters,     o->token, o->token_file,
                                            o->ca_file,     o->name,  o->certificate_file,
                                            o->masters_file};
-    int rc = eviction_limits_parse(o->eviction_hard, &a->limits, err);
-    /* Only a node that `logship init` or `join` has set up has a certificate. */
-    if (rc == 0)
-        rc =
-            shutdown_periods_parse(o->shutdown_grace_period, o->shutdown_grace_period_critical_pods,
-                                   o->certificate_file != NULL, &a->shutdown.periods, err);
+    int rc = agent_parse_limits(a, err);
     if (rc == 0) rc = agent_dir_open(a, err);
     if (rc == 0) rc = agent_info_resources(a, err);
     if (rc == 0) rc = agent_masters_load(a, err);
@@ -357,15 +362,26 @@ static void agent_avoid_oom_killer(void)
     if (now > -999) (void)path_write(path, STR("-999"), 0644, NULL);
 }
 
+int node_options_check(const struct node_options *options, struct error *err)
+{
+    int rc = node_flags_check(options, err);
+    if (rc || str_is(str_of(options->driver), "sim")) return rc;
+    if (options->driver && strcmp(options->driver, "oci") != 0)
+        return error_set(err, E_INVALID, "--driver: there is no driver \"%s\"; use oci or sim",
+                         options->driver);
+    mem_auto struct agent *a = mem_new(struct agent);
+    a->options = *options;
+    rc = agent_parse_limits(a, err);
+    if (!rc) rc = agent_info_resources(a, err);
+    buf_free(&a->huge_pages);
+    return rc;
+}
+
 int node_run(const struct node_options *options, struct error *err)
 {
-    int checked = node_flags_check(options, err);
+    int checked = node_options_check(options, err);
     if (checked) return checked;
-    if (options->driver && !strcmp(options->driver, "sim")) return node_run_sim(options, err);
-    if (options->driver && strcmp(options->driver, "oci") != 0) {
-        return error_set(err, E_INVALID, "there is no driver \"%s\"; use oci or sim",
-                         options->driver);
-    }
+    if (str_is(str_of(options->driver), "sim")) return node_run_sim(options, err);
     (void)signal(SIGPIPE, SIG_IGN);
     service_manager_open();
     agent_avoid_oom_killer();

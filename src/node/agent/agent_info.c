@@ -44,6 +44,18 @@ static int read_pid_policy(struct agent *a, int64_t reserved, struct error *err)
     return pid_limits_parse(a->options.pod_max_pids, &a->pids.pod_max, err);
 }
 
+/* The options are also checked before the node's directory exists, which will then be on the disk of its parent. */
+static struct statvfs disk_of(const char *dir)
+{
+    mem_auto char *path = mem_printf("%s%s/", *dir == '/' ? "" : "./", dir);
+    struct statvfs disk;
+    for (char *slash; (slash = strrchr(path, '/')); *slash = '\0') {
+        slash[1] = '\0';
+        if (statvfs(path, &disk) == 0) return disk;
+    }
+    return (struct statvfs){0};
+}
+
 int agent_info_resources(struct agent *a, struct error *err)
 {
     const struct node_options *o = &a->options;
@@ -52,8 +64,7 @@ int agent_info_resources(struct agent *a, struct error *err)
     char memory[64] = "0";
     line_value("/proc/meminfo", "MemTotal", memory, sizeof memory);
     snprintf(a->memory, sizeof a->memory, "%lldKi", strtoll(memory, NULL, 10));
-    struct statvfs disk = {0};
-    if (statvfs(o->dir, &disk) != 0) memset(&disk, 0, sizeof disk);
+    const struct statvfs disk = disk_of(o->dir);
     snprintf(a->storage, sizeof a->storage, "%lluKi",
              (unsigned long long)disk.f_blocks * disk.f_frsize / 1024);
     snprintf(a->cpu, sizeof a->cpu, "%ld", sysconf(_SC_NPROCESSORS_ONLN));

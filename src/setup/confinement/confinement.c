@@ -21,6 +21,7 @@ static struct {
 /* A data directory may also hold what root has put there, such as a folder for backups. */
 static bool is_masters_own(const char *path, const char *data_dir)
 {
+    if (!data_dir) return false;
     size_t n = strlen(data_dir);
     while (n && data_dir[n - 1] == '/') n--;
     if (strncmp(path, data_dir, n) != 0 || (path[n] && path[n] != '/')) return false;
@@ -41,19 +42,25 @@ static bool is_brokered(const char *path)
            !is_masters_own(path, confined.data_dirs[1]);
 }
 
-int confinement_enter(const struct master_options *o, struct error *err)
+int confinement_enter(struct error *err)
 {
     const char *dir = getenv(CONFINEMENT_VARIABLE);
     if (!dir || !*dir) return 0;
     mem_auto char *grants = mem_printf("%s/" CONFINEMENT_GRANTS, dir),
-                  *socket = mem_printf("%s/" CONFINEMENT_SOCKET, dir),
-                  *real = realpath(o->dir, NULL);
-    if (!real) return files_errno(err, "open", o->dir);
+                  *socket = mem_printf("%s/" CONFINEMENT_SOCKET, dir);
     int rc = files_read_all(grants, &confined.grants, err);
     if (rc) return error_wrap(err, rc, "'logship master prepare' has not run");
-    confined.data_dirs[0] = o->dir;
-    confined.data_dirs[1] = istr_of(real);
     file_calls_use_broker(socket, is_brokered);
+    return 0;
+}
+
+int confinement_set_data_dir(const char *dir, struct error *err)
+{
+    if (!confined.grants.len) return 0;
+    mem_auto char *real = realpath(dir, NULL);
+    if (!real) return files_errno(err, "open", dir);
+    confined.data_dirs[0] = dir;
+    confined.data_dirs[1] = istr_of(real);
     return 0;
 }
 

@@ -18,7 +18,7 @@
 
 struct preparation {
     const struct master_options *o;
-    const char *broker_dir, *program, *working_dir, *data_dir;
+    const char *config, *broker_dir, *program, *working_dir, *data_dir;
     uid_t user;
     gid_t group;
     struct data_entries entries;
@@ -136,6 +136,7 @@ static int write_grants(const struct preparation *p, struct error *err)
     buf_auto struct buf grants = BUF_INIT;
     mem_auto char *file = mem_printf("%s/" CONFINEMENT_GRANTS, p->broker_dir);
     broker_grant_user(&grants, p->user);
+    broker_grant_file(&grants, BROKER_INPUT, p->config);
     grant_keys(p->o, &grants);
     broker_grant_file(&grants, BROKER_INPUT, p->o->join_token_file);
     broker_grant_file(&grants, BROKER_INPUT, getenv("SSL_CERT_FILE"));
@@ -248,9 +249,9 @@ static bool systemd_is_behind(void)
     return str_starts(buf_str(&answer), "NeedDaemonReload=yes");
 }
 
-int confinement_prepare(const struct master_options *o, struct error *err)
+int confinement_prepare(const struct master_options *o, const char *config, struct error *err)
 {
-    struct preparation p = {.o = o};
+    struct preparation p = {.o = o, .config = config};
     umask(0022);
     int rc = find_user(&p, err);
     if (!rc) rc = enter_machine(&p, err);

@@ -198,7 +198,7 @@ static bool apiserver_parse_as_master(const char *dir, const char *seal_key)
     for (size_t i = 0; i < COUNT_OF(options); i++)
         if (options[i][1]) arg_list_add(a, options[i][0], options[i][1]);
     return options_parse("master", master_rows, (int)a->words.count, (char **)a->words.items) &&
-           master_args_complete();
+           master_args_complete(NULL);
 }
 
 int envtest_apiserver_run(struct error *err)

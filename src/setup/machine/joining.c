@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "client/polling.h"
 #include "net/tls/csr.h"
 #include "node/identity/join_call.h"
@@ -13,6 +14,7 @@
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
+#include "setup/machine/machine_config.h"
 #include "setup/machine/master_node.h"
 #include "setup/machine/master_setup.h"
 #include "setup/machine/proxy_variables.h"
@@ -186,20 +188,21 @@ static const char *ready_master; /* The address of the master that node_is_ready
 /* Heartbeat times from the Node's Ready condition, or 0 if unknown: the last one that the previous agent wrote, and the
  * last one that node_is_ready saw. */
 static int64_t old_report_s, last_report_s;
-static bool lacks_plugin; /* The node that node_is_ready saw is waiting for a network plugin. */
+static bool lacks_plugin;    /* The node that node_is_ready saw is waiting for a network plugin. */
+static struct buf last_node; /* The Node that node_is_ready saw. */
 
 static bool node_is_ready(const struct machine *m, struct error *why)
 {
-    buf_auto struct buf answer = BUF_INIT;
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", m->name);
     struct tls_config *tls = NULL;
     int rc = tls_config_load(&tls, machine_node_certificate(m), machine_node_certificate(m),
                              options_file_get(&m->node.options, "--ca"), TLS_PEER_REQUIRED, why);
+    buf_clear(&last_node);
     if (!rc)
-        rc = join_call(ready_master, tls, path, (struct str){0}, JOINING_CALL_MS, &answer, why);
+        rc = join_call(ready_master, tls, path, (struct str){0}, JOINING_CALL_MS, &last_node, why);
     tls_config_free(tls);
     if (!rc || rc == E_INVALID) error_set(why, E_BUSY, "it has not reached the masters yet");
-    struct mp conditions = mp_path(mp_read_buf(&answer), "status.conditions");
+    struct mp conditions = mp_path(mp_read_buf(&last_node), "status.conditions");
     struct mp ready = condition_find(conditions, STR("Ready"));
     if (rc || ready.type != MP_MAP) return false;
     last_report_s = time_parse_s(mp_str(mp_get(ready, "lastHeartbeatTime")));
@@ -223,7 +226,7 @@ static void set_node_options(struct machine *m)
     /* The node does not share the master's ca.crt, because each of the two processes keeps its own file up to date. */
     options_file_set(o, "--ca", machine_file(m, "node-ca.crt"));
     options_file_set(o, "--masters-file", machine_file(m, "masters"));
-    options_file_merge(o, &m->node_words);
+    machine_config_merge(m, &m->node, o, &m->node_words);
 }
 
 static bool runs_managed_master(const struct machine *m)
@@ -246,6 +249,44 @@ static int start_new_agent(struct machine *m, struct error *err)
     return service_start(m, &m->node, false, err);
 }
 
+/* As with a kubelet, the labels in the options count only when the Node is created. */
+static void warn_of_missing_labels(const struct machine *m)
+{
+    const struct option_list *words = &m->node.options.configured;
+    for (size_t i = 1; i < words->count; i++) {
+        struct str value = str_of(words->items[i]), key;
+        if (strcmp(words->items[i - 1], "--label") != 0 || !str_split(&value, '=', &key)) continue;
+        struct mp actual = mp_get_str(mp_path(mp_read_buf(&last_node), "metadata.labels"), key);
+        mem_auto char *command =
+            printable_command("kubectl label node %s --overwrite %s", m->name, words->items[i]);
+        if (actual.type != MP_STR || !str_eq(actual.s, value))
+            fprintf(stderr, "warning: 'label' applies only to a new node. Run: %s\n", command);
+    }
+}
+
+static int node_bring_up(struct machine *m, struct error *err)
+{
+    int rc =
+        service_is_current(m, &m->node) ? machine_config_save(m, err) : start_new_agent(m, err);
+    if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);
+    if (!rc) warn_of_missing_labels(m);
+    return rc;
+}
+
+int joining_restart_node(struct machine *m, struct error *err)
+{
+    static struct known_masters known;
+    struct error why;
+    int rc = known_masters_load(&known, options_file_get(&m->node.options, "--masters-file"), err);
+    for (unsigned i = 0; !rc && !last_report_s && i < known.shared_count + known.count; i++) {
+        ready_master = i < known.shared_count ? known.shared[i] : known.api[i - known.shared_count];
+        node_is_ready(m, &why);
+    }
+    if (!rc) rc = node_bring_up(m, err);
+    if (!rc) printf("  node %s is %s\n", m->name, lacks_plugin ? PROVIDERS_AWAITED : "ready");
+    return rc;
+}
+
 int joining_start_node(struct machine *m, const struct joining *j, struct mp answer,
                        struct error *err)
 {
@@ -263,8 +304,7 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
     if (!rc && !m->keeps_proxy)
         rc = proxy_variables_import(m, mp_get(mp_read_buf(&public), "masters"), err);
     ready_master = j->master;
-    if (!rc && !service_is_current(m, &m->node)) rc = start_new_agent(m, err);
-    if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);
+    if (!rc) rc = node_bring_up(m, err);
     if (!rc && runs_managed_master(m) && master_node_mark(m, err))
         fprintf(stderr, "warning: cannot add the control-plane label to node %s: %s\n", m->name,
                 err->text);

@@ -7,6 +7,7 @@
 #include "proto/node/join_token.h"
 #include "proto/scalar/names.h"
 #include "setup/local/ports.h"
+#include "setup/machine/machine_config.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -83,7 +84,8 @@ int machine_open(struct machine *m, struct error *err)
     int rc = service_open(m, &m->master, "master", "MASTER_OPTIONS", err);
     /* `logship reset --force` needs the node's options even if the master's are broken. */
     int node_rc = service_open(m, &m->node, "node", "NODE_OPTIONS", rc ? &(struct error){0} : err);
-    if (rc || node_rc) return rc ? rc : node_rc;
+    int config_rc = machine_config_open(m, rc || node_rc ? &(struct error){0} : err);
+    if (rc || node_rc || config_rc) return rc ? rc : node_rc ? node_rc : config_rc;
     const char *api = options_file_get(&m->master.options, "--api");
     const char *port = api ? strrchr(api, ':') : NULL;
     if (!m->api_port) m->api_port = port ? (unsigned)strtoul(port + 1, NULL, 10) : MACHINE_API_PORT;

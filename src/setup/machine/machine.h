@@ -6,6 +6,7 @@
 #include "setup/machine/check_report.h"
 #include "setup/machine/options_file.h"
 #include "setup/machine/range_conflict.h"
+#include "terminal/config_file.h"
 
 #define MACHINE_CONFIG_DIR "/etc/logship"
 #define MACHINE_DATA_DIR   "/var/lib/logship"
@@ -17,6 +18,8 @@ struct service {
     const char *verb; /* The subcommand that runs the service, "master" or "node". */
     bool exists;      /* Whether the service's options file exists on this machine. */
     struct options_file options;
+    /* The configuration file that the service has, or is going to get. It is not NULL after machine_open. */
+    const struct config_file *config;
 };
 
 struct machine {
@@ -30,6 +33,8 @@ struct machine {
     unsigned mtu;
     bool checks_only;
     struct option_list ignored_checks;
+    /* The configuration file that the command gives to the machine. It may be NULL, or have no path. */
+    const struct config_file *new_config;
     struct option_list names, master_words, node_words;
 
     struct ip ip; /* machine_find_address sets this to the parsed `address`. */

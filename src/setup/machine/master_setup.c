@@ -12,8 +12,8 @@
 #include "master/keys/renewal.h"
 #include "node/identity/join_call.h"
 #include "proto/node/join_token.h"
+#include "setup/machine/machine_config.h"
 #include "setup/machine/service.h"
-#include "setup/master/master_args.h"
 #include "store/store.h"
 
 #include <inttypes.h>
@@ -196,20 +196,16 @@ void master_setup_address(struct machine *m)
     set_advertised(m);
 }
 
-int master_setup_check(const struct machine *m, struct error *err)
+int master_setup_try_options(const struct machine *m, struct error *err)
 {
-    /* The list is static because the parsed master options point into it. */
-    static struct option_list words;
-    buf_auto struct buf text = BUF_INIT;
-    int rc = options_file_put(&m->master.options, &text, err);
-    if (rc) return rc;
-    option_list_add(&words, "master");
-    for (size_t i = 0; i < m->master.options.words.count; i++)
-        option_list_add(&words, istr_of(m->master.options.words.items[i]));
-    if (options_parse("master", master_rows, (int)words.count, (char **)words.items) &&
-        master_args_complete())
-        return 0;
-    return error_set(err, E_INVALID, "the master would not start with these options");
+    struct machine trial = *m;
+    trial.master.options = (struct options_file){.variable = m->master.options.variable};
+    master_setup_member(&trial, "trial", 1);
+    master_setup_files(&trial);
+    machine_config_merge(m, &m->master, &trial.master.options, &m->master_words);
+    int rc = machine_config_check(&m->master, &trial.master.options, err);
+    options_file_free(&trial.master.options);
+    return rc;
 }
 
 static int check_free_ports(const struct machine *m, struct error *err)

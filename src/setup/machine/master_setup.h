@@ -44,9 +44,8 @@ void master_setup_files(struct machine *m);
 void master_setup_member(struct machine *m, const char *cluster, uint64_t id);
 /* Updates the addresses of an existing master that has moved to m->address. */
 void master_setup_address(struct machine *m);
-/* Validates the master's options, and prints the error that `logship master` would report. Call it at most once per
- * process. */
-int master_setup_check(const struct machine *m, struct error *err);
+/* Checks that a new master could start with the options of this command, as machine_config_check does. */
+MUST_CHECK int master_setup_try_options(const struct machine *m, struct error *err);
 int master_setup_check_ports(const struct machine *m, struct error *err);
 /* Checks that the master's ports are free at m->address. Call it before the master moves there. */
 int master_setup_check_new_address(const struct machine *m, struct error *err);

@@ -93,14 +93,20 @@ void options_file_free(struct options_file *f)
     buf_free(&f->after);
 }
 
-const char *options_file_get(const struct options_file *f, const char *name)
+static const char *find_option(const struct option_list *words, const char *name)
 {
-    for (size_t i = f->words.count; i-- > 0;) {
-        if (strcmp(f->words.items[i], name) != 0) continue;
-        const char *next = f->words.items[i + 1];
+    for (size_t i = words->count; i-- > 0;) {
+        if (strcmp(words->items[i], name) != 0) continue;
+        const char *next = words->items[i + 1];
         return next && !names_option(next) ? next : "";
     }
     return NULL;
+}
+
+const char *options_file_get(const struct options_file *f, const char *name)
+{
+    const char *value = find_option(&f->words, name);
+    return value ? value : find_option(&f->configured, name);
 }
 
 uint64_t options_file_number(const struct options_file *f, const char *name)

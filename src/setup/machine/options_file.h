@@ -10,6 +10,8 @@ struct options_file {
     struct buf before, after;
     /* The arguments, which this struct owns. "--name=value" is stored as two words. */
     struct option_list words;
+    /* The words from the configuration file, which count for an option that `words` lacks. They are borrowed. */
+    struct option_list configured;
 };
 MUST_CHECK int options_file_parse(struct options_file *f, struct str text, struct error *err);
 /* Appends the whole file to `text`. Returns E_INVALID if a word is empty or has a character that systemd would not pass

@@ -7,6 +7,7 @@
 #include "client/polling.h"
 #include "node/host/exec.h"
 #include "setup/local/processes.h"
+#include "setup/machine/machine_config.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -142,6 +143,7 @@ int service_save(const struct machine *m, struct service *s, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
     int rc = options_file_put(&s->options, &text, err);
+    if (!rc) rc = machine_config_save(m, err);
     if (!rc) rc = files_update(machine_file(m, s->verb), buf_str(&text), 0600, err);
     if (!rc) s->exists = true;
     return rc;

@@ -5,7 +5,7 @@
 
 #include "setup/machine/machine.h"
 
-/* Writes the service's options file. */
+/* Writes the service's options file, and the machine's new configuration file. */
 int service_save(const struct machine *m, struct service *s, struct error *err);
 /* Saves the service's options and starts it. A running service is restarted only if its options have changed or `again`
  * is set. */

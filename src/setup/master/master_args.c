@@ -153,14 +153,7 @@ const struct master_options *master_args(void)
     return &o;
 }
 
-/* Prints a mistake in the options, and returns false. */
-static bool reject_options(const char *text)
-{
-    fprintf(stderr, "logship master: %s\n", text);
-    return false;
-}
-
-static bool id_is_valid(void)
+static int check_id(struct error *err)
 {
     mem_auto char *identity = mem_printf("%s/identity", o.dir);
     uint64_t id = o.core.id;
@@ -168,38 +161,40 @@ static bool id_is_valid(void)
     bool replaces =
         id > w.peers.count && (w.peers.count > 1 || files_exists(identity) || o.core.joins);
     if (id >= 1 && (id <= w.peers.count || replaces) && w.node_addresses.count == w.peers.count)
-        return true;
-    fprintf(stderr,
-            "logship master: --id must be one of the %zu masters, counted from 1, and each master "
-            "needs one --peer and one --node-port-of\n",
-            w.peers.count);
-    return false;
+        return 0;
+    return error_set(err, E_INVALID,
+                     "--id must be one of the %zu masters, counted from 1, and each master needs "
+                     "one --peer and one --node-port-of",
+                     w.peers.count);
 }
 
-static bool advertised_address_is_valid(void)
+static int check_advertised_address(struct error *err)
 {
     size_t own = quorum_slot_of(o.core.id, (unsigned)w.peers.count) - 1;
     struct ip ip, peer, node;
-    if (!o.advertised_address) return true;
+    if (!o.advertised_address) return 0;
     if (ip_parse(str_of(o.advertised_address), &ip) &&
         ip_parse(address_host(w.peers.items[own]), &peer) && ip_equal(ip, peer) &&
         ip_parse(address_host(w.node_addresses.items[own]), &node) && ip_equal(ip, node)) {
         if (!w.api_addresses.count)
             option_list_add(&w.api_addresses,
                             address_with_host(o.api.address, str_of(o.advertised_address)));
-        return true;
+        return 0;
     }
-    return reject_options("--advertise-address must be the IP address in this master's --peer and "
-                          "--node-port-of");
+    return error_set(err, E_INVALID,
+                     "--advertise-address must be the IP address in this master's --peer and "
+                     "--node-port-of");
 }
 
-static bool key_options_are_valid(void)
+static int check_key_options(struct error *err)
 {
     if (!o.manages_keys && !o.join_token_file)
-        return reject_options("option --join-tokens is required\nTry 'logship master --help'.");
-    if (o.manages_keys ? o.ca_key_file && o.account_key_file : !o.admin_kubeconfig) return true;
-    return reject_options(o.manages_keys ? "--manage-keys needs --ca-key and --account-key"
-                                         : "--admin-kubeconfig needs --manage-keys");
+        return error_set(err, E_INVALID,
+                         "option --join-tokens is required\nTry 'logship master --help'.");
+    if (o.manages_keys ? o.ca_key_file && o.account_key_file : !o.admin_kubeconfig) return 0;
+    return error_set(err, E_INVALID,
+                     o.manages_keys ? "--manage-keys needs --ca-key and --account-key"
+                                    : "--admin-kubeconfig needs --manage-keys");
 }
 
 /* Returns the options that a joining master inherits: those that should be the same on all masters and do not name a
@@ -239,19 +234,28 @@ static const char *const *backed_up_args(const char *const *shared)
     return list.words.items;
 }
 
-bool master_args_complete(void)
+static int check_formats(struct error *err)
 {
-    if (!key_options_are_valid()) return false;
-    if (w.audit_log_format && strcmp(w.audit_log_format, "json") != 0)
-        return reject_options("--audit-log-format must be json, the only supported format");
     uint64_t format = o.core.peer_status.format;
-    if (format && (format < feature_level(FEATURE_SITES) || format > LEVEL_NEWEST))
-        return reject_options(
-            "--max-log-format must be 7, or a later format that this version supports");
+    if (w.audit_log_format && strcmp(w.audit_log_format, "json") != 0)
+        return error_set(err, E_INVALID,
+                         "--audit-log-format must be json, the only supported format");
+    if (!format || (format >= feature_level(FEATURE_SITES) && format <= LEVEL_NEWEST)) return 0;
+    return error_set(err, E_INVALID,
+                     "--max-log-format must be 7, or a later format that this version supports");
+}
+
+bool master_args_complete(const struct config_file *config)
+{
+    struct error err = {0};
     o.shared = shared_options();
     o.backed_up = backed_up_args(o.shared);
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;
-    if (!id_is_valid() || !advertised_address_is_valid() || !setting_args_read(&o)) return false;
+    if (check_key_options(&err) || check_formats(&err) || check_id(&err) ||
+        check_advertised_address(&err) || setting_args_read(&o, &err)) {
+        if (config) config_locate_error(config, "master", &err);
+        return !cli_fail("master", &err);
+    }
     if (w.debug) trace_level = TRACE_DEBUG;
     struct quorum_server *servers = mem_zalloc(w.peers.count * sizeof *servers);
     for (size_t i = 0; i < w.peers.count; i++)
@@ -274,7 +278,7 @@ static bool word_may_name_a_path(const char *word)
     if (!str_starts(str_of(word), "--")) return false;
     if (strchr(word, '=')) return true;
     const struct option_row *row = options_find(master_rows, str_of(word + 2));
-    return row && (str_starts(str_of(row->help), "FILE ") || str_starts(str_of(row->help), "DIR "));
+    return row && (option_takes(row, "FILE") || option_takes(row, "DIR"));
 }
 
 static bool log_path_is_harmless(const char *path)

@@ -8,15 +8,16 @@
 
 #include "master/settings/rules/settings.h"
 #include "proto/codec/mp.h"
-#include "terminal/options.h"
+#include "terminal/config_file.h"
 
 extern const struct option_rows master_rows;
 /* Returns the options that were parsed with any of the rows in master_rows. They are global, because a process has only
  * one command line. */
 const struct master_options *master_args(void);
 /* Checks that the options are consistent, and fills in the values derived from them. Call it after all rows have been
- * parsed. Prints an error and returns false if the options are invalid. */
-bool master_args_complete(void);
+ * parsed. Prints an error and returns false if the options are invalid. `config` is the file from which some of them
+ * came, or NULL. */
+bool master_args_complete(const struct config_file *config);
 
 /* Takes over the options that another master has sent, in a response or in a backup. The file broker trusts every path
  * among a master's options, so a compromised master must not choose one for this machine.

@@ -192,14 +192,12 @@ static int check_audit_options(const char *const texts[SETTING_COUNT], struct er
     return 0;
 }
 
-bool setting_args_read(struct master_options *out)
+int setting_args_read(struct master_options *out, struct error *err)
 {
     const char *texts[SETTING_COUNT];
-    struct error err = {0};
     for (enum setting which = 0; which < SETTING_COUNT; which++) texts[which] = given_text(which);
-    if (!check_audit_options(texts, &err) && !read_options(out, texts, &err)) return true;
-    cli_fail("master", &err);
-    return false;
+    int rc = check_audit_options(texts, err);
+    return rc ? rc : read_options(out, texts, err);
 }
 
 bool setting_args_check(const char *verb, const char *const given[SETTING_COUNT])

@@ -8,10 +8,10 @@ struct master_options;
 
 extern struct option_rows setting_option_rows;
 
-/* Checks the parsed options, reads their files, and fills in out->given, out->spelled and out->setting_files. Prints an
- * error and returns false if they are invalid. */
-MUST_CHECK bool setting_args_read(struct master_options *out);
-/* Checks the options for logins and the audit policy among `given`, in the same way. */
+/* Checks the parsed options, reads their files, and fills in out->given, out->spelled and out->setting_files. */
+MUST_CHECK int setting_args_read(struct master_options *out, struct error *err);
+/* Checks the options for logins and the audit policy among `given`. Prints an error and returns false if they are
+ * invalid. */
 bool setting_args_check(const char *verb, const char *const given[SETTING_COUNT]);
 /* Appends the options that a joining master inherits, as they were given. */
 void setting_args_put_shared(struct arg_list *out);

@@ -11,11 +11,13 @@
 #include "setup/machine/api_address.h"
 #include "setup/machine/checks/machine_checks.h"
 #include "setup/machine/joining.h"
+#include "setup/machine/machine_config.h"
 #include "setup/machine/master_restore.h"
 #include "setup/machine/master_setup.h"
 #include "setup/machine/range_check.h"
 #include "setup/machine/service.h"
 #include "setup/machine/tokens.h"
+#include "setup/master/master_args.h"
 #include "setup/settings/settings_apply.h"
 #include "setup/settings/settings_call.h"
 #include "setup/settings/settings_start.h"
@@ -101,10 +103,16 @@ static int init_settings_read(struct machine *m, const char *path, const struct 
 
 int init_read_settings(struct init_args *w, struct error *err)
 {
+    const struct config_section section = {w->machine.new_config, "master", master_rows};
+    struct option_list configured = {0};
     struct options_file given = {0};
+    int rc = config_section_put_words(&section, &configured, err);
+    options_file_merge(&given, &configured);
+    mem_free((void *)configured.items);
     init_put_given(w, &given);
-    int rc =
-        init_settings_read(&w->machine, w->settings_path, &given, !w->backup, &w->settings, err);
+    if (!rc)
+        rc = init_settings_read(&w->machine, w->settings_path, &given, !w->backup, &w->settings,
+                                err);
     options_file_free(&given);
     return rc;
 }
@@ -117,6 +125,7 @@ static void init_set_options(struct init_args *w)
     settings_start_put_words(&w->settings, !w->backup || !o->words.count, &from_file);
     master_setup_files(&w->machine);
     options_file_merge(o, &from_file);
+    machine_config_merge(&w->machine, &w->machine.master, o, &(struct option_list){0});
     mem_free((void *)from_file.items);
     init_put_given(w, o);
     range_check_read_options(&w->machine);
@@ -207,7 +216,8 @@ static int init_found(struct init_args *w, struct error *err)
     cluster_make_id(cluster);
     master_setup_member(m, begun ? begun : cluster, 1);
     init_set_options(w);
-    rc = master_setup_check(m, err);
+    rc = machine_config_check(&m->master, &m->master.options, err);
+    if (!rc) rc = machine_config_check_node(m, err);
     if (!rc) rc = init_check_address(w, err);
     if (!rc) rc = machine_checks_for_init(m, false, err);
     if (rc || m->checks_only) return rc;
@@ -262,7 +272,7 @@ static int init_adopt(struct init_args *w, struct error *err)
             m, "Copy the cluster's file to that path, because an adopted master needs all keys",
             err);
     if (!rc) rc = init_check_api_address(m, err);
-    if (!rc) rc = master_setup_check(m, err);
+    if (!rc) rc = machine_config_check(&m->master, &m->master.options, err);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = master_setup_certify(m, false, err);
     if (!rc && !service_runs(m, &m->master) && machine_check_port(m, m->api_port, NULL)) {
@@ -285,6 +295,8 @@ static int init_restore(struct init_args *w, struct error *err)
     struct restore_result restored;
     char when[TIME_TEXT];
     int rc = machine_find_address(m, NULL, err);
+    if (!rc && config_has(m->new_config, "master", NULL)) rc = master_setup_try_options(m, err);
+    if (!rc) rc = machine_config_check_node(m, err);
     if (!rc) rc = init_check_address(w, err);
     if (!rc) rc = machine_checks_for_init(m, true, err);
     if (rc || m->checks_only) return rc;
@@ -316,5 +328,6 @@ int init_run(struct init_args *w, struct error *err)
 {
     int rc = machine_open(&w->machine, err);
     if (rc) return rc;
+    machine_config_warn_unused(&w->machine, true, !w->machine.no_node && !w->adopts);
     return w->adopts ? init_adopt(w, err) : w->backup ? init_restore(w, err) : init_found(w, err);
 }

@@ -9,6 +9,7 @@
 #include "node/identity/join_call.h"
 #include "setup/machine/checks/machine_checks.h"
 #include "setup/machine/joining.h"
+#include "setup/machine/machine_config.h"
 #include "setup/machine/master_setup.h"
 #include "setup/machine/service.h"
 #include "setup/master/master_args.h"
@@ -33,20 +34,6 @@ int join_read_token(const char *word, const char *verb, struct join_token *out, 
                      "give TOKEN@ADDRESS, as 'logship token create' prints it on a master");
 }
 
-/* Checks that the master could start with these options. This must happen before the token is consumed, or the cluster
- * would wait for a master that never starts. */
-static int join_check_master(const struct machine *m, struct error *err)
-{
-    struct machine trial = *m;
-    trial.master.options = (struct options_file){.variable = m->master.options.variable};
-    master_setup_member(&trial, "trial", 1);
-    master_setup_files(&trial);
-    options_file_merge(&trial.master.options, &m->master_words);
-    int rc = master_setup_check(&trial, err);
-    options_file_free(&trial.master.options);
-    return rc;
-}
-
 /* Sets j->tls, which the caller frees, finds the machine's address, and checks the machine. Unless only the checks were
  * asked for, it then locks the machine. */
 static int join_prepare(struct machine *m, struct joining *j, struct error *err)
@@ -55,7 +42,10 @@ static int join_prepare(struct machine *m, struct joining *j, struct error *err)
     int rc = joining_trust(token, &j->tls, err);
     if (rc) machine_checks_explain(token, rc);
     if (!rc) rc = machine_find_address(m, token->address, err);
-    if (!rc && token->master) rc = join_check_master(m, err);
+    /* The options are checked before the token is used, or the cluster would wait for a master that never starts. */
+    if (!rc && token->master) rc = master_setup_try_options(m, err);
+    if (!rc) rc = machine_config_check_node(m, err);
+    if (!rc) machine_config_warn_unused(m, token->master || m->master.exists, !m->no_node);
     if (!rc) rc = machine_checks_for_join(m, token, j->tls, err);
     return rc || m->checks_only ? rc : machine_lock(m, err);
 }
@@ -86,7 +76,7 @@ static void join_take_options(struct machine *m, struct mp answer, bool is_new)
     for (size_t i = 0; i < words.count; i++) has_peers |= strcmp(words.items[i], "--peer") == 0;
     options_file_merge(&m->master.options, &words);
     if (is_new && !has_peers) options_file_set(&m->master.options, "--join", NULL);
-    options_file_merge(&m->master.options, &m->master_words);
+    machine_config_merge(m, &m->master, &m->master.options, &m->master_words);
     mem_free((void *)words.items);
 }
 

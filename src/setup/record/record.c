@@ -97,7 +97,7 @@ static bool record_parse_master_options(const struct recording *r)
     /* A recording that is opened weeks after an incident must not lose it. */
     if (!r->args->source.is_offline) arg_list_add(&a, "--keep-past", r->args->keep_past);
     return options_parse("record", master_rows, (int)a.words.count, (char **)a.words.items) &&
-           master_args_complete();
+           master_args_complete(NULL);
 }
 
 /* The policy is saved, because a later start with the default could drop history that was meant to stay. */

@@ -157,7 +157,7 @@ static void master_parse_options(void)
     static const char *argv[2 + 2 * COUNT_OF(options) + 1] = {"master", "--manage-keys"};
     memcpy(argv + 2, options, sizeof options);
     if (!options_parse("master", master_rows, COUNT_OF(argv) - 1, (char **)argv) ||
-        !master_args_complete())
+        !master_args_complete(NULL))
         machine_fail("the master refuses its options");
 }
 

@@ -10,6 +10,7 @@
 #include "setup/machine/checks/check_rules.h"
 #include "setup/machine/checks/network_probe.h"
 #include "setup/machine/checks/node_checks.h"
+#include "setup/machine/machine_config.h"
 #include "setup/machine/master_setup.h"
 #include "setup/machine/network_items.h"
 #include "setup/machine/proxy_variables.h"
@@ -201,8 +202,7 @@ static void run_checks(struct examination *e)
     r->ignored[CHECK_RANGES] |= m->allows_range_overlap;
     for (unsigned i = 0; e->occasion == RANGE_CHECK_MEMBER && i < MACHINE_CHECKS; i++)
         r->ignored[i] |= i != CHECK_PORTS;
-    options_file_merge(&e->node, &m->node.options.words);
-    options_file_merge(&e->node, &m->node_words);
+    machine_config_put_node_options(m, &e->node);
     bool has_containers =
         !m->no_node && !str_is(str_of(options_file_get(&e->node, "--driver")), "sim");
     e->address.chosen = m->ip;
@@ -258,8 +258,7 @@ void machine_checks_for_restored_options(struct machine *m)
 {
     struct examination e = {.m = m, .report.ignored[CHECK_RANGES] = true};
     int64_t mtu = (int64_t)options_file_number(&m->master.options, "--node-mtu");
-    options_file_merge(&e.node, &m->node.options.words);
-    options_file_merge(&e.node, &m->node_words);
+    machine_config_put_node_options(m, &e.node);
     if (mtu_value(mtu) && node_checks_has_own_network(&e.node) &&
         !options_file_get(&e.node, "--mtu"))
         option_list_add(&m->node_words, istr_printf("--mtu=%u", mtu_value(mtu)));

@@ -21,7 +21,7 @@ static int parse(enum passing_verb verb, char *option, char *value)
 static const struct settings *given_settings(void)
 {
     static struct master_options options;
-    assert_true(setting_args_read(&options));
+    assert_int_equal(setting_args_read(&options, NULL), 0);
     return &options.given;
 }
 

@@ -1,0 +1,7 @@
+/* Puts a configuration file into effect on a machine that `logship init` or `join` has set up. */
+#pragma once
+
+#include "setup/machine/machine.h"
+
+/* Checks the options of both services with m->new_config, and only then restarts those that it changes. */
+MUST_CHECK int configure_run(struct machine *m, struct error *err);

@@ -1,0 +1,147 @@
+"""A machine's configuration file, as docs/run/configuration.md describes it."""
+import unittest
+
+import packages
+import systemd_hosts
+from cluster import eventually
+from machines import Machine, Machines, join_lines
+
+NODE = "node:\n  driver: sim\n  label: {zone: a}\n"
+FIRST = """# The first master.
+init:
+  masters: 2
+  service-cluster-ip-range: 10.99.0.0/16
+master:
+  kubernetes-version: 1.20
+  history-query-ms: 9000
+""" + NODE
+
+
+class OnLoopback(unittest.TestCase):
+    def setUp(self) -> None:
+        self.machines = Machines()
+        self.addCleanup(self.machines.close)
+        self.file = self.machines.dir / "given.yaml"
+        self.first = self.machines.add("a")
+
+    def run_with(self, machine: Machine, command: str, text: str, *options: object, check: bool = True):
+        self.file.write_text(text)
+        identity = ["--address", machine.address, "--name", machine.name] if command != "configure" else []
+        return machine.run(command, "--config", self.file, *machine.dirs, *identity, *options, check=check)
+
+    def pids(self) -> list[int | None]:
+        return [self.first.pid("master"), self.first.pid("node")]
+
+    def labels(self, name: str) -> dict[str, str]:
+        return self.first.get(f"/api/v1/nodes/{name}")["metadata"]["labels"]
+
+    def test_a_file_and_a_command_set_each_machine_up(self) -> None:
+        node_token, master_token = join_lines(self.run_with(self.first, "init", FIRST).stdout)
+        self.assertEqual(self.first.get("/version")["minor"], "20+")
+        self.assertEqual(self.first.get("/api/v1/namespaces/default/services/kubernetes")["spec"]["clusterIP"],
+                         "10.99.0.1")
+        self.assertEqual(self.labels("a")["zone"], "a")
+
+        # The file's own value replaces the one that a new master would inherit.
+        second = self.machines.add("b")
+        self.run_with(second, "join", f"join:\n  token: {master_token}\nmaster:\n  kubernetes-version: 1.36\n{NODE}")
+        self.assertEqual(second.get("/version")["minor"], "36")
+        self.assertEqual((second.config / "config.yaml").stat().st_mode & 0o777, 0o600)
+
+        # A file that is already in place is found, also as Windows saves it.
+        third = self.machines.add("c")
+        third.config.mkdir(parents=True)
+        text = f"join:\n  token: {node_token}\n  name: c\n  address: {third.address}\nmaster:\n  edges: 2\n{NODE}"
+        (third.config / "config.yaml").write_bytes(text.replace("\n", "\r\n").encode("utf-16"))
+        self.assertIn("this machine runs no master", third.run("join", *third.dirs).stderr)
+        self.assertEqual(self.labels("c")["zone"], "a")
+        third.run("reset", "--yes", "--force", *third.dirs)
+        self.assertFalse((third.config / "config.yaml").exists())
+
+    def test_a_mistake_stops_nothing(self) -> None:
+        refused = self.run_with(self.first, "init", "node:\n  cpu: lots\n", check=False)
+        self.assertRegex(refused.stderr, r"given.yaml:2: --cpu .* use a value such as 2")
+        self.assertFalse(self.first.config.exists())
+        self.run_with(self.first, "init", FIRST)
+        before = self.pids()
+        for text, message in (
+                ("master:\n  edgse: 2\n", ":2: .* did you mean 'edges'"),
+                ("master:\n  edges: two\n", ":2: edges: the value must be a number"),
+                ("master:\n  debug: true\n  keep-past: 30x\n", ":3: .*keep-past"),
+                ("master:\n  controllers: nonsense\n", ":2: .*choose from"),
+                ("\nmaster:\n  audit-policy-file: /nowhere\n  audit-log-path: '-'\n", ":3: .*/nowhere"),
+                ("master:\n  max-log-format: 99\n", ":2: --max-log-format must be"),
+                ("master:\n  dir: /elsewhere\n", ":2: .* data-dir"),
+                ("master:\n  edges: 2\nnode:\n  eviction-hard: {memory.available: 1Gi}\n", ":4: .* use a list such as"),
+                ("node:\n  system-reserved: {memory: 900Ti}\n", ":2: .*--system-reserved"),
+                ("node:\n  label: ['a b=c']\n", ":2: .* not a valid label"),
+                ("node:\n  driver: docker\n", ":2: .* use oci or sim")):
+            with self.subTest(text):
+                refused = self.run_with(self.first, "configure", text, check=False)
+                self.assertEqual(refused.returncode, 1)
+                self.assertRegex(refused.stderr, f"given.yaml{message}")
+                self.assertEqual(self.pids(), before)
+        self.assertEqual((self.first.config / "config.yaml").read_text(), FIRST)
+
+    def test_only_a_service_whose_options_change_restarts(self) -> None:
+        first = self.first
+        first.set_up("init", "--master-arg=--kubernetes-version=1.36", "--node-arg=--pods=7")
+        before = self.pids()
+        self.assertIn("would restart", self.run_with(first, "configure", FIRST, "--check").stdout)
+        self.assertEqual(self.pids(), before)
+        self.assertIn("kubectl label node a --overwrite 'zone=a'", self.run_with(first, "configure", FIRST).stderr)
+        self.assertEqual(first.get("/version")["minor"], "20+")
+        self.assertEqual(first.get("/api/v1/nodes/a")["status"]["capacity"]["pods"], "7")
+
+        master, node = self.pids()
+        self.run_with(first, "configure", "# another comment\n" + FIRST)
+        self.assertEqual(self.pids(), [master, node])
+        (first.config / "config.yaml").write_text(FIRST + "  pods: 9\n")
+        first.run("configure", *first.dirs)
+        self.assertEqual(first.get("/api/v1/nodes/a")["status"]["capacity"]["pods"], "9")
+        self.assertEqual(first.pid("master"), master)
+
+        # An option that is added by hand wins, and the log says so.
+        options = first.config / "master"
+        options.write_text(options.read_text().replace("--manage-keys", "--manage-keys --kubernetes-version 1.36"))
+        first.kill("master")
+        first.start("master")
+        eventually(lambda: first.get("/version")["minor"], equals="36")
+        self.assertIn("config.yaml:6: warning: kubernetes-version has no effect", first.log("master"))
+
+
+@unittest.skipIf(systemd_hosts.missing(), systemd_hosts.missing())
+class WithSystemd(unittest.TestCase):
+    def test_the_sandboxed_master_and_a_real_node_use_the_file(self) -> None:
+        network = systemd_hosts.Network(1)
+        self.addCleanup(network.close)
+        host, = network.all
+        host.install(packages.this_build())
+        (host.config / "tokens").write_text('0123456789abcdef,ann,1,"system:masters"\n')
+        (host.config / "config.yaml").write_text("""master:
+  tokens: /etc/logship/tokens
+node:
+  pods: 40
+  pod-max-pids: 500
+  system-reserved: {cpu: 100m, memory: 0.1Gi}
+  eviction-hard: [memory.available<200Mi, nodefs.available<1%]
+  shutdown-grace-period: 90s
+""")
+        host.run("logship", "init")
+        self.assertIn("ann", host.run("kubectl", "--server", f"https://{host.address}:6443", "--kubeconfig=/dev/null",
+                                      "--certificate-authority=/etc/logship/ca.crt", "--token=0123456789abcdef",
+                                      "create", "--raw=/apis/authentication.k8s.io/v1/selfsubjectreviews", "-f-",
+                                      stdin='{"kind": "SelfSubjectReview"}').stdout)
+        shown = host.get("/api/v1/nodes/h1/proxy/configz")["kubeletconfig"]
+        expected = {"maxPods": 40, "podPidsLimit": 500, "systemReserved": {"cpu": "100m", "memory": "0.1Gi"},
+                    "evictionHard": {"memory.available": "200Mi", "nodefs.available": "1%"},
+                    "shutdownGracePeriod": "1m30s", "shutdownGracePeriodCriticalPods": "30s", "port": 10250,
+                    "address": host.address, "podLogsDir": "/var/log/pods", "clusterDomain": "cluster.local",
+                    "cgroupDriver": "cgroupfs", "containerLogMaxSize": "10Mi"}
+        self.assertEqual({name: shown.get(name) for name in expected}, expected)
+        host.run("test", "-S", shown["containerRuntimeEndpoint"].removeprefix("unix://"))
+        eventually(lambda: host.get("/api/v1/nodes/h1/proxy/configz")["kubeletconfig"]["clusterDNS"])
+
+
+if __name__ == "__main__":
+    unittest.main()
