@@ -92,6 +92,21 @@ class Changes(unittest.TestCase):
         self.assertEqual(self.one.call("POST", f"{DEFAULT}/pods", pod)[0], 201)
         eventually(lambda: self.one.get(f"{DEFAULT}/pods/back")["status"]["phase"] == "Running")
 
+    def test_authority_that_a_node_no_longer_trusts(self):
+        away = self.machines.add("away")
+        away.set_up("join", self.one.token())
+        pod = {"metadata": {"name": "kept"}, "spec": {"nodeName": "away", "containers": [{"name": "c", "image": "i"}]}}
+        uid = self.one.call("POST", f"{DEFAULT}/pods", pod)[1]["metadata"]["uid"]
+        away.kill()
+        for _ in range(5):
+            self.one.admin("keys", "rotate", "ca")
+            self.one.admin("keys", "retire", "ca")
+        away.start("node")
+        eventually(lambda: re.search("cannot join: .*CA was replaced.*'logship token create'", away.log("node")))
+        away.set_up("join", self.one.token())
+        eventually(lambda: self.one.get(f"{DEFAULT}/pods/kept")["status"]["phase"] == "Running")
+        self.assertEqual(self.one.get(f"{DEFAULT}/pods/kept")["metadata"]["uid"], uid)
+
     def test_account_key(self):
         def stored():
             name = self.one.get(f"{DEFAULT}/serviceaccounts/default")["secrets"][0]["name"]

@@ -73,11 +73,25 @@ static bool identity_load_masters(struct node_identity *i, struct known_masters 
     return runs;
 }
 
+/* OpenSSL has these words for a chain that leads to no trusted CA. */
+static bool is_from_unknown_ca(const struct error *failure)
+{
+    static const char *const reasons[] = {"unable to get local issuer", "in certificate chain",
+                                          "certificate signature failure"};
+    for (size_t n = 0; n < COUNT_OF(reasons); n++)
+        if (strstr(failure->text, reasons[n])) return true;
+    return false;
+}
+
 bool node_identity_explain(const struct node_identity *i, const struct error *failure,
                            struct error *out)
 {
     buf_auto struct buf ca = BUF_INIT;
     char time[TIME_TEXT];
+    if (i && is_from_unknown_ca(failure)) {
+        error_set(out, failure->code, NODE_CA_UNKNOWN ", %s", i->files.ca);
+        return true;
+    }
     if (!i || !strstr(failure->text, "certificate has expired") ||
         files_read_all(i->files.ca, &ca, NULL))
         return false;
@@ -164,7 +178,8 @@ static int identity_round(struct node_identity *i)
     if (rc && standby) rc = identity_ask(i, standby, NULL, &err);
     if (rc && node_identity_explain(i, &err, &err)) {
         size_t n = strlen(err.text);
-        snprintf(err.text + n, sizeof err.text - n, "; " NODE_CA_ADVICE);
+        snprintf(err.text + n, sizeof err.text - n, "; %s",
+                 strstr(err.text, NODE_CA_UNKNOWN) ? NODE_REJOIN_ADVICE : NODE_CA_ADVICE);
     }
     struct error unusable = {0};
     if (tls_config_refresh(i->tls, &unusable) < 0) err = unusable, rc = E_INVALID;

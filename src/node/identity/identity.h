@@ -31,14 +31,18 @@ void node_identity_masters(struct node_identity *i, struct known_masters *out);
 /* Returns the search for another site, which the thread carries out. The caller must unlock it soon. */
 struct site_search *node_identity_lock_search(struct node_identity *i);
 void node_identity_unlock_search(struct node_identity *i);
-/* TLS has the same error for an expired certificate of a master and for this machine's expired copy of the CA, which is
- * what a node has that was off while the masters renewed the CA. In the second case, this function describes that in
- * *out, which may be `failure`, and returns true. Any thread may call it, and `i` may be NULL. */
+/* TLS blames a master's certificate when this machine's copy of the CA has expired or was replaced, which happens to a
+ * node that was off for long. In those cases, this function describes the real cause in *out, which may be `failure`,
+ * and returns true. Any thread may call it, and `i` may be NULL. */
 bool node_identity_explain(const struct node_identity *i, const struct error *failure,
                            struct error *out);
 #define NODE_CA_EXPIRED "this machine's copy of the cluster's CA"
 #define NODE_CA_ADVICE                                                                             \
     "replace that file with a master's ca.crt, unless this machine's clock is wrong"
+#define NODE_CA_UNKNOWN "the masters have a CA that is not in this machine's copy"
+#define NODE_REJOIN_ADVICE                                                                         \
+    "if the cluster's CA was replaced while this node was away, run 'logship token create' on a "  \
+    "master, and the printed command here, which keeps the node's pods"
 enum { IDENTITY_PROBLEM = 400 };
 /* Copies the reason why the certificate cannot be renewed, or an empty string, to `out`. Any thread may call it. */
 void node_identity_problem(struct node_identity *i, char out[IDENTITY_PROBLEM]);

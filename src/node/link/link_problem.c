@@ -18,6 +18,7 @@ static const struct {
     const char *reason, *remedy;
 } remedies[] = {
     {.reason = NODE_CA_EXPIRED, .remedy = NODE_CA_ADVICE},
+    {.reason = NODE_CA_UNKNOWN, .remedy = NODE_REJOIN_ADVICE},
     {.reason = DIAL_NOT_RELAYED,
      .remedy = "upgrade the masters, or let this node reach their --node addresses"},
     {.reason = DIAL_NOT_AUTHENTICATED,
@@ -39,7 +40,7 @@ static const struct {
     {.reason = "certificate is not yet valid", .remedy = "set this machine's clock"},
     {.reason = "certificate",
      .remedy = "--ca must be the certificate of the CA that signed the master's certificate "
-               "(DIR/pki/ca.crt of 'logship up')"},
+               "(DIR/pki/ca.crt of 'logship up'). If that CA was replaced, copy the new one"},
     {.reason = "TLS", .remedy = "the server there does not accept node connections: " NODE_PORT},
     {.reason = "refused",
      .remedy = "nothing listens there: start that master, or correct the address; " NODE_PORT},
