@@ -61,6 +61,8 @@ class OnLoopback(unittest.TestCase):
     def test_a_mistake_stops_nothing(self) -> None:
         refused = self.run_with(self.first, "init", "node:\n  cpu: lots\n", check=False)
         self.assertRegex(refused.stderr, r"given.yaml:2: --cpu .* use a value such as 2")
+        refused = self.first.run("init", *self.first.dirs, "--name", "n" * 40 + "." + "n" * 40, check=False)
+        self.assertIn("cannot be a node's name", refused.stderr)
         self.assertFalse(self.first.config.exists())
         self.run_with(self.first, "init", FIRST)
         before = self.pids()

@@ -71,6 +71,8 @@ static int find_name(struct machine *m, struct error *err)
     for (char *c = host; *c; c++) *c = (char)tolower((unsigned char)*c);
     if (!m->name) m->name = istr_of(known ? known : host);
     const char *why = name_check_dns_subdomain(str_of(m->name));
+    /* A new name also becomes the value of the label kubernetes.io/hostname. */
+    if (!why && !known) why = name_check_label_value(str_of(m->name));
     if (!why) return 0;
     return error_set(err, E_INVALID, "\"%s\" cannot be a node's name, so give another --name: %s",
                      m->name, why);
