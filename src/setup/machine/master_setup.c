@@ -359,6 +359,29 @@ static bool master_is_ready(const struct machine *m, struct error *why)
     return !rc && files_exists(master_setup_option(m, "--admin-kubeconfig"));
 }
 
+int master_setup_check_spare(const struct machine *m, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct tls_config *tls = NULL;
+    struct error why = {0};
+    unsigned voters = 0, others = 0;
+    int rc = master_setup_tls(m, &tls, &why);
+    if (!rc)
+        rc = join_call(master_setup_api(m), tls, "/logship/status", (struct str){0}, MASTER_CALL_MS,
+                       &answer, &why);
+    tls_config_free(tls);
+    const struct mp status = mp_read_buf(&answer);
+    if (rc || master_setup_follows(m) || !mp_str(mp_get(status, "leader")).n) return 0;
+    for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it); voters++)
+        others += mp_bool(mp_get(it.value, "serves"), false) &&
+                  !mp_same(mp_get(it.value, "name"), mp_get(status, "self"));
+    if (voters < 3 || others > voters / 2) return 0;
+    return error_set(err, E_BUSY,
+                     "without this master, only %u of %u would serve. Start the others first, or "
+                     "accept an outage and stop this master yourself",
+                     others, voters);
+}
+
 /* Points kubectl to the cluster. ~/.kube/config becomes a symlink instead of a copy, so that kubectl also gets renewed
  * certificates. */
 static void show_kubeconfig(const struct machine *m)

@@ -67,3 +67,6 @@ struct access_options master_setup_access(const struct machine *m);
 /* Starts the master, waits until it serves requests and is a voting member, and points kubectl to the cluster. If
  * `again` is set, a running master is restarted. */
 int master_setup_start(struct machine *m, bool again, struct error *err);
+/* Returns an error if stopping the master would cost a cluster of three or more masters its quorum. A master that does
+ * not answer or has no leader may always stop, because its new options may be the repair. */
+MUST_CHECK int master_setup_check_spare(const struct machine *m, struct error *err);

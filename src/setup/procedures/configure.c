@@ -46,6 +46,8 @@ int configure_run(struct machine *m, struct error *err)
     if (!rc) rc = configure_prepare(m, &m->node, err);
     if (!rc && m->master.exists) rc = machine_find_address(m, NULL, err);
     if (!rc) rc = machine_lock_existing(m, err);
+    if (!rc && m->master.exists && !service_is_current(m, &m->master))
+        rc = master_setup_check_spare(m, err);
     if (rc) return error_wrap(err, rc, "nothing was changed");
     machine_config_warn_unused(m, m->master.exists, m->node.exists);
     configure_print_effect(m, &m->master);
