@@ -235,7 +235,6 @@ add_custom_target(version_header COMMAND ${write_version} BYPRODUCTS ${CMAKE_BIN
 add_dependencies(module_api version_header)
 add_dependencies(module_node version_header)
 add_dependencies(module_history version_header)
-add_dependencies(module_master version_header)
 
 # The schema of kinds is data; it is compiled into tables.
 file(GLOB schema_inputs CONFIGURE_DEPENDS src/proto/schema/*.tsv src/proto/schema/*.json)
@@ -295,7 +294,6 @@ if(NOT LOGSHIP_SANITIZE AND NOT LOGSHIP_SANITIZE_THREADS AND NOT CMAKE_C_FLAGS M
 endif()
 target_link_libraries(logship PRIVATE module_cli)
 set_target_properties(logship PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-add_dependencies(logship version_header)
 # With the build directory on PATH, this link makes `kubectl past` work without an installation.
 file(CREATE_LINK logship ${CMAKE_BINARY_DIR}/kubectl-past SYMBOLIC)
 add_subdirectory(packaging)

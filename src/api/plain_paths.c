@@ -13,6 +13,7 @@
 #include "api/past/recording.h"
 #include "api/server/handlers.h"
 #include "net/http_server/http_server.h"
+#include "proto/node/program_version.h"
 #include "proto/record/record.h"
 
 #define ASKS(which)                                                                                \
@@ -58,6 +59,9 @@ const struct plain_path plain_paths[] = {
      .has_past = true},
     {.path = "/logship/recording", .serve = serve_recording, .checks_permissions = true},
     {.path = "/logship/status", .serve = serve_status},
+    {.path = PROCESS_PATH, .by_master = MASTER_PROCESS},
+    {.path = PROCESS_LOG_PATH, .by_master = MASTER_PROCESS},
+    {.path = PROCESS_RESTART_PATH, .by_master = MASTER_PROCESS, .needs_cluster = true},
     {.path = "/logship/log", .by_master = MASTER_LOG, .reads_past = true},
     {.path = "/logship/backup",
      .by_master = MASTER_BACKUP,

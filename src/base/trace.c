@@ -4,12 +4,47 @@
 #include "base/printable.h"
 #include "base/progress_line.h"
 
+#include <pthread.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
 enum trace_level trace_level = TRACE_INFO;
+
+enum { RECENT_HALF_BYTES = 128 << 10 };
+
+static struct {
+    atomic_bool is_kept;
+    pthread_mutex_t lock;
+    struct buf older, newer;
+} recent = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+void trace_keep_recent(void)
+{
+    recent.is_kept = true;
+}
+
+static void trace_keep(struct str line)
+{
+    pthread_mutex_lock(&recent.lock);
+    if (recent.newer.len + line.n >= RECENT_HALF_BYTES) {
+        buf_free(&recent.older);
+        recent.older = recent.newer;
+        recent.newer = BUF_INIT;
+    }
+    buf_append(&recent.newer, line.p, line.n);
+    pthread_mutex_unlock(&recent.lock);
+}
+
+void trace_put_recent(struct buf *out)
+{
+    pthread_mutex_lock(&recent.lock);
+    buf_append(out, recent.older.data, recent.older.len);
+    buf_append(out, recent.newer.data, recent.newer.len);
+    pthread_mutex_unlock(&recent.lock);
+}
 
 /* Messages can quote user-supplied text, which must not be able to forge further log lines or move the cursor. */
 static void trace_put_clean(char *text, size_t n, struct buf *out)
@@ -35,6 +70,7 @@ static void trace_write(enum trace_level level, const char *module, const char *
     buf_auto struct buf clean = BUF_INIT;
     trace_put_clean(line, n, &clean);
     buf_putc(&clean, '\n');
+    if (recent.is_kept) trace_keep(buf_str(&clean));
     progress_line_erase();
     /* A single write keeps the lines of different threads from interleaving. */
     fwrite(clean.data, 1, clean.len, stderr);

@@ -3,6 +3,8 @@
  * which is INFO by default. */
 #pragma once
 
+struct buf;
+
 enum trace_level { TRACE_DEBUG, TRACE_INFO, TRACE_WARN, TRACE_ERROR };
 extern enum trace_level trace_level;
 
@@ -19,3 +21,8 @@ void trace_line(enum trace_level level, const char *module, const char *format, 
 /* Logs the message and aborts the process. Use it when an invariant is broken. */
 void trace_fatal(const char *module, const char *format, ...)
     __attribute__((format(printf, 2, 3), noreturn));
+
+/* From now on, the newest lines are also kept in memory, because a sandboxed master cannot read its own journal. */
+void trace_keep_recent(void);
+/* Appends the lines that are kept, which are between 128 and 256 KiB once that much has been logged. */
+void trace_put_recent(struct buf *out);

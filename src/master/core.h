@@ -279,7 +279,7 @@ int core_start(struct core *core, struct error *err); /* Loads the log and joins
 /* Runs one bounded round of work. Returns true if it should be called again soon. */
 bool core_turn(struct core *core);
 void core_tick(struct core *core); /* Must be called every heartbeat_ms. */
-/* If this master leads, tells the others that the coming election is planned. */
+/* Tells the others that this master is stopping and, if it leads, that the coming election is planned. */
 void core_announce_stop(struct core *core);
 
 /* Returns the number of milliseconds until the next turn is due even if nothing happens, or 0 if no turn is

@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "base/redact.h"
 #include "base/spelling.h"
 #include "proto/scalar/duration.h"
 #include "proto/scalar/moment.h"
@@ -148,6 +149,21 @@ const char *option_text(const struct option_row *row)
     else
         memcpy(&number, row->value, sizeof number);
     return number ? mem_printf("%llu", number) : NULL;
+}
+
+void option_put_shown(const struct option_row *row, struct buf *out)
+{
+    if (row->type == OPTION_FLAG)
+        buf_puts(out, *(bool *)row->value ? "true" : "false");
+    else if (option_takes(row, "TOKEN"))
+        buf_puts(out, REDACTED);
+    else if (row->type != OPTION_LIST)
+        redact_put(str_of(option_text(row)), out);
+    const struct option_list *list = row->type == OPTION_LIST ? row->value : NULL;
+    for (size_t i = 0; list && i < list->count; i++) {
+        if (i) buf_putc(out, ',');
+        redact_put(str_of(list->items[i]), out);
+    }
 }
 
 void options_report_mistake(const char *verb, const char *text)

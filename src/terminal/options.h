@@ -81,6 +81,9 @@ const char *option_store(const struct option_row *row, const char *value);
  * values of a repeated option are joined with commas. The result stays valid until the program exits. */
 const char *option_text(const struct option_row *row);
 
+/* Appends the value for a report, without any credential. */
+void option_put_shown(const struct option_row *row, struct buf *out);
+
 /* The command line for another process. Its strings must stay valid until this program exits. */
 struct arg_list {
     struct option_list words;

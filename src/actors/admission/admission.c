@@ -15,6 +15,7 @@
 #include "actors/admission/role_journal.h"
 #include "actors/admission/rule_index.h"
 #include "actors/objects/world/legacy.h"
+#include "actors/objects/world/upgrade_record.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
 #include "proto/log/features.h"
@@ -48,7 +49,7 @@ struct admission {
 
 static uint64_t admission_level(const struct admission *a)
 {
-    return a->world->format > a->supported_level ? a->world->format : a->supported_level;
+    return upgrade_record_limit_level(a->world, a->supported_level);
 }
 
 /* These flags say when a plugin runs. A plugin with MUTATES also runs before mutating webhooks, so that they see its

@@ -4,6 +4,7 @@
 #include "actors/remote_nodes/node_networks.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/node/program_version.h"
 #include "proto/object/condition.h"
 
 struct troubled {
@@ -11,11 +12,18 @@ struct troubled {
     bool ready;
 };
 
+/* The number of nodes that would change to this version with a restart. */
+struct pending_version {
+    size_t nodes;
+    char name[VERSION_TEXT];
+};
+
 struct node_problems {
     struct subscriber subscriber;
     struct world *world;
     struct map by_name;
     size_t unready;
+    struct map pending; /* Maps the name of a version to its struct pending_version. */
     struct node_networks networks;
 };
 
@@ -73,12 +81,32 @@ static void problems_check(struct node_problems *t, const struct object *node)
     t->unready += !ready;
 }
 
+/* Counts a node that has come, or with a `step` of -1 one that has gone. */
+static void problems_count_version(struct node_problems *t, const struct object *node, int step)
+{
+    const size_t skipped = strlen(INSTALLED_MESSAGE);
+    struct str name =
+        mp_str(mp_get(status_condition(node->status, INSTALLED_CONDITION), "message"));
+    if (!str_starts(name, INSTALLED_MESSAGE) || name.n - skipped >= VERSION_TEXT) return;
+    name = (struct str){name.p + skipped, name.n - skipped};
+    struct pending_version *v = map_get(&t->pending, name.p, name.n);
+    if (!v) {
+        v = mem_new(struct pending_version);
+        memcpy(v->name, name.p, name.n);
+        map_put(&t->pending, v->name, name.n, v);
+    }
+    v->nodes += (size_t)step;
+    if (!v->nodes) mem_free(map_del(&t->pending, name.p, name.n));
+}
+
 static void problems_changed(struct subscriber *s, const struct change *c)
 {
     struct node_problems *t = container_of(s, struct node_problems, subscriber);
     const struct object *node = c->after ? c->after : c->before;
     if (node->id->kind != kind_node) return;
     node_networks_change(&t->networks, c->before, c->after);
+    if (c->after) problems_count_version(t, c->after, 1);
+    if (c->before) problems_count_version(t, c->before, -1);
     if (c->after)
         problems_check(t, node);
     else
@@ -92,6 +120,10 @@ static void problems_clear(struct node_problems *t)
     map_free(&t->by_name);
     t->by_name = (struct map){0};
     t->unready = 0;
+    struct pending_version *v;
+    for (size_t i = 0; (v = map_next(&t->pending, &i));) mem_free(v);
+    map_free(&t->pending);
+    t->pending = (struct map){0};
     node_networks_clear(&t->networks);
 }
 
@@ -101,6 +133,7 @@ static void problems_restored(struct subscriber *s)
     problems_clear(t);
     for (struct actor *a = world_first(t->world, kind_node, NULL); a; a = world_next(a, NULL)) {
         problems_check(t, a->object);
+        problems_count_version(t, a->object, 1);
         node_networks_change(&t->networks, NULL, a->object);
     }
 }
@@ -157,6 +190,20 @@ static void problems_describe(const struct node_problems *t, istr name, struct g
     }
 }
 
+static void problems_report_versions(const struct node_problems *t, struct gate_status *status)
+{
+    const char *last = "";
+    for (unsigned kept = 0; kept < GATE_NODES_MAX; kept++) {
+        const struct pending_version *v, *next = NULL;
+        for (size_t i = 0; (v = map_next(&t->pending, &i));)
+            if (strcmp(v->name, last) > 0 && (!next || strcmp(v->name, next->name) < 0)) next = v;
+        if (!next) return;
+        last = next->name;
+        status->nodes.installed[kept] =
+            (struct gate_installed){gate_status_keep(status, str_of(last)), next->nodes};
+    }
+}
+
 void node_problems_report(const struct node_problems *t, struct gate_status *status)
 {
     struct gate_nodes *out = &status->nodes;
@@ -175,6 +222,7 @@ void node_problems_report(const struct node_problems *t, struct gate_status *sta
         first[at] = one->name;
     }
     for (size_t i = 0; i < kept; i++) problems_describe(t, first[i], status, &out->first[i]);
+    problems_report_versions(t, status);
 }
 
 const struct node_networks *node_problems_networks(const struct node_problems *t)

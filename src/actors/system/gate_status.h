@@ -32,7 +32,8 @@ struct gate_member {
     /* The version and log format that the member last reported. They are "" and 0 until its first report. */
     char build[64];
     uint64_t format;
-    uint64_t revision; /* The revision of the member's data. */
+    const char *installed; /* The version that the member would run after a restart, or "". */
+    uint64_t revision;     /* The revision of the member's data. */
     /* How far the member's wall clock is ahead of this master's. It is 0 if the member is not connected. */
     int64_t clock_ahead_ms;
     /* The revision of the last erasure that the member has applied to its files. */
@@ -87,6 +88,11 @@ struct gate_nodes {
     /* The number of nodes that are not ready or report a problem, such as DiskPressure or AgentConflict. */
     size_t troubled;
     struct gate_node first[GATE_NODES_MAX];
+    /* The first few versions, in name order, that nodes would change to with a restart. */
+    struct gate_installed {
+        const char *version;
+        size_t nodes;
+    } installed[GATE_NODES_MAX];
 };
 
 struct gate_status {
@@ -122,6 +128,8 @@ struct gate_status {
     uint64_t fullest_site_room;
     /* The number and the causes of recent elections, or NULL if there has been at most one. */
     const char *elections;
+    /* The versions of an upgrade that is not confirmed yet, or NULL. */
+    const char *upgrade_from, *upgrade_to;
     const char *data_dir;
     bool manages_keys; /* The cluster was set up by `logship init`. */
     char **texts;      /* The strings that gate_status_keep has allocated. */

@@ -1,5 +1,6 @@
 #include "actors/system/reserved_secrets.h"
 
+#include "actors/objects/world/upgrade_record.h"
 #include "base/mem.h"
 
 static const struct reserved_secret reserved_secrets[] = {
@@ -13,6 +14,9 @@ static const struct reserved_secret reserved_secrets[] = {
      .refusal =
          "this Secret holds the cluster's settings, so only 'logship settings apply' changes it",
      .undo_hint = "it holds the cluster's settings: use 'logship settings apply'"},
+    {.name = UPGRADE_SECRET,
+     .type = UPGRADE_SECRET_TYPE,
+     .undo_hint = "it keeps the log format until an upgrade is confirmed: use 'logship upgrade'"},
 };
 
 static const struct reserved_secret *reserved_by_name(const struct kind *kind, istr ns,
@@ -51,6 +55,6 @@ struct object *settings_secret_find(struct world *w)
 const struct reserved_secret *reserved_secret_of_command(struct world *w, const struct command *c)
 {
     const struct reserved_secret *r = reserved_by_name(c->kind, c->ns, c->name);
-    if (!r || c->op == COMMAND_ERASE) return NULL;
+    if (!r || !r->refusal || c->op == COMMAND_ERASE) return NULL;
     return mp_is(doc_path(c->body, "type"), r->type) || reserved_find(w, r->name) ? r : NULL;
 }

@@ -16,7 +16,9 @@
 
 struct reserved_secret {
     const char *name, *type;
-    const char *refusal;   /* The message for a client that tries to write the Secret. */
+    /* The message for a client that tries to write the Secret. The record of an upgrade has none, because a command
+     * writes it. */
+    const char *refusal;
     const char *undo_hint; /* Why an undo leaves the Secret alone. */
 };
 

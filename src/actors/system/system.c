@@ -1,6 +1,7 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
 #include "actors/admission/quotas/quota.h"
+#include "actors/objects/world/upgrade_record.h"
 #include "actors/objects/world/world_bases.h"
 #include "actors/system/reserved_secrets.h"
 #include "actors/system/system_internal.h"
@@ -125,7 +126,7 @@ void system_set_supported_level(struct system *s, uint64_t supported)
 }
 uint64_t system_level(const struct system *s)
 {
-    return s->world->format > s->supported_level ? s->world->format : s->supported_level;
+    return upgrade_record_limit_level(s->world, s->supported_level);
 }
 
 /* Rejects a command whose documents are too large. It would make the whole entry too large, and all other commands in

@@ -10,6 +10,7 @@
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
 #include "proto/node/kubelet.h"
+#include "proto/node/program_version.h"
 #include "proto/node/reach.h"
 
 #include <sodium.h>
@@ -172,7 +173,8 @@ static void proxy_with_service(struct request *r, struct fetch *f)
 
 /* --- nodes --- */
 
-/* Proxies to the node's own endpoints, which Logship's node agent serves under /pages. */
+/* Proxies to the node's own endpoints, which Logship's node agent serves under /pages. The agent sees only the master's
+ * certificate, so the absence of that prefix tells it that an administrator asks about its process. */
 static void proxy_with_node(struct request *r, struct fetch *f)
 {
     struct node_call *c = r->state;
@@ -195,7 +197,9 @@ static void proxy_with_node(struct request *r, struct fetch *f)
     }
     if (proxy_redirects(r)) return;
     proxy_note_client(r, f->objects[0], 0);
-    buf_puts(&c->target, "/pages");
+    if (!r->masters || r->impersonates ||
+        !str_starts(str_of(r->route.connect.p + r->route.connect.n), PROCESS_PATH))
+        buf_puts(&c->target, "/pages");
     c->prefix_length = c->target.len;
     put_rest(r, &c->target);
     node_call_start(r, name.name);

@@ -43,6 +43,7 @@ enum master_handler {
     MASTER_SETTINGS,
     MASTER_SITES,
     MASTER_SITE_LINK,
+    MASTER_PROCESS,
     MASTER_HANDLERS
 };
 

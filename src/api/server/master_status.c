@@ -31,7 +31,7 @@ static void add_member(struct record_list *masters, const struct gate_member *m)
         masters,
         RECORD(
             FIELD_TEXT("name", m->name), FIELD_BOOL("up", m->up), FIELD_UINT("format", m->format),
-            FIELD_TEXT("build", m->build),
+            FIELD_TEXT("build", m->build), OMIT_EMPTY(FIELD_TEXT("installed", m->installed)),
             FIELD_DECIMAL("clockAheadSeconds", (double)m->clock_ahead_ms / 1000, 3),
             FIELD_UINT("erased", m->erased), FIELD_UINT("revision", m->revision),
             OMIT_EMPTY(FIELD_TEXT("audit", &audit)), FIELD_BOOL("answers", master_is_responsive(m)),
@@ -61,6 +61,16 @@ static void write_backups(const struct gate_status *s, struct buf *out)
                              FIELD_BOOL("expected", s->manages_keys)));
 }
 
+static void write_nodes(const struct gate_nodes *nodes, struct buf *out)
+{
+    record_list_auto struct record_list installed = {0};
+    for (unsigned i = 0; i < GATE_NODES_MAX && nodes->installed[i].nodes; i++)
+        record_list_add(&installed, RECORD(FIELD_TEXT("version", nodes->installed[i].version),
+                                           FIELD_UINT("count", nodes->installed[i].nodes)));
+    record_write(out, RECORD(FIELD_UINT("count", nodes->count), FIELD_UINT("ready", nodes->ready),
+                             OMIT_EMPTY(FIELD_LIST("installed", &installed))));
+}
+
 static void add_open_gaps(const struct coverage *c, struct record_list *problems)
 {
     buf_auto struct buf lines = BUF_INIT;
@@ -76,13 +86,14 @@ static void master_status_answer(struct request *r, struct fetch *f)
     const struct gate_status *s = f->status;
     const struct api_options *o = &r->api->options;
     char digest[DIGEST_HEX];
-    buf_auto struct buf json = BUF_INIT, lines = BUF_INIT, backups = BUF_INIT;
+    buf_auto struct buf json = BUF_INIT, lines = BUF_INIT, backups = BUF_INIT, nodes = BUF_INIT;
     record_list_auto struct record_list findings = {0}, masters = {0}, health_problems = {0};
     digest_hex(&s->digest, digest);
     for (unsigned i = 0; i < s->scrub.damaged && i < GATE_SCRUB_FINDINGS; i++)
         record_list_add(&findings, FIELD_TEXT(NULL, s->scrub.text[i]));
     for (unsigned i = 0; i < s->member_count; i++) add_member(&masters, &s->members[i]);
     write_backups(s, &backups);
+    write_nodes(&s->nodes, &nodes);
     unsigned count = cluster_health_put(s, &lines);
     for (struct str rest = buf_str(&lines), line;
          health_problems.count < count && str_split(&rest, '\n', &line);)
@@ -115,8 +126,9 @@ static void master_status_answer(struct request *r, struct fetch *f)
                                   OMIT_EMPTY(FIELD_TEXT("holder", s->address_holder)))),
                FIELD_IF(s->elections, FIELD_TEXT("elections", s->elections)),
                FIELD_IF(s->sites_json, FIELD_JSON("sites", s->sites_json)),
-               FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
-                         FIELD_UINT("ready", s->nodes.ready)),
+               FIELD_VALUE("nodes", &nodes), FIELD_UINT("logFormat", s->level),
+               FIELD_IF(s->upgrade_to, FIELD_MAP("upgrade", FIELD_TEXT("from", s->upgrade_from),
+                                                 FIELD_TEXT("to", s->upgrade_to))),
                OMIT_EMPTY(FIELD_BOOL("recording", r->coverage)),
                FIELD_BOOL("serves", !atomic_load(&o->gate->not_serving)),
                FIELD_LIST("concerns", &health_problems)));

@@ -1,5 +1,6 @@
 #include "change/steps/restore_plan.h"
 
+#include "actors/objects/world/upgrade_record.h"
 #include "actors/system/reserved_secrets.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -122,6 +123,8 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
     if (mp_is(mp_get(i->past, "type"), SETTINGS_SECRET_TYPE) ||
         mp_is(mp_get(i->past, "type"), SITES_SECRET_TYPE))
         return "only the masters write it";
+    if (mp_is(mp_get(i->past, "type"), UPGRADE_SECRET_TYPE))
+        return "only 'logship upgrade' writes it";
     return NULL;
 }
 

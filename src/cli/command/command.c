@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "cli/command/help.h"
 #include "cli/command/lookup.h"
+#include "node/host/own_process.h"
 #include "setup/machine/machine.h"
 #include "terminal/print.h"
 
@@ -113,6 +114,30 @@ static bool apply_config(struct invocation *c, const char *path, struct option_r
                                 c->command->path, given);
 }
 
+/* Copies the command line before parsing reorders it. A server's path is one word. */
+static const char **copy_words(const struct invocation *c)
+{
+    const char **words = mem_zalloc(((size_t)c->argc + 1) * sizeof *words);
+    memcpy(words, c->argv, (size_t)c->argc * sizeof *words);
+    words[0] = c->command->path;
+    return words;
+}
+
+static void begin_process(const char *const *words, struct option_rows rows, const bool *given)
+{
+    buf_auto struct buf options = BUF_INIT;
+    record_list_auto struct record_list pairs = {0};
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct option_row *row = &rows.items[i];
+        buf_auto struct buf text = BUF_INIT;
+        if (!given[i]) continue;
+        option_put_shown(row, &text);
+        record_list_add_pair(&pairs, str_of(row->name), FIELD_TEXT(NULL, &text));
+    }
+    record_write(&options, RECORD(FIELD_PAIRS(&pairs)));
+    own_process_begin(words, buf_str(&options));
+}
+
 int cli_parse(struct invocation *c, const char *about, const struct option_row *rows, size_t count)
 {
     mem_auto char *formats = list_outputs(c->command),
@@ -128,6 +153,7 @@ int cli_parse(struct invocation *c, const char *about, const struct option_row *
         return CLI_DESCRIBED;
     }
     mem_auto bool *given = mem_zalloc(all.count + 1);
+    mem_auto const char **words = copy_words(c);
     c->operands = c->argv + 1;
     int rc = options_read(c->command->path, all, c->argc, c->argv, &c->operand_count, given);
     if (rc > 0) help_print(c, about, all, stdout);
@@ -136,6 +162,7 @@ int cli_parse(struct invocation *c, const char *about, const struct option_row *
         !apply_config(c, config, (struct option_rows){all.items, own_count}, given) ||
         !options_finish(c->command->path, all, given))
         return EXIT_USAGE;
+    if (c->command->uses & USES_PROCESS_PAGE) begin_process(words, all, given);
     struct error err = {0};
     rc = access_use_local_cluster(&c->access, c->dir, &err);
     return rc ? cli_usage(c, "%s", err.text) : 0;

@@ -27,11 +27,12 @@ enum cli_group {
 
 /* The shared options. A command's own option of the same name takes precedence. */
 enum cli_use {
-    USES_CLUSTER = 1,      /* These are kubectl's connection options. */
-    USES_LOCAL_DIR = 2,    /* --dir selects the kubeconfig of a local cluster. */
-    USES_CONFIRMATION = 4, /* This is --yes. */
-    USES_ANY_MASTER = 8,   /* Writes fail over even with --context; see struct access_options. */
-    USES_CHECK = 16,       /* This is --check, with which a server only checks its options. */
+    USES_CLUSTER = 1,       /* These are kubectl's connection options. */
+    USES_LOCAL_DIR = 2,     /* --dir selects the kubeconfig of a local cluster. */
+    USES_CONFIRMATION = 4,  /* This is --yes. */
+    USES_ANY_MASTER = 8,    /* Writes fail over even with --context; see struct access_options. */
+    USES_CHECK = 16,        /* This is --check, with which a server only checks its options. */
+    USES_PROCESS_PAGE = 32, /* The command is a server that calls own_process_begin. */
 };
 
 enum cli_output {

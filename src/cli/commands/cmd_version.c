@@ -1,12 +1,18 @@
 #include "cli/commands/commands.h"
 
-#include "version.h"
+#include "node/host/own_process.h"
+#include "proto/log/features.h"
 
 int cmd_version(struct invocation *c, struct error *err)
 {
     (void)err;
-    int rc = cli_parse(c, "Print the version and the commit of this program.", NULL, 0);
+    bool only_format = false;
+    const struct option_row rows[] = {
+        {.name = "log-format",
+         OPTION_IN(only_format),
+         .help = "print only the newest log format that this program reads"}};
+    int rc = CLI_PARSE(c, "Print the version and the commit of this program.", rows);
     if (rc) return rc;
-    return puts("logship " LOGSHIP_VERSION " (commit " LOGSHIP_COMMIT
-                ")\nbuild " LOGSHIP_BUILD_VERSION) < 0;
+    if (only_format) return printf("%d\n", LEVEL_NEWEST) < 0;
+    return puts(own_version_text) < 0;
 }

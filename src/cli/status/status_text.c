@@ -3,6 +3,7 @@
 #include "api/server/advice.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "cli/status/status_versions.h"
 #include "proto/scalar/timefmt.h"
 #include "setup/sites/sites_text.h"
 #include "terminal/grid.h"
@@ -323,6 +324,7 @@ void status_put_screen(struct mp status, bool is_detour, const struct time_zone 
     else
         buf_printf(out, "%s%s%lld of %lld nodes are ready.\n", sites.type == MP_MAP ? "" : "\n",
                    is_stale ? "Last known state: " : "", (long long)ready, (long long)nodes);
+    status_put_versions(status, out);
     put_api_address(mp_get(status, "api"), out);
     put_elections(mp_str(mp_get(status, "elections")), out);
     put_history(status, out);

@@ -1,5 +1,6 @@
 #include "client/compare/comparable.h"
 
+#include "actors/objects/world/upgrade_record.h"
 #include "actors/system/reserved_secrets.h"
 #include "base/mem.h"
 #include "client/catalog.h"
@@ -55,6 +56,7 @@ static const struct {
     {.resource = "secrets", .type = "kubernetes.io/service-account-token"},
     {.resource = "secrets", .type = "bootstrap.kubernetes.io/token"},
     {.resource = "secrets", .type = SETTINGS_SECRET_TYPE},
+    {.resource = "secrets", .type = UPGRADE_SECRET_TYPE},
     {.resource = "endpoints"},
     {.resource = "services", .name = "kubernetes"},
     {.resource = "endpointslices.*", .label = "kubernetes.io/service-name", .value = "kubernetes"},

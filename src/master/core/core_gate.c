@@ -3,6 +3,7 @@
  * master/queries. */
 #include "master/core/core_internal.h"
 
+#include "actors/objects/world/upgrade_record.h"
 #include "actors/remote_nodes/node_problems.h"
 #include "api/server/cluster_health.h"
 #include "base/activity.h"
@@ -179,6 +180,7 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
         struct quorum_seat seat = quorum_seat(core->quorum, id);
         m->is_learner = !seat.votes || core->follows;
         if (core->follows) snprintf(m->name, sizeof m->name, "%s", core->options.name);
+        m->installed = gate_status_keep(out, str_of(f->installed));
         m->host = gate_status_keep(out, str_of(f->host));
         m->address = gate_status_keep(out, str_of(seat.address));
         m->api_address = gate_status_keep(out, str_of(f->api_address));
@@ -237,6 +239,14 @@ static void core_gate_elections(const struct core *core, struct gate_status *out
     out->elections = gate_status_keep(out, buf_str(&text));
 }
 
+static void core_gate_upgrade(const struct core *core, struct gate_status *out)
+{
+    const struct object *record = upgrade_record_find(core->world);
+    if (!record) return;
+    out->upgrade_from = gate_status_keep(out, upgrade_record_get(record, UPGRADE_FROM));
+    out->upgrade_to = gate_status_keep(out, upgrade_record_get(record, UPGRADE_TO));
+}
+
 /* Initializes the status with what this master knows about its own quorum. */
 static void core_gate_quorum(struct core *core, struct gate_status *out)
 {
@@ -280,6 +290,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     core_gate_quorum(core, out);
     core_gate_sites(core, out);
     core_gate_elections(core, out);
+    core_gate_upgrade(core, out);
     if (!core->options.is_recording) core_gate_nodes(core, out);
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));

@@ -20,6 +20,8 @@ void core_announce_stop(struct core *core)
 {
     const struct quorum_status q = quorum_status(core->quorum);
     if (q.leader_id == core->options.id) election_watch_announce(core, q.term);
+    core->members.own.is_stopping = true;
+    members_changed(&core->members);
 }
 
 void election_watch_receive(struct core *core, struct str message)

@@ -13,6 +13,7 @@
 #include "base/str.h"
 #include "proto/log/features.h"
 #include "proto/log/past_drop.h"
+#include "proto/node/program_version.h"
 
 enum { PEER_HOST_MAX = 72, PEER_ADDRESS_MAX = 264, SETTINGS_REPORT_TEXT = 1664 };
 
@@ -21,7 +22,8 @@ enum { PEER_KEYS_MAX = 8 };
 
 /* A field is 0 if the sender does not know its value, or if the sender's version does not have it. */
 struct peer_status {
-    char build[64]; /* The sender's version, such as "0.9.0 (commit 1a2b3c4d)". */
+    char build[64];               /* The sender's version, such as "0.9.0 (commit 1a2b3c4d)". */
+    char installed[VERSION_TEXT]; /* The version that the sender would run after a restart. */
     /* The newest format of the log and the state that the sender's version can write. */
     uint64_t format;
     struct fingerprint seal_key, account_key;
@@ -37,6 +39,7 @@ struct peer_status {
     /* The features that the sender announces by name. Read this with peer_status_has_feature. */
     bool announced[FEATURE_COUNT];
     bool not_serving; /* The sender is currently not serving clients. */
+    bool is_stopping; /* The sender is finishing its requests before it exits. */
     /* The free and total size of the disk that holds the sender's data. */
     uint64_t disk_free_bytes, disk_bytes;
     uint64_t data_bytes; /* The size of the sender's data. */

@@ -81,6 +81,7 @@ static int edge_open_api(struct edge *e)
     options.master_handlers[MASTER_SETTINGS] = settings_endpoint_serve;
     options.master_handlers[MASTER_SITES] = sites_endpoint_serve;
     options.master_handlers[MASTER_SITE_LINK] = site_link_serve;
+    options.master_handlers[MASTER_PROCESS] = process_endpoint_serve;
     if (o->manages_keys) {
         e->joining = rate_limit_full(JOINS_PER_SECOND, JOINS_BURST);
         options.master_handlers[MASTER_KEYS] = keys_endpoint_serve;

@@ -28,7 +28,6 @@
 #include "raft/transport/peers.h"
 #include "store/compression/schedule.h"
 #include "store/lifecycle/committer.h"
-#include "version.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -99,6 +98,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     if (!m->core.stopping) site_ports_tick(m->site_ports);
     directory_format_tick(&m->directory_format, &m->core);
     data_size_tick(&m->data_size, &m->pool.bulk);
+    if (!m->options.core.is_recording) program_watch_tick(&m->program, &m->pool.bulk);
     room_job_tick(&m->room, &m->pool.bulk);
     backup_job_tick(&m->backups, &m->core);
     backup_watch_tick(&m->backup_watch, &m->backups, &m->core);
@@ -123,6 +123,13 @@ bool master_begin_stop(struct master *m, unsigned patience_ms)
     return true;
 }
 
+void master_begin_restart(struct master *m)
+{
+    if (!master_begin_stop(m, STOP_PATIENCE_MS)) return;
+    m->restarts = true;
+    core_announce_stop(&m->core);
+}
+
 /* After SIGTERM, the master stays in the quorum while its requests finish. A leader does not resign first, because the
  * next leader would then call the webhooks for those requests again, and because the other masters hold an election
  * sooner when its connections close. */
@@ -130,7 +137,7 @@ static void loop_signal(uv_signal_t *signal, int number)
 {
     struct master *m = signal->data;
     trace_info("core", "stopping on signal %d", number);
-    m->changes_role = false;
+    m->changes_role = m->restarts = false;
     core_announce_stop(&m->core);
     if (number == SIGINT)
         uv_stop(m->loop);
@@ -298,7 +305,8 @@ static int loop_open_extensions(struct master *m, struct error *err)
 static struct peer_status loop_info(const struct master *m)
 {
     struct peer_status f = {0};
-    snprintf(f.build, sizeof f.build, "%s (commit %.8s)", LOGSHIP_VERSION, LOGSHIP_COMMIT);
+    snprintf(f.build, sizeof f.build, "%s", own_version().name);
+    memcpy(f.installed, f.build, sizeof f.installed);
     const struct master_options *o = &m->options;
     uint64_t place = quorum_slot_of(o->core.id, o->core.server_count) - 1;
     snprintf(f.node_address, sizeof f.node_address, "%s", o->core.node_addresses[place]);
@@ -424,7 +432,7 @@ static int loop_open(struct master *m, struct error *err)
     if (rc) return rc;
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
     m->reach.loop = m->loop;
-    m->room.core = &m->core;
+    m->room.core = m->program.core = &m->core;
     m->backups.keys = &m->keys;
     m->spare_memory.store = m->store;
     unsigned beat = m->options.core.heartbeat_ms;
@@ -470,6 +478,7 @@ int master_run(const struct master_options *options, struct error *err)
     committer_stop(m->disk);
     master_audit_close(m->audit);
     fflush(NULL);
+    if (m->restarts) own_process_restart();
     if (!m->changes_role) _exit(0);
     spare_key_free(&m->keys.spare);
     return MASTER_CHANGES_ROLE;

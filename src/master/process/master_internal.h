@@ -16,6 +16,7 @@
 #include "master/process/directory_format.h"
 #include "master/process/extension_watch.h"
 #include "master/process/option_files.h"
+#include "master/process/program_watch.h"
 #include "master/process/reach_watch.h"
 #include "master/process/room_job.h"
 #include "master/process/settings_effects.h"
@@ -53,6 +54,7 @@ struct master {
     struct backup_watch backup_watch;
     struct extension_watch extensions;
     struct reach_watch reach;
+    struct program_watch program;
     struct option_files option_files;
     struct cluster_settings settings;
     struct settings_effects effects;
@@ -85,11 +87,15 @@ struct master {
     struct quorum_server own_server;
     char name[24];
     bool changes_role; /* The master stops in order to start again in another role. */
+    bool restarts;     /* The master stops in order to start again with the installed program. */
 };
 
 /* Lets running requests finish for at most `patience_ms`, and then ends the master's loop. Returns false if the master
  * is stopping already. */
 bool master_begin_stop(struct master *m, unsigned patience_ms);
+/* Stops the master as SIGTERM does, and then starts the installed program. */
+void master_begin_restart(struct master *m);
+request_handler process_endpoint_serve;
 /* Prepares the open store for the master's role, and adjusts m->options to that role (site_role.c). */
 int site_role_open(struct master *m, struct error *err);
 

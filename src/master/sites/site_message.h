@@ -38,7 +38,7 @@ struct site_fitness {
 struct site_report {
     char cluster[37];
     struct site_master at; /* The sender's addresses and key. Its site is not sent. */
-    char host[PEER_HOST_MAX], build[64];
+    char host[PEER_HOST_MAX], build[64], installed[VERSION_TEXT];
     char settings[SETTINGS_REPORT_TEXT]; /* The same text as in the sender's peer status. */
     /* The sender's current branch, and the revision of its view. */
     uint64_t origin, generation, branch, view_revision;

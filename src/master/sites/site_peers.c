@@ -228,6 +228,7 @@ void sites_describe(struct sites *s, struct site_report *r)
              quorum_seat(core->quorum, quorum_own_slot(core->quorum)).address);
     memcpy(r->host, own->host, sizeof r->host);
     memcpy(r->build, own->build, sizeof r->build);
+    memcpy(r->installed, own->installed, sizeof r->installed);
     sites_describe_health(s, r);
 }
 

@@ -41,6 +41,7 @@ static bool standing_of_voter(struct sites *s, struct standing *out)
                                            .loss = p ? p->report.loss : (struct site_loss){0}};
         memcpy(out->report.host, m->peer_status.host, sizeof out->report.host);
         memcpy(out->report.build, m->peer_status.build, sizeof out->report.build);
+        memcpy(out->report.installed, m->peer_status.installed, sizeof out->report.installed);
         out->silent_ms = core_now_ms(core) - m->heard_ms;
         out->answers = out->silent_ms < MASTER_SILENT_MS;
         return out->is_heard = out->shares_branch = true;
@@ -95,6 +96,7 @@ static void add_master(struct record_list *list, const struct standing *m)
                FIELD_IF(m->is_heard, FIELD_GROUP(FIELD_UINT("revision", r->revision),
                                                  FIELD_UINT("erased", r->erased),
                                                  FIELD_TEXT("build", r->build))),
+               OMIT_EMPTY(FIELD_TEXT("installed", r->installed)),
                FIELD_IF(r->loss.branch, FIELD_STRUCT("lost", &site_loss_layout, &r->loss))));
 }
 

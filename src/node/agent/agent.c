@@ -15,6 +15,7 @@
 #include "node/agent/agent_static.h"
 #include "node/api/node_api.h"
 #include "node/csi/csi.h"
+#include "node/host/own_process.h"
 #include "node/host/paths.h"
 #include "node/host/service_manager.h"
 #include "node/link/flags_check.h"
@@ -169,6 +170,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     agent_devices_poll(a);
     agent_network_repair(a);
     agent_network_update_conditions(a);
+    agent_watch_program(a);
     bool due = agent_now_ms(a) - a->tidied_ms >= HOUSEKEEPING_MS;
     if ((due || a->statics_wait) && a->shutdown.stage == SHUTDOWN_NONE) agent_static_scan(a);
     if (!due) return;
@@ -187,7 +189,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
  * repeats the step when it starts again. */
 static void agent_on_stop_timeout(uv_timer_t *timer)
 {
-    (void)timer;
+    if (((struct agent *)timer->data)->restarts) own_process_restart();
     _exit(0);
 }
 
@@ -400,6 +402,8 @@ int node_run(const struct node_options *options, struct error *err)
         node_server_stop(a->server);
     }
     uv_run(&a->loop, UV_RUN_DEFAULT);
+    bool restarts = a->restarts;
     agent_free(a);
+    if (restarts) own_process_restart();
     return rc;
 }

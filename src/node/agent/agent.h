@@ -151,7 +151,10 @@ struct agent {
     unsigned jobs;                 /* The number of unfinished jobs on worker threads. */
     struct shutdown_plan shutdown; /* Its stage is SHUTDOWN_NONE until the machine shuts down. */
     uv_timer_t shutdown_timer;
-    bool stopping; /* The agent is exiting. */
+    bool stopping;         /* The agent is exiting. */
+    bool restarts;         /* It then starts again, with the installed program. */
+    bool examines_program; /* A job is examining that program. */
+    uint64_t program_seen; /* The argument of installed_program_has_changed. */
     struct event_queue *events;
     struct buf usage;        /* The last CPU and memory usage report. */
     uint64_t measured_ms;    /* The time of the last usage report. */

@@ -295,6 +295,7 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
         if (j->lost) agent_pod_lost(p);
         return;
     }
+    /* base/redact.c depends on the form of this line, because the error may quote a Secret's value. */
     trace_warn("node", "%s/%s: container %s: %s: %s", p->brief.ns, p->brief.name, j->container,
                j->reason, j->err.text);
     if (j->made.id[0]) { /* The container was created, but its command could not be started. */

@@ -8,6 +8,8 @@
 int agent_server_start(struct agent *a, struct error *err);
 /* Appends PAGE_METRICS, PAGE_PROBES or PAGE_SLIS (agent_metrics.c). */
 void agent_put_metrics(const struct agent *a, enum stats_page page, struct buf *text);
+/* Implements `describe_process` of struct server_source (agent_process.c). */
+void agent_describe_process(void *agent, struct process_host *out);
 /* Appends PAGE_SETTINGS (agent_settings.c). */
 void agent_put_settings(const struct agent *a, struct buf *json);
 /* Appends the metrics of the pods' volumes and logs (agent_pod_stats.c). */

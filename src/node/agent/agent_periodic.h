@@ -17,3 +17,5 @@ void agent_remove_orphans(struct agent *a);
 void agent_measure_disks(struct agent *a);
 /* Updates the Node's conditions about lasting failures (agent_failures.c). It is called periodically. */
 void agent_report_failures(struct agent *a);
+/* Reports it in the Node's status if another program has been installed (agent_process.c). */
+void agent_watch_program(struct agent *a);

@@ -271,6 +271,7 @@ int agent_server_start(struct agent *a, struct error *err)
                    .put_pods = source_put_pods,
                    .put_running = source_put_running,
                    .review = source_review,
+                   .describe_process = agent_describe_process,
                    .make_page = source_make_page},
     };
     int rc = node_server_start(&a->server, &options, err);

@@ -1,6 +1,7 @@
 #include "node/host/service_manager.h"
 
 #include "base/mem.h"
+#include "base/redact.h"
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
@@ -45,4 +46,17 @@ void service_manager_extend_timeout(unsigned ms)
                          (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length)) < 0)
         trace_warn("node", "systemd may not wait for the pods to terminate: %s", strerror(errno));
     if (fd >= 0) close(fd);
+}
+
+int service_manager_put_journal(struct buf *out, struct error *err)
+{
+    const struct exec_options options = {.timeout_ms = 20 * 1000};
+    buf_auto struct buf text = BUF_INIT;
+    int rc =
+        exec_run(EXEC("journalctl", "--no-pager", "--output=cat", "--lines=3000",
+                      "--unit=logship-master", "--unit=logship-file-broker", "--unit=logship-node"),
+                 &options, &text, err);
+    if (!rc && !text.len) return error_set(err, E_IO, "the journal has no messages of Logship");
+    if (!rc) redact_put_log(buf_str(&text), out);
+    return rc;
 }

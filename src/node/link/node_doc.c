@@ -100,6 +100,11 @@ static void list_conditions(const struct node_info *f, struct record_list *list)
         add_condition(list, TUNNEL_CONDITION, "True", "AgentOpensTunnels", message,
                       f->ready_since_s);
     }
+    if (f->installed[0]) {
+        mem_auto char *message = mem_printf(INSTALLED_MESSAGE "%s", f->installed);
+        add_condition(list, INSTALLED_CONDITION, "True", "RestartPending", message,
+                      f->ready_since_s);
+    }
     add_condition(list, "Ready", f->not_ready ? "False" : "True",
                   f->not_ready ? "KubeletNotReady" : "KubeletReady",
                   f->not_ready ? f->not_ready : "the node agent is ready", f->ready_since_s);

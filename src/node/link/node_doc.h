@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "node/pod/reservation.h"
 #include "proto/codec/mp.h"
+#include "proto/node/program_version.h"
 #include "proto/scalar/address.h"
 
 #include <stdbool.h>
@@ -32,6 +33,8 @@ struct node_info {
     unsigned port; /* The port of the node's server, or 0 if it has none. */
     /* The SHA-256 of the certificate of the node's server, or "" if the node opens no tunnels to a server. */
     char fingerprint[65];
+    /* The name of the version that a restart would run, or "" if that is the running one. */
+    char installed[VERSION_TEXT];
     int64_t ready_since_s;
     /* Whether the node is under memory, disk and PID pressure, in that order. */
     bool pressure[3];

@@ -90,6 +90,12 @@ static const struct {
      .max = 1,
      .page = true,
      .handle = serve_config_page},
+    {.name = "logship",
+     .methods = "GET POST",
+     .min = 2,
+     .max = 3,
+     .page = true,
+     .handle = serve_process_page},
 };
 
 /* Splits a path at its slashes. If there are too many segments, the last part holds the remainder. */

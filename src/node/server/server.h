@@ -12,7 +12,8 @@
  *
  *   /proxy/SCHEME/NS/POD/PORT/PATH    forwards an HTTP request to a container
  *   /connect/NS/POD/PORT              upgrades to a raw byte stream to a container (masters only)
- *   /pages/...                        serves only the read-only paths above, including logs
+ *   /logship/process/...              describes or restarts the agent (process_page.h)
+ *   /pages/...                        serves only the read-only paths above, including logs, and those of the agent
  *
  * A client with a certificate from the cluster's CA for the group system:masters may use every path; this is how the
  * masters connect. Other clients need a bearer token or a certificate, and the masters decide what they may do
@@ -29,6 +30,7 @@
 #include <stdint.h>
 
 struct conn;
+struct process_host;
 struct uv_loop_s;
 
 enum stream_kind { STREAM_EXEC, STREAM_ATTACH, STREAM_PORT_FORWARD };
@@ -98,6 +100,8 @@ struct server_source {
     /* Sends an access review to the masters. It calls `then` immediately or later, on the event loop thread. `question`
      * stays valid until then. */
     void (*review)(void *ctx, const struct access_question *question, access_then *then, void *arg);
+    /* Describes the agent for process_page_serve. It may be NULL. */
+    void (*describe_process)(void *ctx, struct process_host *out);
 };
 
 struct node_server_options {

@@ -7,6 +7,7 @@
  *   server_stream.c       exec, attach and port forwarding
  *   server_proxy.c        HTTP requests and raw connections to containers
  *   server_pages.c        pods, metrics, stats, healthz and configz
+ *   process_page.c        the agent's own version, log and restart
  *   log_response.c        streaming a container's log to a client
  *   log_files.c           reading the files of a log in order
  *   log_lines.c           parsing and filtering log lines */
@@ -69,6 +70,6 @@ typedef void server_handler(struct node_server *s, struct http_exchange *x,
 server_handler serve_exec, serve_attach, serve_port_forward;
 server_handler serve_pod_proxy, serve_pod_connect; /* These are defined in server_proxy.c. */
 server_handler serve_pods_page, serve_metrics_page, serve_health_page, serve_config_page,
-    serve_stats_page, serve_running_page;
+    serve_stats_page, serve_running_page, serve_process_page;
 server_handler serve_container_log; /* This is defined in log_response.c. */
 void server_logs_abort(struct node_server *s);

@@ -1,6 +1,8 @@
 /* Serves the kubelet's read-only endpoints: /pods, /runningpods, /stats, /metrics, /healthz and /configz. */
 #include "node/server/server_internal.h"
 
+#include "node/server/process_page.h"
+
 void serve_pods_page(struct node_server *s, struct http_exchange *x, const struct server_path *path)
 {
     (void)path;
@@ -95,4 +97,19 @@ void serve_config_page(struct node_server *s, struct http_exchange *x,
 {
     (void)path;
     serve_shared_page(s, x, PAGE_SETTINGS, "application/json");
+}
+
+void serve_process_page(struct node_server *s, struct http_exchange *x,
+                        const struct server_path *path)
+{
+    const struct str first = path->part[0], last = path->part[path->count - 1];
+    struct process_host host;
+    if (!s->source.describe_process) {
+        server_refuse(x, 404, "404 page not found");
+        return;
+    }
+    s->source.describe_process(s->source.ctx, &host);
+    host.serves_administrator = server_client_is_master(x) && !str_starts(http_path(x), "/pages/");
+    process_page_serve(x, (struct str){first.p - 1, (size_t)(last.p + last.n - first.p) + 1},
+                       &host);
 }

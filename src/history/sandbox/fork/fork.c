@@ -1,6 +1,7 @@
 #include "history/sandbox/fork/fork.h"
 
 #include "actors/objects/world/legacy.h"
+#include "actors/objects/world/upgrade_record.h"
 #include "actors/system/reserved_secrets.h"
 #include "api/server/coverage.h"
 #include "history/backup/single/backup_folder.h"
@@ -168,10 +169,10 @@ void fork_put_detachment(struct world *w, struct fork_times times, struct buf *o
     entry_begin(&entry);
     entry.format = w->format;
     entry_txn(&entry, &(struct txn){.user = STR("system:logship-fork")});
-    /* A fork has other keys, so it could not read the settings of its source. */
-    const struct object *settings = settings_secret_find(w);
+    /* A fork has other keys, so it could not read the settings of its source. Nor is it part of its upgrade. */
+    const struct object *settings = settings_secret_find(w), *upgrade = upgrade_record_find(w);
     for (struct actor *a = world_first(w, kind_secret, NULL); a; a = world_next(a, NULL))
-        if (a->object == settings)
+        if (a->object == settings || a->object == upgrade)
             put_event(&entry, EVENT_REMOVED, a->object, NULL);
         else
             put_event(&entry, EVENT_UPDATED, a->object,

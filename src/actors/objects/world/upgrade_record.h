@@ -1,0 +1,23 @@
+/* The Secret in which `logship upgrade` records an upgrade that is not confirmed yet. While it exists, the cluster
+ * level (proto/log/features.h) does not rise above that of the old version, so the masters can be rolled back.
+ *
+ * The command writes the Secret through the ordinary API, so this also works when the old masters do not know it. It
+ * has only annotations. This code does no I/O. */
+#pragma once
+
+#include "actors/objects/world/world.h"
+
+#define UPGRADE_NAMESPACE   "kube-system"
+#define UPGRADE_SECRET      "logship-upgrade"
+#define UPGRADE_SECRET_TYPE "logship.io/upgrade"
+/* The names of the version before the upgrade, and of the one that was last rolled out. */
+#define UPGRADE_FROM       "logship.io/from"
+#define UPGRADE_TO         "logship.io/to"
+#define UPGRADE_LOG_FORMAT "logship.io/log-format"
+
+/* Returns a borrowed pointer to the Secret, or NULL if there is none. */
+struct object *upgrade_record_find(struct world *w);
+struct str upgrade_record_get(const struct object *record, const char *annotation);
+/* Returns the cluster level, given the one that all masters support. It looks the record up itself, because a new
+ * leader can fold that and write an entry before any timer runs. */
+uint64_t upgrade_record_limit_level(struct world *w, uint64_t supported);

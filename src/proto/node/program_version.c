@@ -1,0 +1,28 @@
+#include "proto/node/program_version.h"
+
+#include "base/mem.h"
+
+#include <stdio.h>
+
+int program_version_parse(struct str text, struct program_version *out, struct error *err)
+{
+    mem_auto char *copy = mem_strndup(str_not_null(text.p), text.n);
+    struct program_version v = {0};
+    char number[24], commit[41];
+    int found = sscanf(copy, "logship %23[0-9.] (commit %40[0-9a-f])\nbuild %63[0-9a-zA-Z.~+-]",
+                       number, commit, v.package);
+    if (found < 2) return error_set(err, E_INVALID, "it does not print a version of Logship");
+    snprintf(v.name, sizeof v.name, "%s (commit %.8s)", number, commit);
+    if (found < 3) snprintf(v.package, sizeof v.package, "%s", number);
+    *out = v;
+    return 0;
+}
+
+int program_version_compare(const char *a, const char *b)
+{
+    size_t a_n = strcspn(a, "~"), b_n = strcspn(b, "~");
+    mem_auto char *a_release = mem_strndup(a, a_n), *b_release = mem_strndup(b, b_n);
+    int order = strverscmp(a_release, b_release);
+    if (order) return order;
+    return a[a_n] && b[b_n] ? strcmp(a + a_n, b + b_n) : !a[a_n] - !b[b_n];
+}
