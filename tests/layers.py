@@ -270,6 +270,9 @@ FOLDERS = {
         "confinement",
         "procedures",
         "sites",
+        "processes",
+        "upgrade",
+        "support",
     ],
 
     "bench": [

@@ -3,6 +3,7 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -44,6 +45,34 @@ def older_program():
     return str(TOP / "build/older/logship")
 
 
+def other_version(path: pathlib.Path, later: bool = True) -> pathlib.Path:
+    """Writes a copy of this build that reports another commit, of a later or an earlier time."""
+    text = run(LOGSHIP, "--version").strip()
+    changed = re.sub(r"commit \w+", "commit " + ("1" if later else "2") * 40, text)
+    changed = re.sub(r"~\d", "~9" if later else "~1", changed)
+    program = pathlib.Path(LOGSHIP).read_bytes()
+    assert text.encode() in program and "~" in text, f"{LOGSHIP} must be a development build"
+    path.write_bytes(program.replace(text.encode(), changed.encode()))
+    path.chmod(0o755)
+    return path
+
+
+def version_name(program: object) -> str:
+    """Returns the name that the status has for this program."""
+    return version_name_of(run(program, "--version"))
+
+
+def version_name_of(output: str) -> str:
+    return re.sub(r"logship (\S+ \(commit \w{8}).*", r"\1)", output, flags=re.DOTALL)
+
+
+def link(path: pathlib.Path, program: object) -> None:
+    """Installs a program in one step, as a package manager does."""
+    new = path.with_suffix(".new")
+    new.symlink_to(program)
+    new.rename(path)
+
+
 def this_build():
     inputs = [BUILD / "logship", BUILD / "CPackConfig.cmake", *(TOP / "packaging").rglob("*")]
     package = FOLDER / "logship.deb"
@@ -78,5 +107,16 @@ def earlier_release(folder, program):
         (tree / "usr/lib/sysusers.d/logship.conf").unlink()
     (tree / "DEBIAN/md5sums").unlink()
     run("sed", "-i", "s/^Version: .*/Version: 0.1.0/", tree / "DEBIAN/control")
+    run("dpkg-deb", "-Znone", "--build", tree, package)
+    return package
+
+
+def later_package(folder: pathlib.Path) -> pathlib.Path:
+    """Returns today's package with the program of other_version."""
+    tree, package = folder / "later", folder / "later.deb"
+    run("dpkg-deb", "--raw-extract", this_build(), tree)
+    other_version(tree / "usr/bin/logship")
+    (tree / "DEBIAN/md5sums").unlink()
+    run("sed", "-i", r"/^Version: /s/~./~9/", tree / "DEBIAN/control")
     run("dpkg-deb", "-Znone", "--build", tree, package)
     return package

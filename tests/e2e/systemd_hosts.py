@@ -115,6 +115,21 @@ class Host:
                    and self.run("systemctl", "is-system-running", check=False).stdout.strip()
                    in ("running", "degraded"))
 
+    def use_journal(self):
+        """Starts journald, and sends the services' output there instead of to files. Call it before they start."""
+        units = self.dir / "units"
+        for verb in "master", "node":
+            shutil.rmtree(units / f"logship-{verb}.service.d")
+        (units / "systemd-journald.service").write_text(
+            f"[Unit]\nDefaultDependencies=no\n[Service]\nType=notify\nExecStart={SYSTEMD}-journald\n"
+            "StandardOutput=null\n")
+        (units / "systemd-journald.socket").write_text(
+            "[Unit]\nDefaultDependencies=no\n[Socket]\nListenStream=/run/systemd/journal/stdout\n")
+        # This journald must leave the kernel's log and auditing alone, which belong to the whole machine.
+        self.run("sh", "-c", "cat >/etc/systemd/journald.conf; systemd-machine-id-setup",
+                 stdin="[Journal]\nStorage=volatile\nReadKMsg=no\nAudit=\n")
+        self.run("systemctl", "start", "systemd-journald.socket", "systemd-journald.service")
+
     def install(self, package):
         """What `apt install` ends in. Triggers would write to /var/cache; dependencies may have other names."""
         self.run("dpkg", "--install", "--refuse-downgrade", "--no-triggers", "--force-depends", "--force-unsafe-io",

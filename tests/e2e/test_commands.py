@@ -57,6 +57,7 @@ WRITES = {
     "backup delete": "none", "backup resume": "--passphrase-file passphrase", "backup unschedule": "",
     "bench run": "workload.yaml", "bench replay": "trace.csv --node-shape 1:cpu=8,memory=32Gi",
     "bench schedule": "--pods 2 --nodes 1", "bench rollout": "--pods 2 --nodes 1",
+    "upgrade": "--dry-run", "upgrade confirm": "--dry-run", "support-bundle": "--to bundle-{run}.tar.gz",
     "past erase": "cm/settings --dry-run", "master move": "m9 127.0.0.1:1",
     "master add": "127.0.0.1:1", "master remove": "m1",
 }
@@ -68,6 +69,7 @@ REFUSALS = {
     "status": "m1 +Down", "master move": "there is no master m9", "keys rotate": "m1 is down",
     "keys retire": "m1 is down", "site promote": "a master of the leading site", "site yield": "no other site",
     "backup delete": "there is no backup none", "connect": "does not describe a recorder",
+    "upgrade": "master m1.* does not answer",
 }
 # The last request of these commands is optional. If it fails, they say what they do not know.
 CAVEATS = {"past access": "--audit", "past trail": "--audit", "past restore": "the consequences were not checked"}

@@ -51,10 +51,12 @@ users:
 
 @unittest.skipIf(systemd_hosts.missing(), systemd_hosts.missing())
 class HostsTest(unittest.TestCase):
+    host_count = HOSTS
+
     def setUp(self):
         self.numbers, self.written, self.package = itertools.count(), set(), packages.this_build()
         self.balancer = threading.Lock()  # held during each request
-        self.network = systemd_hosts.Network(HOSTS)
+        self.network = systemd_hosts.Network(self.host_count)
         self.addCleanup(self.network.close)
 
     @contextlib.contextmanager
@@ -64,23 +66,28 @@ class HostsTest(unittest.TestCase):
         print(f"{time.monotonic() - began:6.1f} s  {name}", flush=True)
 
     @contextlib.contextmanager
-    def load(self, masters):
-        """A client writes at the masters of this list in turn, and asks the servers from each host. No request
-        may fail, and none is repeated."""
-        stop, failures = threading.Event(), []
+    def load(self, masters, nodes=None, tolerates_restarts=False):
+        """A client writes at the masters of this list in turn, and asks the servers from each node. No request
+        may fail, and none is repeated. With `tolerates_restarts`, a write may go unacknowledged."""
+        stop, failures, nodes = threading.Event(), [], nodes or self.network.all
+
+        def write(host, name):
+            try:
+                status, answer = host.call("POST", f"{DEFAULT}/configmaps", {"metadata": {"name": name}})
+                assert status == 201, answer
+                self.written.add(name)
+            except (AssertionError, OSError, http.client.HTTPException):
+                if not tolerates_restarts:
+                    raise
 
         def work():
             while not stop.wait(0.05):
                 number = next(self.numbers)
-                name = f"load-{number}"
                 try:
                     with self.balancer:
-                        host = masters[number % len(masters)]
-                        status, answer = host.call("POST", f"{DEFAULT}/configmaps", {"metadata": {"name": name}})
-                    assert status == 201, answer
-                    self.written.add(name)
-                    address = self.servers[number // HOSTS % len(self.servers)]
-                    self.fetch(self.network.all[number % HOSTS], "node", address)
+                        write(masters[number % len(masters)], f"load-{number}")
+                    address = self.servers[number // len(nodes) % len(self.servers)]
+                    self.fetch(nodes[number % len(nodes)], "node", address)
                 except (AssertionError, OSError, http.client.HTTPException) as e:
                     failures.append(repr(e))
         client = threading.Thread(target=work)
@@ -102,8 +109,9 @@ class HostsTest(unittest.TestCase):
         seen = set()
         eventually(lambda: seen.add(self.fetch(host, "node")) or seen == {h.name for h in expected}, 120)
 
-    def deploy(self, at):
-        self.assertEqual(at.call("POST", DEPLOYMENTS, DEPLOYMENT)[0], 201)
+    def deploy(self, at, replicas=HOSTS):
+        deployment = {**DEPLOYMENT, "spec": {**DEPLOYMENT["spec"], "replicas": replicas}}
+        self.assertEqual(at.call("POST", DEPLOYMENTS, deployment)[0], 201)
         self.service = at.call("POST", f"{DEFAULT}/services", SERVICE)[1]["spec"]["clusterIP"]
         self.servers = [self.service]
 
@@ -119,6 +127,10 @@ class HostsTest(unittest.TestCase):
         def concerns():
             return json.loads(self.admin(at, "status", "-o", "json", check=False))["concerns"]
         eventually(lambda: all("of the disk with its data is free" in text for text in concerns()))
+
+    def containers(self, at):
+        return {(c["containerID"], c["restartCount"], c["ready"])
+                for pod in at.get(f"{DEFAULT}/pods")["items"] for c in pod["status"]["containerStatuses"]}
 
     def assert_nothing_lost(self, at):
         kept = {c["metadata"]["name"] for c in at.get(f"{DEFAULT}/configmaps")["items"]}
@@ -180,10 +192,6 @@ class Upgrade(HostsTest):
     def processes(self):
         return [h.run("systemctl", "show", "--property=MainPID", "logship-master", "logship-node").stdout
                 for h in self.network.all]
-
-    def containers(self, at):
-        return {(c["containerID"], c["restartCount"], c["ready"])
-                for pod in at.get(f"{DEFAULT}/pods")["items"] for c in pod["status"]["containerStatuses"]}
 
     def wait_for_requests(self):
         enough = len(self.written) + HOSTS

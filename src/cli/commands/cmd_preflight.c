@@ -27,11 +27,9 @@ static const char about[] =
     "admission policies that this version evaluates are listed for information.\n\n"
     "    logship preflight --kubeconfig admin.conf";
 
-/* Prints a line of the summary, and returns whether it counts any finding. */
-static bool print_count(struct preflight_count count, const char *what)
+static void print_count(struct preflight_count count, const char *what)
 {
     printf("%llu of %llu %s\n", count.bad, count.all, what);
-    return count.bad > 0;
 }
 
 int cmd_preflight(struct invocation *c, struct error *err)
@@ -42,12 +40,12 @@ int cmd_preflight(struct invocation *c, struct error *err)
     if (!rc) rc = preflight_objects(&p, err);
     if (!rc) rc = preflight_servers(&p, err);
     if (rc) return rc;
-    bool found = print_count(p.built_in, "objects of built-in kinds fail validation");
-    found |= print_count(p.custom, "custom resources violate their CRD");
-    found |= print_count(p.pods, "pods in namespaces with Pod Security violate its level");
-    found |= print_count(p.webhooks, "admission webhooks would reject every request they match");
-    found |= print_count(p.servers, "aggregated APIs and conversion webhooks have no server");
+    print_count(p.built_in, "objects of built-in kinds fail validation");
+    print_count(p.custom, "custom resources violate their CRD");
+    print_count(p.pods, "pods in namespaces with Pod Security violate its level");
+    print_count(p.webhooks, "admission webhooks would reject every request they match");
+    print_count(p.servers, "aggregated APIs and conversion webhooks have no server");
     if (p.unusable_crds) printf("CRDs that cannot be used in full: %llu\n", p.unusable_crds);
     if (p.unread) puts("The check is incomplete, because some objects could not be read");
-    return found || p.unusable_crds || p.unread;
+    return preflight_has_findings(&p);
 }

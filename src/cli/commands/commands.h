@@ -11,7 +11,8 @@ extern const char about_token[], about_settings[], about_keys[], about_bench[];
 
 cli_run_fn cmd_capsule, cmd_down, cmd_import, cmd_init, cmd_join, cmd_kubeconfig, cmd_log, cmd_mcp,
     cmd_configure, cmd_connect, cmd_move, cmd_preflight, cmd_record, cmd_replay, cmd_reset,
-    cmd_restore, cmd_simnodes, cmd_status, cmd_ui, cmd_up, cmd_verify, cmd_version;
+    cmd_restore, cmd_simnodes, cmd_status, cmd_support_bundle, cmd_ui, cmd_up, cmd_verify,
+    cmd_version;
 cli_run_fn cmd_address_add_name, cmd_address_remove_name, cmd_address_set, cmd_address_show,
     cmd_address_unset;
 cli_run_fn cmd_backup, cmd_backup_delete, cmd_backup_fetch, cmd_backup_list, cmd_backup_now,
@@ -30,3 +31,4 @@ cli_run_fn cmd_settings_apply, cmd_settings_show;
 cli_run_fn cmd_site_follow, cmd_site_list, cmd_site_promote, cmd_site_remove, cmd_site_switch,
     cmd_site_yield;
 cli_run_fn cmd_token_create, cmd_token_list, cmd_token_revoke;
+cli_run_fn cmd_upgrade, cmd_upgrade_confirm;

@@ -20,6 +20,13 @@ struct preflight {
     unsigned long long unread; /* The number of lists and objects that could not be read. */
 };
 
+/* Returns whether the checks have found anything, or are incomplete. */
+static inline bool preflight_has_findings(const struct preflight *p)
+{
+    return p->built_in.bad || p->custom.bad || p->pods.bad || p->webhooks.bad || p->servers.bad ||
+           p->unusable_crds || p->unread;
+}
+
 /* Checks all objects of built-in kinds and all custom resources, and the Pod Security of pods (objects.c). */
 int preflight_objects(struct preflight *p, struct error *err);
 /* Checks that admission webhooks and aggregated APIs have a server, and lists the admission policies (servers.c). */

@@ -5,12 +5,14 @@ import random
 import re
 from collections.abc import Callable
 
+import packages
 from cluster import LOGSHIP, eventually
 from combined.clock_jump import jump_clocks
 from combined.damaged_logs import damage_logs
 from combined.features import (Audit, Backups, ClusterSet, Erasure, FloatingAddress, Logins, NodeBehindNat, Retention,
                                Writes)
-from combined.installation import Host, Installation, await_problem
+from combined.installation import Installation, await_problem
+from upgrading import asked_master, drive, quick_options
 
 
 def finish_takeover(i: Installation) -> None:
@@ -117,25 +119,39 @@ def outage(i: Installation, feature: type[Backups | ClusterSet | NodeBehindNat])
         await_problem(subject, i.voter, i.follower)
 
 
-def restart(master: Host) -> None:
-    master.stop()
-    master.start("master")
-    master.revision()
+def roll_out(i: Installation, program: object) -> str:
+    """Installs the program for all masters and runs `logship upgrade`. Returns its output."""
+    by_name = {**{f"{m.address}:6443": m for m in i.following.masters},
+               **{m.get("/logship/status")["self"]: m for m in i.leading.masters}}
+
+    def follow(line: str) -> None:
+        if name := asked_master(line):
+            by_name[name].stop()
+            by_name[name].start("master")
+        elif line.startswith("["):
+            i[Writes].writers.await_writes(2)
+    packages.link(i.dir / "installed", program)
+    status, output = drive([*i.voter.prefix, program, "upgrade", "--kubeconfig", i.voter.kubeconfig, *quick_options()],
+                           follow)
+    assert status == 0 and "[6/6]" in output, output
+    i[Logins].check()
+    return output
 
 
 def upgrade(i: Installation) -> None:
-    """Restarts the followers first and the leader last. The other member of the cluster set keeps the last release."""
+    """The last release is restarted by hand, when the command says so. The second upgrade needs no help.
+
+    The other member of the cluster set keeps the last release."""
     state, old_bucket = i[Backups].await_copy(), i[Backups].copy_of_bucket()
-    leader, node = i.leader(), i[NodeBehindNat].node
-    for machine in *i.masters, node:
-        machine.program = LOGSHIP
-    i.voter.admin("preflight")
-    for master in sorted(i.masters, key=lambda m: (m in i.leading.masters, m is leader)):
-        restart(master)
-        i[Writes].writers.await_writes(2)
-        i[Logins].check()
+    node = i[NodeBehindNat].node
+    for master in i.masters:
+        master.program = str(i.dir / "installed")
+    roll_out(i, packages.other_version(i.dir / "between", later=False))
+    assert "cannot be asked" not in roll_out(i, LOGSHIP)
     node.kill()
+    node.program = LOGSHIP
     node.start("node")
+    i.voter.admin("upgrade", "confirm", "--yes")
     i.has_settings = True
     i[Backups].check_restore(old_bucket, state)
 

@@ -1,0 +1,157 @@
+#include "setup/upgrade/upgrade_plan.h"
+
+#include "base/mem.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+static bool is_named(const struct program_version *v, const char *name)
+{
+    return strcmp(v->name, name) == 0;
+}
+
+bool upgrade_member_runs(const struct upgrade_member *m, const struct program_version *version)
+{
+    size_t n = strlen(m->running.name);
+    if (!m->answers) return false;
+    if (!m->is_legacy || m->process->role != PROCESS_NODE)
+        return is_named(version, m->running.name);
+    /* A version that knows this command never runs as a legacy process, whatever its number is. */
+    return !version->knows_upgrades && !strncmp(version->name, m->running.name, n) &&
+           version->name[n] == ' ';
+}
+
+int upgrade_member_check(const struct upgrade_member *m, const struct program_version *version,
+                         struct error *err)
+{
+    const char *label = m->process->label;
+    if (!m->answers)
+        return error_set(err, E_BUSY, "%s does not answer: %s", label, m->problem.text);
+    if (m->problem.code)
+        return error_set(err, E_CONFLICT, "the program that is installed for %s cannot be used: %s",
+                         label, m->problem.text);
+    if (m->is_legacy || is_named(version, m->installed.name)) return 0;
+    return error_set(err, E_CONFLICT, "%s has version %s installed, not %s", label,
+                     m->installed.name, version->name);
+}
+
+/* A legacy process is older than any other. */
+static const struct upgrade_member *find_running(const struct upgrade_member *masters, size_t count,
+                                                 int direction)
+{
+    const struct upgrade_member *found = masters;
+    for (const struct upgrade_member *m = masters; m < masters + count; m++)
+        if (direction * program_version_compare(m->running.package, found->running.package) > 0)
+            found = m;
+    return found;
+}
+
+/* A version that a master has newly installed is preferred, so that a refusal names the machine that was left out. If
+ * no master can tell, the upgrade that has begun continues, or else that to this program. */
+static struct program_version choose_target(const struct upgrade_member *masters, size_t count,
+                                            const struct upgrade_record *stored,
+                                            const struct program_version *own)
+{
+    const struct upgrade_member *chosen = NULL;
+    for (const struct upgrade_member *m = masters; m < masters + count; m++) {
+        if (m->is_legacy || m->problem.code) continue;
+        bool changes = !is_named(&m->installed, m->running.name);
+        if (!chosen || (changes && is_named(&chosen->installed, chosen->running.name))) chosen = m;
+    }
+    struct program_version target = chosen ? chosen->installed : *own;
+    if (!chosen && stored->exists && !is_named(own, stored->to)) {
+        target = (struct program_version){0};
+        memcpy(target.name, stored->to, sizeof target.name);
+    }
+    return target;
+}
+
+int upgrade_plan_make(const struct upgrade_member *masters, size_t count,
+                      const struct upgrade_record *stored, const struct program_version *own,
+                      uint64_t log_format, struct upgrade_plan *out, struct error *err)
+{
+    struct upgrade_plan p = {.target = choose_target(masters, count, stored, own),
+                             .record = *stored};
+    bool has_work = false;
+    for (const struct upgrade_member *m = masters; m < masters + count; m++) {
+        if (upgrade_member_check(m, &p.target, err))
+            return error_wrap(err, E_CONFLICT,
+                              "install the same working version on every master first");
+        has_work |= !upgrade_member_runs(m, &p.target);
+    }
+    const struct program_version *newest = &find_running(masters, count, 1)->running,
+                                 *oldest = &find_running(masters, count, -1)->running;
+    p.is_rollback = (stored->exists && is_named(&p.target, stored->from)) ||
+                    program_version_compare(p.target.package, newest->package) < 0;
+    p.is_new = has_work && !(stored->exists && is_named(&p.target, stored->to));
+    if (!stored->exists && has_work) {
+        p.record = (struct upgrade_record){.exists = true, .log_format = log_format};
+        memcpy(p.record.from, (p.is_rollback ? &p.target : oldest)->name, sizeof p.record.from);
+    }
+    memcpy(p.record.to, p.target.name, sizeof p.record.to);
+    *out = p;
+    return 0;
+}
+
+static int restart_rank(const struct upgrade_member *m)
+{
+    return !m->is_ready ? 0 : m->process->role == PROCESS_STANDBY ? 1 : !m->leads ? 2 : 3;
+}
+
+struct upgrade_member *upgrade_next_master(struct upgrade_member *masters, size_t count,
+                                           const struct program_version *version)
+{
+    struct upgrade_member *next = NULL;
+    for (struct upgrade_member *m = masters; m < masters + count; m++)
+        if (!upgrade_member_runs(m, version) && (!next || restart_rank(m) < restart_rank(next)))
+            next = m;
+    return next;
+}
+
+/* The first node goes alone, so that a version that fails on every node fails on only one. */
+size_t upgrade_batch_size(size_t done, size_t total, unsigned wanted)
+{
+    size_t size = !done ? 1 : wanted ? wanted : (total + 9) / 10;
+    return size < total - done ? size : total - done;
+}
+
+/* Removes the next word that has no digit. The others are durations, sizes and the names of masters, which change while
+ * a problem stays the same. */
+static struct str next_lasting_word(struct str *rest)
+{
+    for (struct str word; rest->n && str_split(rest, ' ', &word);) {
+        size_t n = 0;
+        while (n < word.n && !isdigit((unsigned char)word.p[n])) n++;
+        if (n && n == word.n) return word;
+    }
+    return (struct str){0};
+}
+
+static size_t count_like(struct mp problems, struct str text)
+{
+    size_t count = 0;
+    for (struct mp_iter it = mp_items(problems); mp_iter_next(&it);) {
+        struct str a = text, b = mp_str(it.value), word;
+        bool is_same = true;
+        do is_same = str_eq(word = next_lasting_word(&a), next_lasting_word(&b));
+        while (is_same && word.n);
+        count += is_same;
+    }
+    return count;
+}
+
+static int64_t unready_nodes(struct mp status)
+{
+    return mp_i64(mp_path(status, "nodes.count"), 0) - mp_i64(mp_path(status, "nodes.ready"), 0);
+}
+
+int upgrade_check_problems(struct mp status, struct mp baseline, struct error *err)
+{
+    const struct mp now = mp_get(status, "concerns"), before = mp_get(baseline, "concerns");
+    if (now.type != MP_ARRAY) return error_set(err, E_BUSY, "the status has no list of problems");
+    for (struct mp_iter it = mp_items(now); mp_iter_next(&it);)
+        if (count_like(now, mp_str(it.value)) > count_like(before, mp_str(it.value)))
+            return error_set(err, E_BUSY, "%.*s", STR_ARGS(mp_str(it.value)));
+    if (unready_nodes(status) <= unready_nodes(baseline)) return 0;
+    return error_set(err, E_BUSY, "%lld nodes are not ready", (long long)unready_nodes(status));
+}
