@@ -1,7 +1,10 @@
 """A machine's configuration file, as docs/run/configuration.md describes it."""
+import shlex
 import unittest
 
+import advice
 import packages
+import printed_commands
 import systemd_hosts
 from cluster import eventually
 from machines import Machine, Machines, join_lines
@@ -91,7 +94,9 @@ class OnLoopback(unittest.TestCase):
         before = self.pids()
         self.assertIn("would restart", self.run_with(first, "configure", FIRST, "--check").stdout)
         self.assertEqual(self.pids(), before)
-        self.assertIn("kubectl label node a --overwrite 'zone=a'", self.run_with(first, "configure", FIRST).stderr)
+        [command] = printed_commands.in_output(self.run_with(first, "configure", FIRST).stderr)
+        advice.run(first, shlex.split(command))
+        self.assertEqual(self.labels("a")["zone"], "a")
         self.assertEqual(first.get("/version")["minor"], "20+")
         self.assertEqual(first.get("/api/v1/nodes/a")["status"]["capacity"]["pods"], "7")
 
