@@ -86,7 +86,7 @@ class Installed(unittest.TestCase):
                     "COMP_CWORD=1; _logship; echo ${COMPREPLY[@]}").split()
         self.assertIn("replay", verbs)
         for verb in verbs:
-            self.assertIn(f".SS logship {verb} ", manual)
+            self.assertIn(f".SS logship {verb} ".replace("-", "\\-"), manual)
         questions = run("bash", "-c", f"PATH={self.prefix}/bin:$PATH; source {completion}; "
                         "COMP_WORDS=(logship past ''); COMP_CWORD=2; _logship; echo ${COMPREPLY[@]}").split()
         self.assertIn("what-broke", questions)
