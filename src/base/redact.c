@@ -26,7 +26,7 @@ static size_t secret_of_token(struct str rest)
     return n >= TOKEN_MIN ? n : 0;
 }
 
-/* A join token continues with its ID, a period and its secret, which no host name such as node.example.com does. */
+/* A join token has the form ROLE.ID.SECRET in hex digits. Checking that leaves names like node.example.com alone. */
 static size_t secret_of_join_token(struct str rest)
 {
     enum { ID = 8, LEAST = ID + 1 + 32 };
@@ -90,8 +90,8 @@ void redact_put(struct str text, struct buf *out)
     if (copied < text.n) buf_append(out, text.p + copied, text.n - copied);
 }
 
-/* The journal cuts a long line into pieces, so a piece of an audit event can begin with any text. It always has some
- * JSON syntax, or is longer than a message. */
+/* journald splits long lines, so a fragment of an audit event can begin like a log message. A line that only begins
+ * with a known word is therefore rejected if it contains JSON syntax, and so is any line that is too long. */
 static bool is_own_message(struct str line)
 {
     static const char *const beginnings[] = {"logship", "Start", "Stop", "Failed "};

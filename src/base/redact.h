@@ -12,6 +12,6 @@
  * passwords of URLs. Valid JSON stays valid. */
 void redact_put(struct str text, struct buf *out);
 /* Appends only those lines of a service's output that are Logship's or systemd's own messages, and then says how many
- * others there were. The output may also hold the Kubernetes audit log, which has the bodies of requests. The lines
- * pass through redact_put, and lose the details of a container's failure to start. */
+ * others there were. The output may also hold the Kubernetes audit log, which has the bodies of requests. It hides
+ * credentials as redact_put does, and also the error text of a container that did not start. */
 void redact_put_log(struct str text, struct buf *out);

@@ -75,7 +75,7 @@ void option_list_add(struct option_list *list, const char *item);
 const struct option_row *options_find(struct option_rows rows, struct str name);
 /* Returns whether the option's help has this placeholder for its value, such as "FILE". */
 bool option_takes(const struct option_row *row, const char *placeholder);
-/* Stores a value in the variable of a row that is not a flag. Returns what is wrong with the value, or NULL. */
+/* Parses `value` into the option's variable. The option must take a value. Returns an error message, or NULL. */
 const char *option_store(const struct option_row *row, const char *value);
 /* Returns the value of an option as it would be written on a command line, or NULL if it was not given or is 0. The
  * values of a repeated option are joined with commas. The result stays valid until the program exits. */

@@ -81,7 +81,7 @@ static void problems_check(struct node_problems *t, const struct object *node)
     t->unready += !ready;
 }
 
-/* Counts a node that has come, or with a `step` of -1 one that has gone. */
+/* Adds `step`, which is 1 or -1, to the number of nodes that have the same version installed as this node. */
 static void problems_count_version(struct node_problems *t, const struct object *node, int step)
 {
     const size_t skipped = strlen(INSTALLED_MESSAGE);

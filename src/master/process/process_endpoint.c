@@ -62,7 +62,7 @@ static void restart_answer(struct inbox_task *task)
     process_call_finish(j->call);
 }
 
-/* The response is posted before the edges are told to stop. */
+/* The response is queued before the API threads are told to stop, so that the client still receives it. */
 static void restart_on_core(struct inbox_task *task)
 {
     struct restart_job *j = container_of(task, struct restart_job, task);

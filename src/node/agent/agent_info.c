@@ -44,7 +44,7 @@ static int read_pid_policy(struct agent *a, int64_t reserved, struct error *err)
     return pid_limits_parse(a->options.pod_max_pids, &a->pids.pod_max, err);
 }
 
-/* The options are also checked before the node's directory exists, which will then be on the disk of its parent. */
+/* Returns the disk of the nearest directory that exists, because --check runs before `dir` has been created. */
 static struct statvfs disk_of(const char *dir)
 {
     mem_auto char *path = mem_printf("%s%s/", *dir == '/' ? "" : "./", dir);

@@ -31,8 +31,8 @@ struct installed_program {
     struct program_version version;
     struct error problem; /* Its code is 0 unless the program would not start. */
 };
-/* Returns whether installed_program_find may have another result than before, without running anything. `seen` starts
- * at 0, and lets the caller also learn of a change that another caller has examined already. */
+/* Returns whether the caller should call installed_program_find again. This check only calls stat, so it is cheap.
+ * Each caller keeps its own counter in `seen`, initially 0, so that it also notices changes that others found first. */
 bool installed_program_has_changed(uint64_t *seen);
 /* Runs the installed program for its version, unless the file is unchanged and worked before. The call blocks. */
 void installed_program_find(struct installed_program *out);

@@ -169,7 +169,7 @@ void fork_put_detachment(struct world *w, struct fork_times times, struct buf *o
     entry_begin(&entry);
     entry.format = w->format;
     entry_txn(&entry, &(struct txn){.user = STR("system:logship-fork")});
-    /* A fork has other keys, so it could not read the settings of its source. Nor is it part of its upgrade. */
+    /* A fork cannot decrypt its source's settings, and must not inherit its source's unconfirmed upgrade. */
     const struct object *settings = settings_secret_find(w), *upgrade = upgrade_record_find(w);
     for (struct actor *a = world_first(w, kind_secret, NULL); a; a = world_next(a, NULL))
         if (a->object == settings || a->object == upgrade)
