@@ -35,7 +35,8 @@ static bool claim_binding_check(struct request *r, const char *verb, struct mp w
     if (is_same || claim_part_is_allowed(r, a)) return true;
     mem_auto char *message = mem_printf(
         "Forbidden: changing status.allocation or status.reservedFor requires "
-        "resource=\"resourceclaims/binding\", verb=\"%s\" permission: User \"%s\" cannot %s "
+        "resource=\"resourceclaims/binding\", verb=\"%s\" permission: "
+        "resourceclaims.resource.k8s.io is forbidden: User \"%s\" cannot %s "
         "resource \"resourceclaims/binding\" in API group \"resource.k8s.io\" at the cluster scope",
         verb, r->user, verb);
     return claim_part_refuse(r, "status.allocation", message);
@@ -74,10 +75,11 @@ static bool claim_driver_check(struct request *r, const char *verb, bool is_on_n
     if (is_on_node && claim_part_is_allowed(r, a)) return true;
     mem_auto char *message = mem_printf(
         "Forbidden: changing status.devices requires resource=\"resourceclaims/driver\", "
-        "verb=\"[%s%s%s]\" permission: User \"%s\" cannot %s resource \"resourceclaims/driver\" "
-        "named \"%.*s\" in API group \"resource.k8s.io\" in the namespace \"%.*s\"",
-        is_on_node ? own : "", is_on_node ? " " : "", any, r->user, is_on_node ? own : any,
-        STR_ARGS(driver), STR_ARGS(r->route.ns));
+        "verb=\"[%s%s%s]\" permission: resourceclaims.resource.k8s.io \"%.*s\" is forbidden: "
+        "User \"%s\" cannot %s resource \"resourceclaims/driver\" in API group \"resource.k8s.io\" "
+        "in the namespace \"%.*s\"",
+        is_on_node ? own : "", is_on_node ? " " : "", any, STR_ARGS(driver), r->user,
+        is_on_node ? own : any, STR_ARGS(r->route.ns));
     return claim_part_refuse(r, "status.devices", message);
 }
 

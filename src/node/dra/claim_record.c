@@ -85,8 +85,13 @@ static bool results_collide(struct mp a, struct mp b)
 static int admits_same_name(struct mp record, struct mp claim, struct error *err)
 {
     doc_auto struct doc *now = claim_record_new(claim);
-    bool same = texts_match(record, doc_root(now), "uid") &&
-                mp_same(mp_get(record, "results"), doc_path(now, "results"));
+    if (!texts_match(record, doc_root(now), "uid"))
+        return error_set(err, E_BUSY,
+                         "old ResourceClaim with same name %.*s and different UID %.*s still "
+                         "exists; waiting for the earlier pod %.*s to stop and release it",
+                         STR_ARGS(claim_text(record, "name")), STR_ARGS(claim_text(record, "uid")),
+                         STR_ARGS(claim_text(mp_at(mp_get(record, "pods"), 0), "name")));
+    bool same = mp_same(mp_get(record, "results"), doc_path(now, "results"));
     for (struct mp_iter it = mp_items(mp_get(record, "pods")); mp_iter_next(&it);) {
         struct uid uid;
         if (same && uid_parse(claim_text(it.value, "uid"), &uid) &&

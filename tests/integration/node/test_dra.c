@@ -379,6 +379,9 @@ static void a_pod_that_was_deleted_by_force_keeps_its_device(void **state)
     agent_restart();
     allocate(0, GPU(0), 2);
     expect_error(prepare(1, 0), "waiting for the earlier pod web");
+    *(char *)memmem(node.claims[0].data, node.claims[0].len, "00c0", 4) = '1';
+    expect_error(prepare(1, 0), "old ResourceClaim with same name c0 and different UID "
+                                "00000000-0000-0000-0000-0000000000c0 still exists");
     allocate(1, GPU(0), 4);
     expect_error(prepare(2, 1), "release the device gpu-0");
     allocate(2, GPU(0) ",'adminAccess':true", 8);
