@@ -63,6 +63,7 @@ void devices_restart(struct scheduler *s)
     if (x->inventory) device_inventory_free(x->inventory);
     x->inventory = device_inventory_new(inventory_changed, s);
     s->devices.generation++;
+    s->devices.selector_epoch++;
 }
 
 void devices_free(struct scheduler *s)
@@ -141,6 +142,7 @@ void pending_find_devices(struct scheduler *s, struct pending *p)
     if (view->resource_claims) {
         struct device_source from = devices_source(s);
         p->devices = pod_devices_new(&from, pending_object(s, p), view);
+        if (!p->assumed) devices_check_selectors(s, p->devices);
     }
     if (!p->devices || p->devices->problem) {
         device_need_unref(&s->devices.index, p->moved_need);
@@ -258,6 +260,8 @@ void devices_changed(struct scheduler *s, const struct change *c)
     else if (o->id->kind == kind_deviceclass)
         device_inventory_set_class(s->devices.index.inventory, object_name(o), body);
     devices_update_nodes(s);
+    s->devices.selector_epoch +=
+        o->id->kind == kind_resourceslice || o->id->kind == kind_deviceclass;
     if (o->id->kind != kind_resourceslice) return;
     slice_nodes_changed(s, c->before);
     slice_nodes_changed(s, c->after);

@@ -7,6 +7,8 @@
 
 struct scheduler;
 
+enum { SELECTOR_CHECKS = 64 };
+
 struct scheduler_devices {
     struct device_index index;
     /* This increases whenever the inventory is rebuilt, so that a binding that was sent earlier does not release
@@ -17,6 +19,13 @@ struct scheduler_devices {
     bool
         has_freed; /* A claim has lost its allocation since the blocked groups were last retried. */
     struct buf uncounted; /* The indexes of the nodes whose device counts are out of date. */
+    /* This increases when a slice, a class or a node changes, after which selectors are tried again. */
+    uint64_t selector_epoch;
+    /* For recent claims and node filters, the first node on which their selectors are not known to work. */
+    struct selector_check {
+        uint64_t key, epoch;
+        uint32_t next;
+    } selector_checks[SELECTOR_CHECKS];
 };
 
 /* --- device_changes.c follows slices, classes and claims --- */
@@ -49,6 +58,11 @@ void pending_devices_changed(struct scheduler *s, struct pending *p);
 bool pending_awaits_claim(struct scheduler *s, struct pending *p);
 /* Lets the next pod that waits for a write to this claim continue. */
 void wanted_claim_wake_next(struct scheduler *s, const struct wanted_claim *claim);
+
+/* --- device_selectors.c finds selectors that fail --- */
+
+/* Gives the pod a problem if one of its selectors fails on a node where it could otherwise run. */
+void devices_check_selectors(struct scheduler *s, struct pod_devices *d);
 
 /* --- device_binding.c allocates devices --- */
 

@@ -139,10 +139,10 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
         pod_changed(s, c->before, c->after);
         if (!c->after) pod_uids_remove(&s->uids, c->before);
     } else if (kind == kind_node) {
-        if (c->after)
-            s->helped |= placer_put_node(&s->placer, c->after);
-        else
-            placer_drop_node(&s->placer, istr_get(object_name(c->before)));
+        bool matters = c->after && placer_put_node(&s->placer, c->after);
+        if (!c->after) placer_drop_node(&s->placer, istr_get(object_name(c->before)));
+        s->helped |= matters;
+        s->devices.selector_epoch += matters;
         if (!c->before) devices_count(s, istr_get(object_name(c->after)));
     } else if (kind == kind_namespace) {
         placer_put_namespace(&s->placer, istr_get(object_name(c->after ? c->after : c->before)),

@@ -10,6 +10,7 @@ bool scheduler_would_place(struct scheduler *s, const struct object *pod, istr *
     /* The pod's own allocation precedes its binding in the log, and must not decide the answer. */
     devices_release(p);
     struct pod_devices *moved = devices_suppose_moved(s, p);
+    if (moved) devices_check_selectors(s, moved);
     const struct pod_view *view = moved ? &moved->view : pending_view(s, p);
     int64_t index;
     do {

@@ -21,7 +21,7 @@ enum device_verdict {
     /* These two verdicts hold for every node. */
     DEVICES_CLASS_MISSING,
     DEVICES_CLAIM_INVALID,
-    /* A selector failed on a device of this node. Kubernetes then gives up on the pod, not only on the node. */
+    /* A selector failed on a device of this node. That stops the pod, not only this node. */
     DEVICES_SELECTOR_FAILED,
     DEVICES_NO_MATCH,
     DEVICES_TOO_FEW,  /* Not enough devices match, even if all were free. */

@@ -14,12 +14,15 @@ bool fit_ready(const struct node_row *row, const struct pod_view *p);
 bool fit_selects(const struct node_row *row, const struct pod_view *p);
 /* Works like fit_selects, and also checks that the node can use the pod's volumes and ResourceClaims. */
 bool fit_allowed(const struct node_row *row, const struct pod_view *p);
+static inline struct device_node fit_device_node(const struct node_row *row)
+{
+    return (struct device_node){row->name, row->object, row->version};
+}
 /* Returns the result of devices_cost, or 0 for a pod without ResourceClaims. The node must exist. */
 static inline int fit_devices(const struct node_row *row, const struct pod_view *p, struct buf *why)
 {
     if (!p->devices) return 0;
-    return devices_cost(p->devices, (struct device_node){row->name, row->object, row->version},
-                        why);
+    return devices_cost(p->devices, fit_device_node(row), why);
 }
 /* Combines fit_allowed, fit_penalty and fit_devices. Returns UINT16_MAX if the pod is not allowed on the node. */
 uint16_t fit_rank(const struct node_row *row, const struct pod_view *p);

@@ -185,6 +185,22 @@ static struct str needed_entry(const struct pod_devices *d, uint32_t index)
     return STR("");
 }
 
+enum device_verdict pod_devices_try_selectors(struct pod_devices *d, struct device_node node)
+{
+    for (uint32_t i = 0; i < d->count; i++)
+        if (!claim_use_allows(&d->uses[i], node.object)) return DEVICES_NO_MATCH;
+    struct device_outcome o = device_need_check(d->index, d->need, node, NULL);
+    if (o.verdict != DEVICES_SELECTOR_FAILED) return o.verdict;
+    buf_auto struct buf why = BUF_INIT;
+    o = device_need_check(d->index, d->need, node, &why);
+    if (o.verdict != DEVICES_SELECTOR_FAILED) return o.verdict;
+    d->problem = mem_printf(CLAIMS_UNALLOCATABLE ": claim \"%.*s\": %.*s",
+                            STR_ARGS(needed_entry(d, o.claim)), STR_ARGS(buf_str(&why)));
+    struct digest problem = digest_of(d->problem, strlen(d->problem));
+    digest_add(&d->view.shape, &problem);
+    return o.verdict;
+}
+
 int devices_cost(const struct pod_devices *d, struct device_node node, struct buf *why)
 {
     if (d->problem) return DEVICES_REJECT;

@@ -35,7 +35,7 @@ struct pod_devices {
     char *problem;
     enum claim_delay delay;
     istr only_node;           /* The node in view.only_node if a claim has named it, or NULL. */
-    struct device_need *need; /* It is NULL if all claims are allocated, or there is a problem. */
+    struct device_need *need; /* It is NULL if all claims are allocated, or one is unusable. */
     uint32_t count;
     struct claim_use uses[];
 };
@@ -49,6 +49,8 @@ struct device_source {
 /* `view` must outlive the result. */
 struct pod_devices *pod_devices_new(const struct device_source *from, const struct object *pod,
                                     const struct pod_view *view);
+/* Searches the node for the pod. If a selector fails there, that becomes the pod's problem. */
+enum device_verdict pod_devices_try_selectors(struct pod_devices *d, struct device_node node);
 void pod_devices_free(struct pod_devices *d); /* `d` may be NULL. */
 
 static inline const char *devices_problem(const struct pod_view *pod)

@@ -350,6 +350,27 @@ static void slow_selectors_are_spread_over_turns(void **state)
     sched_close(&p);
 }
 
+static void a_selector_that_fails_on_one_node_stops_the_pod(void **state)
+{
+    (void)state;
+    struct sched_fixture p = dra_open(3, 0);
+    dra_create_slice(&p, "n1", 4, ",'attributes':{'fast':{'bool':true}}");
+    dra_create_slice(&p, "n2", 1, "");
+    fixture_edit(p.fixture, kind_deviceclass, "gpu", "spec.selectors",
+                 "[{'cel':{'expression':'device.attributes[device.driver].fast'}}]");
+    sched_create_pod(&p, "a", USES_TEMPLATE);
+    sched_create_pod(&p, "b", USES_TEMPLATE);
+    sched_create_pod(&p, "elsewhere", USES_TEMPLATE "," ON_HOST("n1"));
+    sched_advance(&p, 2000);
+    dra_assert_waits(&p, "a", "gpu.example.com/n2/d0: CEL runtime error: no such key: fast");
+    dra_assert_waits(&p, "b", "CEL runtime error");
+    assert_string_equal(sched_node_of(&p, "elsewhere"), "n1");
+    fixture_delete(p.fixture, kind_resourceslice, "n2");
+    sched_advance(&p, 1100);
+    assert_int_equal(dra_count_bound(&p), 3);
+    sched_close(&p);
+}
+
 static void devices_may_name_their_nodes(void **state)
 {
     (void)state;
@@ -388,6 +409,7 @@ int main(void)
         cmocka_unit_test(binding_conditions_delay_the_binding),
         cmocka_unit_test(a_replayed_pod_is_not_tied_to_its_recorded_allocation),
         cmocka_unit_test(full_nodes_and_nodes_without_devices_are_not_examined),
+        cmocka_unit_test(a_selector_that_fails_on_one_node_stops_the_pod),
         cmocka_unit_test(devices_may_name_their_nodes),
         cmocka_unit_test(slow_selectors_are_spread_over_turns),
     };
