@@ -27,19 +27,13 @@ static struct doc *initial_status(const struct command *c, const struct doc *bod
     return doc_ref(c->status);
 }
 
-/* Removes the "status" field from the body. If the decision already replaces the body, the field is removed from the
- * new one. */
+/* Removes the "status" field from the body, in the same event that stores the new status. */
 static void remove_body_status(const struct actor *a, struct decision *out)
 {
-    for (unsigned i = 0; i < out->count; i++) {
-        struct event *e = &out->events[i];
-        if (e->type != EVENT_UPDATED) continue;
-        struct doc *with = e->body;
-        e->body = edit_doc(with, "status", (struct str){0});
-        doc_unref(with);
-        return;
-    }
-    object_decide_body(a, edit_doc(a->object->body, "status", (struct str){0}), out);
+    struct event *e = out->count ? &out->events[0] : decision_event(out, a, EVENT_UPDATED);
+    struct doc *with = e->body;
+    e->body = edit_doc(with ? with : a->object->body, "status", (struct str){0});
+    doc_unref(with);
 }
 
 void custom_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,

@@ -3,6 +3,7 @@
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
 #include "proto/object/finalizers.h"
+#include "proto/object/object_fields.h"
 
 static bool has_wanted_uid(const struct actor *a, const struct command *c, struct decision *out)
 {
@@ -140,37 +141,41 @@ static struct doc *body_with_metadata(const struct actor *a, const struct comman
     return body;
 }
 
-/* The owners of status fields are recorded in managedFields, which is part of the body, so a single event changes both
- * the body and the status. */
-static void decide_owned_status(const struct actor *a, const struct command *c, struct mp managed,
-                                struct decision *out)
+/* Decides to replace the status and the metadata with one event, so that no version has only one of them. Takes over the
+ * reference to `body`. */
+static void decide_status_and_body(const struct actor *a, struct doc *status, struct doc *body,
+                                   struct decision *out)
 {
-    struct doc *noted = body_with_metadata(a, c);
-    struct doc *body = edit_doc(noted, "metadata.managedFields", managed.raw);
-    bool same = doc_same_at(a->object->body, body, "metadata");
-    doc_unref(noted);
-    if (same && status_same(a->object->status, c->status)) {
+    if (doc_same_at(a->object->body, body, "metadata")) {
         doc_unref(body);
+        object_decide_status(a, doc_ref(status), EVENT_STATUS, out);
         return;
     }
     struct event *e = decision_event(out, a, EVENT_STATUS);
-    e->status = doc_ref(c->status);
+    e->status = doc_ref(status);
     e->body = body;
     decide_removal(a, body, out);
 }
 
 static void decide_status(const struct actor *a, const struct command *c, struct decision *out)
 {
-    struct mp managed = doc_path(c->body, "metadata.managedFields");
-    if (c->body && !object_adds_no_finalizers(a, c, out)) return;
-    if (c->status && managed.type == MP_ARRAY) {
-        decide_owned_status(a, c, managed, out);
+    if (!c->body) {
+        if (c->status) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
         return;
     }
-    if (c->status) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
-    /* This may also remove the object. */
-    if (c->body) object_decide_body(a, body_with_metadata(a, c), out);
-    for (unsigned i = 0; i < out->count; i++) out->events[i].bumps_generation = false;
+    if (!object_adds_no_finalizers(a, c, out)) return;
+    struct doc *body = body_with_metadata(a, c);
+    /* The owners of status fields are recorded in managedFields, which is part of the body. */
+    struct mp managed = doc_path(c->body, "metadata.managedFields");
+    if (c->status && managed.type == MP_ARRAY) {
+        decide_status_and_body(
+            a, c->status, replace_field(body, FIELD_VALUE("metadata.managedFields", managed)), out);
+    } else if (c->status && !status_same(a->object->status, c->status)) {
+        decide_status_and_body(a, c->status, body, out);
+    } else {
+        object_decide_body(a, body, out);
+        if (out->count) out->events[0].bumps_generation = false;
+    }
 }
 
 static void decide_condition(const struct actor *a, const struct command *c, struct decision *out)

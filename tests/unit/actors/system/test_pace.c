@@ -92,7 +92,7 @@ static void under_load_a_quick_application_gets_one_write_of_each_kind(void **st
     assert_rolled_out(s, 10);
     assert_serves_from(s, "v1");
     fixture_advance(s, 2000);
-    assert_int_equal(c.changes[kind_deployment->index], 3); /* One is the annotation. */
+    assert_int_equal(c.changes[kind_deployment->index], 2);
     assert_int_equal(c.changes[kind_replicaset->index], 2);
     assert_int_equal(c.changes[kind_endpoints->index], 1);
     assert_int_equal(c.changes[kind_endpointslice->index], 1);

@@ -102,8 +102,11 @@ static void a_status_write_brings_metadata_and_leaves_the_spec(void **state)
         "{'metadata':{'name':'v','labels':{'k':'v'},'finalizers':['a.b/c','d.e/f']},"
         "'spec':{'type':'Other'},"
         "'status':{'loadBalancer':{}}}");
+    fixture_settle(s);
+    uint64_t before = s->world->revision;
     assert_int_equal(fixture_send(s, c).http, 200);
     struct object *o = fixture_get(s, kind_service, "v");
+    assert_int_equal(o->revision, before + 1); /* No version has the status alone. */
     assert_true(mp_is(doc_path(o->body, "metadata.labels.k"), "v"));
     assert_true(mp_is(doc_path(o->body, "spec.type"), "ClusterIP"));
     assert_int_equal(doc_path(o->body, "metadata.finalizers").count, 2);
