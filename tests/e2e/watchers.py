@@ -91,7 +91,17 @@ def is_change(event):
 WATCH_TYPE = {"Created": "ADDED", "Removed": "DELETED"}
 
 
+def whole_writes(events):
+    """Leaves out the events that the next one of the same write completes. A watch shows only the last."""
+    def continues(a, b):
+        same = all(a.get(key) == b.get(key) for key in ("kind", "namespace", "name", "time", "who", "request", "cause"))
+        is_first_part = a["event"] in ("Updated", "DeletionRequested") and b["event"] in ("Bound", "StatusChanged")
+        is_last_version = a["event"] in ("Updated", "StatusChanged") and b["event"] == "Removed"
+        return same and b["revision"] == a["revision"] + 1 and (is_first_part or is_last_version)
+    return [a for a, b in zip(events, [*events[1:], None]) if not (b and continues(a, b))]
+
+
 def expected_events(cluster, kind, since=1, namespace="default"):
     """The events that a watch of this kind must see, according to the log."""
-    events = log_events(cluster, "--kind", kind, "--namespace", namespace, "--since", since)
+    events = whole_writes(log_events(cluster, "--kind", kind, "--namespace", namespace, "--since", since))
     return [(e["revision"], WATCH_TYPE.get(e["event"], "MODIFIED"), e["name"]) for e in events if is_change(e)]

@@ -163,6 +163,7 @@ void topic_leave(struct watch *w);
 void topic_each(struct watch_hub *h, const struct feed_change *c,
                 void (*visit)(struct watch *w, const struct feed_change *c, void *ctx), void *ctx);
 
-/* Reads a change of the batch as clients see it. One version of a recorded object can take several events, but clients
- * ignore a repeated resourceVersion. The last event thus stands for all, and the result is false for the others. */
+/* Reads a change of the batch as clients see it. One write can take several events, such as the removal of the last
+ * finalizer and of the object, but Kubernetes has no versions between them. The last event thus stands for all, and the
+ * result is false for the others. */
 bool watch_change_at(const struct feed_batch *b, size_t i, struct feed_change *out);

@@ -15,19 +15,23 @@ void encoded_events_free(struct encoded_events *r)
     r->count = 0;
 }
 
-/* Returns whether both changes are parts of one version of a recorded object. */
-static bool watch_is_same_version(const struct feed_change *first, const struct feed_change *next)
+/* Returns whether two neighbors in a batch belong to what Kubernetes stores with one write. A batch is one log entry, in
+ * which an object has the events of at most one command. A condition that precedes a deletion is a write of its own in
+ * Kubernetes too. An entry of a recording can have several versions of an object. */
+static bool watch_is_same_write(const struct feed_change *first, const struct feed_change *next)
 {
     const struct object *a = first->after, *b = next->after;
-    return a && a->source_version && b && a->id == b->id && a->source_version == b->source_version;
+    if (!a || next->before != a) return false;
+    if (a->source_version) return b && a->source_version == b->source_version;
+    return first->type != EVENT_CREATED && first->type != EVENT_CONDITION;
 }
 
 bool watch_change_at(const struct feed_batch *b, size_t i, struct feed_change *out)
 {
     *out = b->changes[i];
-    if (i + 1 < b->count && watch_is_same_version(out, &b->changes[i + 1])) return false;
-    while (i && watch_is_same_version(&b->changes[i - 1], out))
-        out->before = b->changes[--i].before;
+    if (i + 1 < b->count && watch_is_same_write(out, &b->changes[i + 1])) return false;
+    for (; i && watch_is_same_write(&b->changes[i - 1], &b->changes[i]); i--)
+        out->before = b->changes[i - 1].before;
     return true;
 }
 

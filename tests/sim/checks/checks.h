@@ -23,6 +23,8 @@ struct fact {
     struct digest body;             /* The digest of the object's body after the event. */
     struct object_history *history; /* the object that the event belongs to */
     bool begins, ends;              /* the event creates the object, or removes it */
+    bool
+        is_partial; /* The same write goes on with the next event, so no watch may show this one. */
 };
 /* --- object_history.c: all versions of every object --- */
 struct object_history {

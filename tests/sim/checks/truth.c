@@ -107,6 +107,8 @@ static void truth_changed(struct subscriber *sub, const struct change *c)
         if (c->after) f.body = *doc_digest(c->after->body);
         object_history_add(s, c, &f);
         *known = f;
+        known[-1].is_partial = known[-1].history == f.history && known[-1].index == f.index &&
+                               known[-1].type != EVENT_CONDITION;
         truth_request_seen(s, known);
         const struct object *o = c->after ? c->after : c->before;
         sim_log(s, "  r%llu %s %s %.*s by %.*s", (unsigned long long)c->revision,

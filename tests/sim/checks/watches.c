@@ -1,4 +1,4 @@
-/* Compares the events of a watch with the log: it delivers every event of its kind once, in order,
+/* Compares the events of a watch with the log: it delivers every write of its kind once, in order,
  * without gaps, also across connections. A bookmark comes after all events before its revision. */
 #include "clients/watch_clients.h"
 
@@ -7,7 +7,7 @@
 bool watcher_wants(const struct watcher *w, const struct fact *f)
 {
     const struct object_history *t = f->history;
-    return t && t->kind == w->kind && (!w->ns || t->ns == w->ns) &&
+    return t && !f->is_partial && t->kind == w->kind && (!w->ns || t->ns == w->ns) &&
            (!w->name || strcmp(t->name, w->name) == 0);
 }
 
@@ -35,6 +35,9 @@ static void watcher_event(struct watcher *w, const char *type, struct mp object)
                  (unsigned long long)revision, (unsigned long long)w->at);
     watcher_check_gap(w, revision - 1, type);
     struct fact *f = truth_record(s, revision);
+    if (f->is_partial)
+        sim_fail(s, "%s: an event of revision %llu, which is only a part of a write",
+                 w->client.name, (unsigned long long)revision);
     if (revision > s->truth.revision || !watcher_wants(w, f))
         sim_fail(s, "%s: an event of revision %llu, which is not of its kind", w->client.name,
                  (unsigned long long)revision);
