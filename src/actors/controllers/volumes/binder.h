@@ -36,7 +36,7 @@ struct binder {
 struct binder_work {
     struct binder *binder;
     struct work_item *item;
-    struct object *object; /* The claim or volume that is being reconciled. */
+    const struct object *object; /* The claim or volume that is being reconciled. */
 };
 
 /* binder_wait requeues a waiting claim or volume after this interval, so that it is checked even if nothing changes, as

@@ -95,8 +95,8 @@ static void claim_check_attributes(const struct binder_work *w, const struct obj
             "attributes");
 }
 
-/* Performs the next missing step of the binding. The claim is reconciled again when that step's command has
- * completed. */
+/* Performs the next missing step of the binding, in Kubernetes' order: whoever sees a bound claim can rely on its volume
+ * being bound. The claim is reconciled again when that step's command has completed. */
 static void claim_bind(const struct binder_work *w, const struct object *volume)
 {
     const struct object *claim = w->object;
@@ -107,6 +107,10 @@ static void claim_bind(const struct binder_work *w, const struct object *volume)
     } else if (!mp_str(mp_get(ref, "uid")).n) {
         volume_index_hold(&w->binder->volumes, volume, w->item->queue->now_ms + HOLD_MS);
         binder_update(w, volume, volume_body_claimed(volume, claim));
+    } else if (!mp_is(status_path(volume->status, "phase"), "Bound")) {
+        struct binder_work of_volume = *w;
+        of_volume.object = volume;
+        volume_set_phase(&of_volume, "Bound", (struct str){0});
     } else if (!object_annotation(claim, BIND_COMPLETED).n ||
                !str_eq(mp_str(doc_path(claim->body, "spec.volumeName")), object_name(volume))) {
         binder_update(w, claim, claim_bound_body(claim, volume));

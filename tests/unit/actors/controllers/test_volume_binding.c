@@ -39,6 +39,27 @@ static void a_claim_gets_the_smallest_volume_that_suits_it(void **state)
     fixture_close(s);
 }
 
+static void a_volume_is_bound_before_its_claim_names_it(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    create_volume(s, "v", "1Gi", "");
+    s->slow = true;
+    system_send(s->system, fixture_command(COMMAND_CREATE, kind_pvc,
+                                           "{'metadata':{'name':'a'},'spec':{'accessModes':["
+                                           "'ReadWriteOnce'],'resources':{'requests':"
+                                           "{'storage':'1Gi'}}}}"));
+    for (unsigned entries = 0; entries < 20; entries++) {
+        fixture_advance(s, 10);
+        fixture_commit(s);
+        const struct object *claim = fixture_get(s, kind_pvc, "a");
+        if (claim && mp_str(doc_path(claim->body, "spec.volumeName")).n)
+            assert_phase(s, kind_pv, "v", "Bound");
+    }
+    assert_bound(s, "a", "v");
+    fixture_close(s);
+}
+
 static void many_claims_get_a_volume_each(void **state)
 {
     (void)state;
@@ -175,6 +196,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_claim_gets_the_smallest_volume_that_suits_it),
+        cmocka_unit_test(a_volume_is_bound_before_its_claim_names_it),
         cmocka_unit_test(many_claims_get_a_volume_each),
         cmocka_unit_test(claims_and_volumes_can_be_reserved_for_each_other),
         cmocka_unit_test(a_released_volume_ends_by_its_policy),
