@@ -4,6 +4,7 @@
 #include "proto/codec/base64.h"
 #include "proto/node/node_message.h"
 #include "proto/object/named.h"
+#include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
 /* --- ConfigMaps and Secrets --- */
@@ -162,13 +163,14 @@ bool pod_field(const struct pod_context *p, struct str path, struct buf *out)
 
 /* --- resources --- */
 
-/* A container without a limit may use all that the node offers. */
-static int64_t unlimited_amount(const struct node_amounts *node, struct str resource)
+/* A container without a limit may use all that its pod may, or else all that the node offers. */
+static int64_t inherited_limit(const struct pod_context *p, struct str resource)
 {
-    return str_is(resource, "cpu")                 ? node->cpu_milli
-           : str_is(resource, "memory")            ? node->memory
-           : str_is(resource, "ephemeral-storage") ? node->storage
-                                                   : 0;
+    int64_t milli = amount_of_container(mp_get(p->body, "spec"), "limits", resource).milli;
+    if (str_is(resource, "cpu")) return milli > 0 ? milli : p->allocatable.cpu_milli;
+    if (str_is(resource, "memory"))
+        return milli > 0 ? milli / 1000 + (milli % 1000 > 0) : p->allocatable.memory;
+    return str_is(resource, "ephemeral-storage") ? p->allocatable.storage : 0;
 }
 
 int pod_resource(const struct pod_context *p, struct mp container, struct mp ref, struct buf *out,
@@ -190,7 +192,7 @@ int pod_resource(const struct pod_context *p, struct mp container, struct mp ref
     bool (*read)(struct str, int64_t *) = cpu ? quantity_milli : quantity_value;
     struct mp amounts = mp_get(mp_get(container, "resources"), limit ? "limits" : "requests");
     read(mp_str(mp_get_str(amounts, rest)), &amount);
-    if (limit && amount <= 0) amount = unlimited_amount(&p->allocatable, rest);
+    if (limit && amount <= 0) amount = inherited_limit(p, rest);
     if (!read(mp_str(mp_get(ref, "divisor")), &divisor) || divisor <= 0) divisor = cpu ? 1000 : 1;
     buf_put_int(out, amount / divisor + (amount % divisor > 0));
     return 0;

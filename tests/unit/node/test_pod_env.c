@@ -413,6 +413,30 @@ static void resources_are_the_least_multiples_of_the_divisor(void **state)
     }
 }
 
+static void a_missing_limit_is_that_of_the_pod_and_then_of_the_node(void **state)
+{
+    static const struct {
+        const char *of_pod, *own, *resource, *value;
+    } cases[] = {{"{'memory':'64Mi'}", "{}", "limits.memory", "67108864"},
+                 {"{'memory':'64Mi'}", "{'memory':'1Ki'}", "limits.memory", "1024"},
+                 {"{'memory':'64Mi'}", "{}", "requests.memory", "0"},
+                 {"{'memory':'64Mi'}", "{}", "limits.cpu", "8"},
+                 {"{'cpu':'1500m'}", "{}", "limits.cpu", "2"},
+                 {"{'memory':'0'}", "{}", "limits.memory", "4096"}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        char pod[100], container[100], ref[100];
+        snprintf(pod, sizeof pod, "{'spec':{'resources':{'limits':%s}}}", cases[i].of_pod);
+        snprintf(container, sizeof container, "{'resources':{'limits':%s}}", cases[i].own);
+        snprintf(ref, sizeof ref, "{'resource':'%s'}", cases[i].resource);
+        struct pod_context p = pod_of(*state, pod);
+        p.allocatable = (struct node_amounts){.cpu_milli = 8000, .memory = 4096};
+        struct buf buf_auto text = BUF_INIT;
+        assert_int_equal(
+            pod_resource(&p, json_of(*state, container), json_of(*state, ref), &text, NULL), 0);
+        assert_string_equal(text.data, cases[i].value);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -433,6 +457,7 @@ int main(void)
         TEST(any_text_expands_part_by_part),
         TEST(doubled_dollars_protect_any_text),
         TEST(resources_are_the_least_multiples_of_the_divisor),
+        TEST(a_missing_limit_is_that_of_the_pod_and_then_of_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

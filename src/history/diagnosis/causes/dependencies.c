@@ -295,7 +295,7 @@ static struct suspect tie_to(const struct analysis *a, const struct object *othe
     const struct symptom *s = a->symptom;
     struct mp spec = object_field(other, "spec");
     bool has_port = mp_bool(mp_get(spec, "hostNetwork"), false), is_privileged = false,
-         has_limit = false;
+         has_limit = object_field(s->pod, "spec.resources.limits.memory").type == MP_STR;
     if (pods_share_volume(s->pod, other))
         return LINK(FACT_SERVER, "%s shares a volume with the failing pods");
     if (other->node != s->pod->node) return LINK(0, NULL);
