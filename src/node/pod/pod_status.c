@@ -1,6 +1,7 @@
 #include "node/pod/pod_status.h"
 
 #include "base/mem.h"
+#include "node/pod/pod_totals.h"
 #include "node/pod/shutdown_plan.h"
 #include "proto/object/condition.h"
 #include "proto/object/pod.h"
@@ -197,9 +198,44 @@ static void put_actual_resources(struct mp owner, const struct worker_resources 
                             OMIT_EMPTY(FIELD_MAP("requests", FIELD_ITEMS_OF(&requests)))));
 }
 
-static struct record_field allocated_resources(struct mp owner)
+/* Only a running container can have other amounts than the allocated ones. */
+static void put_container_resources(const struct worker_container *c, struct mp spec,
+                                    struct buf *out)
 {
-    struct mp requests = mp_path(owner, "resources.requests");
+    const struct worker_sizes *s = &c->sizes;
+    put_actual_resources(spec, &s->allocated,
+                         c->state == CONTAINER_RUNNING ? &s->actual : &s->allocated, out);
+}
+
+static void list_actual_containers(const struct worker_container *c, unsigned count,
+                                   struct mp specs, struct record_list *list)
+{
+    for (struct mp_iter it = mp_items(specs); count-- && mp_iter_next(&it); c++) {
+        buf_auto struct buf resources = BUF_INIT;
+        put_container_resources(c, it.value, &resources);
+        record_list_add(list, RECORD(FIELD_VALUE("resources", &resources),
+                                     FIELD_COPY("restartPolicy", it.value)));
+    }
+}
+
+/* Appends the pod's status.resources, which lags behind the allocated amounts during a resize. */
+static void put_pod_resources(const struct pod_worker *w, struct mp spec, struct buf *out)
+{
+    record_list_auto struct record_list inits = {0}, mains = {0};
+    buf_auto struct buf own = BUF_INIT, actual = BUF_INIT;
+    list_actual_containers(w->containers, w->init_count, mp_get(spec, "initContainers"), &inits);
+    list_actual_containers(w->containers + w->init_count, w->main_count, mp_get(spec, "containers"),
+                           &mains);
+    put_actual_resources(spec, &w->sizes.allocated, &w->sizes.actual, &own);
+    record_write(&actual,
+                 RECORD(FIELD_LIST("containers", &mains), FIELD_LIST("initContainers", &inits),
+                        FIELD_COPY("overhead", spec), FIELD_VALUE("resources", &own)));
+    pod_totals_put_resources(mp_read_buf(&actual), out);
+}
+
+static struct record_field allocated_resources(struct mp container)
+{
+    struct mp requests = mp_path(container, "resources.requests");
     return FIELD_IF(mp_items(requests).left, FIELD_VALUE("allocatedResources", requests));
 }
 
@@ -329,11 +365,9 @@ static void add_container(const struct pod_info *f, const struct worker_containe
     buf_auto struct buf last = BUF_INIT, state = BUF_INIT, resources = BUF_INIT, user = BUF_INIT;
     record_list_auto struct record_list mounts = {0};
     struct str image = mp_str(mp_get(spec, "image"));
-    bool runs = c->state == CONTAINER_RUNNING;
     bool created = c->state != CONTAINER_WAITING || c->last.known;
     bool ephemeral = c->kind == CONTAINER_EPHEMERAL;
-    put_actual_resources(spec, &c->sizes.allocated, runs ? &c->sizes.actual : &c->sizes.allocated,
-                         &resources);
+    put_container_resources(c, spec, &resources);
     if (c->last.known && !shows_last_end(f->worker, c)) put_terminated(f, &c->last, &last);
     buf_auto struct buf devices = BUF_INIT;
     if (f->put_devices) f->put_devices(f, spec, &devices);
@@ -405,12 +439,13 @@ void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t 
     list_containers(f, mp_get(spec, "ephemeralContainers"), extra, w->count, &ephemerals);
     const char *ip = list_addresses(f, spec, &ips);
     bool over = pod_worker_is_over(w) && !f->holds_devices;
-    buf_auto struct buf resources = BUF_INIT;
-    if (mp_get(spec, "resources").type == MP_MAP)
-        put_actual_resources(spec, &w->sizes.allocated, &w->sizes.actual, &resources);
+    buf_auto struct buf allocated = BUF_INIT, resources = BUF_INIT;
+    pod_totals_put_allocated(spec, &allocated);
+    put_pod_resources(w, spec, &resources);
     record_write(
         out,
-        RECORD(allocated_resources(spec), FIELD_LIST("conditions", &conditions),
+        RECORD(OMIT_EMPTY(FIELD_VALUE("allocatedResources", &allocated)),
+               FIELD_LIST("conditions", &conditions),
                OMIT_EMPTY(FIELD_LIST("containerStatuses", &mains)),
                OMIT_EMPTY(FIELD_LIST("ephemeralContainerStatuses", &ephemerals)),
                FIELD_TEXT("hostIP", f->host_ip),
@@ -423,6 +458,5 @@ void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t 
                FIELD_TEXT("phase", reported_phase(f)),
                FIELD_TEXT("qosClass", qos.type == MP_STR ? qos.s : str_of(pod_qos_class(spec))),
                FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("reason", w->failed_reason))),
-               OMIT_EMPTY(FIELD_VALUE("resources", &resources)),
-               FIELD_TIME("startTime", f->started_s)));
+               FIELD_VALUE("resources", &resources), FIELD_TIME("startTime", f->started_s)));
 }

@@ -1,6 +1,7 @@
 /* Builds the status of a simulated pod, and parses the annotations that control its behavior. */
 #include "node/sim/sim_internal.h"
 
+#include "node/pod/pod_totals.h"
 #include "proto/object/restart_rules.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
@@ -110,7 +111,9 @@ void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
         if (runs) allocation_add_condition(&pod->resize->pending, pod->generation, &pending);
         more_conditions = record_list_end(&pending);
     }
-    struct mp resources = mp_get(spec, "resources");
+    buf_auto struct buf requests = BUF_INIT, resources = BUF_INIT;
+    pod_totals_put_allocated(spec, &requests);
+    pod_totals_put_resources(spec, &resources);
     for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
         add_container(pod, &play, it.value, false, &mains);
     for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
@@ -127,14 +130,12 @@ void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
                     CONDITION("ContainersReady", ready, ready_s), FIELD_ITEMS_OF(more_conditions));
     const char *phase = runs ? "Running" : play.exit_code ? "Failed" : "Succeeded";
     record_write(
-        out,
-        RECORD(OMIT_EMPTY(FIELD_VALUE("allocatedResources", mp_get(resources, "requests"))),
-               conditions, FIELD_LIST("containerStatuses", &mains), FIELD_TEXT("hostIP", host_ip),
-               OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
-               OMIT_EMPTY(FIELD_INT("observedGeneration", pod->generation)),
-               FIELD_TEXT("phase", pod->obstacle ? "Pending" : phase), FIELD_TEXT("podIP", ip),
-               FIELD_ARRAY("podIPs", RECORD(FIELD_TEXT("ip", ip))),
-               OMIT_EMPTY(FIELD_TEXT("qosClass", pod->qos_class)),
-               OMIT_EMPTY(FIELD_VALUE("resources", resources)),
-               FIELD_TIME("startTime", pod->started_s)));
+        out, RECORD(OMIT_EMPTY(FIELD_VALUE("allocatedResources", &requests)), conditions,
+                    FIELD_LIST("containerStatuses", &mains), FIELD_TEXT("hostIP", host_ip),
+                    OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
+                    OMIT_EMPTY(FIELD_INT("observedGeneration", pod->generation)),
+                    FIELD_TEXT("phase", pod->obstacle ? "Pending" : phase), FIELD_TEXT("podIP", ip),
+                    FIELD_ARRAY("podIPs", RECORD(FIELD_TEXT("ip", ip))),
+                    OMIT_EMPTY(FIELD_TEXT("qosClass", pod->qos_class)),
+                    FIELD_VALUE("resources", &resources), FIELD_TIME("startTime", pod->started_s)));
 }

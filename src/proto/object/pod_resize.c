@@ -136,6 +136,41 @@ static void put_held(struct holding *h, struct mp owner, struct mp status, struc
                                        FIELD_VALUE("limits", &limits))));
 }
 
+/* Appends those totals of a pod's status for which the spec has a pod-level amount in `own`. The others are sums over
+ * the containers. The overhead is taken out, because whoever reads the result adds it. */
+static void put_own_amounts(struct mp totals, struct mp own, struct mp overhead, struct buf *out)
+{
+    record_list_auto struct record_list amounts = {0};
+    for (unsigned i = 0; i < RESIZABLE_COUNT; i++) {
+        const char *name = resizable_names[i];
+        struct str total = mp_str(mp_get(totals, name));
+        int64_t milli, more = 0;
+        buf_auto struct buf text = BUF_INIT;
+        if (mp_get(own, name).type == MP_END || !quantity_milli(total, &milli)) continue;
+        if (quantity_milli(mp_str(mp_get(overhead, name)), &more) && more > 0 && more <= milli)
+            quantity_format_like(milli - more, total, &text);
+        record_list_add_pair(&amounts, str_of(name),
+                             FIELD_TEXT(NULL, text.len ? buf_str(&text) : total));
+    }
+    record_write(out, RECORD(FIELD_PAIRS(&amounts)));
+}
+
+/* Appends the part of a pod's status that is about its pod-level resources, in the form of a container's status. */
+static void put_own_status(struct mp spec, struct mp status, struct buf *out)
+{
+    struct mp own = mp_get(spec, "resources"), actual = mp_get(status, "resources");
+    struct mp overhead = mp_get(spec, "overhead");
+    buf_auto struct buf allocated = BUF_INIT, requests = BUF_INIT, limits = BUF_INIT;
+    if (own.type != MP_MAP || actual.type != MP_MAP) return;
+    put_own_amounts(mp_get(status, "allocatedResources"), mp_get(own, "requests"), overhead,
+                    &allocated);
+    put_own_amounts(mp_get(actual, "requests"), mp_get(own, "requests"), overhead, &requests);
+    put_own_amounts(mp_get(actual, "limits"), mp_get(own, "limits"), overhead, &limits);
+    record_write(out, RECORD(FIELD_VALUE("allocatedResources", &allocated),
+                             FIELD_MAP("resources", FIELD_VALUE("limits", &limits),
+                                       FIELD_VALUE("requests", &requests))));
+}
+
 /* Statuses are matched to containers by name rather than by position, because a kubelet sorts them by name. */
 static void list_held(struct holding *h, struct mp containers, struct mp statuses,
                       struct record_list *out)
@@ -175,14 +210,12 @@ struct doc *resize_held_body(const struct object *pod, struct doc *body)
     struct holding h = {.infeasible = resize_is_infeasible(pod, spec)};
     record_list_auto struct record_list mains = {0}, inits = {0};
     struct record_list *lists[] = {&mains, &inits};
-    buf_auto struct buf whole = BUF_INIT, held = BUF_INIT;
+    buf_auto struct buf own = BUF_INIT, whole = BUF_INIT, held = BUF_INIT;
     for (size_t i = 0; i < COUNT_OF(container_lists); i++)
         list_held(&h, mp_get(spec, container_lists[i].specs),
                   mp_get(status, container_lists[i].statuses), lists[i]);
-    /* The status is ignored if the pod has no pod-level resources, because a kubelet reports totals for such pods
-     * too. */
-    bool has_own = mp_get(spec, "resources").type == MP_MAP;
-    put_held(&h, spec, has_own ? status : (struct mp){0}, &whole);
+    put_own_status(spec, status, &own);
+    put_held(&h, spec, own.len ? mp_read_buf(&own) : (struct mp){0}, &whole);
     if (!h.differs) return doc_ref(body);
     record_write(
         &held, FIELD_EDIT(NULL, doc_root(body),

@@ -29,3 +29,5 @@
     - node labels node-role.kubernetes.io/control-plane
     - "node status.conditions[TunnelSupported].*"
     - node status.declaredFeatures
+- reason: A pod's status has the totals of its resources, as in Kubernetes 1.36.
+  extra: ["pod * allocatedResources", "pod * resources"]

@@ -68,6 +68,19 @@ static void a_resize_is_in_progress_until_its_step_succeeds(void **state)
     fixture_close(&f);
 }
 
+static void the_totals_of_the_pod_follow_a_resize(void **state)
+{
+    (void)state;
+    struct fixture f;
+    run(&f, SPEC("100m", "64Mi", "NotRequired"));
+    allocate(&f, SPEC("200m", "32Mi", "NotRequired"));
+    expect_step(&f, STEP_RESIZE);
+    assert_true(status_has(&f, "{\"allocatedResources\":{\"cpu\":\"200m\"},\"conditions\""));
+    assert_true(status_has(&f, "\"64Mi\"},\"requests\":{\"cpu\":\"100m\"}},\"startTime\""));
+    step_succeeds(&f);
+    assert_true(status_has(&f, "\"32Mi\"},\"requests\":{\"cpu\":\"200m\"}},\"startTime\""));
+}
+
 static void a_resize_during_the_step_causes_another_step(void **state)
 {
     (void)state;
@@ -143,6 +156,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_resize_is_in_progress_until_its_step_succeeds),
+        cmocka_unit_test(the_totals_of_the_pod_follow_a_resize),
         cmocka_unit_test(a_resize_during_the_step_causes_another_step),
         cmocka_unit_test(only_the_resource_with_the_policy_restarts_the_container),
         cmocka_unit_test(a_container_that_was_starting_is_resized_afterwards),
