@@ -95,6 +95,16 @@ static void sim_pod_wait_next(struct sim_pod *pod)
     if (next) sim_pod_wait(pod, next > now ? (unsigned)(next - now) : 1);
 }
 
+/* A test ends a pod that is already running by annotating it. The run time then counts from now. */
+static void sim_pod_end_if_asked(struct sim_pod *pod)
+{
+    struct sim_behavior play = sim_behavior_of(doc_root(pod->body));
+    if (pod->state != SIM_RUNNING || pod->end_ms || !play.ends) return;
+    pod->end_ms = uv_now(&pod->node->sim->loop) + play.runs_ms + SIM_TICK_MS;
+    sim_pod_unlink(pod);
+    sim_pod_wait_next(pod);
+}
+
 static void sim_pod_run(struct sim_pod *pod)
 {
     struct sim_behavior play = sim_behavior_of(doc_root(pod->body));
@@ -309,6 +319,7 @@ void sim_pod_apply_message(struct sim_node *node, const struct node_message *m)
     } else if ((pod->state == SIM_RUNNING || pod->state == SIM_EXITED) &&
                (from_scratch || changed || !mp_is(phase, "Running"))) {
         struct buf buf_auto own = BUF_INIT;
+        if (changed) sim_pod_end_if_asked(pod);
         sim_pod_put_status(pod, &own);
         if (!mp_same(mp_read_buf(&own), status)) sim_pod_send_status(pod);
     }

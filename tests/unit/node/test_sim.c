@@ -366,7 +366,7 @@ static void send_played_pod(struct link *l, unsigned char number, const char *an
 }
 
 struct played {
-    bool unready, ready, failed, succeeded, restarted, starting, started;
+    bool unready, ready, failed, succeeded, restarted, starting, started, ended_later;
 };
 
 static void play_status(struct played *seen, struct link *l, const struct node_message *m)
@@ -386,6 +386,9 @@ static void play_status(struct played *seen, struct link *l, const struct node_m
         seen->restarted = mp_is(phase, "Running");
     if (m->uid.bytes[0] == 5 && !ready) seen->starting = true;
     if (m->uid.bytes[0] == 5 && ready) seen->started = seen->starting;
+    if (m->uid.bytes[0] == 6 && ready)
+        send_played_pod(l, 6, "\"sim.logship/exit-code\":\"0\"", "Never");
+    if (m->uid.bytes[0] == 6 && mp_is(phase, "Succeeded")) seen->ended_later = true;
 }
 
 static void play_on_message(struct fake_master *f, struct link *l, const struct node_message *m)
@@ -399,11 +402,12 @@ static void play_on_message(struct fake_master *f, struct link *l, const struct 
         send_played_pod(l, 3, "\"sim.logship/runs-ms\":\"20\"", "OnFailure");
         send_played_pod(l, 4, "\"sim.logship/exit-code\":\"1\"", "OnFailure");
         send_played_pod(l, 5, "\"sim.logship/ready-ms\":\"50\"", "Always");
+        send_played_pod(l, 6, "", "Never");
         fake_send(l, &(struct node_message){.type = NODE_MESSAGE_SYNCED});
     }
     if (m->type == NODE_MESSAGE_POD_STATUS) play_status(seen, l, m);
-    stop_when(f,
-              seen->ready && seen->failed && seen->succeeded && seen->restarted && seen->started);
+    stop_when(f, seen->ready && seen->failed && seen->succeeded && seen->restarted &&
+                     seen->started && seen->ended_later);
 }
 
 static void annotations_say_what_becomes_of_a_pod(void **state)
