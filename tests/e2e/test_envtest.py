@@ -16,6 +16,8 @@ from webhook_server import WebhookServer
 DEFAULT = "/api/v1/namespaces/default"
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 POD_SPEC = {"containers": [{"name": "c", "image": "i"}]}
+TEMPLATE = {"metadata": {"labels": {"a": "b"}}, "spec": POD_SPEC}
+CLAIM_SPEC = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 
 
 def run(*words: object, **options: Any) -> subprocess.CompletedProcess[str]:
@@ -64,13 +66,13 @@ class Envtest(unittest.TestCase):
         self.assertIsNone(process.poll())
         return process
 
-    def start(self) -> subprocess.Popen[bytes]:
+    def start(self, **variables: str) -> subprocess.Popen[bytes]:
         def health() -> int:
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port + 1, timeout=60)) as connection:
                 return exchange(connection, "GET", "/health")[0]
         self.spawn(self.etcd)
         eventually(health, equals=200)
-        return self.start_apiserver()
+        return self.start_apiserver(**variables)
 
     def call(self, method: str, path: str, body: Any = None, user: str = "admin", token: str = "") -> tuple[int, Any]:
         tls = ssl.create_default_context(cafile=self.dir / "apiserver.crt")
@@ -105,8 +107,7 @@ class Envtest(unittest.TestCase):
         self.assertEqual(self.call("GET", f"{DEFAULT}/services/kubernetes")[1]["spec"]["clusterIP"], "10.0.0.1")
         node = self.create("/api/v1/nodes", "n", status={"conditions": [{"type": "Ready", "status": "True"}]})
         self.assertEqual(len(node["spec"]["taints"]), 1)
-        self.create(f"{DEFAULT}/replicationcontrollers", "rc",
-                    spec={"template": {"metadata": {"labels": {"a": "b"}}, "spec": POD_SPEC}})
+        self.create(f"{DEFAULT}/replicationcontrollers", "rc", spec={"template": TEMPLATE})
         quota = self.create(f"{DEFAULT}/resourcequotas", "q", spec={"hard": {"pods": "0"}})
         pod = self.create(f"{DEFAULT}/pods", "p", spec={**POD_SPEC, "os": {"name": "windows"}})
         self.assertFalse({"serviceAccountName", "volumes", "nodeName"} & {*pod["spec"]})
@@ -136,6 +137,68 @@ class Envtest(unittest.TestCase):
         self.assertEqual(self.call("PUT", f"{path}/finalize", {**terminating, "spec": {}})[0], 200)
         self.assertEqual(self.call("GET", path)[0], 404)
         self.assertEqual(self.call("DELETE", f"{path}/configmaps/left")[0], 200)
+
+    def test_cleanup_completes_deletions_and_leaves_workloads_to_the_test(self) -> None:
+        self.start(LOGSHIP_ENVTEST_CONTROLLERS="cleanup")
+        path = "/api/v1/namespaces/shop"
+        self.create("/api/v1/namespaces", "shop")
+        self.create(f"{DEFAULT}/replicationcontrollers", "rc", spec={"template": TEMPLATE})
+        self.create(f"{path}/persistentvolumeclaims", "claim", spec=CLAIM_SPEC)
+        owner = {"apiVersion": "v1", "kind": "Secret", "name": "owner",
+                 "uid": self.create(f"{path}/secrets", "owner")["metadata"]["uid"]}
+        self.create(f"{path}/secrets", "", metadata={"name": "owned", "ownerReferences": [owner]})
+        self.call("DELETE", f"{path}/secrets/owner?propagationPolicy=Foreground")
+        eventually(lambda: self.names(f"{path}/secrets"), equals=[])
+
+        self.create(f"{path}/configmaps", "", metadata={"name": "held", "finalizers": ["a.test/b"]})
+        self.call("DELETE", path)
+        status, answer = self.call("PUT", f"{path}/finalize", {"metadata": {"name": "shop"}, "spec": {}})
+        self.assertEqual((status, "still contains" in answer["message"]), (409, True), answer)
+        self.call("PUT", f"{path}/configmaps/held", {"metadata": {"name": "held"}})
+        eventually(lambda: self.call("GET", path)[0], equals=404)
+        self.create("/api/v1/namespaces", "shop")
+        for kind in "pods", "nodes", "serviceaccounts", "persistentvolumeclaims":
+            self.assertEqual(self.names(f"/api/v1/{kind}"), [], kind)
+
+    def test_workloads_run_on_simulated_nodes_before_and_after_a_restart(self) -> None:
+        def status(path: str) -> Any:
+            return self.call("GET", path)[1]["status"]
+        apps, jobs = "/apis/apps/v1/namespaces/default", "/apis/batch/v1/namespaces/default/jobs"
+        server = self.start(LOGSHIP_ENVTEST_CONTROLLERS="*")
+        self.assertEqual(self.names("/api/v1/nodes"), ["node-1", "node-2", "node-3"])
+        self.assertEqual(pathlib.Path(f"/proc/{server.pid}/task/{server.pid}/children").read_text(), "")
+        spec = {"replicas": 2, "selector": {"matchLabels": {"a": "b"}}, "template": TEMPLATE}
+        self.create(f"{apps}/deployments", "web", spec=spec)
+        self.create(f"{apps}/statefulsets", "db", spec={
+            **spec, "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM_SPEC}]})
+        self.create(f"{DEFAULT}/services", "web", spec={"selector": {"a": "b"}, "ports": [{"port": 80}]})
+        self.create(jobs, "once", spec={"template": {"metadata": {"annotations": {"sim.logship/exit-code": "0"}},
+                                                     "spec": {**POD_SPEC, "restartPolicy": "Never"}}})
+        eventually(lambda: status(f"{apps}/deployments/web")["availableReplicas"], equals=2)
+        eventually(lambda: status(f"{apps}/statefulsets/db")["readyReplicas"], equals=2)
+        eventually(lambda: status(f"{jobs}/once")["completionTime"])
+        eventually(lambda: len(self.call("GET", f"{DEFAULT}/endpoints/web")[1]["subsets"][0]["addresses"]), equals=4)
+        self.assertNotIn("serviceAccountName", self.call("GET", f"{DEFAULT}/pods/db-0")[1]["spec"])
+        self.assertIn((self.dir / "apiserver.crt").read_text(),
+                      self.call("GET", f"{DEFAULT}/configmaps/kube-root-ca.crt")[1]["data"]["ca.crt"])
+        self.assertEqual(self.names(DEFINITIONS), [])
+
+        server.kill()
+        server.wait(60)
+        self.apiserver.remove("--disable-admission-plugins=ServiceAccount")
+        server = self.start_apiserver(LOGSHIP_ENVTEST_CONTROLLERS="*,nodes=4")
+        self.assertEqual(len(self.names("/api/v1/nodes")), 4)
+        self.call("DELETE", f"{DEFAULT}/pods/db-0")
+        eventually(lambda: self.call("GET", f"{DEFAULT}/pods/db-0")[1]["spec"]["serviceAccountName"])
+        eventually(lambda: status(f"{DEFAULT}/pods/db-0")["phase"], equals="Running")
+        server.terminate()
+        self.assertEqual(server.wait(60), 0)
+
+    def test_a_wrong_list_of_controllers_is_refused(self) -> None:
+        for command in self.apiserver, [LOGSHIP, "envtest", self.assets]:
+            done = run(*command, env={**os.environ, "LOGSHIP_ENVTEST_CONTROLLERS": "cleanup,jobs"})
+            self.assertEqual((done.returncode, done.stdout), (2, ""))
+            self.assertRegex(done.stderr, "LOGSHIP_ENVTEST_CONTROLLERS: there is no controller 'jobs'.* job,")
 
     def test_a_restart_keeps_the_objects_and_takes_new_options(self) -> None:
         first = self.start()

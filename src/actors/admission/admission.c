@@ -9,7 +9,6 @@
 #include "actors/admission/plugins/device_admin.h"
 #include "actors/admission/plugins/node_taint.h"
 #include "actors/admission/plugins/plugin.h"
-#include "actors/admission/plugins/switches.h"
 #include "actors/admission/pod_input.h"
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/role_journal.h"
@@ -36,7 +35,6 @@ struct admission {
     size_t older_nodes; /* The number of nodes for which node_needs_token_secrets is true. */
     unsigned disabled_plugins;
     uint64_t supported_level;
-    bool lacks_controllers;
     bool security_waits;
     bool has_legacy_behavior;
     struct admission_cache cache;
@@ -293,9 +291,9 @@ static struct doc *namespace_with_name_label(const struct actor *a, const struct
     return edit_doc(body, "metadata.labels", buf_str(&labels));
 }
 
-bool admission_lacks_controllers(const struct admission *a)
+bool admission_is_disabled(const struct admission *a, enum admission_switch part)
 {
-    return a->lacks_controllers;
+    return a->disabled_plugins & part;
 }
 
 struct doc *admission_taint_node(const struct admission *a, struct doc *body,
@@ -303,7 +301,7 @@ struct doc *admission_taint_node(const struct admission *a, struct doc *body,
 {
     if (a->disabled_plugins & ADMIT_TAINT_NODES) return doc_ref(body);
     /* Kubernetes taints even a ready Node, and a controller then removes the taint. */
-    return node_taint_new(body, a->lacks_controllers ? NULL : status);
+    return node_taint_new(body, a->disabled_plugins & ADMIT_READY_NODE ? NULL : status);
 }
 
 static struct doc *node_with_taint(const struct admission *a, struct doc *body, struct mp given)
@@ -456,10 +454,9 @@ struct admission *admission_new(const struct admission_options *options)
     a->supported_level = LEVEL_NEWEST;
     a->issuer = options->issuer;
     a->disabled_plugins = options->disabled_plugins;
-    a->lacks_controllers = options->lacks_controllers;
     read_cluster_info(a);
     quotas_init(&a->quotas, w);
-    a->quotas.need_status = options->lacks_controllers;
+    a->quotas.need_status = options->disabled_plugins & ADMIT_QUOTA_AT_ONCE;
     service_allocations_init(&a->service_allocations, w, options->service_ranges,
                              options->service_range_count);
     node_ranges_init(&a->node_ranges, w, options->pod_ranges, options->pod_range_count);

@@ -10,6 +10,7 @@
  * only the core thread may use it. */
 #pragma once
 
+#include "actors/admission/plugins/switches.h"
 #include "actors/objects/command/decision.h"
 #include "kube/admission/webhook/rules.h"
 
@@ -34,8 +35,6 @@ struct admission_options {
     const struct ip_range *service_ranges;
     unsigned service_range_count;
     unsigned disabled_plugins; /* A set of enum admission_switch (plugins/switches.h). */
-    /* The master stands in for a kube-apiserver without controllers, so admission must not anticipate their work. */
-    bool lacks_controllers;
 };
 struct admission *admission_new(const struct admission_options *options);
 void admission_free(struct admission *a);
@@ -45,7 +44,7 @@ void admission_forget(struct admission *a);
 /* Drops only the cached results for pods, which affects no decision. */
 void admission_forget_pods(struct admission *a);
 
-bool admission_lacks_controllers(const struct admission *a);
+bool admission_is_disabled(const struct admission *a, enum admission_switch part);
 /* Returns a new reference to the body of a new Node, after the plugin TaintNodesByCondition. `status` may be NULL. */
 struct doc *admission_taint_node(const struct admission *a, struct doc *body,
                                  const struct doc *status);

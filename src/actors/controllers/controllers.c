@@ -140,15 +140,33 @@ static bool belongs_to_api_server(const struct controller *type)
     return false;
 }
 
+/* Returns whether the controller runs, and stores its disabled duties in *left. */
+static bool is_wanted(const struct controllers *c, const struct controller *type, unsigned *left)
+{
+    if (!is_api_server_only(c)) {
+        *left = controller_duties_disabled(type, c->selection);
+        return controller_is_selected(type, c->selection);
+    }
+    bool has_duty = false;
+    *left = 0;
+    for (unsigned i = 0; i < COUNT_OF(type->duties) && type->duties[i]; i++) {
+        if (selection_adds(c->selection, type->duties[i]))
+            has_duty = true;
+        else
+            *left |= 1u << i;
+    }
+    if (type == &node_lifecycle_controller || type == &default_class_controller)
+        return selection_adds(c->selection, SELECTION_NODES);
+    return has_duty || belongs_to_api_server(type) ||
+           (type->name && selection_adds(c->selection, type->name));
+}
+
 void controllers_start(struct controllers *c)
 {
     for (unsigned i = 0; i < CONTROLLER_COUNT; i++) {
         const struct controller *type = all_controllers[i];
-        if (c->started[i]) continue;
-        unsigned left = controller_duties_disabled(type, c->selection);
-        if (is_api_server_only(c) && !belongs_to_api_server(type)) continue;
-        if (is_api_server_only(c) && type->duties[0]) left = ~0u;
-        if (!controller_is_selected(type, c->selection) || (left && !type->leave)) continue;
+        unsigned left;
+        if (c->started[i] || !is_wanted(c, type, &left) || (left && !type->leave)) continue;
         c->started[i] = controller_start(type, c->system, &c->times);
         if (left) type->leave(c->started[i], left);
         if (type == &node_lifecycle_controller) c->node_lifecycle = c->started[i];
@@ -186,7 +204,8 @@ bool controllers_stop_last(struct controllers *c)
 
 bool controllers_scheduler_is_disabled(const struct controllers *c)
 {
-    return is_api_server_only(c) || selection_disables(c->selection, SCHEDULER);
+    return is_api_server_only(c) ? !selection_adds(c->selection, SCHEDULER)
+                                 : selection_disables(c->selection, SCHEDULER);
 }
 
 bool controllers_create_accounts(const char *selection)

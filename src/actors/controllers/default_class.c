@@ -1,6 +1,8 @@
 /* Creates the StorageClass "local-path" once in the lifetime of a cluster, so that PersistentVolumeClaims get a volume
  * without any setup. An administrator may change or delete the class, because an annotation on the kube-system
  * namespace records that it was created. If the annotation is removed, the class is created again. */
+#include "actors/controllers/default_class.h"
+
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
@@ -9,6 +11,12 @@
 #include "proto/object/object_fields.h"
 
 #define MADE "logship.io/local-path-class"
+
+bool default_class_was_created(struct world *w)
+{
+    const struct object *ns = world_get(w, kind_namespace, NULL, STR("kube-system"));
+    return ns && object_annotation(ns, MADE).n;
+}
 
 /* The class is marked as the default only if the cluster has no default StorageClass yet. */
 static struct doc *class_body(struct world *w)

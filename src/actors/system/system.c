@@ -39,7 +39,6 @@ struct system *system_new(const struct system_options *options)
         .world = s->world,
         .issuer = options->token_issuer,
         .disabled_plugins = options->disabled_plugins,
-        .lacks_controllers = options->leader_actors == LEADER_ACTORS_API_SERVER,
         .rule_filter = options->reviewer ? options->rule_filter : NULL,
         .pod_ranges = options->pod_ranges,
         .pod_range_count = options->pod_range_count,

@@ -1,4 +1,6 @@
 /* Serves /version and the probes /healthz, /livez and /readyz. */
+#include "api/server/health.h"
+
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
 #include "api/server/probe_metrics.h"
@@ -158,13 +160,7 @@ static void health_find_exempt(struct world *w, const struct kind *kind, char ui
     if (o) uid_text(&o->id->uid, uid);
 }
 
-/* Without the controller of ServiceAccounts, the last initial objects are those that wait for their namespaces. */
-static bool health_has_api_objects(struct world *w)
-{
-    return world_get(w, kind_service, istr_of("default"), STR("kubernetes")) &&
-           world_first(w, kind_by_key(STR("rolebindings.rbac.authorization.k8s.io")),
-                       istr_of("kube-system"));
-}
+bool (*health_is_bootstrapped)(struct world *w);
 
 /* Runs on the core thread. */
 static void health_on_core(struct gate_query *a, struct system *s)
@@ -176,8 +172,7 @@ static void health_on_core(struct gate_query *a, struct system *s)
     h->bootstrapped = world_get(system_world(s), kind_namespace, NULL, name) &&
                       (system_get_options(s)->accounts_are_external ||
                        world_get(system_world(s), kind_serviceaccount, istr_get(name), name));
-    if (system_get_options(s)->leader_actors == LEADER_ACTORS_API_SERVER)
-        h->bootstrapped = health_has_api_objects(system_world(s));
+    if (health_is_bootstrapped) h->bootstrapped = health_is_bootstrapped(system_world(s));
     h->bootstrapped |= system_get_options(s)->leader_actors == LEADER_ACTORS_NONE;
 }
 

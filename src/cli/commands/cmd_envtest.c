@@ -8,16 +8,31 @@
 
 #include <stdlib.h>
 
-#define ENVTEST_IGNORE "LOGSHIP_ENVTEST_IGNORE"
+#define ENVTEST_IGNORE      "LOGSHIP_ENVTEST_IGNORE"
+#define ENVTEST_CONTROLLERS "LOGSHIP_ENVTEST_CONTROLLERS"
+
+static int envtest_read_controllers(struct invocation *c, struct envtest_controllers *out)
+{
+    buf_auto struct buf problem = BUF_INIT;
+    const char *text = getenv(ENVTEST_CONTROLLERS);
+    if (envtest_controllers_parse(text ? text : "", out, &problem)) return 0;
+    return cli_usage(c, ENVTEST_CONTROLLERS ": %s", problem.data);
+}
 
 int cmd_envtest(struct invocation *c, struct error *err)
 {
     static const char purpose[] =
         "Make a directory with which controller-runtime's envtest starts Logship instead of\n"
         "kube-apiserver and etcd, and print its path (default: ~/.cache/logship/envtest):\n\n"
-        "  KUBEBUILDER_ASSETS=$(logship envtest) go test ./...";
+        "  KUBEBUILDER_ASSETS=$(logship envtest) go test ./...\n\n"
+        "No controllers run by default. With " ENVTEST_CONTROLLERS "=cleanup, the tests get\n"
+        "namespace deletion and garbage collection. With '*', they also get workloads and\n"
+        "simulated nodes.";
+    struct envtest_controllers controllers;
     mem_auto char *dir = NULL;
     int rc = cli_parse(c, purpose, NULL, 0);
+    /* envtest hides the server's output, so this is where the user sees a mistake in the variable. */
+    if (!rc) rc = envtest_read_controllers(c, &controllers);
     if (!rc) rc = envtest_assets_make(c->operand_count ? c->operands[0] : NULL, &dir, err);
     if (!rc) puts(dir);
     return rc;
@@ -55,14 +70,17 @@ static int envtest_parse(struct invocation *c, const char *purpose, struct optio
 
 int cmd_envtest_apiserver(struct invocation *c, struct error *err)
 {
-    static const char purpose[] =
-        "Run a master that has kube-apiserver's options, and no scheduler or workload controllers.";
+    static const char purpose[] = "Run a master that has kube-apiserver's options. It has no "
+                                  "scheduler, controllers or nodes,\n"
+                                  "except those that " ENVTEST_CONTROLLERS " names.";
+    struct envtest_controllers controllers;
     buf_auto struct buf rows = BUF_INIT;
     envtest_apiserver_put_options(&rows);
     int rc = envtest_parse(c, purpose, options_of(&rows));
+    if (!rc) rc = envtest_read_controllers(c, &controllers);
     if (rc) return rc;
     if (envtest_apiserver_check(err)) return envtest_advise(cli_usage(c, "%s", err->text));
-    return envtest_apiserver_run(err);
+    return envtest_apiserver_run(&controllers, err);
 }
 
 int cmd_envtest_etcd(struct invocation *c, struct error *err)

@@ -37,7 +37,9 @@ static void set_startup_options(struct master *m, const struct settings *s)
     if (s->of[SETTING_SERVICE_CLUSTER_IP_RANGE])
         o->service_range_count =
             settings_ranges(s, SETTING_SERVICE_CLUSTER_IP_RANGE, e->service_ranges);
-    o->controllers = istr_of(settings_get(s, SETTING_CONTROLLERS));
+    /* The API server for envtest brings its own list, which has other names and rules (selection_adds). */
+    if (o->leader_actors != LEADER_ACTORS_API_SERVER)
+        o->controllers = istr_of(settings_get(s, SETTING_CONTROLLERS));
     o->scoring_strategy =
         settings_is_default(s, SETTING_SCORING_STRATEGY) ? LEAST_ALLOCATED : MOST_ALLOCATED;
     o->times.node_grace_ms = (uint32_t)settings_number(s, SETTING_NODE_GRACE_MS);

@@ -1,6 +1,8 @@
 #include "setup/envtest/apiserver.h"
 
+#include "actors/controllers/common/selection.h"
 #include "api/encoding/seal.h"
+#include "api/server/health.h"
 #include "base/files.h"
 #include "base/intern.h"
 #include "base/mem.h"
@@ -13,11 +15,13 @@
 #include "proto/object/legacy_behavior.h"
 #include "setup/envtest/etcd.h"
 #include "setup/envtest/features.h"
+#include "setup/envtest/nodes.h"
 #include "setup/master/master_args.h"
 
 #include <sodium.h>
 
-/* No other master or node ever connects, so the cluster's ID need not be unique, and their ports are arbitrary. */
+/* No other process ever connects as a master or node, so the cluster's ID need not be unique, and their ports are
+ * arbitrary. */
 #define CLUSTER_ID "00000000-0000-4000-8000-000000000000"
 #define ANY_PORT   "127.0.0.1:0"
 enum { DEBUG_VERBOSITY = 4 };
@@ -29,6 +33,8 @@ static struct {
     struct option_list public_keys;
     struct envtest_feature_options switches;
     struct envtest_features features;
+    const struct envtest_controllers *controllers;
+    struct envtest_nodes nodes;
     struct arg_list master_words;
 } apiserver = {.host = "127.0.0.1", .allows_privileged = true};
 
@@ -166,26 +172,66 @@ static istr apiserver_address(const char *host)
     return istr_of(address);
 }
 
-static bool apiserver_parse_as_master(const char *dir, const char *seal_key)
+static bool apiserver_adds(const char *controller)
 {
-    const char *cert =
-        apiserver.cert ? apiserver.cert : istr_printf("%s/apiserver.crt", apiserver.cert_dir);
-    const char *key =
-        apiserver.key ? apiserver.key : istr_printf("%s/apiserver.key", apiserver.cert_dir);
+    return selection_adds(apiserver.controllers->selection, controller);
+}
+
+/* The master publishes its CA file to verify both its clients and itself, but envtest signs the server's certificate
+ * with a CA that it does not pass. The certificate itself is therefore added to the clients' CA. */
+static int apiserver_bundle_authorities(const char *path, struct error *err)
+{
+    buf_auto struct buf bundle = BUF_INIT;
+    key_list_auto struct key_list clients = {0}, server = {0};
+    int rc = key_list_load(&clients, apiserver.client_ca, err);
+    if (!rc) rc = key_list_load(&server, apiserver.cert, err);
+    if (rc) return rc;
+    key_list_put_certificates(&clients, &bundle);
+    key_list_put_certificates(&server, &bundle);
+    return files_replace(path, bundle.data, bundle.len, 0644, false, err);
+}
+
+static bool apiserver_has_initial_objects(struct world *w)
+{
+    istr ns = istr_of("default");
+    const struct kind *binding = kind_by_key(STR("rolebindings.rbac.authorization.k8s.io"));
+    return world_get(w, kind_service, ns, STR("kubernetes")) &&
+           world_first(w, binding, istr_of("kube-system")) &&
+           (!apiserver_adds("serviceaccount") ||
+            world_get(w, kind_serviceaccount, ns, STR("default")));
+}
+
+/* The first test starts as soon as the server is ready. The server stays ready whatever a test deletes afterwards. */
+static bool apiserver_is_bootstrapped(struct world *w)
+{
+    static bool was;
+    was = was || (apiserver_has_initial_objects(w) && envtest_nodes_exist(&apiserver.nodes, w));
+    return was;
+}
+
+static void apiserver_started(void *ctx, struct gate *gate, struct store *store,
+                              const struct seal_keys *keys)
+{
+    (void)gate, (void)store, (void)keys;
+    envtest_nodes_start(ctx);
+}
+
+static bool apiserver_parse_as_master(const char *dir, const char *seal_key, const char *ca)
+{
+    const char *node_address = apiserver.nodes.count ? apiserver.nodes.address : ANY_PORT;
     const char *const options[][2] = {
         {"--dir", dir},
         {"--id", "1"},
         {"--cluster", CLUSTER_ID},
         {"--peer", ANY_PORT},
-        {"--node", ANY_PORT},
-        {"--node-port-of", ANY_PORT},
+        {"--node", node_address},
+        {"--node-port-of", node_address},
         {"--join-tokens", "/dev/null"},
         {"--api", apiserver_address(apiserver.host)},
         {"--api-of", apiserver.advertised ? apiserver_address(apiserver.advertised) : NULL},
-        {"--cert", cert},
-        {"--key", key},
-        /* A master needs a CA. Its own certificate serves as one that has signed no client's. */
-        {"--ca", apiserver.client_ca ? apiserver.client_ca : cert},
+        {"--cert", apiserver.cert},
+        {"--key", apiserver.key},
+        {"--ca", ca},
         {"--seal-key", seal_key},
         {"--account-key", apiserver.signing_key},
         {"--tokens", apiserver.tokens},
@@ -201,26 +247,52 @@ static bool apiserver_parse_as_master(const char *dir, const char *seal_key)
            master_args_complete(NULL);
 }
 
-int envtest_apiserver_run(struct error *err)
+/* Makes the master's files in `dir`, and completes master_args. */
+static int apiserver_prepare(const char *dir, struct error *err)
+{
+    if (!apiserver.cert) apiserver.cert = istr_printf("%s/apiserver.crt", apiserver.cert_dir);
+    if (!apiserver.key) apiserver.key = istr_printf("%s/apiserver.key", apiserver.cert_dir);
+    /* A master needs a CA. Its own certificate serves as one that has signed no client's. */
+    if (!apiserver.client_ca) apiserver.client_ca = apiserver.cert;
+    const char *ca = apiserver.client_ca, *seal_key = istr_printf("%s/seal.key", dir);
+    int rc = apiserver_make_seal_key(seal_key, err);
+    if (!rc && ca != apiserver.cert && apiserver_adds("root-ca-cert-publisher")) {
+        ca = istr_printf("%s/authorities.crt", dir);
+        rc = apiserver_bundle_authorities(ca, err);
+    }
+    apiserver.nodes =
+        (struct envtest_nodes){.count = apiserver.controllers->nodes, .ca_file = apiserver.cert};
+    if (!rc) rc = envtest_nodes_prepare(&apiserver.nodes, dir, err);
+    if (!rc && !apiserver_parse_as_master(istr_printf("%s/logship", dir), seal_key, ca))
+        rc = error_set(err, E_INVALID, "the options are invalid");
+    return rc;
+}
+
+int envtest_apiserver_run(const struct envtest_controllers *controllers, struct error *err)
 {
     struct envtest_storage storage = {.dir = apiserver.cert_dir, .no_sync = true};
     int rc = envtest_etcd_ask(apiserver.etcd, &storage, err);
     if (rc) return error_wrap(err, rc, "--etcd-servers");
     if (storage.dir == apiserver.cert_dir)
         fputs("warning: Logship stores nothing in a real etcd; its log is in --cert-dir\n", stderr);
-    istr seal_key = istr_printf("%s/seal.key", storage.dir);
-    rc = apiserver_make_seal_key(seal_key, err);
+    apiserver.controllers = controllers;
+    rc = apiserver_prepare(storage.dir, err);
     if (rc) return rc;
-    if (!apiserver_parse_as_master(istr_printf("%s/logship", storage.dir), seal_key))
-        return error_set(err, E_INVALID, "the options are invalid");
     struct master_options o = *master_args();
-    o.join_token_file = NULL; /* No node may join. */
+    o.client_ca_file = apiserver.client_ca;
+    o.join_token_file = apiserver.nodes.token_file;
+    o.started = apiserver_started;
+    o.started_ctx = &apiserver.nodes;
     o.no_sync = storage.no_sync;
     o.core.leader_actors = LEADER_ACTORS_API_SERVER;
-    o.core.disabled_plugins = apiserver.features.disabled_plugins;
+    o.core.controllers = controllers->selection;
+    o.core.disabled_plugins = apiserver.features.disabled_plugins | controllers->disabled_rules;
+    /* A suite may delete a namespace after each test, and must not wait seconds for it. 0 would mean the default. */
+    o.core.times.namespace_terminating_ms = 1;
     o.api.healthz_is_readiness = true;
     /* Most of a master's warnings advise an administrator, such as to renew envtest's short-lived certificate. */
     if (!apiserver.verbosity) trace_level = TRACE_ERROR;
     validate_supports_everything = true;
+    health_is_bootstrapped = apiserver_is_bootstrapped;
     return master_run(&o, err);
 }

@@ -1,5 +1,5 @@
-/* The admission plugins that a master can run without, as the bits of admission_options.disabled_plugins. Only the API
- * server for envtest disables any. */
+/* The parts of admission that a master can run without, as the bits of admission_options.disabled_plugins. Only the
+ * API server for envtest disables any. */
 #pragma once
 
 enum admission_switch {
@@ -18,4 +18,9 @@ enum admission_switch {
     ADMIT_VALIDATING_POLICY = 1 << 12,
     ADMIT_VALIDATING_WEBHOOK = 1 << 13,
     ADMIT_RESOURCE_QUOTA = 1 << 14,
+    /* The remaining rules rely on a controller, so they are disabled where that controller does not run. */
+    ADMIT_ONLY_EMPTY_NAMESPACE = 1
+                                 << 15, /* A namespace cannot be finalized while it has content. */
+    ADMIT_QUOTA_AT_ONCE = 1 << 16,      /* A ResourceQuota applies before it has a status. */
+    ADMIT_READY_NODE = 1 << 17,         /* A new Node that is ready gets no taint. */
 };

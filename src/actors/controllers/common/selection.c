@@ -45,6 +45,15 @@ bool selection_disables(const char *selection, const char *name)
     return false;
 }
 
+bool selection_adds(const char *selection, const char *name)
+{
+    struct str rest = str_of(selection ? selection : ""), word;
+    while (str_split(&rest, ',', &word))
+        if (str_is(word, "*") || selection_names(word, name))
+            return !selection_disables(selection, name);
+    return false;
+}
+
 bool controller_has_name(const struct controller *c, struct str word)
 {
     const char *const names[] = {c->name, c->duties[0], c->duties[1]};

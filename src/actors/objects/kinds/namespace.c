@@ -85,14 +85,14 @@ static void refuse_not_empty(struct world *w, const struct actor *a, struct deci
 }
 
 /* Removes a deleted namespace when it loses its last finalizer, but only if it is empty. Objects whose namespace is
- * gone could be neither seen nor deleted. Without controllers nothing empties a namespace, so tests finalize it with
- * its content, as Kubernetes allows. */
+ * gone could be neither seen nor deleted. Where no controller empties a namespace, tests finalize it with its
+ * content, as Kubernetes allows. */
 static void decide_body(struct world *w, const struct actor *a, struct doc *body,
                         struct decision *out)
 {
     bool last = a->object->deleted_s && list_empty_at(body, "spec.finalizers") &&
                 list_empty_at(body, "metadata.finalizers");
-    if (last && !admission_lacks_controllers(w->admission) &&
+    if (last && !admission_is_disabled(w->admission, ADMIT_ONLY_EMPTY_NAMESPACE) &&
         !world_namespace_empty(w, istr_get(actor_name(a)))) {
         refuse_not_empty(w, a, out);
         doc_unref(body);

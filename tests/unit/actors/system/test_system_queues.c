@@ -6,7 +6,7 @@ static void options_have_their_documented_defaults(void **state)
 {
     (void)state;
     BARE(s);
-    BARE(api_only, .leader_actors = LEADER_ACTORS_API_SERVER, .review_ms = 7);
+    BARE(api_only, .disabled_plugins = ADMIT_READY_NODE, .review_ms = 7);
     const struct system_options *o = system_get_options(s->system);
     assert_int_equal(o->batch_bytes, 1 << 20);
     assert_int_equal(o->batch_events, 2048);
@@ -16,8 +16,8 @@ static void options_have_their_documented_defaults(void **state)
     assert_int_equal(o->backlog_max, 262144);
     assert_int_equal(o->service_range_count, 1);
     assert_non_null(system_claim_users(s->system));
-    assert_false(admission_lacks_controllers(s->world->admission));
-    assert_true(admission_lacks_controllers(api_only->world->admission));
+    assert_false(admission_is_disabled(s->world->admission, ADMIT_READY_NODE));
+    assert_true(admission_is_disabled(api_only->world->admission, ADMIT_READY_NODE));
     assert_int_equal(system_get_options(api_only->system)->review_ms, 7);
     system_set_supported_level(s->system, LEVEL_FIRST);
     assert_int_equal(system_level(s->system), LEVEL_NEWEST);
