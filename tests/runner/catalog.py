@@ -113,7 +113,7 @@ def c_unit_jobs(build: str, with_root: bool = False) -> Iterator[Job]:
 
 def other_unit_jobs() -> Iterator[Job]:
     yield Job("unit/ui", ("npm", "--prefix", "ui", "test", "--silent"), needs=("setup/ui",), quick=True)
-    for folder in "differential", "faults", "kubelet", "runner", "style":
+    for folder in "differential", "faults", "kubelet", "runner", "style", "tools":
         for file in sorted((TOP / "tests" / folder).glob("test_*.py")):
             yield Job(f"unit/{folder}/{topic_of(file)}", (*PYTHON_TESTS, f"tests/{folder}", file.stem),
                       needs=("setup/packages",), quick=True)
