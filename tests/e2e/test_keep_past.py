@@ -102,7 +102,7 @@ class KeepPast(unittest.TestCase):
             eventually(lambda n=name: self.base(n) == self.base("m1") and self.log_bytes(n) < MIB)
         self.assertLess(base, last)
         # The directory is marked, so that versions without this log format refuse it.
-        self.assertEqual((c.dir / "m1/identity").read_bytes().partition(b"format")[2][0], 10)
+        self.assertEqual((c.dir / "m1/identity").read_bytes().partition(b"format")[2][0], 11)
 
         # What is gone is said to be.
         status, said = c.call("GET", f"/logship/at/{first}{MAPS}/settings", master=2)

@@ -122,6 +122,7 @@ static const struct {
     {.kind = &kind_service, .on = ON_CREATE | ON_UPDATE, .admit = admit_service_allocation},
     {.kind = &kind_resourceclaim, .on = ON_CREATE, .admit = admit_device_admin},
     {.kind = &kind_resourceclaimtemplate, .on = ON_CREATE, .admit = admit_device_admin},
+    {.kind = &kind_podcertificate, .on = ON_CREATE, .admit = admit_pod_certificate},
     {.kind = &kind_ipaddress, .on = ON_CREATE, .admit = admit_ip_address},
     {.kind = &kind_node, .on = ON_CREATE | ON_UPDATE, .admit = admit_node_ranges},
 };
@@ -179,11 +180,11 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
                                   .command = c,
                                   .body = doc_root(whole),
                                   .out = out};
-    bool good = true;
     doc_auto struct doc *old = on == ON_UPDATE ? doc_whole(a->object->body) : NULL;
     r.old = doc_root(old);
     if (on == ON_UPDATE && a->kind == kind_pod && update_resizes_pod(r.body, r.old))
         on |= ON_RESIZE;
+    bool good = admit_cluster_level(&r);
     for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
         if (*plugins[i].kind == a->kind && plugins[i].on & on && (c || plugins[i].on & MUTATES) &&
             !(plugins[i].bit & all->disabled_plugins))

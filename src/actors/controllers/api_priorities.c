@@ -33,6 +33,7 @@ static const struct {
     {.name = "resource.k8s.io", .priority = 16200},
     {.name = "flowcontrol.apiserver.k8s.io", .priority = 16100},
     {.name = "internal.apiserver.k8s.io", .priority = 16000},
+    {.name = "storagemigration.k8s.io", .priority = 15800},
     /* This matches the add-on that serves the group in other clusters. */
     {.name = "metrics.k8s.io", .priority = 100},
 };
@@ -55,6 +56,7 @@ static const struct {
     {.group = "scheduling.k8s.io", .version = "v1alpha1", .priority = 9},
     {.group = "discovery.k8s.io", .version = "v1beta1", .priority = 12},
     {.group = "resource.k8s.io", .version = "v1", .priority = 21},
+    {.group = "resource.k8s.io", .version = "v1beta2", .priority = 15},
     {.group = "flowcontrol.apiserver.k8s.io", .version = "v1", .priority = 21},
     {.group = "flowcontrol.apiserver.k8s.io", .version = "v1beta1", .priority = 12},
     {.group = "flowcontrol.apiserver.k8s.io", .version = "v1alpha1", .priority = 9},

@@ -10,7 +10,7 @@
 /* The annotation that records the edition of a role or binding. It exists from edition 3 on, and is set only on objects
  * that have had additions. */
 #define ROLE_EDITION_ANNOTATION "logship.io/defaults-edition"
-enum { ROLE_EDITION_FIRST = 1, ROLE_EDITION_LAST_UNMARKED = 2, ROLE_EDITION_CURRENT = 3 };
+enum { ROLE_EDITION_FIRST = 1, ROLE_EDITION_LAST_UNMARKED = 2, ROLE_EDITION_CURRENT = 4 };
 
 struct role_addition {
     unsigned edition; /* The first edition that has this addition. */

@@ -179,10 +179,12 @@ struct str authorize_node(struct request *r)
 const char *authorize_node_field(const struct kind *kind)
 {
     if (kind == kind_pv) return LOCAL_PATH_NODE;
-    return kind == kind_pod || kind == kind_resourceslice ? "spec.nodeName" : NULL;
+    return kind == kind_pod || kind == kind_resourceslice || kind == kind_podcertificate
+               ? "spec.nodeName"
+               : NULL;
 }
 
-/* Returns the node to which a field selector restricts pods, volumes or resource slices. */
+/* Returns the node to which a field selector restricts the objects of a kind that has such a field. */
 static struct str selected_node(const struct kind *kind, const struct field_selector *fields)
 {
     const char *field = authorize_node_field(kind);

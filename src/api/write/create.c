@@ -275,7 +275,7 @@ static void create_try(struct request *r)
     if (!create_document(r, &whole)) return;
     if (!escalation_check(r, (struct mp){0}, create_read(&whole)) ||
         !node_restriction_check(r, (struct mp){0}, create_read(&whole)) ||
-        !signer_check_new(r, create_read(&whole)))
+        !signer_check(r, (struct mp){0}, create_read(&whole)))
         return;
     if (c->has_version) {
         /* Kubernetes notices the version only when it stores the object, so a denial by admission comes first. */

@@ -30,8 +30,10 @@ bool comparable_omits_type(const char *resource)
         "ipaddresses.networking.k8s.io",
         "leases.coordination.k8s.io",
         "nodes",
+        "podcertificaterequests.*",
         "resourceslices.*",
         "servicecidrs.*",
+        "storageversionmigrations.*",
         "volumeattachments.*",
         "volumesnapshotcontents.*",
     };

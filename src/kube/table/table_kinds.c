@@ -297,6 +297,33 @@ static const struct cell cells_resourceslice[] = {
     CELL(AGE),
     CELL(END),
 };
+static const struct cell cells_taintrule[] = {
+    CELL(NAME),
+    AT(TEXT, "spec.taint.key"),
+    AT(TEXT, "spec.taint.value"),
+    AT(TEXT, "spec.taint.effect"),
+    AT(SINCE, "spec.taint.timeAdded"),
+    CELL(AGE),
+    CELL(END),
+};
+static const struct cell cells_trustbundle[] = {CELL(NAME), OR(TEXT, "spec.signerName", "<none>"),
+                                                CELL(END)};
+static const struct cell cells_podcertificate[] = {
+    CELL(NAME),
+    AT(TEXT, "spec.podName"),
+    AT(TEXT, "spec.serviceAccountName"),
+    AT(TEXT, "spec.nodeName"),
+    AT(TEXT, "spec.signerName"),
+    OR(CONDITION, "status.conditions", "Pending"),
+    OR(LABELS, "spec.unverifiedUserAnnotations", "<none>"),
+    CELL(END),
+};
+static const struct cell cells_migration[] = {
+    CELL(NAME),
+    AT(RESOURCE, "spec.resource"),
+    OR(CONDITION, "status.conditions", "Unknown"),
+    CELL(END),
+};
 static const struct cell cells_component[] = {CELL(NAME), CODE(cell_component), CELL(END)};
 static const struct cell cells_storageversion[] = {
     CELL(NAME),
@@ -313,6 +340,7 @@ static const struct {
     {.key = "apiservices.apiregistration.k8s.io", .cells = cells_apiservice},
     {.key = "certificatesigningrequests.certificates.k8s.io", .cells = cells_csr},
     {.key = "clusterrolebindings.rbac.authorization.k8s.io", .cells = cells_binding},
+    {.key = "clustertrustbundles.certificates.k8s.io", .cells = cells_trustbundle},
     {.key = "componentstatuses", .cells = cells_component},
     {.key = "configmaps", .cells = cells_configmap},
     {.key = "controllerrevisions.apps", .cells = cells_revision},
@@ -322,6 +350,7 @@ static const struct {
     {.key = "daemonsets.apps", .cells = cells_daemonset},
     {.key = "deployments.apps", .cells = cells_deployment},
     {.key = "deviceclasses.resource.k8s.io", .cells = cells_class},
+    {.key = "devicetaintrules.resource.k8s.io", .cells = cells_taintrule},
     {.key = "endpoints", .cells = cells_endpoints},
     {.key = "endpointslices.discovery.k8s.io", .cells = cells_slice},
     {.key = "events", .cells = cells_events},
@@ -341,6 +370,7 @@ static const struct {
     {.key = "nodes", .cells = cells_nodes},
     {.key = "persistentvolumeclaims", .cells = cells_claim},
     {.key = "persistentvolumes", .cells = cells_volume},
+    {.key = "podcertificaterequests.certificates.k8s.io", .cells = cells_podcertificate},
     {.key = "poddisruptionbudgets.policy", .cells = cells_pdb},
     {.key = "pods", .cells = cells_pods},
     {.key = "podsecuritypolicies.policy", .cells = cells_psp},
@@ -362,6 +392,7 @@ static const struct {
     {.key = "services", .cells = cells_services},
     {.key = "statefulsets.apps", .cells = cells_statefulset},
     {.key = "storageclasses.storage.k8s.io", .cells = cells_storageclass},
+    {.key = "storageversionmigrations.storagemigration.k8s.io", .cells = cells_migration},
     {.key = "storageversions.internal.apiserver.k8s.io", .cells = cells_storageversion},
     {.key = "validatingadmissionpolicies.admissionregistration.k8s.io", .cells = cells_validating},
     {.key = "validatingadmissionpolicybindings.admissionregistration.k8s.io",

@@ -2,6 +2,21 @@
 
 #include "proto/scalar/timefmt.h"
 
+static struct mp layout_last_true_condition(struct mp conditions)
+{
+    struct mp type = {0};
+    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "status"), "True")) type = mp_get(it.value, "type");
+    return type;
+}
+
+static void layout_put_resource(struct mp resource, struct buf *out)
+{
+    struct str group = mp_str(mp_get(resource, "group"));
+    table_put_text(out, mp_get(resource, "resource"));
+    if (group.n) buf_printf(out, ".%.*s", STR_ARGS(group));
+}
+
 /* Writes a cell in one of the formats that produce a string. */
 static void layout_cell_text(struct table_row *r, const struct cell *cell, struct mp v)
 {
@@ -25,6 +40,10 @@ static void layout_cell_text(struct table_row *r, const struct cell *cell, struc
         table_put_since(r, v, &text);
     else if (format == CELL_NAMES || format == CELL_IMAGES)
         table_join(&text, mp_get(v, "containers"), format == CELL_NAMES ? "name" : "image");
+    else if (format == CELL_CONDITION)
+        table_put_text(&text, layout_last_true_condition(v));
+    else if (format == CELL_RESOURCE)
+        layout_put_resource(v, &text);
     table_cell_buf(r, &text, cell->fallback ? cell->fallback : "");
 }
 

@@ -18,10 +18,12 @@ enum cell_format {
     CELL_ITEMS,      /* The strings in a list, separated by commas. */
     CELL_LABELS,
     CELL_SELECTOR,
-    CELL_SINCE,  /* The time that has passed since a timestamp. */
-    CELL_NAMES,  /* The names of the containers in a pod spec. */
-    CELL_IMAGES, /* The images of the containers in a pod spec. */
-    CELL_CODE,   /* One or more cells that the function `put` writes. */
+    CELL_SINCE,     /* The time that has passed since a timestamp. */
+    CELL_NAMES,     /* The names of the containers in a pod spec. */
+    CELL_IMAGES,    /* The images of the containers in a pod spec. */
+    CELL_CONDITION, /* The type of the last condition in a list that is true. */
+    CELL_RESOURCE,  /* A GroupResource, as in "deployments.apps". */
+    CELL_CODE,      /* One or more cells that the function `put` writes. */
 };
 
 typedef void cell_fn(struct table_row *r);

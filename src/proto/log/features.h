@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 10 };
+enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 11 };
 
 enum feature {
     FEATURE_NOMINATION,
@@ -39,6 +39,7 @@ enum feature {
     FEATURE_NETWORK_PROVIDERS,
     FEATURE_ERASED_DELTAS,
     FEATURE_KEPT_DELTAS,
+    FEATURE_API_1_37,
     FEATURE_COUNT
 };
 
@@ -100,6 +101,9 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     [FEATURE_ERASED_DELTAS] = {.level = 10},
     /* A base keyframe stores the changes that it retains as deltas (kept_deltas.h). */
     [FEATURE_KEPT_DELTAS] = {.level = 10},
+    /* The kinds and fields that Kubernetes 1.37 turned on take effect. An older master would fold the new kinds as
+     * custom resources, and an older leader would ignore them. */
+    [FEATURE_API_1_37] = {.level = 11},
 };
 
 static inline uint64_t feature_level(enum feature f)

@@ -3,4 +3,4 @@
 
 struct kind;
 extern const struct kind *kind_resourceclaim, *kind_resourceclaimtemplate, *kind_resourceslice,
-    *kind_deviceclass;
+    *kind_deviceclass, *kind_devicetaintrule;

@@ -18,10 +18,11 @@ const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicaset, *kin
     *kind_apiservice, *kind_ingress, *kind_ingressclass, *kind_role, *kind_clusterrole,
     *kind_binding, *kind_clusterbinding, *kind_flowschema, *kind_flowlevel, *kind_daemonset,
     *kind_deployment, *kind_statefulset, *kind_cronjob, *kind_controllerrevision, *kind_nodemetrics,
-    *kind_podmetrics, *kind_csr, *kind_networkpolicy;
+    *kind_podmetrics, *kind_csr, *kind_networkpolicy, *kind_trustbundle, *kind_podcertificate,
+    *kind_migration;
 const struct kind *kind_ipaddress, *kind_servicecidr;
 const struct kind *kind_resourceclaim, *kind_resourceclaimtemplate, *kind_resourceslice,
-    *kind_deviceclass;
+    *kind_deviceclass, *kind_devicetaintrule;
 
 unsigned kind_builtin_count(void)
 {
@@ -197,6 +198,10 @@ static void schema_init_once(void)
         {.slot = &kind_resourceclaimtemplate, .key = "resourceclaimtemplates.resource.k8s.io"},
         {.slot = &kind_resourceslice, .key = "resourceslices.resource.k8s.io"},
         {.slot = &kind_deviceclass, .key = "deviceclasses.resource.k8s.io"},
+        {.slot = &kind_devicetaintrule, .key = "devicetaintrules.resource.k8s.io"},
+        {.slot = &kind_trustbundle, .key = "clustertrustbundles.certificates.k8s.io"},
+        {.slot = &kind_podcertificate, .key = "podcertificaterequests.certificates.k8s.io"},
+        {.slot = &kind_migration, .key = "storageversionmigrations.storagemigration.k8s.io"},
         {.slot = &kind_flowschema, .key = "flowschemas.flowcontrol.apiserver.k8s.io"},
         {.slot = &kind_flowlevel,
          .key = "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io"},

@@ -240,6 +240,7 @@ extern const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicase
     *kind_component, *kind_apiservice, *kind_ingress, *kind_ingressclass, *kind_role,
     *kind_clusterrole, *kind_binding, *kind_clusterbinding, *kind_flowschema, *kind_flowlevel,
     *kind_daemonset, *kind_deployment, *kind_statefulset, *kind_cronjob, *kind_controllerrevision,
-    *kind_nodemetrics, *kind_podmetrics, *kind_csr, *kind_networkpolicy;
+    *kind_nodemetrics, *kind_podmetrics, *kind_csr, *kind_networkpolicy, *kind_trustbundle,
+    *kind_podcertificate, *kind_migration;
 /* Sets the kind_ pointers. Call it when the process starts; further calls do nothing. */
 void schema_init(void);

@@ -52,4 +52,5 @@ admission_fn admit_limits, admit_limits_check, admit_account, admit_priority, ad
     admit_tolerations, admit_runtime_class, admit_protection, admit_storage_class,
     admit_ingress_class, admit_resize, admit_seccomp, admit_apparmor, admit_supported,
     admit_service_allocation, admit_node_ranges, admit_pod_security, admit_resize_defaults,
-    admit_resize_on_node, admit_ip_address, admit_claim_count;
+    admit_resize_on_node, admit_ip_address, admit_claim_count, admit_cluster_level,
+    admit_pod_certificate;

@@ -18,6 +18,7 @@ static decide_fn *decide_fn_of(const struct kind *kind)
     if (kind == kind_job) return job_decide;
     if (kind == kind_resourceclaim) return resource_claim_decide;
     if (kind == kind_resourceslice) return resource_slice_decide;
+    if (kind == kind_devicetaintrule) return device_taint_rule_decide;
     if (kind->custom) return custom_decide;
     if (kind == kind_crd) return crd_decide;
     return object_decide;

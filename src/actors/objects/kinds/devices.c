@@ -1,4 +1,4 @@
-/* Decides commands for ResourceClaims and ResourceSlices. */
+/* Decides commands for ResourceClaims, ResourceSlices and DeviceTaintRules. */
 #include "actors/admission/plugins/device_admin.h"
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/object_fields.h"
@@ -59,4 +59,21 @@ void resource_slice_decide(struct world *w, const struct actor *a, const struct 
     complete.body = slice_with_taint_times(a->object, c->body, now_ms / 1000);
     object_decide(w, a, &complete, now_ms, out);
     doc_unref(complete.body);
+}
+
+/* Tolerations count from timeAdded, so it restarts when the effect changes, unless the client has changed it too. */
+void device_taint_rule_decide(struct world *w, const struct actor *a, const struct command *c,
+                              int64_t now_ms, struct decision *out)
+{
+    struct command complete = *c;
+    struct mp taint = doc_path(c->body, "spec.taint"), added = mp_get(taint, "timeAdded");
+    struct mp old = doc_path(a->object ? a->object->body : NULL, "spec.taint");
+    struct mp old_added = mp_get(old, "timeAdded");
+    bool keeps_effect = old_added.type == MP_STR && same_text_at(old, taint, "effect");
+    doc_auto struct doc *dated = NULL;
+    if (taint.type == MP_MAP && (added.type != MP_STR || mp_same(added, old_added)))
+        complete.body = dated =
+            edit_field(c->body, keeps_effect ? FIELD_VALUE("spec.taint.timeAdded", old_added)
+                                             : FIELD_TIME("spec.taint.timeAdded", now_ms / 1000));
+    object_decide(w, a, &complete, now_ms, out);
 }

@@ -63,6 +63,8 @@ static const struct {
     /* These are the same objects as those of networking.k8s.io. */
     {.key = "ingresses.extensions", .traits = IMPORT_NEVER},
     {.key = "certificatesigningrequests.certificates.k8s.io", .traits = IMPORT_NEVER},
+    {.key = "podcertificaterequests.certificates.k8s.io", .traits = IMPORT_NEVER},
+    {.key = "storageversionmigrations.storagemigration.k8s.io", .traits = IMPORT_NEVER},
     {.key = "csinodes.storage.k8s.io", .traits = IMPORT_NEVER},
     {.key = "csistoragecapacities.storage.k8s.io", .traits = IMPORT_NEVER},
     {.key = "volumeattachments.storage.k8s.io", .traits = IMPORT_NEVER},

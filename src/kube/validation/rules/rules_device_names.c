@@ -19,6 +19,12 @@ void check_device_driver(struct checker *c, const struct check_scope *at)
         check_driver_name(c, "driver", at->value);
 }
 
+check_fn check_taint_rule_driver;
+void check_taint_rule_driver(struct checker *c, const struct check_scope *at)
+{
+    if (at->value.type != MP_END) check_device_driver(c, at);
+}
+
 /* A pool name consists of DNS subdomains separated by slashes. */
 const char *name_check_device_pool(struct str s)
 {

@@ -15,6 +15,10 @@ void check_requirements(struct checker *c, struct mp list, bool of_nodes);
 name_fn name_check_device_pool, name_check_device_attribute, name_check_extended_resource,
     name_check_interface_address;
 
+/* A podCertificate volume and its PodCertificateRequest share these rules (rules_pod_certificate.c). */
+int64_t pod_certificate_longest_s(struct str signer);
+void check_signer_annotations(struct checker *c, const char *sub, struct mp annotations);
+
 /* Checks clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy in the spec of a Service (rules_service_addresses.c). */
 void check_service_addresses(struct checker *c, const struct check_scope *at);
 

@@ -94,11 +94,10 @@ void check_trust_bundle(struct checker *c, const struct check_scope *at)
 check_fn check_pod_certificate;
 void check_pod_certificate(struct checker *c, const struct check_scope *at)
 {
-    enum { SHORTEST_S = 3600, LONGEST_S = 91 * 24 * 3600, LONGEST_KUBERNETES_S = 24 * 3600 };
+    enum { SHORTEST_S = 3600 };
     static const char *const files[] = {"credentialBundlePath", "keyPath", "certificateChainPath"};
     struct mp seconds = check_get(at, "maxExpirationSeconds");
-    bool own = str_starts(mp_str(check_get(at, "signerName")), "kubernetes.io/");
-    int longest = own ? LONGEST_KUBERNETES_S : LONGEST_S;
+    int longest = (int)pod_certificate_longest_s(mp_str(check_get(at, "signerName")));
     unsigned given = 0;
     if (mp_i64(seconds, SHORTEST_S) < SHORTEST_S)
         check_invalid(c, "maxExpirationSeconds", seconds,
@@ -111,6 +110,7 @@ void check_pod_certificate(struct checker *c, const struct check_scope *at)
         if (wrong) check_invalid(c, files[i], path, wrong);
         given += !check_empty(path);
     }
+    check_signer_annotations(c, "userAnnotations", check_get(at, "userAnnotations"));
     if (!given)
         check_required(c, "",
                        "specify at least one of credentialBundlePath, keyPath, and "
