@@ -1,10 +1,12 @@
 """Volumes in real containers. Needs root."""
+import base64
 import json
 import os
 import shutil
 import subprocess
 import unittest
 
+import pod_signer
 from cluster import HERE, Cluster, eventually
 from doc_examples import manifests
 
@@ -74,6 +76,32 @@ class PodVolumes(unittest.TestCase):
             "touch: /conf/x: Read-only file system", "nested"])
         self.k("patch", "configmap", "conf", "-p", json.dumps({"data": {"key": "new"}}))
         self.assertEqual(self.lines("files", 11)[8:], ["new", "", "old"])  # a subPath keeps what it had
+
+    def test_a_pod_gets_its_certificate_and_trust_bundles(self):
+        signer = pod_signer.PodSigner(self.cluster.dir)
+        self.cluster.create(signer.bundle(), None)
+        sources = [{"podCertificate": {"signerName": pod_signer.NAME, "keyType": "ECDSAP256", "keyPath": "key",
+                                       "certificateChainPath": "chain", "maxExpirationSeconds": 90000}},
+                   {"clusterTrustBundle": {"name": "example.com:pods:live", "path": "ca"}},
+                   {"clusterTrustBundle": {"signerName": "kubernetes.io/kube-apiserver-serving", "labelSelector": {},
+                                           "path": "api"}}]
+        script = ("cd /identity; cmp api /var/run/secrets/kubernetes.io/serviceaccount/ca.crt; "
+                  "for file in key chain ca; do base64 -w0 $file; echo; done; sleep 1000")
+        self.apply(pod("signed", script, [mount("identity", "/identity")],
+                       [{"name": "identity", "projected": {"sources": sources}}]))
+        requests = f"{pod_signer.API}/namespaces/default/podcertificaterequests"
+        request, = eventually(lambda: self.cluster.get(f"{requests}?fieldSelector=spec.podName=signed")["items"])
+        status, answer = self.cluster.call("PUT", f"{requests}/{request['metadata']['name']}/status",
+                                           {**request, "status": signer.issued_status(request)})
+        self.assertEqual(status, 200, answer)
+        key, chain, authority = map(base64.b64decode, self.lines("signed", 3))
+        self.assertEqual((chain.decode(), authority),
+                         (answer["status"]["certificateChain"], signer.certificate.read_bytes()))
+        self.assertEqual(pod_signer.openssl("pkey", "-pubout", given=key),
+                         pod_signer.openssl("x509", "-noout", "-pubkey", given=chain))
+        self.assertRegex(self.k("get", "podcertificaterequests"), r"req-\w+ +signed +default +\S+ +\S+/pods +Issued")
+        self.k("delete", "pod", "signed")
+        eventually(lambda: self.cluster.get(requests)["items"], equals=[])
 
     def test_data_outlives_pods_until_the_claim_goes(self):
         self.apply({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": {

@@ -1,6 +1,8 @@
 #include "node/api/api_calls.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
+#include "node/api/api_cache.h"
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
 #include "proto/scalar/names.h"
@@ -34,6 +36,19 @@ int api_write(struct node_api *api, const char *method, const char *path, struct
 int api_get(struct node_api *api, const char *path, struct buf *answer, struct error *err)
 {
     return api_write(api, "GET", path, (struct str){0}, answer, err);
+}
+
+int api_get_shared(struct node_api *api, const char *path, bool is_fresh, struct buf *answer,
+                   struct error *err)
+{
+    struct api_cached got = {.asked_ms = clock_now_ms()};
+    if (!api) return api_get(api, path, answer, err);
+    if (is_fresh || !api_cache_find(node_api_cache(api), path, got.asked_ms, &got, answer)) {
+        got.rc = api_get(api, path, answer, &got.err);
+        api_cache_keep(node_api_cache(api), path, &got, buf_str(answer));
+    }
+    if (got.rc && err) *err = got.err;
+    return got.rc;
 }
 
 static void put_token_request(const struct api_token_request *token_request, struct buf *b)

@@ -9,6 +9,10 @@
 #include "proto/codec/mp.h"
 
 int api_get(struct node_api *api, const char *path, struct buf *answer, struct error *err);
+/* Works like api_get, but shares the outcome with the node's other callers (api_cache.h). Unless `is_fresh` is set, it
+ * may be that of an earlier call. */
+int api_get_shared(struct node_api *api, const char *path, bool is_fresh, struct buf *answer,
+                   struct error *err);
 /* Sends a POST, PUT or DELETE request, or a PATCH with a merge patch. `body` is msgpack, or empty. */
 int api_write(struct node_api *api, const char *method, const char *path, struct str body,
               struct buf *answer, struct error *err);

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "net/http_client/http_client.h"
+#include "node/api/api_cache.h"
 #include "node/host/counters.h"
 #include "proto/codec/json.h"
 
@@ -11,6 +12,7 @@
 
 struct node_api {
     struct tls_config *tls;
+    struct api_cache *cache;
     pthread_mutex_t lock; /* Protects all following fields. */
     /* The masters' API addresses as a msgpack array. It is empty until the node has been granted access. */
     struct buf addresses;
@@ -29,6 +31,7 @@ struct node_api *node_api_new(struct tls_config *tls)
 {
     struct node_api *api = mem_new(struct node_api);
     api->tls = tls;
+    api->cache = api_cache_new();
     pthread_mutex_init(&api->lock, NULL);
     return api;
 }
@@ -37,6 +40,7 @@ void node_api_free(struct node_api *api)
 {
     if (!api) return;
     pthread_mutex_destroy(&api->lock);
+    api_cache_free(api->cache);
     buf_free(&api->addresses);
     buf_free(&api->headers);
     buf_free(&api->signer);
@@ -113,6 +117,11 @@ bool node_api_access(struct node_api *api, unsigned turn, struct buf *address, s
 struct tls_config *node_api_tls(struct node_api *api)
 {
     return api->tls;
+}
+
+struct api_cache *node_api_cache(struct node_api *api)
+{
+    return api->cache;
 }
 
 static void put_content_type(const char *method, struct buf *headers)

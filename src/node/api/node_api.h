@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 
+struct api_cache;
 struct node_api;
 struct tls_config;
 
@@ -41,3 +42,4 @@ int node_api_call(struct node_api *api, const char *method, const char *path, st
  * the masters have not granted the node access yet. */
 bool node_api_access(struct node_api *api, unsigned turn, struct buf *address, struct buf *headers);
 struct tls_config *node_api_tls(struct node_api *api);
+struct api_cache *node_api_cache(struct node_api *api);

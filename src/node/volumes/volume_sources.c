@@ -1,14 +1,17 @@
 /* Collects the file contents of configMap, secret, downwardAPI and projected volumes. */
+#include "base/clock.h"
+#include "base/mem.h"
+#include "node/api/api_cache.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/node/node_message.h"
 
-enum { MODE_DEFAULT = 0644, MODE_TOKEN = 0600 };
+enum { MODE_DEFAULT = 0644, MODE_CREDENTIAL = 0600, RETRY_S = 60 };
 
 struct collection {
     const struct volumes *v;
     const struct volume *volume;
     struct volume_files *files;
-    int64_t *next_s;
+    struct volume_pass *pass;
 };
 
 /* A ConfigMap or Secret whose keys become files. */
@@ -133,18 +136,78 @@ static int add_downward(const struct collection *c, struct mp source, mode_t mod
     return rc;
 }
 
+static void pass_again_at(struct volume_pass *pass, int64_t due_s)
+{
+    if (!pass->next_s || due_s < pass->next_s) pass->next_s = due_s;
+}
+
+/* Adds a file that belongs to the pod's user. Returns NULL if the path is not allowed. */
+static struct buf *add_credential(const struct collection *c, struct mp path, mode_t mode,
+                                  struct error *err)
+{
+    struct mp pod = c->v->pod->body;
+    struct volume_file *file = volume_files_add(c->files, mp_str(path), err);
+    if (!file) return NULL;
+    file->user = pod_common_user(pod);
+    file->mode = file->user != NOBODY || pod_fs_group(pod) != NOBODY ? MODE_CREDENTIAL : mode;
+    return &file->bytes;
+}
+
 static int add_token(const struct collection *c, struct mp source, unsigned index, mode_t mode,
                      struct error *err)
 {
-    struct mp pod = c->v->pod->body;
-    struct volume_file *file = volume_files_add(c->files, mp_str(mp_get(source, "path")), err);
-    if (!file) return E_INVALID;
-    file->user = pod_common_user(pod);
-    file->mode = file->user != NOBODY || pod_fs_group(pod) != NOBODY ? MODE_TOKEN : mode;
+    struct buf *bytes = add_credential(c, mp_get(source, "path"), mode, err);
     int64_t renew_s = 0;
-    int rc = volume_token(c->v, c->volume->name, index, source, &file->bytes, &renew_s, err);
-    if (rc == 0 && (!*c->next_s || renew_s < *c->next_s)) *c->next_s = renew_s;
+    int rc = bytes ? volume_token(c->v, c->volume->name, index, source, bytes, &renew_s, err)
+                   : E_INVALID;
+    if (rc == 0) pass_again_at(c->pass, renew_s);
     return rc;
+}
+
+static int add_trust_bundle(const struct collection *c, struct mp source, mode_t mode,
+                            struct error *err)
+{
+    struct buf *bytes = add_credential(c, mp_get(source, "path"), mode, err);
+    int rc = bytes ? volume_trust_bundle(c->v, source, c->pass->is_setup, bytes, err) : E_INVALID;
+    if (rc == 0) pass_again_at(c->pass, clock_wall_s() + API_CACHE_MS / 1000);
+    return rc;
+}
+
+static int add_certificate(const struct collection *c, struct mp source, unsigned index,
+                           mode_t mode, struct error *err)
+{
+    static const struct {
+        const char *path;
+        bool has_key, has_chain;
+    } files[] = {{.path = "credentialBundlePath", .has_key = true, .has_chain = true},
+                 {.path = "keyPath", .has_key = true},
+                 {.path = "certificateChainPath", .has_chain = true}};
+    struct volume_certificate got = {0};
+    int rc = volume_certificate(c->v, c->volume->name, index, source, &got, err);
+    if (rc == 0) pass_again_at(c->pass, got.due_s);
+    if (got.warning.code) c->pass->warning = got.warning;
+    for (size_t i = 0; rc == 0 && i < COUNT_OF(files); i++) {
+        struct mp path = mp_get(source, files[i].path);
+        if (!mp_str(path).n) continue;
+        struct buf *bytes = add_credential(c, path, mode, err);
+        if (!bytes) rc = E_INVALID;
+        if (bytes && files[i].has_key) buf_append(bytes, got.key.data, got.key.len);
+        if (bytes && files[i].has_chain) buf_append(bytes, got.chain.data, got.chain.len);
+    }
+    buf_free(&got.key);
+    buf_free(&got.chain);
+    return rc;
+}
+
+/* No change of the pod announces that such a source has become due, so a failed pass must schedule the next one. */
+static bool has_timed_source(struct mp sources)
+{
+    for (struct mp_iter it = mp_items(sources); mp_iter_next(&it);)
+        if (mp_get(it.value, "serviceAccountToken").type == MP_MAP ||
+            mp_get(it.value, "clusterTrustBundle").type == MP_MAP ||
+            mp_get(it.value, "podCertificate").type == MP_MAP)
+            return true;
+    return false;
 }
 
 static int add_projected(const struct collection *c, mode_t mode, struct error *err)
@@ -162,6 +225,10 @@ static int add_projected(const struct collection *c, mode_t mode, struct error *
             rc = add_downward(c, s, mode, err);
         } else if ((s = mp_get(it.value, "serviceAccountToken")).type == MP_MAP) {
             rc = add_token(c, s, index, mode, err);
+        } else if ((s = mp_get(it.value, "clusterTrustBundle")).type == MP_MAP) {
+            rc = add_trust_bundle(c, s, mode, err);
+        } else if ((s = mp_get(it.value, "podCertificate")).type == MP_MAP) {
+            rc = add_certificate(c, s, index, mode, err);
         } else {
             struct mp_iter types = mp_items(it.value);
             struct str type = mp_iter_next(&types) ? types.key : STR("an empty source");
@@ -169,13 +236,15 @@ static int add_projected(const struct collection *c, mode_t mode, struct error *
                            "this node does not support %.*s in projected volumes", STR_ARGS(type));
         }
     }
+    if (rc && has_timed_source(mp_get(c->volume->source, "sources")))
+        pass_again_at(c->pass, clock_wall_s() + RETRY_S);
     return rc;
 }
 
 int volume_collect(const struct volumes *v, const struct volume *vol, struct volume_files *out,
-                   int64_t *next_s, struct error *err)
+                   struct volume_pass *pass, struct error *err)
 {
-    struct collection c = {v, vol, out, next_s};
+    struct collection c = {v, vol, out, pass};
     mode_t mode = mode_of(mp_get(vol->source, "defaultMode"), MODE_DEFAULT);
     if (str_is(vol->type, "configMap")) return add_config_map(&c, vol->source, mode, err);
     if (str_is(vol->type, "secret")) return add_secret(&c, vol->source, "secretName", mode, err);

@@ -82,12 +82,12 @@ char *volume_host_path(const struct volumes *v, const struct volume *vol)
 
 /* --- creating --- */
 
-static int make_files(const struct volumes *v, const struct volume *vol, int64_t *next_s,
+static int make_files(const struct volumes *v, const struct volume *vol, struct volume_pass *pass,
                       struct error *err)
 {
     mem_auto char *dir = volume_host_path(v, vol);
     struct volume_files files = {0};
-    int rc = volume_collect(v, vol, &files, next_s, err);
+    int rc = volume_collect(v, vol, &files, pass, err);
     if (rc == 0) rc = path_make_dir(dir, 0755, err);
     if (rc == 0) rc = volume_files_write(&files, dir, pod_fs_group(v->pod->body), err);
     volume_files_free(&files);
@@ -97,11 +97,11 @@ static int make_files(const struct volumes *v, const struct volume *vol, int64_t
 static int make_one(const struct volumes *v, const struct volume *vol, struct error *err)
 {
     struct str type = vol->type;
-    int64_t next_s = 0;
+    struct volume_pass pass = {.is_setup = true};
     if (name_check_dns_label(vol->name)) return error_set(err, E_INVALID, "invalid volume name");
     if (str_is(type, "emptyDir")) return volume_make_empty(v, vol, err);
     if (str_is(type, "hostPath")) return volume_check_host_path(vol->source, err);
-    if (volume_has_files(vol)) return make_files(v, vol, &next_s, err);
+    if (volume_has_files(vol)) return make_files(v, vol, &pass, err);
     if (volume_is_claim(vol)) return volume_make_claim(v, vol, err);
     if (str_is(type, "image")) return 0; /* The runtime mounts it when a container starts. */
     if (str_is(type, "csi")) return volume_make_csi(v, vol, (struct mp){0}, err);
@@ -151,18 +151,20 @@ static bool awaits_masters(const struct volumes *v, const struct volume *vol)
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err)
 {
     int result = 0;
-    *next_s = 0;
+    struct volume_pass pass = {0};
     for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
         struct volume vol = volume_read(it.value);
         struct error own = {0};
         if (!volume_has_files(&vol) || name_check_dns_label(vol.name) || awaits_masters(v, &vol))
             continue;
-        int rc = make_files(v, &vol, next_s, &own);
+        int rc = make_files(v, &vol, &pass, &own);
+        if (rc == 0 && pass.warning.code) own = pass.warning, rc = own.code;
         if (rc == 0 || result < 0) continue;
         /* The remaining volumes are still updated. */
         result = set_up_failed(&own, rc, vol.name);
         if (err) *err = own;
     }
+    *next_s = pass.next_s;
     return result;
 }
 

@@ -34,8 +34,8 @@ struct volumes {
 /* Creates all of the pod's volumes that do not exist yet, so it can be called again after a failure. The error is
  * worded like the kubelet's: `MountVolume.SetUp failed for volume "x" : ...`. */
 int volumes_make(const struct volumes *v, struct error *err);
-/* Writes changes of ConfigMaps, Secrets, annotations and labels to the volumes, and renews tokens. *next_s is set to
- * the Unix time of the next renewal, or to 0 if there is none. */
+/* Writes changes of ConfigMaps, Secrets, annotations and labels to the volumes, and renews tokens, trust bundles and
+ * certificates. *next_s is set to the Unix time of the next renewal, or to 0 if there is none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
 /* Unmounts and removes the pod's volumes. The data of persistent volumes is kept, and CSI drivers unmount their volumes
  * in the background. It uses only `disk`, `memory`, `kubelet`, `csi` and the pod's UID. */

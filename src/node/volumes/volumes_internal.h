@@ -6,6 +6,7 @@
  *   subpaths/CONTAINER/INDEX  the bind mounts of subPaths
  *   claims/NAME               the type and name of a claim's PersistentVolume (volume_publish.c)
  *   tokens/NAME.INDEX         cached tokens with their renewal and expiration times
+ *   certificates/NAME.INDEX   the key and certificate of a podCertificate source (volume_certificate.c)
  *
  * Pods can write only inside the volumes, not to these directories. */
 #pragma once
@@ -72,9 +73,30 @@ int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp
                     struct error *err);
 int volume_make_nfs(const struct volumes *v, struct str name, struct mp source, struct mp options,
                     bool readonly, struct error *err);
-/* Collects the files that a configMap, secret, downwardAPI or projected volume should contain. It lowers *next_s to the
- * earliest renewal time of the volume's tokens; 0 means that no renewal is scheduled. */
+
+/* --- volumes with files --- */
+
+#define CERTIFICATES_API "/apis/certificates.k8s.io/v1"
+
+/* One pass over the pod's volumes. */
+struct volume_pass {
+    bool is_setup;        /* The pod has not started, so it must not get anything from a cache. */
+    int64_t next_s;       /* The earliest time at which some volume needs another pass, or 0. */
+    struct error warning; /* A problem that did not prevent the files from being written. */
+};
+/* Collects the files that a configMap, secret, downwardAPI or projected volume should contain. */
 int volume_collect(const struct volumes *v, const struct volume *vol, struct volume_files *out,
-                   int64_t *next_s, struct error *err);
+                   struct volume_pass *pass, struct error *err);
 int volume_token(const struct volumes *v, struct str volume, unsigned index, struct mp source,
                  struct buf *token, int64_t *renew_s, struct error *err);
+MUST_CHECK int volume_trust_bundle(const struct volumes *v, struct mp source, bool is_fresh,
+                                   struct buf *out, struct error *err);
+
+struct volume_certificate {
+    struct buf key, chain; /* Both are in PEM format, and the caller frees them. */
+    int64_t due_s;         /* When to ask again. */
+    struct error warning;  /* It is set if the certificate should have been replaced by now. */
+};
+MUST_CHECK int volume_certificate(const struct volumes *v, struct str volume, unsigned index,
+                                  struct mp source, struct volume_certificate *out,
+                                  struct error *err);

@@ -7,6 +7,9 @@
 enum { ANY_HANDLER_SHIFT = 16 };
 
 static const struct node_feature_row node_feature_rows[] = {
+    {.name = "ClusterTrustBundleProjection",
+     .field = "clusterTrustBundle",
+     .masters = FEATURE_API_1_37},
     {.name = "ContainerRestartRules",
      .field = "a container's restartPolicy or restartPolicyRules",
      .masters = FEATURE_NODE_FEATURES},
@@ -19,6 +22,7 @@ static const struct node_feature_row node_feature_rows[] = {
     /* No spec needs these two. Admission checks them when a pod is resized. */
     {.name = FEATURE_RESIZE_POD_LEVEL, .field = "resizing"},
     {.name = FEATURE_RESIZE_INIT_CONTAINERS, .field = "resizing"},
+    {.name = "PodCertificateRequest", .field = "podCertificate", .masters = FEATURE_API_1_37},
     {.name = "RecursiveReadOnlyMounts",
      .field = "recursiveReadOnly: Enabled",
      .needs = "Linux 5.12, and containerd 2.0 or CRI-O 1.30",
@@ -98,11 +102,16 @@ static uint32_t container_needs(struct mp container, struct mp spec, bool is_ini
     return set;
 }
 
-static bool volumes_use_huge_pages(struct mp volumes)
+static uint32_t volume_needs(struct mp volume)
 {
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);)
-        if (str_starts(mp_str(mp_path(it.value, "emptyDir.medium")), "HugePages")) return true;
-    return false;
+    uint32_t set = 0;
+    if (str_starts(mp_str(mp_path(volume, "emptyDir.medium")), "HugePages"))
+        set |= NODE_HUGE_PAGE_VOLUMES;
+    for (struct mp_iter it = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&it);) {
+        if (mp_get(it.value, "clusterTrustBundle").type == MP_MAP) set |= NODE_TRUST_BUNDLES;
+        if (mp_get(it.value, "podCertificate").type == MP_MAP) set |= NODE_POD_CERTIFICATES;
+    }
+    return set;
 }
 
 uint32_t node_features_needed(struct mp spec)
@@ -114,7 +123,8 @@ uint32_t node_features_needed(struct mp spec)
             for (struct mp_iter one = mp_items(it.value); mp_iter_next(&one);)
                 set |= container_needs(one.value, spec, is_init);
         } else if (str_is(it.key, "volumes")) {
-            if (volumes_use_huge_pages(it.value)) set |= NODE_HUGE_PAGE_VOLUMES;
+            for (struct mp_iter one = mp_items(it.value); mp_iter_next(&one);)
+                set |= volume_needs(one.value);
         } else if (str_is(it.key, "securityContext")) {
             if (mp_is(mp_get(it.value, "supplementalGroupsPolicy"), "Strict"))
                 set |= NODE_STRICT_GROUPS;

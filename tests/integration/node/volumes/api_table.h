@@ -2,11 +2,14 @@
  * the node's real client. */
 #pragma once
 
+#include "node/api/api_cache.h"
 #include "node/api/node_api.h"
 #include "node/volumes/volumes_fixture.h"
 
+#include <fnmatch.h>
+
 struct answer {
-    const char *request; /* "GET /path" */
+    const char *request; /* "GET /path", as a pattern */
     int status;          /* or E_* */
     const char *json;
 };
@@ -21,6 +24,14 @@ bool node_api_token_is_outdated(struct node_api *api, struct str token)
     return false;
 }
 
+static struct api_cache *cache;
+
+struct api_cache *node_api_cache(struct node_api *api)
+{
+    (void)api;
+    return cache;
+}
+
 int node_api_call(struct node_api *api, const char *method, const char *path, struct str json_body,
                   unsigned timeout_ms, struct buf *answer, struct error *err)
 {
@@ -30,7 +41,7 @@ int node_api_call(struct node_api *api, const char *method, const char *path, st
                json_body.n ? json_body.p : "");
     mem_auto char *request = mem_printf("%s %s", method, path);
     for (const struct answer *a = answers; a->request; a++) {
-        if (strcmp(a->request, request)) continue;
+        if (fnmatch(a->request, request, 0)) continue;
         if (a->status < 0) return error_set(err, a->status, "no master answers");
         struct buf buf_auto b = BUF_INIT;
         fixture_json(&b, a->json);
@@ -46,12 +57,14 @@ static inline void api_open(struct fixture *s, const char *body, const struct an
     fixture_open(s, body, "[]");
     s->v.api = (struct node_api *)s; /* only compared with NULL */
     answers = table;
+    cache = api_cache_new();
     buf_clear(&calls);
 }
 
 static inline void api_close(struct fixture *s)
 {
     fixture_close(s);
+    api_cache_free(cache);
     buf_free(&calls);
 }
 

@@ -37,8 +37,6 @@ static void each_refusal_names_the_field(void **state)
         {POD_V("'gitRepo':{'repository':'a'}"), "spec.volumes[0].gitRepo|"},
         {POD_V("'flocker':{'datasetName':'a'}"), "spec.volumes[0].flocker|"},
         {POD_V("'emptyDir':{'medium':'Tape'}"), "spec.volumes[0].emptyDir.medium|"},
-        {POD_V("'projected':{'sources':[{'podCertificate':{'keyPath':'a'}}]}"),
-         "spec.volumes[0].projected.sources[0].podCertificate|"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         assert_support("pods", rows[i].pod, rows[i].want);
