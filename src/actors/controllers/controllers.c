@@ -84,6 +84,8 @@ static const struct controller *const all_controllers[] = {
     &multicluster_controller,
     &device_taints_controller,
     &pod_gc_controller,
+    &serving_trust_bundle_controller,
+    &pod_certificate_cleaner,
 };
 /* The controllers whose work kube-apiserver does itself, except for their duties. */
 static const struct controller *const api_server_controllers[] = {

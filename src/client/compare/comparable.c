@@ -51,6 +51,7 @@ static const struct {
     {.resource = "replicasets.apps", .is_controlled = true},
     {.resource = "jobs.batch", .is_controlled = true},
     {.resource = "configmaps", .name = "kube-root-ca.crt"},
+    {.resource = "clustertrustbundles.*", .name = "kubernetes.io:kube-apiserver-serving:*"},
     {.resource = "configmaps", .name = "extension-apiserver-authentication"},
     {.resource = "configmaps", .name = "cluster-info"},
     {.resource = "configmaps", .label = "owner", .value = "helm"},

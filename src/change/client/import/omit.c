@@ -35,12 +35,14 @@ bool import_is_released(const struct import_plan *p, struct mp object)
 
 bool import_is_built_in(const struct import_item *i)
 {
-    /* A NULL type or namespace matches all, and a name matches as a prefix if it ends with a dash. */
+    /* A NULL type or namespace matches all, and a name matches as a prefix if it ends with a dash or a colon. */
     static const struct {
         const char *type, *ns, *name;
     } objects[] = {
         {.type = "configmaps", .name = "kube-root-ca.crt"},
         {.type = "configmaps", .ns = "kube-system", .name = "extension-apiserver-authentication"},
+        {.type = "clustertrustbundles.certificates.k8s.io",
+         .name = "kubernetes.io:kube-apiserver-serving:"},
         {.type = "priorityclasses.scheduling.k8s.io", .name = "system-"},
         {.type = "namespaces", .name = "kube-system"},
         {.type = "namespaces", .name = "kube-public"},
@@ -53,8 +55,8 @@ bool import_is_built_in(const struct import_item *i)
     for (size_t k = 0; k < COUNT_OF(objects); k++) {
         const char *name = objects[k].name;
         if (import_is(i, objects[k].type) && (!objects[k].ns || !strcmp(objects[k].ns, i->ns)) &&
-            (str_ends(str_of(name), "-") ? str_starts(str_of(i->name), name)
-                                         : !strcmp(name, i->name)))
+            (strchr("-:", name[strlen(name) - 1]) ? str_starts(str_of(i->name), name)
+                                                  : !strcmp(name, i->name)))
             return true;
     }
     if (import_is(i, TYPE_API_SERVICES)) return mp_path(i->source, "spec.service").type != MP_MAP;
