@@ -200,6 +200,28 @@ class Conversion(ClusterTest):
         with refused.exception as got:
             self.assertIn(b"conversion webhooks are not called in a replay", got.read())
 
+    def test_a_migration_frees_the_old_storage_version(self):
+        def conditions():
+            return {each["type"]: each for each in self.cluster.get(migration)["status"]["conditions"]}
+        self.define()
+        made = self.old("s")
+        self.change(self.path("v1", "/s/status"), {"status": {"up": 1}})
+        self.change(self.definition, {"spec": {"versions": versions("v2")}})
+        self.server.answers["convert"] = lambda _: {"result": {"status": "Failure", "message": "not yet"}}
+        self.cluster.create({"apiVersion": "storagemigration.k8s.io/v1", "kind": "StorageVersionMigration",
+                             "metadata": {"name": "sites"},
+                             "spec": {"resource": {"group": GROUP, "resource": self.plural}}}, None)
+        migration = "/apis/storagemigration.k8s.io/v1/storageversionmigrations/sites"
+        eventually(lambda: "not yet" in conditions()["Running"]["message"])
+        self.assertEqual(self.cluster.get(self.definition)["status"]["storedVersions"], ["v1", "v2"])
+        self.server.answers["convert"] = convert
+        eventually(lambda: conditions()["Succeeded"]["status"], equals="True")
+        self.change(self.definition, {"spec": {"versions": versions("v2")[1:],
+                                               "conversion": {"strategy": "None", "webhook": None}}})
+        site = self.cluster.get(self.path("v2", "/s"))
+        self.assertEqual((site["spec"], site["status"], site["metadata"]["generation"]),
+                         ({"host": "a", "port": "80", "replicas": 1}, {"ready": 1}, made["metadata"]["generation"]))
+
     def test_preflight_names_webhooks_that_have_no_server(self):
         def preflight():
             return self.cluster.logship("preflight", "--kubeconfig", self.cluster.kubeconfig, check=False)

@@ -86,6 +86,7 @@ static const struct controller *const all_controllers[] = {
     &pod_gc_controller,
     &serving_trust_bundle_controller,
     &pod_certificate_cleaner,
+    &storage_migration_controller,
 };
 /* The controllers whose work kube-apiserver does itself, except for their duties. */
 static const struct controller *const api_server_controllers[] = {

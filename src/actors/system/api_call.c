@@ -47,11 +47,20 @@ void api_call_start(struct system *s, struct api_call *c, void (*done)(struct ap
     caller->call(caller, c);
 }
 
+void rewrite_request_clear(struct rewrite_request *r)
+{
+    for (size_t i = 0; i < r->count; i++) object_unref(r->objects[i]);
+    mem_free(r->objects);
+    object_unref(r->crd);
+    *r = (struct rewrite_request){0};
+}
+
 void api_call_end(struct api_call *c)
 {
     if (c->done) c->done(c);
     for (int i = 0; i < API_CALL_PARAMS; i++) buf_free(&c->params[i].value);
     object_unref(c->service);
+    rewrite_request_clear(&c->rewrite);
     object_unref(c->peer.member);
     object_unref(c->peer.secret);
     doc_unref(c->peer.known);

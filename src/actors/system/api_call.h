@@ -1,6 +1,6 @@
-/* HTTP calls that controllers make to aggregated API servers, kubelets and other clusters. The core thread does no I/O,
- * so it hands each call to another thread and receives the response like any other input. The log records only what the
- * controller does with the response. */
+/* HTTP calls that controllers make to aggregated API servers, kubelets, conversion webhooks and other clusters. The core
+ * thread does no I/O, so it hands each call to another thread and receives the response like any other input. The log
+ * records only what the controller does with the response. */
 #pragma once
 
 #include "actors/system/system.h"
@@ -17,12 +17,22 @@ struct peer_request {
     size_t received;       /* The size of the response, which the call fills in. */
 };
 
+/* A request to bring stored objects up to date for a StorageVersionMigration. The call owns the references. */
+struct rewrite_request {
+    struct object *crd; /* The CRD of the objects, or NULL if they are Secrets. */
+    /* It is NULL for any other call. Afterwards it has the new form of only those objects that need one. */
+    struct object **objects;
+    size_t count;
+};
+void rewrite_request_clear(struct rewrite_request *r);
+
 enum { API_CALL_PARAMS = 2 };
 struct api_call {
     struct object *service; /* A reference to the APIService to call. */
     /* The host:port of a kubelet to call instead of a service. `path` is then the whole request target. */
     char *kubelet;
     struct peer_request peer;
+    struct rewrite_request rewrite;
     const char *method;
     char *path; /* The request path, without percent-encoding. */
     struct {

@@ -139,6 +139,8 @@ static void call_begin(struct inbox_task *task)
     struct review_thread *t = c->caller;
     if (c->kubelet)
         kubelet_call(&t->loop, t->options.node_tls, c, call_done);
+    else if (c->rewrite.objects)
+        webhooks_rewrite(t->webhooks, c, call_done);
     else if (c->peer.member)
         peer_call(&t->peers, c, call_done);
     else

@@ -94,6 +94,7 @@ extern const struct controller serviceaccount_controller;
 extern const struct controller serviceaccount_token_controller;
 extern const struct controller serving_trust_bundle_controller;
 extern const struct controller statefulset_controller;
+extern const struct controller storage_migration_controller;
 extern const struct controller ttl_controller;
 extern const struct controller volume_binder_controller;
 extern const struct controller volume_protection_controller;
