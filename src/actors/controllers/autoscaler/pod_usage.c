@@ -53,6 +53,12 @@ static bool request_in(struct mp owner, struct str resource, int64_t *sum)
     return true;
 }
 
+/* In a pod that has any pod-level request, not every container needs one of its own. */
+static bool has_pod_level_requests(const struct usage_scope *q, const struct object *pod)
+{
+    return !q->container.n && doc_path(pod->body, "spec.resources.requests").count;
+}
+
 /* Adds the requests of the containers in `list` to *sum, and returns whether any container matched. If `sidecars` is
  * set, only init containers that keep running are counted. */
 static bool requests_add(struct usage_scope *q, const struct object *pod, const char *list,
@@ -64,7 +70,8 @@ static bool requests_add(struct usage_scope *q, const struct object *pod, const 
         if (sidecars && !mp_is(mp_get(it.value, "restartPolicy"), "Always")) continue;
         if (q->container.n && !str_eq(name, q->container)) continue;
         found = true;
-        if (!request_in(it.value, q->resource, sum) && is_first_flaw(q, pod))
+        if (!request_in(it.value, q->resource, sum) && !has_pod_level_requests(q, pod) &&
+            is_first_flaw(q, pod))
             error_set(&q->err, E_INVALID, "missing request for %.*s in container %.*s of Pod %s",
                       STR_ARGS(q->resource), STR_ARGS(name), pod->id->name);
     }
@@ -82,6 +89,9 @@ static int64_t pod_request(struct usage_scope *q, const struct object *pod)
         if (!found && is_first_flaw(q, pod))
             error_set(&q->err, E_INVALID, "container %.*s not found in Pod %s",
                       STR_ARGS(q->container), pod->id->name);
+        if (!sum && has_pod_level_requests(q, pod) && is_first_flaw(q, pod))
+            error_set(&q->err, E_INVALID, "missing pod-level request for %.*s in Pod %s",
+                      STR_ARGS(q->resource), pod->id->name);
     }
     q->body = pod->body;
     q->request = sum;

@@ -203,6 +203,16 @@ static void a_missing_request_is_named(void **state)
     run_with(s, 2, 100, 0);
     expect_condition(s, "ScalingActive", "False", "FailedGetResourceMetric",
                      "missing request for cpu in container a of Pod web-");
+    /* With a pod-level request for anything, the containers that do have a request suffice. */
+    fixture_edit(s, kind_replicaset, "web", "spec.template.spec",
+                 "{'resources':{'requests':{'memory':'1Gi'}},'containers':[{'name':'a','image':'i',"
+                 "'resources':{'requests':{'cpu':'100m'}}},{'name':'side','image':'i'}]}");
+    fixture_edit(s, kind_replicaset, "web", "spec.replicas", "0");
+    fixture_run(s, 2000);
+    fixture_edit(s, kind_replicaset, "web", "spec.replicas", "2");
+    fixture_run(s, 1000);
+    run_with(s, 3, 100, 0);
+    expect_condition(s, "ScalingActive", "True", "ValidMetricFound", "cpu resource utilization");
     fixture_close(s);
 }
 
