@@ -43,6 +43,8 @@ class Autoscaler(ClusterTest):
         c = self.cluster
         self.assertEqual(c.call("POST", REPLICA_SETS, WEB)[0], 201)
         eventually(lambda: len(c.get("/apis/metrics.k8s.io/v1beta1/namespaces/default/pods")["items"]), equals=2)
+        stable = c.get("/apis/metrics.k8s.io/v1/namespaces/default/pods")
+        self.assertEqual((stable["apiVersion"], len(stable["items"][0]["containers"])), ("metrics.k8s.io/v1", 1))
         for path in (kubectl_120(), kubectl_current()):
             for master in ("m1", "m2", "m3"):  # one leads, and the others ask it
                 with self.subTest(path=path, master=master):

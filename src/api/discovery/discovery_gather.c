@@ -46,6 +46,10 @@ static void offers_add_kind(struct offers *o, const struct kind_version *v)
     struct str group = str_of(v->group), version = str_of(v->version);
     if (!offers_want(o, v->group) || api_services_find(o->services, group, version)) return;
     if (!o->has_legacy_behavior && legacy_behavior_needed_for(v)) return;
+    /* Newer clients prefer v1, and would bypass a server that has replaced only v1beta1 of the metrics API. */
+    if (str_is(group, kind_podmetrics->group) &&
+        api_services_find(o->services, group, STR("v1beta1")))
+        return;
     struct api_priority priority = api_priority_of(group, version, v->kind->custom);
     offers_add(o, (struct offer){v->group, v->version, priority, v, 0});
 }

@@ -13,8 +13,8 @@ bool legacy_behavior_is_enabled(const struct object *holder)
            !mp_is(mp_get(object_labels(holder), LEGACY_BEHAVIOR_LABEL), LEGACY_BEHAVIOR_DISABLED);
 }
 
-/* Kubernetes 1.36 serves no alpha or beta version by default. The metrics API is exempt, because it is not part of
- * Kubernetes itself and has no stable version. */
+/* Kubernetes serves no alpha or beta version by default. The metrics API is exempt, because it comes from an add-on,
+ * and most clients know only its beta version. */
 bool legacy_behavior_needed_for(const struct kind_version *v)
 {
     bool is_stable = !strstr(v->version, "alpha") && !strstr(v->version, "beta");

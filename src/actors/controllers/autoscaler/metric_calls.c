@@ -10,7 +10,12 @@ enum {
     CALLS_OF_ONE = 64,
 };
 
-#define RESOURCES "v1beta1.metrics.k8s.io"
+/* Returns the server that has replaced the built-in resource metrics, or NULL. Both versions have the same fields. */
+static struct object *resources_service(struct system *system)
+{
+    struct object *service = api_call_service(system, STR("v1beta1.metrics.k8s.io"));
+    return service ? service : api_call_service(system, STR("v1.metrics.k8s.io"));
+}
 
 static void put_selector(struct mp label_selector, struct buf *text)
 {
@@ -40,7 +45,7 @@ static struct api_call *about_pods(const struct scaler *s, struct api_call *call
 
 static struct api_call *ask_resources(const struct scaler *s)
 {
-    struct object *service = api_call_service(s->controller->reconciler.system, STR(RESOURCES));
+    struct object *service = resources_service(s->controller->reconciler.system);
     return service ? about_pods(s, call_new(s, service, "pods")) : NULL;
 }
 
@@ -163,6 +168,6 @@ bool scaler_needs_nodes(struct autoscaler *c, const struct object *hpa)
 {
     for (struct mp_iter it = mp_items(doc_path(hpa->body, "spec.metrics")); mp_iter_next(&it);)
         if (str_ends(mp_str(mp_get(it.value, "type")), "Resource"))
-            return !api_call_service(c->reconciler.system, STR(RESOURCES));
+            return !resources_service(c->reconciler.system);
     return false;
 }
