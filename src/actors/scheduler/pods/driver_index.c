@@ -159,6 +159,12 @@ static bool is_full(const struct driver_index *x, const struct driver_need *need
     return more + volumes_on(x, on, need->name) > limit;
 }
 
+bool driver_is_required(const struct driver_index *x, struct str name)
+{
+    const struct object *driver = world_get(x->world, x->kinds.driver, NULL, name);
+    return driver && mp_bool(doc_path(driver->body, "spec.preventPodSchedulingIfMissing"), false);
+}
+
 enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct driver_need *need,
                                      const struct object *node)
 {
@@ -168,6 +174,7 @@ enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct 
         int64_t limit = mp_i64(mp_path(it.value, "allocatable.count"), INT64_MAX);
         return is_full(x, need, node, limit) ? DRIVER_FULL : DRIVER_FITS;
     }
+    if (need->is_required) return DRIVER_MISSING;
     if (!node_runs_agent(node)) return DRIVER_FITS;
     return !csi_node ? DRIVER_OLD_AGENT : need->somewhere ? DRIVER_MISSING : DRIVER_FITS;
 }

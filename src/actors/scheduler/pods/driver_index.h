@@ -32,13 +32,15 @@ struct str driver_of_claim(const struct driver_index *x, const struct object *cl
 /* A pod's requirements for one CSI driver. */
 struct driver_need {
     char name[64];
-    bool somewhere; /* The driver is registered on at least one node. */
+    bool somewhere;   /* The driver is registered on at least one node. */
+    bool is_required; /* Its CSIDriver has preventPodSchedulingIfMissing. */
     uint32_t claims;
     /* The pod's claims for this driver that other pods also use. Such a claim does not count again toward the volume
      * limit of a node that already has it. */
     struct object **shared;
     uint32_t shared_count;
 };
+bool driver_is_required(const struct driver_index *x, struct str name);
 enum driver_obstacle { DRIVER_FITS, DRIVER_OLD_AGENT, DRIVER_MISSING, DRIVER_FULL };
 enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct driver_need *need,
                                      const struct object *node);

@@ -111,7 +111,8 @@ static struct driver_need *add_driver(struct pod_volumes *v, struct str name)
         if (str_is(name, v->drivers[i].name)) return &v->drivers[i];
     v->drivers = mem_resize(v->drivers, (v->driver_count + 1) * sizeof *v->drivers);
     struct driver_need *need = &v->drivers[v->driver_count++];
-    *need = (struct driver_need){.somewhere = driver_is_registered(v->index, name)};
+    *need = (struct driver_need){.somewhere = driver_is_registered(v->index, name),
+                                 .is_required = driver_is_required(v->index, name)};
     memcpy(need->name, name.p, name.n);
     return need;
 }
@@ -181,8 +182,9 @@ static struct digest need_digest(struct digest sum, const struct driver_need *ne
     struct digest_part parts[] = {{&sum, sizeof sum},
                                   {need->name, sizeof need->name},
                                   {&need->somewhere, sizeof need->somewhere},
+                                  {&need->is_required, sizeof need->is_required},
                                   {&need->claims, sizeof need->claims}};
-    sum = digest_of_parts(parts, 4);
+    sum = digest_of_parts(parts, COUNT_OF(parts));
     for (uint32_t i = 0; i < need->shared_count; i++) {
         parts[1] = (struct digest_part){&need->shared[i]->id->uid, sizeof(struct uid)};
         sum = digest_of_parts(parts, 2);

@@ -213,6 +213,26 @@ static void a_more_important_pod_takes_a_claim_for_one_pod(void **state)
     sched_close(&p);
 }
 
+static void a_driver_may_keep_pods_from_nodes_that_lack_it(void **state)
+{
+    (void)state;
+    struct sched_fixture p = sched_open();
+    add_node(&p, "n1");
+    register_driver(&p, "n1", 0);
+    fixture_create(
+        p.fixture, driver_kinds().driver,
+        "{'metadata':{'name':'disks.example'},'spec':{'preventPodSchedulingIfMissing':true}}");
+    sched_create_pod(&p, "a", INLINE);
+    sched_advance(&p, 2000);
+    sched_assert_waits(
+        &p, "a", "0/1 nodes are available: 1 node(s) did not have the CSI driver disks.example.");
+    fixture_edit(p.fixture, driver_kinds().driver, "disks.example",
+                 "spec.preventPodSchedulingIfMissing", "false");
+    sched_advance(&p, 4000);
+    assert_non_null(fixture_get(p.fixture, kind_pod, "a")->node);
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +240,7 @@ int main(void)
         cmocka_unit_test(a_node_takes_as_many_volumes_as_its_driver_allows),
         cmocka_unit_test(volumes_that_are_being_made_count_too),
         cmocka_unit_test(a_new_volume_goes_where_its_driver_has_room),
+        cmocka_unit_test(a_driver_may_keep_pods_from_nodes_that_lack_it),
         cmocka_unit_test(a_more_important_pod_takes_a_claim_for_one_pod),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
