@@ -6,14 +6,24 @@
 
 static const struct {
     const char *key;
-    /* If `path` is set, only an object with this value there is concerned. The value is in msgpack. */
+    /* If `path` is set, only an object with this value there is concerned. The value is one byte of msgpack. */
     const char *path;
-    struct str value;
+    uint8_t value;
     const char *what;
     enum feature needs;
 } gated[] = {
     {.key = "clustertrustbundles.certificates.k8s.io", .needs = FEATURE_API_1_37},
+    {.key = "csidrivers.storage.k8s.io",
+     .path = "spec.preventPodSchedulingIfMissing",
+     .value = 0xc3,
+     .what = "preventPodSchedulingIfMissing: true",
+     .needs = FEATURE_API_1_37},
     {.key = "devicetaintrules.resource.k8s.io", .needs = FEATURE_API_1_37},
+    {.key = "horizontalpodautoscalers.autoscaling",
+     .path = "spec.minReplicas",
+     .value = 0x00,
+     .what = "minReplicas: 0",
+     .needs = FEATURE_API_1_37},
     {.key = "podcertificaterequests.certificates.k8s.io", .needs = FEATURE_API_1_37},
     {.key = "storageversionmigrations.storagemigration.k8s.io", .needs = FEATURE_API_1_37},
 };
@@ -25,7 +35,8 @@ bool admit_cluster_level(struct admission_request *r)
         if (level_has_feature(r->level, gated[i].needs) ||
             strcmp(r->actor->kind->key, gated[i].key) != 0)
             continue;
-        bool is_new = path ? str_eq(mp_path(r->body, path).raw, gated[i].value) &&
+        bool is_new = path ? str_eq(mp_path(r->body, path).raw,
+                                    (struct str){(const char *)&gated[i].value, 1}) &&
                                  !mp_same(mp_path(r->body, path), mp_path(r->old, path))
                            : r->old.type == MP_END;
         if (is_new)

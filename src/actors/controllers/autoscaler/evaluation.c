@@ -6,9 +6,12 @@
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 
 #include <stdio.h>
+
+#define SCALED_TO_ZERO "ScaledToZero"
 
 /* The state of one evaluation. It exists until the update of the target has been applied or rejected. */
 struct evaluation {
@@ -17,7 +20,8 @@ struct evaluation {
     struct doc *status; /* The new status, as far as it has been built. */
     uint64_t cause;
     int32_t current, desired;
-    char reason[200]; /* The reason for scaling, which is shown in the Event. */
+    bool has_announced_zero; /* The status in the log is newer than that of `hpa`. */
+    char reason[200];        /* The reason for scaling, which is shown in the Event. */
 };
 
 /* --- status and Events --- */
@@ -59,7 +63,7 @@ static void set_field(struct evaluation *e, const char *field, const struct buf 
     e->status = next;
 }
 
-static void set_number(struct evaluation *e, const char *field, int32_t number)
+static void set_number(struct evaluation *e, const char *field, int64_t number)
 {
     buf_auto struct buf value = BUF_INIT;
     mp_put_int(&value, number);
@@ -97,29 +101,58 @@ static bool status_is_news(const struct object *hpa, const struct doc *status)
     return false;
 }
 
+/* The conditions that this evaluation has not touched are still its verdict, so they get the generation too. */
+static void set_generation(struct evaluation *e)
+{
+    int64_t generation = (int64_t)object_generation(e->hpa);
+    record_list_auto struct record_list conditions = {0};
+    for (struct mp_iter it = mp_items(doc_path(e->status, "conditions")); mp_iter_next(&it);)
+        record_list_add(&conditions,
+                        FIELD_EDIT(NULL, it.value, FIELD_INT("observedGeneration", generation)));
+    doc_auto struct doc *before = e->status;
+    e->status = edit_field(before, FIELD_LIST("conditions", &conditions));
+    set_number(e, "observedGeneration", generation);
+}
+
+static void send_status(struct evaluation *e)
+{
+    struct reconciler *r = &e->controller->reconciler;
+    struct command *c = command_on(COMMAND_STATUS, e->hpa, r->queue.user, e->cause);
+    c->status = doc_ref(e->status);
+    system_send(r->system, c);
+}
+
 /* Writes the status if it has changed, and frees the evaluation. */
 static void evaluation_finish(struct evaluation *e)
 {
-    struct system *system = e->controller->reconciler.system;
     set_number(e, "currentReplicas", e->current);
     set_number(e, "desiredReplicas", e->desired);
-    if (status_is_news(e->hpa, e->status)) {
-        struct command *c =
-            command_on(COMMAND_STATUS, e->hpa, e->controller->reconciler.queue.user, e->cause);
-        c->status = doc_ref(e->status);
-        system_send(system, c);
-    }
+    set_generation(e);
+    if (e->has_announced_zero || status_is_news(e->hpa, e->status)) send_status(e);
     evaluation_free(e);
 }
 
 /* --- scaling the target --- */
+
+/* This condition tells a target that the HPA may scale up again from one that somebody has paused. */
+static void set_scaled_to_zero(struct evaluation *e, bool value)
+{
+    if (value)
+        set_condition(e, SCALED_TO_ZERO, true, "ScaledToZero",
+                      "the HPA controller scaled the workload to zero");
+    else if (doc_condition(e->status, SCALED_TO_ZERO).type != MP_END)
+        set_condition(e, SCALED_TO_ZERO, false, "NotScaledToZero",
+                      "the HPA controller did not scale the workload to zero");
+}
 
 static void on_scaled(struct command *command, const struct result *r)
 {
     struct evaluation *e = command->data;
     struct autoscaler *c = e->controller;
     struct scaler *s = map_get(&c->scalers, &e->hpa->id->uid, sizeof e->hpa->id->uid);
+    set_scaled_to_zero(e, r->http < 400 ? !e->desired : !e->current);
     if (r->http == 409) {
+        if (e->has_announced_zero) send_status(e);
         /* The target has changed since it was read, so the HPA is evaluated again. */
         if (s) s->next_ms = 0;
         work_queue_add(&c->reconciler.queue, c->kind, e->hpa->id->ns, object_name(e->hpa),
@@ -149,6 +182,14 @@ static void on_scaled(struct command *command, const struct result *r)
 static void scale(struct evaluation *e, const struct scale_target *target)
 {
     struct autoscaler *c = e->controller;
+    /* The condition is written first. If the leader failed between the two writes in the other order, the workload
+     * would look paused and stay down. */
+    if (!e->desired) {
+        set_scaled_to_zero(e, true);
+        set_generation(e);
+        send_status(e);
+        e->has_announced_zero = true;
+    }
     /* The command is rejected if the target has changed since it was read. */
     struct command *command =
         command_on_version(COMMAND_UPDATE, target->object, c->reconciler.queue.user, e->cause);
@@ -225,11 +266,18 @@ static struct scaling_rules rules_of(const struct object *hpa)
                                   .behavior = mp_get(spec, "behavior")};
 }
 
+/* Returns whether the metrics decide how many pods a target without any needs. */
+static bool wakes_by_metrics(const struct object *hpa)
+{
+    return status_condition_is_true(hpa->status, SCALED_TO_ZERO) && !rules_of(hpa).min;
+}
+
 /* Sets e->desired. Returns false if the desired replica count cannot be determined. */
 static bool decide(struct evaluation *e, struct scaler *s)
 {
     struct scaling_rules rules = rules_of(e->hpa);
-    if (!e->current) {
+    if (e->current) set_scaled_to_zero(e, false);
+    if (!e->current && !status_condition_is_true(e->hpa->status, SCALED_TO_ZERO)) {
         set_condition(e, "ScalingActive", false, "ScalingDisabled",
                       "scaling is disabled since the replica count of the target is zero");
         e->desired = 0;
@@ -255,7 +303,7 @@ static enum evaluation_result gather(struct scaler *s, struct object *hpa, int32
     if (s->asked_for != hpa->body && scaler_needs_nodes(c, hpa) &&
         !scaler_knows_nodes(c, s, controller_now_ms(c->reconciler.system)))
         return EVALUATION_WAITS;
-    if (!replicas || !s->selector) return EVALUATION_DONE;
+    if ((!replicas && !wakes_by_metrics(hpa)) || !s->selector) return EVALUATION_DONE;
     if (!scaler_has_answers(s, hpa, item->cause)) return EVALUATION_WAITS;
     if (!scaler_summarize_pods(s, item)) return EVALUATION_YIELDS;
     return s->summary.rival || metrics_collect(s, hpa, item) ? EVALUATION_DONE : EVALUATION_YIELDS;

@@ -163,11 +163,12 @@ static int total_metric(struct metric *m, const char *api, const char *field, in
     int rc = sum_values(m, api, &sum, err);
     if (rc) return rc;
     if (target.value <= 0) return error_set(err, E_INVALID, "its target has no positive value");
-    if (!each && !m->scaler->pods.count)
+    if (!each && m->current && !m->scaler->pods.count)
         return error_set(err, E_NOTFOUND,
                          "no pods returned by selector while calculating replica count");
     *replicas = replica_count_of_total(&target, each, sum, m->current, m->scaler->summary.ready);
-    put_served(m, field, each, each ? sum / m->current + (sum % m->current > 0) : sum);
+    int32_t pods = each && m->current ? m->current : 1;
+    put_served(m, field, each, sum / pods + (sum % pods > 0));
     return 0;
 }
 

@@ -114,6 +114,9 @@ int32_t replica_count_of_total(const struct replica_target *target, bool each, i
                                int32_t current, size_t ready)
 {
     double ratio = (double)value / (double)target->value;
+    if (!current) return replicas_for(ratio, 1);
     if (is_tolerated(target, each ? ratio / current : ratio)) return current;
+    /* Work that waits for pods that are not ready yet is no reason to scale to zero. */
+    if (!each && !ready) return value > 0;
     return replicas_for(ratio, each ? 1 : (int64_t)ready);
 }

@@ -65,6 +65,20 @@ void check_metric_spec(struct checker *c, const struct check_scope *at)
     }
 }
 
+/* Without pods, only a metric of something else can say when to scale up again. */
+check_fn check_scale_to_zero;
+void check_scale_to_zero(struct checker *c, const struct check_scope *at)
+{
+    if (mp_i64(at->value, 1) != 0) return;
+    for (struct mp_iter it = mp_items(check_get(at, "metrics")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), "Object") ||
+            mp_is(mp_get(it.value, "type"), "External"))
+            return;
+    check_forbidden(c, "metrics",
+                    "must specify at least one Object or External metric to support scaling to "
+                    "zero replicas");
+}
+
 check_fn check_metric_target;
 void check_metric_target(struct checker *c, const struct check_scope *at)
 {

@@ -275,6 +275,92 @@ static void an_autoscaler_follows_the_metric_of_an_object(void **state)
     close_all(s);
 }
 
+static const struct kind *autoscalers(void)
+{
+    return kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
+}
+
+static bool is_scaled_to_zero(struct fixture *s)
+{
+    return status_condition_is_true(fixture_get(s, autoscalers(), "web")->status, "ScaledToZero");
+}
+
+/* Answers all calls for one period of the autoscaler. A target without pods is never without the condition. */
+static void serve_hits(struct fixture *s, const char *hits, bool may_be_paused)
+{
+    mem_auto char *json = mem_printf("{'items':[{'value':'%s'}]}", hits);
+    for (unsigned ms = 0; ms < 16000; ms += 10) {
+        while (server.count) {
+            bool is_metric = !strcmp(server.calls[0]->path, HITS);
+            answer_at_once("GET", is_metric ? HITS : CUSTOM, is_metric ? json : "{}");
+        }
+        fixture_advance(s, 10);
+        assert_true(may_be_paused || replicas(s) || is_scaled_to_zero(s));
+    }
+}
+
+static struct fixture *open_with_idle_workload(const char *target)
+{
+    struct fixture *s = open_with_caller();
+    fixture_create(
+        s, kind_replicaset,
+        "{'metadata':{'name':'web'},'spec':{'replicas':1,'selector':{'matchLabels':{'app':'web'}},"
+        "'template':{'metadata':{'labels':{'app':'web'}},'spec':{'containers':[{'name':'a'}]}}}}");
+    add_outside_service(s);
+    add_api(s, "custom.metrics.k8s.io", "v1beta1");
+    mem_auto char *hpa = mem_printf(
+        "{'metadata':{'name':'web'},'spec':{'minReplicas':0,'maxReplicas':9,'scaleTargetRef':{"
+        "'apiVersion':'apps/v1','kind':'ReplicaSet','name':'web'},'behavior':{'scaleDown':{"
+        "'stabilizationWindowSeconds':0,'policies':[{'type':'Pods','value':9,'periodSeconds':1}]},"
+        "'scaleUp':{'policies':[{'type':'Pods','value':9,'periodSeconds':1}]}},'metrics':[{'type':"
+        "'Object','object':{'metric':{'name':'hits'},'describedObject':{'apiVersion':"
+        "'networking.k8s.io/v1','kind':'Ingress','name':'shop'},'target':%s}}]}}",
+        target);
+    fixture_create(s, autoscalers(), hpa);
+    serve_hits(s, "0", false);
+    assert_int_equal(replicas(s), 0);
+    return s;
+}
+
+static void an_autoscaler_scales_to_zero_and_back_under_a_new_leader(void **state)
+{
+    (void)state;
+    static const char *const targets[] = {"{'type':'AverageValue','averageValue':'10'}",
+                                          "{'type':'Value','value':'10'}"};
+    for (size_t i = 0; i < COUNT_OF(targets); i++) {
+        struct fixture *s = open_with_idle_workload(targets[i]);
+        fixture_fail_over(s);
+        serve_hits(s, "0", false);
+        assert_int_equal(replicas(s), 0);
+        serve_hits(s, "5", false);
+        assert_int_equal(replicas(s), 1);
+        assert_false(is_scaled_to_zero(s));
+        /* No pod becomes ready here, which must not look like a lack of work. */
+        serve_hits(s, "5", false);
+        assert_int_equal(replicas(s), 1);
+        close_all(s);
+    }
+}
+
+static void a_paused_workload_stays_at_zero_and_a_higher_minimum_wakes_an_idle_one(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_idle_workload("{'type':'AverageValue','averageValue':'10'}");
+    fixture_edit(s, autoscalers(), "web", "spec.minReplicas", "2");
+    serve_hits(s, "0", false);
+    assert_int_equal(replicas(s), 2);
+    const struct object *hpa = fixture_get(s, autoscalers(), "web");
+    assert_int_equal(object_generation(hpa), 2);
+    assert_int_equal(fixture_status(hpa, "observedGeneration"), 2);
+    assert_int_equal(
+        mp_i64(mp_get(status_condition(hpa->status, "AbleToScale"), "observedGeneration"), 0), 2);
+    fixture_edit(s, kind_replicaset, "web", "spec.replicas", "0");
+    fixture_edit(s, autoscalers(), "web", "spec.minReplicas", "0");
+    serve_hits(s, "50", true);
+    assert_int_equal(replicas(s), 0);
+    close_all(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -284,6 +370,8 @@ int main(void)
         cmocka_unit_test(many_deleted_namespaces_do_not_flood_a_server),
         cmocka_unit_test(namespaces_that_stay_do_not_hold_up_another),
         cmocka_unit_test(an_autoscaler_follows_the_metric_of_an_object),
+        cmocka_unit_test(an_autoscaler_scales_to_zero_and_back_under_a_new_leader),
+        cmocka_unit_test(a_paused_workload_stays_at_zero_and_a_higher_minimum_wakes_an_idle_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
