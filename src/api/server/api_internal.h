@@ -89,6 +89,7 @@ struct api {
 
 /* The Kubernetes version that this instance reports to clients, which includes the Logship version. */
 struct api_version {
-    const char *minor, *git; /* For example, "36" and "v1.36.0+logship.0.1.0". */
+    unsigned number;         /* The minor version. */
+    char minor[16], git[96]; /* For example, "36" and "v1.36.0+logship.0.1.0". */
 };
 struct api_version api_version(const struct api *a);

@@ -60,7 +60,7 @@ struct api_options {
     bool reuse_port;
     bool open_access; /* RBAC is off, so every authenticated client is allowed everything. */
     bool healthz_is_readiness; /* /healthz fails until the master is ready, like /readyz. */
-    bool version_1_20;         /* The server reports its version as Kubernetes 1.20. */
+    unsigned reported_minor; /* The minor version of Kubernetes to report, or 0 for the default. */
     /* The kinds of access that the log records in addition to changes (api/auth/access_events.h). */
     unsigned audit;
     /* The Kubernetes audit log, which all instances share, or NULL. */

@@ -11,32 +11,40 @@
 #include "proto/schema/kubernetes_version.h"
 #include "version.h"
 
+#include <stdio.h>
+
 #ifdef __x86_64__
 #define PLATFORM "linux/amd64"
 #else
 #define PLATFORM "linux/arm64"
 #endif
 
+enum { OLDEST_MINOR = 20 };
+
 struct api_version api_version(const struct api *a)
 {
-    if (a->options.version_1_20)
-        return (struct api_version){"20+", "v1.20.2+logship." LOGSHIP_VERSION};
-    return (struct api_version){KUBERNETES_MINOR,
-                                "v" KUBERNETES_VERSION "+logship." LOGSHIP_VERSION};
+    struct api_version v = {.number = a->options.reported_minor};
+    if (!v.number) v.number = (unsigned)strtoul(KUBERNETES_MINOR, NULL, 10);
+    bool is_old = v.number == OLDEST_MINOR;
+    snprintf(v.minor, sizeof v.minor, "%u%s", v.number, is_old ? "+" : "");
+    snprintf(v.git, sizeof v.git, "v1.%u.%d+logship." LOGSHIP_VERSION, v.number, is_old ? 2 : 0);
+    return v;
 }
 
 void health_version(struct request *r)
 {
     struct api_version v = api_version(r->api);
     buf_auto struct buf json = BUF_INIT;
+    char before[16];
+    snprintf(before, sizeof before, "%u", v.number - 1);
     record_write_json(
         &json,
         RECORD(FIELD_TEXT("major", "1"), FIELD_TEXT("minor", v.minor),
-               FIELD_IF(!r->api->options.version_1_20,
+               FIELD_IF(v.number != OLDEST_MINOR,
                         FIELD_GROUP(FIELD_TEXT("emulationMajor", "1"),
-                                    FIELD_TEXT("emulationMinor", KUBERNETES_MINOR),
+                                    FIELD_TEXT("emulationMinor", v.minor),
                                     FIELD_TEXT("minCompatibilityMajor", "1"),
-                                    FIELD_TEXT("minCompatibilityMinor", KUBERNETES_MINOR_BEFORE))),
+                                    FIELD_TEXT("minCompatibilityMinor", before))),
                FIELD_TEXT("gitVersion", v.git), FIELD_TEXT("gitCommit", LOGSHIP_COMMIT),
                FIELD_TEXT("gitTreeState", LOGSHIP_TREE_STATE),
                FIELD_TEXT("buildDate", LOGSHIP_COMMIT_DATE), FIELD_TEXT("goVersion", "go1.15.5"),

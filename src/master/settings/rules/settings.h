@@ -112,7 +112,7 @@ struct setting_row {
     enum setting_shape shape;
     /* Validates a value and appends its canonical text (settings_parsers.h). */
     int (*parse)(const struct setting_input *in, struct buf *out, struct error *err);
-    const char *alternative; /* The other value of a setting that has only two. */
+    const char *alternative; /* The other values of a setting with few, as in "a or b". */
     /* The numbers that a master can run with, and those that a document may introduce. */
     struct setting_bounds valid, safe;
     const char *help; /* The --help text of the option. */

@@ -31,7 +31,10 @@ int setting_parse_https_url(const struct setting_input *in, struct buf *out, str
 
 int setting_parse_choice(const struct setting_input *in, struct buf *out, struct error *err)
 {
-    if (!str_is(in->text, in->row->default_text) && !str_is(in->text, in->row->alternative))
+    bool is_known = str_is(in->text, in->row->default_text);
+    for (struct str rest = str_of(in->row->alternative), word; str_split(&rest, ' ', &word);)
+        is_known |= str_eq(word, in->text) && !str_is(word, "or");
+    if (!is_known)
         return error_set(err, E_INVALID, "%s must be %s or %s, not %s", in->label,
                          in->row->default_text, in->row->alternative, in->text.p);
     return setting_parse_text(in, out, err);

@@ -230,9 +230,9 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
          .help = "MS  interval between evaluations of a HorizontalPodAutoscaler (default: 15000)"},
     [SETTING_KUBERNETES_VERSION] = {NAMED("kubernetes-version"), .default_text = "1.36",
                                     .traits = SETTING_IS_INHERITED, .parse = setting_parse_choice,
-                                    .alternative = "1.20",
+                                    .alternative = "1.37 or 1.20",
                                     .help = "VERSION  version reported to clients: 1.36 (the "
-                                            "default) or 1.20; the API is the same for both"},
+                                            "default), 1.37 or 1.20; the API is the same for all"},
     [SETTING_HEARTBEAT_MS] = {NAMED("heartbeat-ms"), .default_text = "100",
                               .traits = SETTING_IS_INHERITED | SETTING_NEEDS_RESTART,
                               .group = GROUP_RAFT, .shape = SETTING_AS_NUMBER,

@@ -245,7 +245,7 @@ static void the_version_has_the_form_of_kubernetes(void **state)
 static void clients_can_be_told_the_version_of_earlier_releases(void **state)
 {
     struct local_cluster *c = *state;
-    c->api->options.version_1_20 = true;
+    c->api->options.reported_minor = 20;
     struct mp doc = request(c, "GET", "/version", NULL);
     assert_text(doc, "minor", "20+");
     assert_true(str_starts(mp_str(mp_get(doc, "gitVersion")), "v1.20.2+logship."));

@@ -116,7 +116,7 @@ static void mistakes_are_explained(void **state)
         {"audit-policy-file: p.yaml", "under 'audit-policy'"},
         {"audit-policy: p.yaml", "not its name"},
         {"keep-past: 30", "is not an age"},
-        {"kubernetes-version: 1.21", "1.36 or 1.20"},
+        {"kubernetes-version: 1.21", "1.36 or 1.37 or 1.20"},
         {"oidc-client-id: 1.50", "in quotes"},
         {"oidc-client-id: x", "oidc-client-id needs oidc-issuer-url"},
         {"api-audiences: \"a\\nb\"", "line breaks"},
