@@ -108,16 +108,23 @@ static struct doc *with_qos_class(const struct object *pod, struct doc *status)
     return more;
 }
 
-/* The resource claim controller writes this field, and nodes do not report it. */
-static struct doc *with_claim_statuses(const struct object *pod, struct doc *status)
+static struct doc *with_status_field(const struct object *pod, const char *field,
+                                     struct doc *status)
 {
-    static const char field[] = "resourceClaimStatuses";
-    if (!pod_body_has_resource_claims(pod->body)) return status;
     struct mp kept = status_path(pod->status, field);
     if (kept.type == MP_END || doc_path(status, field).type != MP_END) return status;
     buf_auto struct buf whole = BUF_INIT;
     status_fill(pod->status, kept, &whole);
     return replace_field(status, FIELD_VALUE(field, &whole));
+}
+
+/* The resource claim controller and the scheduler write these fields, and nodes do not report them. Until the pod is
+ * bound, the scheduler may withdraw the claim for extended resources. */
+static struct doc *with_claim_statuses(const struct object *pod, struct doc *status)
+{
+    if (pod->node) status = with_status_field(pod, "extendedResourceClaimStatus", status);
+    if (!pod_body_has_resource_claims(pod->body)) return status;
+    return with_status_field(pod, "resourceClaimStatuses", status);
 }
 
 static void decide_delete(const struct actor *a, const struct command *c, int64_t now_ms,
