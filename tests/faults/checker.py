@@ -1,4 +1,4 @@
-"""Checks a history of client operations (see load.py) and what watchers saw against the masters' log.
+"""Checks a history of client operations (see README.md) and what watchers saw against the masters' log.
 
 The log orders all versions by revision. A history is linearizable in that order if each revision can be given a
 point in time such that the points rise with the revisions, and every operation has its point between its request
@@ -18,7 +18,7 @@ WRITES = ("create", "update", "delete")
 
 
 class Version:
-    """One version of an object. `value` is the id of the write that made it (see load.py)."""
+    """One version of an object. `value` is the id of the write that made it (see README.md)."""
 
     def __init__(self, revision, value, deleted, previous):
         self.revision, self.value, self.deleted = revision, value, deleted
@@ -203,8 +203,8 @@ class Checker:
         for kind, name in self.logged.objects:
             version = self.logged.at((kind, name), r["revision"])
             if kind == r["kind"] and version and not version.deleted:
-                state[name] = version.revision
-        items = {n: revision for n, revision in r["items"].items() if (r["kind"], n) in self.keys}
+                state[name] = version.revision, version.value
+        items = {n: (revision, r["values"][n]) for n, revision in r["items"].items() if (r["kind"], n) in self.keys}
         if state != items:
             self.wrong.append(f"listed another state than the one at its revision: {describe(r)}")
         self.bounds.not_after(r["revision"], r["ended"], describe(r))

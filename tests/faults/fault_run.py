@@ -1,6 +1,7 @@
 """One run of one fault: a cluster, a load, the fault, and the checks afterwards."""
 import contextlib
 import http.client
+import json
 import random
 import signal
 import time
@@ -33,7 +34,7 @@ class FaultRun:
         self.random = random.Random(seed)
         self.seed, self.dir = seed, dir
         self.fault_began = self.rejoin_seconds = None
-        self.notes = []
+        self.notes, self.events = [], None
         self.evictions_expected = False
         self.network = Network() if namespaces else Loopback(sandboxed)
         self.cluster = FaultCluster(self.network, dir, options=[*self.options, *options], disks=disks)
@@ -145,7 +146,7 @@ class FaultRun:
         """The figures of the run, with what was violated."""
         digest = self.wait_until_idle()
         # Events without a revision are about the masters' membership.
-        events = [e for e in log_events(self.cluster) if "revision" in e]
+        events = self.events = [e for e in log_events(self.cluster) if "revision" in e]
         lost, wrong = checker.Checker(self.load.history, events).check()
         for watcher in self.watchers:
             watcher.end_revision = max((e["revision"] for e in events if e["kind"] == watcher.kind), default=0)
@@ -178,6 +179,15 @@ class FaultRun:
         return [f"{e['name']} was evicted at {e['revision']}" for e in events
                 if e["kind"] == "pods" and e["event"] == "DeletionRequested" and
                 EVICTOR in e["who"]]
+
+    def export(self, prefix: str) -> None:
+        """Writes the history, and the log if the run has come far enough to read it."""
+        with self.load.lock:
+            history = list(self.load.history)
+        for name, lines in ("history", history), ("log", self.events):
+            if lines is not None:
+                with open(f"{prefix}.{name}.jsonl", "w") as file:
+                    file.writelines(json.dumps(line) + "\n" for line in lines)
 
     def close(self):
         self.load.stopping = True

@@ -1,24 +1,23 @@
 """Clients that keep working during a fault and record what they did: one record an operation, with the times of
-its request and of its answer.
-
-    {"client": "w1", "op": "update", "kind": "configmaps", "name": "c3", "id": "w1-17", "expect": 815,
-     "began": 1.25, "ended": 1.26, "outcome": "ok", "status": 200, "revision": 821}
-
-An outcome is ok, refused (the answer says that nothing was changed) or unknown (no answer, or an answer that leaves
-it open). Each create and update puts its own id into an annotation, which identifies its version in the log."""
+its request and of its answer. README.md defines the records."""
 import http.client
 import json
 import random
 import threading
 import time
+from typing import Any
 
-from cluster import SHORT_TOLERATIONS, replica_set
+from cluster import SHORT_TOLERATIONS, eventually, replica_set
 
 PATHS = {"configmaps": "/api/v1/namespaces/default/configmaps",
          "replicasets.apps": "/apis/apps/v1/namespaces/default/replicasets"}
 NAMES = [f"c{k}" for k in range(16)]
 REPLICA_SET = "web"
 REFUSALS = {400, 404, 409, 410, 422, 429, 507}
+
+
+def value_of(item: dict[str, Any]) -> str | None:
+    return item["metadata"].get("annotations", {}).get("op")
 
 
 class Client(threading.Thread):
@@ -82,9 +81,9 @@ class Client(threading.Thread):
         if op == "list":
             return {"revision": int(meta["resourceVersion"]),
                     "items": {i["metadata"]["name"]: int(i["metadata"]["resourceVersion"])
-                              for i in got["items"]}}
-        return {"revision": int(meta["resourceVersion"]),
-                "value": meta.get("annotations", {}).get("op")}
+                              for i in got["items"]},
+                    "values": {i["metadata"]["name"]: value_of(i) for i in got["items"]}}
+        return {"revision": int(meta["resourceVersion"]), "value": value_of(got)}
 
     def next_id(self):
         self.count += 1
@@ -190,9 +189,13 @@ class Load:
             self.file.write(json.dumps(record) + "\n")
 
     def stop(self):
+        """Ends with a read of every object, so that the history alone shows whether a late write was lost."""
         self.stopping = True
         for client in self.clients:
             client.join()
+        last = Reader(self, "last", self.clients[0].masters)
+        for kind, op, name in ("configmaps", "list", None), ("replicasets.apps", "get", REPLICA_SET):
+            eventually(lambda: (last.perform(op, "GET", kind, name) or [None])[0], equals=200)
         self.file.close()
 
     def acknowledged(self, since=0.0):

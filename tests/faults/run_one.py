@@ -19,7 +19,7 @@ from fault_run import FaultRun  # noqa: E402
 from registry import FAULTS  # noqa: E402
 
 
-def run_one(name, seed, dir, sandboxed):
+def run_one(name, seed, dir, sandboxed, export):
     function, _, needs = FAULTS[name]
     began = time.monotonic()
     run, result = None, {"fault": name, "seed": seed}
@@ -35,10 +35,12 @@ def run_one(name, seed, dir, sandboxed):
     finally:
         if run:
             run.close()
+        if run and export:
+            run.export(f"{export}/{name}.{seed}")
     return {**result, "seconds": round(time.monotonic() - began, 1)}
 
 
 if __name__ == "__main__":
-    name, seed, dir, network, out = sys.argv[1:]
-    figures = run_one(name, int(seed), pathlib.Path(dir), network == "namespaces")
+    name, seed, dir, network, out, export = sys.argv[1:]
+    figures = run_one(name, int(seed), pathlib.Path(dir), network == "namespaces", export)
     pathlib.Path(out).write_text(json.dumps(figures) + "\n")

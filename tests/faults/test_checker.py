@@ -45,7 +45,7 @@ class CheckerTest(unittest.TestCase):
         self.assertEqual(self.violations(), (0, 0))
         self.assertEqual(self.violations(
             operation("get", "a", (1, 2.5), revision=1), operation("get", "b", (2.5, 4.5), revision=2),
-            operation("list", None, (2, 6), revision=2, items={"c": 2}, name=None),
+            operation("list", None, (2, 6), revision=2, items={"c": 2}, values={"c": "b"}, name=None),
             operation("get", None, (5, 6.5), "refused", status=404),
             operation("update", "x", (2, 4), "refused", status=409, expect=1),
             operation("create", "y", (0, 9), "unknown"),
@@ -68,7 +68,8 @@ class CheckerTest(unittest.TestCase):
                      operation("get", "q", (1, 2), revision=1), operation("get", "a", (0, 9), revision=7),
                      operation("get", None, (3.1, 3.9), "refused", status=404),
                      operation("list", None, (6, 9), revision=4, items={}, name=None),
-                     operation("list", None, (8, 9), revision=2, items={"c": 2}, name=None)):
+                     operation("list", None, (2, 6), revision=2, items={"c": 2}, values={"c": "a"}, name=None),
+                     operation("list", None, (8, 9), revision=2, items={"c": 2}, values={"c": "b"}, name=None)):
             self.assertGreater(self.violations(read)[1], 0, read)
 
     def test_writes_over_an_unexpected_version_fail(self):
