@@ -69,7 +69,10 @@ WORKLOADS = """
   - {opcode: createPods, count: 1, namespace: beta, podTemplatePath: claiming.yaml, collectMetrics: true}
   workloads: *one
 - name: Extended
-  workloadTemplate: [*beta, {opcode: createPods, count: 1, podTemplatePath: extended.yaml, collectMetrics: true}]
+  workloadTemplate:
+  - {opcode: createNodes, count: 1}
+  - *beta
+  - {opcode: createPods, count: 1, podTemplatePath: extended.yaml, collectMetrics: true}
   workloads: *one
 - name: Misspelled
   workloadTemplate: [{opcode: createPods, count: 1, podTemplatePath: wrong.yaml, collectMetrics: true}]
@@ -227,8 +230,7 @@ class BenchRun(unittest.TestCase):
         self.assertEqual({name: result["result"] for name, result in results.items()},
                          {"Gangs": "unsupported", "Misspelled": "unsupported", "Trespassing": "failed",
                           "Replacing": "failed", "Patching": "failed", "Dropped": "failed", "Devices": "failed",
-                          "Beta": "ok", "Extended": "unsupported", "Steps": "misses threshold"}, results)
-        self.assertIn("request d.example/gpu, but Logship does not", results["Extended"]["error"])
+                          "Beta": "ok", "Extended": "ok", "Steps": "misses threshold"}, results)
         self.assertIn("step 1 (waitForPodGroups)", results["Gangs"]["error"])
         self.assertRegex(results["Devices"]["error"], "step 9 .* fits on no node")
         self.assertEqual(results["Devices"]["operations"][0]["operations"], 2)

@@ -76,6 +76,16 @@ class Devices(ClusterTest):
         eventually(lambda: len(self.pods("Running")), equals=6)
         self.assert_devices_serve_running_pods(1)
 
+    def test_a_class_provides_an_extended_resource(self) -> None:
+        self.begin("named")
+        workload = replica_set("train", 5)
+        workload["spec"]["template"]["spec"]["containers"][0]["resources"] = {
+            "limits": {"deviceclass.resource.kubernetes.io/named": "1"}}
+        self.cluster.create(workload, self.ns)
+        eventually(lambda: len(self.pods("Running")), equals=4)
+        eventually(lambda: "all 2 matching devices are in use" in self.messages())
+        self.assert_devices_serve_running_pods(4)
+
     def test_the_error_of_a_selector_is_reported(self) -> None:
         self.begin("typo")
         self.start(1, "ResourceClaim", selectors=selectors("device.attributes['typo.io'].modle == 'a'"))

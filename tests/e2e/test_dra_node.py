@@ -98,13 +98,21 @@ class Claims(unittest.TestCase):
                          ["prepare first", "unprepare first", f"prepare {second}", f"unprepare {second}"])
         self.assertEqual(self.status("missing")["phase"], "Pending")
 
-    def test_a_claim_for_an_extended_resource_is_not_ignored(self) -> None:
-        c, metadata = self.cluster, {"name": "extended"}
-        pod = c.create({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {
-            "schedulerName": "other", "containers": [{"name": "main", "image": "busybox"}]}})
-        pod["status"]["extendedResourceClaimStatus"] = {"resourceClaimName": "gpu", "requestMappings": [
-            {"containerName": "main", "resourceName": "example.com/gpu", "requestName": "gpu"}]}
-        self.assertEqual(c.call("PUT", f"{PODS}/extended/status", pod)[0], 200)
-        c.call("POST", f"{PODS}/extended/binding",
-               {"apiVersion": "v1", "kind": "Binding", "metadata": metadata, "target": {"kind": "Node", "name": "n1"}})
-        self.assertIn("extended resources through DRA", eventually(lambda: self.status("extended")["message"]))
+    def test_an_extended_resource_comes_from_the_driver(self) -> None:
+        c, gpu = self.cluster, {"example.com/gpu": "1"}
+        c.call("PATCH", "/apis/resource.k8s.io/v1/deviceclasses/gpu", {"spec": {"extendedResourceName": min(gpu)}},
+               headers={"Content-Type": "application/merge-patch+json"})
+        for name, limits, placement in (("extended", gpu, {}), (
+                "bypassing", {"deviceclass.resource.kubernetes.io/gpu": "1"}, {"nodeName": "n1"})):
+            c.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {
+                "restartPolicy": "Never", "hostNetwork": True, **placement, "containers": [{
+                    "name": "main", "image": "busybox", "imagePullPolicy": "IfNotPresent", "command": ["true"],
+                    "resources": {"limits": limits}}]}})
+        eventually(lambda: self.status("extended")["phase"], equals="Succeeded")
+        claim = self.status("extended")["extendedResourceClaimStatus"]["resourceClaimName"]
+        self.assertEqual(self.driver.calls[-2:], [f"prepare {claim}", f"unprepare {claim}"])
+        eventually(lambda: c.call("GET", f"{CLAIMS}/{claim}")[0], equals=404)
+        self.assertIn("only the scheduler allocates", eventually(lambda: self.status("bypassing")["message"]))
+        pod = c.get(f"{PODS}/extended")
+        pod["status"]["extendedResourceClaimStatus"]["requestMappings"][0]["containerName"] = "other"
+        self.assertIn("requestMappings[0].containerName", c.call("PUT", f"{PODS}/extended/status", pod)[1]["message"])

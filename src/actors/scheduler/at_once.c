@@ -38,6 +38,10 @@ static istr find_node(struct scheduler *s, const struct pod_view *pod)
 {
     if (!pod->ours || pod->gated || pod->claims || pod->resource_claims || others_wait(s))
         return NULL;
+    if (pod->extended.count) {
+        struct device_source from = devices_source(s);
+        if (pod_has_class_resources(&from, pod)) return NULL;
+    }
     struct pod_group_id id = {placer_class(&s->placer, pod), pod->priority, NULL};
     bool fits_nowhere = queue_has_group(&s->queue, &id);
     if (fits_nowhere || !rate_limit_available(&s->work, controller_now_ms(s->system))) return NULL;

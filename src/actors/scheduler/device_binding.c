@@ -3,6 +3,7 @@
 
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
+#include "actors/scheduler/nodes/fit.h"
 #include "actors/scheduler/pods/binding_conditions.h"
 #include "actors/system/joint.h"
 #include "proto/object/finalizers.h"
@@ -24,6 +25,8 @@ struct device_hold {
     uint64_t generation;
     struct uid pod;
     bool binds; /* The commands include the pod's binding. */
+    struct buf
+        extended; /* The allocation for extended resources, while their claim may not exist. */
     uint32_t count;
     struct held_claim claims[]; /* The order is that of pod_devices.uses. */
 };
@@ -34,16 +37,19 @@ static struct device_hold *hold_new(struct scheduler *s, const struct pending *p
     const struct pod_devices *d = p->devices;
     struct device_source from = devices_source(s);
     struct device_inventory *inventory = from.index->inventory;
-    const struct object *node = world_get(from.world, kind_node, NULL, istr_str(node_name));
+    const struct node_row *row =
+        &s->placer.nodes.rows[node_table_index(&s->placer.nodes, node_name)];
+    const struct object *node = row->object;
     if (!node || d->problem) return NULL;
     for (uint32_t i = 0; i < d->count; i++)
         if (!claim_use_allows(&d->uses[i], node)) return NULL;
-    if (d->need && device_allocate(inventory, d->need->demand, node).verdict != DEVICES_FIT)
-        return NULL;
+    const struct device_need *need = pod_devices_need_on(d, fit_device_node(row));
+    if (need && device_allocate(inventory, need->demand, node).verdict != DEVICES_FIT) return NULL;
     struct device_hold *h = mem_alloc(sizeof *h + d->count * sizeof *h->claims);
     *h = (struct device_hold){
         .scheduler = s, .generation = s->devices.generation, .pod = p->uid, .count = d->count};
-    for (uint32_t i = 0, needed = 0; i < h->count; i++) {
+    uint32_t needed = 0;
+    for (uint32_t i = 0; i < h->count; i++) {
         const struct claim_use *use = &d->uses[i];
         h->claims[i] = (struct held_claim){.claim = use->claim};
         use->claim->refs++;
@@ -51,6 +57,10 @@ static struct device_hold *hold_new(struct scheduler *s, const struct pending *p
         use->claim->holder = h;
         device_allocation_write(inventory, needed++, &pending_claim(s, p, use)->id->uid, from.now_s,
                                 &h->claims[i].allocation);
+    }
+    if (d->classes && class_resources_on(d->classes, &row->extended_allocatable)->spec.len) {
+        device_allocation_write(inventory, needed, &p->uid, from.now_s, &h->extended);
+        devices_occupy(s, mp_read_buf(&h->extended), 1);
     }
     for (uint32_t i = 0; i < h->count; i++)
         if (h->claims[i].allocation.len)
@@ -61,6 +71,9 @@ static struct device_hold *hold_new(struct scheduler *s, const struct pending *p
 static void hold_free(struct device_hold *h, bool wakes)
 {
     struct scheduler *s = h->scheduler;
+    if (h->extended.len && h->generation == s->devices.generation)
+        devices_occupy(s, mp_read_buf(&h->extended), -1);
+    buf_free(&h->extended);
     for (uint32_t i = 0; i < h->count; i++) {
         struct held_claim *held = &h->claims[i];
         if (held->allocation.len && h->generation == s->devices.generation)
@@ -178,14 +191,32 @@ static bool pending_has_all_claims(struct scheduler *s, const struct pending *p)
     return !p->devices->need;
 }
 
-void devices_bind(struct scheduler *s, struct pending *p)
+/* Returns NULL if the pod has given up its node, or waits for its claim for extended resources. */
+static struct device_hold *pending_take_devices(struct scheduler *s, struct pending *p)
 {
     struct device_hold *h = hold_new(s, p, p->assumed);
     if (!h) {
         node_table_renew(&s->placer.nodes, p->assumed);
         pending_start_over(s, p);
-        return;
     }
+    if (!h || !p->devices->classes) return h;
+    p->hold = h;
+    if (!extended_claim_prepare(s, p)) return NULL;
+    pending_settle_devices(s, p);
+    h = hold_new(s, p, p->assumed);
+    if (h) return h;
+    recorder_event(s->recorder, pending_object(s, p), "Warning", "FailedScheduling",
+                   "cannot allocate the claim for extended resources on node %s; check whether a "
+                   "webhook or policy has changed it",
+                   p->assumed);
+    pod_binding_refused(s, p, &(struct result){.http = 403});
+    return NULL;
+}
+
+void devices_bind(struct scheduler *s, struct pending *p)
+{
+    struct device_hold *h = pending_take_devices(s, p);
+    if (!h) return;
     struct binding_progress progress = hold_progress(s, p, h);
     h->binds = progress.state == BINDING_READY;
     if (!h->binds && pending_has_all_claims(s, p)) {

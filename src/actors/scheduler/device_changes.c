@@ -2,6 +2,7 @@
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/controller.h"
+#include "actors/scheduler/nodes/fit.h"
 #include "proto/object/accelerator.h"
 #include "proto/object/pod_claims.h"
 
@@ -61,6 +62,7 @@ void devices_restart(struct scheduler *s)
 {
     struct device_index *x = &s->devices.index;
     if (x->inventory) device_inventory_free(x->inventory);
+    class_providers_clear(x);
     x->inventory = device_inventory_new(inventory_changed, s);
     s->devices.generation++;
     s->devices.selector_epoch++;
@@ -70,6 +72,7 @@ void devices_free(struct scheduler *s)
 {
     struct device_index *x = &s->devices.index;
     device_inventory_free(x->inventory);
+    class_providers_clear(x);
     map_free(&x->needs);
     map_free(&x->claims);
     buf_free(&x->deferred);
@@ -94,9 +97,12 @@ bool devices_need_another_search(struct scheduler *s, const struct pod_view *pod
     if (!s->devices.is_stale || index == PLACER_UNFINISHED) return false;
     struct node_table *t = &s->placer.nodes;
     if (index >= 0) {
-        struct device_outcome now = device_allocate(
-            s->devices.index.inventory, pod->devices->need->demand, t->rows[index].object);
-        if (now.verdict == DEVICES_FIT) return false;
+        struct device_node node = fit_device_node(&t->rows[index]);
+        const struct device_need *need = pod_devices_need_on(pod->devices, node);
+        if (!need ||
+            device_allocate(s->devices.index.inventory, need->demand, node.object).verdict ==
+                DEVICES_FIT)
+            return false;
         /* Usually only this node or its rack has run out, which is not worth a pass over all nodes. */
         node_table_renew(t, t->rows[index].name);
         return true;
@@ -117,7 +123,9 @@ struct device_source devices_source(struct scheduler *s)
     struct host *host = system_host(s->system);
     return (struct device_source){.world = system_world(s->system),
                                   .index = &s->devices.index,
-                                  .now_s = host->wall_ms(host) / 1000};
+                                  .now_s = host->wall_ms(host) / 1000,
+                                  .has_class_resources =
+                                      system_has_feature(s->system, FEATURE_API_1_37)};
 }
 
 const struct pod_view *pending_view_without_devices(struct scheduler *s, const struct pending *p)
@@ -131,7 +139,16 @@ struct object *pending_claim(struct scheduler *s, const struct pending *p,
     return world_get(system_world(s->system), kind_resourceclaim, p->ns, use->claim->name);
 }
 
-void pending_find_devices(struct scheduler *s, struct pending *p)
+static bool pending_has_claims(struct scheduler *s, const struct pending *p,
+                               const struct pod_view *view)
+{
+    if (view->resource_claims || !view->extended.count) return view->resource_claims;
+    struct device_source from = devices_source(s);
+    return pod_has_class_resources(&from, view) ||
+           status_path(pending_object(s, p)->status, EXTENDED_CLAIM_STATUS).type == MP_MAP;
+}
+
+static void pending_read_devices(struct scheduler *s, struct pending *p, bool is_settled)
 {
     const struct pod_view *view = pending_view_without_devices(s, p);
     /* The old state is freed last, so that the compiled claims survive. */
@@ -139,8 +156,9 @@ void pending_find_devices(struct scheduler *s, struct pending *p)
     devices_release(p);
     p->devices = NULL;
     p->awaits_claim = false;
-    if (view->resource_claims) {
+    if (is_settled || pending_has_claims(s, p, view)) {
         struct device_source from = devices_source(s);
+        from.is_settled = is_settled;
         p->devices = pod_devices_new(&from, pending_object(s, p), view);
         if (!p->assumed) devices_check_selectors(s, p->devices);
     }
@@ -149,6 +167,16 @@ void pending_find_devices(struct scheduler *s, struct pending *p)
         p->moved_need = NULL;
     }
     pod_devices_free(before);
+}
+
+void pending_find_devices(struct scheduler *s, struct pending *p)
+{
+    pending_read_devices(s, p, false);
+}
+
+void pending_settle_devices(struct scheduler *s, struct pending *p)
+{
+    pending_read_devices(s, p, true);
 }
 
 void pending_devices_changed(struct scheduler *s, struct pending *p)
@@ -259,6 +287,8 @@ void devices_changed(struct scheduler *s, const struct change *c)
         device_inventory_set_slice(s->devices.index.inventory, object_name(o), body);
     else if (o->id->kind == kind_deviceclass)
         device_inventory_set_class(s->devices.index.inventory, object_name(o), body);
+    if (o->id->kind == kind_deviceclass)
+        class_providers_changed(&s->devices.index, system_world(s->system), c);
     devices_update_nodes(s);
     s->devices.selector_epoch +=
         o->id->kind == kind_resourceslice || o->id->kind == kind_deviceclass;

@@ -7,7 +7,7 @@
 
 struct scheduler;
 
-enum { SELECTOR_CHECKS = 64 };
+enum { SELECTOR_CHECKS = 1024 };
 
 struct scheduler_devices {
     struct device_index index;
@@ -52,6 +52,8 @@ struct object *pending_claim(struct scheduler *s, const struct pending *p,
                              const struct claim_use *use);
 /* Releases the devices that the pod holds, and reads its claims again. */
 void pending_find_devices(struct scheduler *s, struct pending *p);
+/* Works like pending_find_devices for an assumed pod whose claim for extended resources suits its node. */
+void pending_settle_devices(struct scheduler *s, struct pending *p);
 /* Handles a change to a claim of the pod, or to the names of its claims. */
 void pending_devices_changed(struct scheduler *s, struct pending *p);
 /* If a claim of the pod is about to be created or written, sets the pod aside without a report and returns true. */
@@ -73,6 +75,12 @@ void devices_release(struct pending *p);
 /* Allocates and reserves the claims of an assumed pod, and binds it in the same log entry. If devices have binding
  * conditions, the pod waits in queue.claiming instead of being bound. */
 void devices_bind(struct scheduler *s, struct pending *p);
+
+/* --- device_extended.c writes the claim for extended resources --- */
+
+/* Returns whether that claim and the status of an assumed pod suit its node. Otherwise it starts to write them, after
+ * which the pod continues in queue.claiming, or gives up the node. */
+bool extended_claim_prepare(struct scheduler *s, struct pending *p);
 
 /* --- device_moves.c takes allocations back --- */
 

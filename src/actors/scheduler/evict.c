@@ -125,7 +125,9 @@ static bool pending_fits(struct scheduler *s, const struct pending *p)
     int64_t node = node_table_index(&s->placer.nodes, p->nominated);
     struct resident like = {
         .order = p->order, .pod = placer_view(&s->placer, p->ns, p->body), .start_s = NOT_STARTED};
-    return fit_allowed(&s->placer.nodes.rows[node], pending_view(s, p)) &&
+    const struct node_row *row = &s->placer.nodes.rows[node];
+    const struct pod_view *pod = pending_view(s, p);
+    return fit_allowed(row, pod) && extended_covers(&row->extended_allocatable, &pod->extended) &&
            preemption_done(&s->preemption, (uint32_t)node, &like);
 }
 

@@ -158,7 +158,8 @@ bool pending_reevaluate(struct scheduler *s, struct pending *p)
 {
     if (p->nominated) return false;
     if (p->with_claims) pending_find_volumes(s, p);
-    if (p->devices) pending_find_devices(s, p);
+    /* A DeviceClass may have begun to provide one of the pod's extended resources. */
+    if (p->devices || pending_view(s, p)->extended.count) pending_find_devices(s, p);
     if (pending_awaits_claim(s, p)) return true;
     struct pod_group_id id = pending_group_id(s, p);
     if (digest_equal(&id.shape, &p->group->id.shape)) return false;

@@ -69,6 +69,7 @@ void pod_bind(struct scheduler *s, struct pending *p, istr node)
     queue_leave(&s->queue, p);
     pending_unnominate(s, p);
     pending_assume(s, p, node);
+    p->claim_rounds = 0;
     p->attempt_began_ms = s->counts.attempt_began_ms;
     if (!p->with_claims || !pod_claims_volumes(s, p))
         pod_send_binding(s, p);

@@ -197,6 +197,8 @@ bool node_restriction_check(struct request *r, struct mp old, struct mp next)
         buf_puts(&why, "cannot update labels through pod status");
     else if (kind == kind_pod && !same_list(old, next, "status.resourceClaimStatuses"))
         buf_puts(&why, "cannot update resource claim statuses");
+    else if (kind == kind_pod && !same_list(old, next, "status.extendedResourceClaimStatus"))
+        buf_puts(&why, "cannot update extended resource claim status");
     if (kind == kind_resourceslice && !str_eq(mp_str(mp_path(next, "spec.nodeName")), node))
         buf_puts(&why, "can only write ResourceSlices with spec.nodeName set to itself");
     if (!why.len) return true;

@@ -42,38 +42,6 @@ static struct str listed_name(struct mp object)
     return mp_str(mp_path(object, "metadata.name"));
 }
 
-/* --- extended resources --- */
-
-static bool only_a_class_provides(const struct loaded_workload *w, struct str resource)
-{
-    bool has_class = str_starts(resource, "deviceclass.resource.kubernetes.io/");
-    for (size_t i = 0; i < w->plan.step_count; i++) {
-        if (mp_get_str(w->plan.steps[i].allocatable, resource).type != MP_END) return false;
-        for (struct mp_iter it = mp_items(w->templates[i].items->first); mp_iter_next(&it);) {
-            if (mp_get_str(mp_path(it.value, "status.capacity"), resource).type != MP_END)
-                return false;
-            has_class |= str_eq(mp_str(mp_path(it.value, "spec.extendedResourceName")), resource);
-        }
-    }
-    return has_class;
-}
-
-int run_check_extended_resources(struct run *r, const struct plan_step *step)
-{
-    enum cluster_source source = r->cluster->choice->source;
-    if (source != CLUSTER_NEW_LOGSHIP && source != CLUSTER_IN_DIR) return 0;
-    struct mp pod = mp_at(r->workload->templates[step->index].items->first, 0);
-    for (struct mp_iter c = mp_items(mp_path(pod, "spec.containers")); mp_iter_next(&c);)
-        for (struct mp_iter it = mp_items(mp_path(c.value, "resources.limits")); mp_iter_next(&it);)
-            if (memchr(str_not_null(it.key.p), '/', it.key.n) &&
-                only_a_class_provides(r->workload, it.key))
-                return api_fail(&r->api, E_UNSUPPORTED,
-                                "its pods request %.*s, but Logship does not provide extended "
-                                "resources from a DeviceClass; give them a ResourceClaimTemplate",
-                                STR_ARGS(it.key));
-    return 0;
-}
-
 /* --- createResourceDriver --- */
 
 struct published_driver {

@@ -139,8 +139,6 @@ int run_update_any(struct run *r, const struct plan_step *step);
 int run_churn(struct run *r, const struct plan_step *step);
 
 /* --- run_devices.c --- */
-/* Fails on Logship if the step's pods request an extended resource that only a DeviceClass provides. */
-int run_check_extended_resources(struct run *r, const struct plan_step *step);
 int run_create_driver(struct run *r, const struct plan_step *step);
 int run_allocate_claims(struct run *r, const struct plan_step *step);
 

@@ -197,7 +197,7 @@ static int prepare_step(struct run *r, const struct plan_step *step, struct prep
      * sets share their template. */
     bool validates = step->opcode != STEP_UPDATE_ANY && step->opcode != STEP_OPERATIONS &&
                      !step->claim_path && (!step->index || step[-1].number != step->number);
-    int rc = step->opcode == STEP_CREATE_PODS ? run_check_extended_resources(r, step) : 0;
+    int rc = 0;
     for (size_t i = 0; !rc && i < sources->count; i++) {
         all[i].source = &sources->items[i];
         /* The expansion converts objects only if the cluster does not serve their version. */

@@ -112,11 +112,6 @@ static const struct part {
      .find = find_service_cidr,
      .message =
          "{}: the masters' option --service-cluster-ip-range says which addresses Services get"},
-    {.kind = "deviceclasses.resource.k8s.io",
-     .object = "spec",
-     .field = "extendedResourceName",
-     .message = "spec.extendedResourceName is kept, but pods that request {} get no devices of "
-                "this class: give them a ResourceClaimTemplate, or run a device plugin"},
     {.kind = "nodes",
      .object = "spec",
      .field = "configSource",

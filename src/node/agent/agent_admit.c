@@ -9,10 +9,12 @@
 #include "node/agent/agent_pod.h"
 #include "node/api/node_api.h"
 #include "node/host/huge_pages.h"
+#include "node/pod/device_source.h"
 #include "node/pod/pod_huge_pages.h"
 #include "node/runtime/config.h"
 #include "proto/node/node_features.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
@@ -166,15 +168,23 @@ static bool features_refuse(const struct agent *a, struct mp spec, struct pod_re
     return refuse(why, POD_FEATURE_UNSUPPORTED, "Pod was rejected: %s", text);
 }
 
-/* kube-scheduler can serve an extended resource with a claim that only the pod's status names. The node does not
- * prepare such a claim, so the pod would run without its device. */
-static bool extended_claim_refuses(struct mp status, struct pod_refusal *why)
+/* Only a claim can provide the resource that is named after a DeviceClass, and only a scheduler creates that claim. */
+static bool class_resources_refuse(struct mp spec, struct mp status, struct pod_refusal *why)
 {
-    return mp_get(status, "extendedResourceClaimStatus").type == MP_MAP &&
-           refuse(
-               why, POD_FEATURE_UNSUPPORTED,
-               "Pod was rejected: this node cannot serve extended resources through DRA: request "
-               "the device in spec.resourceClaims, or use a device plugin");
+    struct extended wanted;
+    bool refuses = false;
+    resource_row_of_pod(spec, &wanted);
+    for (uint32_t i = 0; i < wanted.count && !refuses; i++) {
+        struct str name = wanted.at[i].name;
+        refuses = str_starts(name, CLASS_RESOURCE_PREFIX) &&
+                  !extended_claim_maps(mp_get(status, EXTENDED_CLAIM_STATUS), STR(""), name) &&
+                  refuse(why, DEVICE_ADMISSION_ERROR,
+                         "Pod was rejected: only the scheduler allocates %.*s, so use a "
+                         "nodeSelector instead of nodeName",
+                         STR_ARGS(name));
+    }
+    extended_free(&wanted);
+    return refuses;
 }
 
 bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_refusal *why)
@@ -187,7 +197,7 @@ bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_ref
     /* The pod was already running here before the agent lost its state files. */
     if (mp_is(phase, "Running")) return false;
     if (features_refuse(a, spec, why)) return true;
-    if (extended_claim_refuses(mp_read(m->status.p, m->status.n), why)) return true;
+    if (class_resources_refuse(spec, mp_read(m->status.p, m->status.n), why)) return true;
     return pressure_refuses(a, spec, why) || sysctls_refuse(spec, why) ||
            resources_refuse(a, spec, why) || ports_refuse(a, spec, why);
 }

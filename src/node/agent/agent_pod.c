@@ -12,6 +12,7 @@
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
 #include "node/host/seconds.h"
+#include "proto/object/pod_claims.h"
 
 #include <stdio.h>
 
@@ -35,12 +36,13 @@ void pod_brief_copy(const struct pod_brief *from, struct pod_brief *to)
     to->name = mem_strdup(from->name);
     to->body = doc_ref(from->body);
     to->needs = doc_ref(from->needs);
+    to->extended_claim = doc_ref(from->extended_claim);
 }
 
 void pod_brief_free(struct pod_brief *b)
 {
     mem_free(b->ns), mem_free(b->name);
-    doc_unref(b->body), doc_unref(b->needs);
+    doc_unref(b->body), doc_unref(b->needs), doc_unref(b->extended_claim);
 }
 
 /* --- reports to the masters --- */
@@ -321,6 +323,13 @@ static void pod_take_status(struct agent_pod *p, const struct node_message *m)
     if (p->master_status) doc_put(p->master_status, &p->reported);
 }
 
+void agent_pod_take_claim(struct agent_pod *p, struct mp from)
+{
+    struct mp claim = mp_get(from, EXTENDED_CLAIM_STATUS);
+    if (claim.type == MP_MAP && !p->brief.extended_claim)
+        p->brief.extended_claim = doc_new(claim.raw.p, claim.raw.n);
+}
+
 static void pod_update(struct agent_pod *p, const struct node_message *m)
 {
     /* A pod always references the same set of ConfigMaps and Secrets. If a later message carries none of them, the
@@ -334,6 +343,7 @@ static void pod_update(struct agent_pod *p, const struct node_message *m)
     doc_unref(p->brief.needs);
     p->brief.needs = needs;
     pod_take_status(p, m);
+    agent_pod_take_claim(p, doc_root(p->master_status));
     agent_resize_take(p, body);
     pod_fit_notes(p);
     if (changed || first) pod_worker_retry(&p->worker);

@@ -127,6 +127,8 @@ void agent_pod_free(struct agent_pod *p);
 /* Returns the log directory of a container, or of the whole pod if `container` is NULL. The caller frees the result
  * with mem_free. */
 char *agent_log_dir(const struct agent_pod *p, const char *container);
+/* Takes the claim for extended resources from a status or a saved pod. A pod keeps the first one that it gets. */
+void agent_pod_take_claim(struct agent_pod *p, struct mp from);
 void pod_brief_free(struct pod_brief *b);
 void pod_brief_copy(const struct pod_brief *from, struct pod_brief *to);
 /* Writes the pod's state file if the state has changed (agent_state.c). */

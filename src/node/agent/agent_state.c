@@ -9,6 +9,7 @@
 #include "node/agent/agent_periodic.h"
 #include "node/host/paths.h"
 #include "node/runtime/node_files.h"
+#include "proto/object/pod_claims.h"
 #include "proto/record/layout.h"
 
 #include <dirent.h>
@@ -76,6 +77,8 @@ static void put_pod(const struct agent_pod *p, struct buf *out)
     record_write(out, RECORD(FIELD_TEXT("ns", p->brief.ns), FIELD_TEXT("name", p->brief.name),
                              FIELD_TEXT("uid", p->brief.uid), FIELD_MEMBERS(&pod_layout, p),
                              FIELD_VALUE("body", doc_root(p->brief.body)),
+                             OMIT_EMPTY(FIELD_VALUE(EXTENDED_CLAIM_STATUS,
+                                                    doc_root(p->brief.extended_claim))),
                              FIELD_LIST("containers", &containers)));
 }
 
@@ -166,6 +169,7 @@ static void load_pod(struct agent *a, struct mp m)
         return;
     struct agent_pod *p = agent_pod_add(a, &uid, ns, name, doc_new(body.raw.p, body.raw.n));
     p->told_ms = 0;
+    agent_pod_take_claim(p, m);
     get_members(&pod_layout, m, p);
     /* The flag is cleared here so that pod_worker_stop restarts the grace period below. */
     bool stopping = p->worker.stopping;

@@ -39,7 +39,7 @@ struct device_need {
     size_t count;
 };
 /* Returns the needs of a pod in the order of its containers. The caller frees *out with mem_free. */
-size_t device_needs_of(struct mp spec, struct device_need **out);
+size_t device_needs_of(const struct device_pod *pod, struct device_need **out);
 
 enum grant_state {
     GRANT_RESERVED,  /* The devices are given back if the pod cannot get all its others. */

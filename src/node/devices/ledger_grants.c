@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "proto/node/plugin_resources.h"
+#include "proto/object/pod_claims.h"
 #include "proto/scalar/quantity.h"
 
 #include <stdio.h>
@@ -47,18 +48,20 @@ static size_t need_amount(struct mp limit)
     return amount > 0 ? (size_t)amount : 0;
 }
 
-size_t device_needs_of(struct mp spec, struct device_need **out)
+size_t device_needs_of(const struct device_pod *pod, struct device_need **out)
 {
     static const char *const lists[] = {"initContainers", "containers"};
     size_t count = 0, cap = 0;
     unsigned order = 0;
     *out = NULL;
     for (size_t k = 0; k < COUNT_OF(lists); k++) {
-        for (struct mp_iter c = mp_items(mp_get(spec, lists[k])); mp_iter_next(&c); order++) {
+        for (struct mp_iter c = mp_items(mp_get(pod->spec, lists[k])); mp_iter_next(&c); order++) {
             struct str name = mp_str(mp_get(c.value, "name"));
             struct mp limits = mp_path(c.value, "resources.limits");
             for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
-                if (!plugin_resource_is_valid(it.key) || !need_amount(it.value)) continue;
+                if (!plugin_resource_is_valid(it.key) || !need_amount(it.value) ||
+                    extended_claim_maps(pod->extended_claim, name, it.key))
+                    continue;
                 mem_grow(*out, count, cap, 2);
                 struct device_need *n = &(*out)[count++];
                 *n = (struct device_need){

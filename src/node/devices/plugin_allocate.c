@@ -199,7 +199,7 @@ int device_plugins_prepare(void *manager, const struct device_pod *pod, const ch
 {
     struct device_plugins *m = manager;
     mem_auto struct device_need *needs = NULL;
-    size_t count = device_needs_of(pod->spec, &needs);
+    size_t count = device_needs_of(pod, &needs);
     if (!count) return 0;
     int rc = device_plugins_recover(m, err);
     pthread_mutex_lock(&m->lock);
@@ -286,7 +286,7 @@ int device_plugins_edit(void *manager, const struct device_pod *pod, struct mp c
                         struct device_edits *edits, struct error *err)
 {
     mem_auto struct device_need *needs = NULL;
-    size_t all = device_needs_of(pod->spec, &needs), count = 0;
+    size_t all = device_needs_of(pod, &needs), count = 0;
     for (size_t i = 0; i < all; i++)
         if (mp_is(mp_get(container, "name"), needs[i].container) &&
             !need_is_waived(manager, pod->uid, &needs[i]))

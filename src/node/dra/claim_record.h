@@ -5,7 +5,7 @@
  *      pods: [{uid, name, entry}],
  *      devices: [{driver, pool, device, shareID, requests: [NAME], cdi: [NAME]}]}
  *
- * `results` comes from the claim's allocation, `entry` is a name in the pod's spec.resourceClaims, and `devices` is
+ * `results` comes from the claim's allocation, `entry` is the name of a struct pod_claim, and `devices` is
  * what the drivers returned. It is missing until all of them have prepared the claim. */
 #pragma once
 

@@ -20,7 +20,7 @@ static int claim_fetch(struct dra *d, const struct device_pod *pod, const struct
     int rc = api_get(d->options.api, path, out, err);
     if (rc < 0) return rc;
     struct mp claim = mp_read_buf(out);
-    if (entry->template.n &&
+    if ((entry->template.n || entry->is_extended) &&
         !claim_owners_name_pod(mp_path(claim, "metadata.ownerReferences"), &uid))
         return error_set(err, E_DENIED, "it was not created for this pod: create the pod again");
     if (mp_path(claim, "status.allocation").type != MP_MAP)
@@ -91,6 +91,7 @@ static int claims_prepare(void *ctx, const struct device_pod *pod, const char **
     buf_auto struct buf object = BUF_INIT;
     int rc = claim_names_fetch(ctx, pod, &object, err);
     struct pod_claim entry = pod_claims_in(pod->spec, mp_get(mp_read_buf(&object), "status"));
+    entry.extended = pod->extended_claim;
     while (rc == 0 && pod_claim_next(&entry)) rc = claim_prepare(ctx, pod, &entry, err);
     if (rc == 0) return 0;
     *reason = "FailedPrepareDynamicResources";
@@ -99,10 +100,28 @@ static int claims_prepare(void *ctx, const struct device_pod *pod, const char **
 
 /* --- containers --- */
 
+/* Returns the container's resources.claims, and an item of that form for each of its extended resources' requests. */
+static struct mp container_uses(const struct device_pod *pod, struct mp container,
+                                struct record_list *uses)
+{
+    struct mp own = mp_path(container, "resources.claims");
+    if (pod->extended_claim.type != MP_MAP) return own;
+    for (struct mp_iter it = mp_items(own); mp_iter_next(&it);)
+        record_list_add(uses, FIELD_VALUE(NULL, it.value));
+    for (struct mp_iter it = mp_items(mp_get(pod->extended_claim, "requestMappings"));
+         mp_iter_next(&it);)
+        if (str_eq(claim_text(it.value, "containerName"), claim_text(container, "name")))
+            record_list_add(uses,
+                            RECORD(FIELD_TEXT("name", EXTENDED_CLAIM_ENTRY),
+                                   FIELD_TEXT("request", claim_text(it.value, "requestName"))));
+    return record_list_end(uses);
+}
+
 static void claims_each_device(void *ctx, const struct device_pod *pod, struct mp container,
                                held_device_fn *fn, void *arg)
 {
-    for (struct mp_iter it = mp_items(mp_path(container, "resources.claims")); mp_iter_next(&it);) {
+    record_list_auto struct record_list uses = {0};
+    for (struct mp_iter it = mp_items(container_uses(pod, container, &uses)); mp_iter_next(&it);) {
         doc_auto struct doc *record = dra_claim_of_pod(ctx, pod->uid, claim_text(it.value, "name"));
         if (record) claim_record_each_device(doc_root(record), it.value, fn, arg);
     }
@@ -121,7 +140,8 @@ static int claims_edit(void *ctx, const struct device_pod *pod, struct mp contai
 {
     const char *reason;
     bool known = true;
-    for (struct mp_iter it = mp_items(mp_path(container, "resources.claims")); mp_iter_next(&it);) {
+    record_list_auto struct record_list uses = {0};
+    for (struct mp_iter it = mp_items(container_uses(pod, container, &uses)); mp_iter_next(&it);) {
         doc_auto struct doc *record = dra_claim_of_pod(ctx, pod->uid, claim_text(it.value, "name"));
         known &= mp_get(doc_root(record), "devices").type == MP_ARRAY;
     }

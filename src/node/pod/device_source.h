@@ -15,6 +15,8 @@
 struct device_pod {
     const char *ns, *name, *uid;
     struct mp spec;
+    /* The pod's status.extendedResourceClaimStatus. The resources that it maps come from DRA, not from plugins. */
+    struct mp extended_claim;
     /* A descriptor that becomes readable when the pod no longer waits for the call, or 0 for none. */
     int cancel;
 };

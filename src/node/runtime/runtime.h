@@ -73,6 +73,7 @@ struct pod_brief {
     struct doc *body;
     /* The ConfigMaps and Secrets that the pod uses, as sent in struct node_message, or NULL. */
     struct doc *needs;
+    struct doc *extended_claim; /* The pod's status.extendedResourceClaimStatus, or NULL. */
 };
 struct runtime_pod {
     struct runtime *runtime;

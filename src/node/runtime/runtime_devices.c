@@ -20,6 +20,7 @@ struct device_pod runtime_device_pod(const struct pod_brief *brief, int cancel)
                                .name = brief->name,
                                .uid = brief->uid,
                                .spec = doc_path(brief->body, "spec"),
+                               .extended_claim = doc_root(brief->extended_claim),
                                .cancel = cancel};
 }
 

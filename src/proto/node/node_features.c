@@ -13,6 +13,8 @@ static const struct node_feature_row node_feature_rows[] = {
     {.name = "ContainerRestartRules",
      .field = "a container's restartPolicy or restartPolicyRules",
      .masters = FEATURE_NODE_FEATURES},
+    /* No spec shows this need. The scheduler checks it on a node where the pod would get such a claim. */
+    {.name = "DRAExtendedResource", .field = "an extended resource of a DeviceClass"},
     {.name = "DynamicResourceAllocation", .field = "resourceClaims", .masters = FEATURE_DEVICES},
     {.name = "EnvFiles", .field = "fileKeyRef", .masters = FEATURE_NODE_FEATURES},
     {.name = "HugePageStorageMediumSize",

@@ -15,16 +15,17 @@
 enum node_feature {
     NODE_TRUST_BUNDLES = 1 << 0,
     NODE_RESTART_RULES = 1 << 1,
-    NODE_RESOURCE_CLAIMS = 1 << 2,
-    NODE_ENV_FILES = 1 << 3,
-    NODE_HUGE_PAGE_VOLUMES = 1 << 4,
-    NODE_RESIZE_POD_LEVEL = 1 << 5,
-    NODE_RESIZE_INIT_CONTAINERS = 1 << 6,
-    NODE_POD_CERTIFICATES = 1 << 7,
-    NODE_RECURSIVE_READ_ONLY = 1 << 8,
-    NODE_RESTART_ALL = 1 << 9,
-    NODE_STRICT_GROUPS = 1 << 10,
-    NODE_USER_NAMESPACES = 1 << 11,
+    NODE_EXTENDED_CLAIMS = 1 << 2,
+    NODE_RESOURCE_CLAIMS = 1 << 3,
+    NODE_ENV_FILES = 1 << 4,
+    NODE_HUGE_PAGE_VOLUMES = 1 << 5,
+    NODE_RESIZE_POD_LEVEL = 1 << 6,
+    NODE_RESIZE_INIT_CONTAINERS = 1 << 7,
+    NODE_POD_CERTIFICATES = 1 << 8,
+    NODE_RECURSIVE_READ_ONLY = 1 << 9,
+    NODE_RESTART_ALL = 1 << 10,
+    NODE_STRICT_GROUPS = 1 << 11,
+    NODE_USER_NAMESPACES = 1 << 12,
 };
 
 /* The reason in the status of a pod that was rejected because its node lacks a feature. */

@@ -1,19 +1,28 @@
 #include "proto/object/pod_claims.h"
 
+#include "base/mem.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
+#include "proto/scalar/names.h"
+
+#include <stdio.h>
+
+enum { CLAIM_PREFIX_MAX = 57 };
 
 struct pod_claim pod_claims(const struct object *pod)
 {
-    if (!pod_body_has_resource_claims(pod->body)) return (struct pod_claim){0};
-    return (struct pod_claim){.entries = mp_items(doc_path(pod->body, "spec.resourceClaims")),
+    struct mp extended = status_path(pod->status, EXTENDED_CLAIM_STATUS);
+    if (!pod_body_has_resource_claims(pod->body)) return (struct pod_claim){.extended = extended};
+    return (struct pod_claim){.extended = extended,
+                              .entries = mp_items(doc_path(pod->body, "spec.resourceClaims")),
                               .status = pod->status,
                               .statuses = status_path(pod->status, "resourceClaimStatuses")};
 }
 
 struct pod_claim pod_claims_in(struct mp spec, struct mp status)
 {
-    return (struct pod_claim){.entries = mp_items(mp_get(spec, "resourceClaims")),
+    return (struct pod_claim){.extended = mp_get(status, EXTENDED_CLAIM_STATUS),
+                              .entries = mp_items(mp_get(spec, "resourceClaims")),
                               .statuses = mp_get(status, "resourceClaimStatuses")};
 }
 
@@ -40,7 +49,10 @@ bool pod_claim_next(struct pod_claim *c)
         c->template = mp_str(mp_get(entry, "resourceClaimTemplateName"));
         if (c->claim.n || pod_claim_read_status(c)) return true;
     }
-    return false;
+    *c = (struct pod_claim){.name = STR(EXTENDED_CLAIM_ENTRY),
+                            .claim = mp_str(mp_get(c->extended, "resourceClaimName")),
+                            .is_extended = true};
+    return c->claim.n > 0;
 }
 
 bool pod_uses_resource_claim(const struct object *pod, struct str claim)
@@ -53,6 +65,45 @@ bool pod_uses_resource_claim(const struct object *pod, struct str claim)
 bool pod_is_done_with_claims(const struct object *pod)
 {
     return pod_is_finished(pod) || (pod->deleted_s && !pod->node);
+}
+
+void generated_claim_name(const struct object *pod, struct str entry, uint8_t attempt,
+                          char out[GENERATED_CLAIM_NAME])
+{
+    const struct digest_part parts[] = {
+        {&pod->id->uid, sizeof pod->id->uid}, {&attempt, 1}, {str_not_null(entry.p), entry.n}};
+    char suffix[11];
+    name_of_hash(digest_of_parts(parts, COUNT_OF(parts)).lane[0], suffix);
+    struct str owner = object_name(pod);
+    size_t length = owner.n + entry.n + 2;
+    bool is_cut = length > CLAIM_PREFIX_MAX;
+    if (is_cut) {
+        /* Both names are shortened in proportion. The result must neither start with a dash nor have one after a
+         * dot. */
+        if (owner.n > 1) owner.n = owner.n * CLAIM_PREFIX_MAX / length;
+        entry.n = entry.n * CLAIM_PREFIX_MAX / length;
+        if (str_ends(owner, ".")) owner.n--;
+    }
+    snprintf(out, GENERATED_CLAIM_NAME, "%.*s-%.*s%s%.*s", STR_ARGS(owner), STR_ARGS(entry),
+             is_cut ? "" : "-", GENERATED_CLAIM_SUFFIX, suffix);
+}
+
+struct str extended_claim_name(const struct object *pod, char space[GENERATED_CLAIM_NAME])
+{
+    struct str name = mp_str(status_path(pod->status, EXTENDED_CLAIM_STATUS ".resourceClaimName"));
+    if (name.n) return name;
+    /* No entry of the pod makes this many attempts, so none gets the same name. */
+    generated_claim_name(pod, STR("extended-resources"), UINT8_MAX, space);
+    return str_of(space);
+}
+
+bool extended_claim_maps(struct mp status, struct str container, struct str resource)
+{
+    for (struct mp_iter it = mp_items(mp_get(status, "requestMappings")); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_get(it.value, "resourceName")), resource) &&
+            (!container.n || str_eq(mp_str(mp_get(it.value, "containerName")), container)))
+            return true;
+    return false;
 }
 
 bool claim_owners_name_pod(struct mp owners, const struct uid *pod)

@@ -361,6 +361,37 @@ static void a_damaged_record_is_made_again(void **state)
     assert_true(holds(0) && node.prepares == 2);
 }
 
+static void a_container_gets_the_requests_of_its_extended_resources(void **state)
+{
+    (void)state;
+    buf_auto struct buf status = BUF_INIT, container = BUF_INIT;
+    const struct device_pod p = {.ns = "ns",
+                                 .name = "web",
+                                 .uid = uid_of(0),
+                                 .extended_claim =
+                                     parse(&status, "{'resourceClaimName':'c0','requestMappings':["
+                                                    "{'containerName':'one','requestName':'a'},{'"
+                                                    "containerName':'two','requestName':'b'}]}")};
+    const char *reason;
+    assert_true(node.source.prepare(node.dra, &p, &reason, &node.err) < 0);
+    assert_non_null(strstr(node.err.text, "was not created for this pod"));
+    parse(&node.claims[0],
+          "{'metadata':{'namespace':'ns','name':'c0','uid':'" CLAIM_UID
+          "','ownerReferences':[{'controller':true,'uid':'" POD_UID "'}]},"
+          "'status':{'allocation':{'devices':{'results':[{" GPU(
+              0) "}]}},'reservedFor':[{'uid':'" POD_UID "'}]}}",
+          0, 0, 0);
+    assert_int_equal(node.source.prepare(node.dra, &p, &reason, &node.err), 0);
+    agent_restart();
+    node.masters_away = true;
+    struct device_edits edits = {.arena = arena_new()};
+    assert_int_equal(
+        node.source.edit(node.dra, &p, parse(&container, "{'name':'two'}"), &edits, &node.err), 0);
+    assert_true(edits.first && !strcmp(edits.first->key, "x/gpu=b") && !edits.first->next);
+    arena_free(edits.arena);
+    assert_true(release(0) && node.unprepares == 1);
+}
+
 static void a_pod_without_its_driver_holds_nothing(void **state)
 {
     (void)state;
@@ -468,6 +499,7 @@ int main(void)
         CASE(a_failing_claim_does_not_block_the_release_of_others),
         CASE(a_terminating_pod_starts_no_call),
         CASE(a_damaged_record_is_made_again),
+        CASE(a_container_gets_the_requests_of_its_extended_resources),
         CASE(a_pod_without_its_driver_holds_nothing),
         CASE(a_pod_that_was_deleted_by_force_keeps_its_device),
         CASE(slices_are_deleted_when_their_driver_stays_absent),

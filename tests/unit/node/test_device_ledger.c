@@ -162,7 +162,7 @@ static void model_start(struct model *m, unsigned pod)
     mem_auto struct device_need *needs = NULL;
     device_ids_auto struct device_ids preferred = {0};
     unsigned request = model_spec(m, &spec), unused = m->healthy, lasting = 0;
-    size_t count = device_needs_of(json_of(arena, spec.data), &needs);
+    size_t count = device_needs_of(&(struct device_pod){.spec = json_of(arena, spec.data)}, &needs);
     int rc = 0;
     arena_free(arena);
     for (unsigned i = 0; i < PODS; i++) unused &= ~held_by(m, i);

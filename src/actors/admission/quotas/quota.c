@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_claims.h"
 #include "proto/object/pod_resize.h"
 #include "proto/scalar/quantity.h"
 
@@ -66,7 +67,10 @@ void quota_measure(struct quota *q, const struct kind *kind, const struct doc *b
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];
         bool counts = mine && measure_applies_to(&entry->measure, kind);
-        entry->amount = counts ? measure_amount(&entry->measure, root) : 0;
+        bool is_claim = kind == kind_resourceclaim && measure_is_of_classes(&entry->measure);
+        entry->amount = !counts    ? 0
+                        : is_claim ? measure_devices(&entry->measure, root)
+                                   : measure_amount(&entry->measure, root);
     }
     doc_unref(q->measured);
     q->measured = kind == kind_pod ? doc_ref((struct doc *)body) : NULL;
@@ -97,12 +101,15 @@ static void quota_use(struct quota *q, const struct object *o, int sign)
     bool finished = o->id->kind == kind_pod && pod_is_finished(o);
     struct doc *counted = counted_body(o);
     struct mp body = doc_root(counted);
+    const struct object *owner =
+        quota_claim_owner(q->ns->all->world, o->id->kind, o->id->ns, object_name(o), o->body);
     quota_measure(q, o->id->kind, counted);
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];
         if (finished && measure_is_of_live_pods(&entry->measure)) continue;
         if (!entry->used && entry->amount) entry->like = measure_like(&entry->measure, body);
-        entry->used += sign * (quota_sum)entry->amount;
+        entry->used += sign * (quota_sum)(entry->amount -
+                                          quota_entry_overlap(entry, owner ? owner->body : NULL));
         if (o->id->kind == kind_secret)
             entry->exempt += sign * measure_exempt(&entry->measure, body);
     }
@@ -205,21 +212,28 @@ static bool same_measures(const struct doc *one, const struct doc *other)
            str_eq(mp_get(a, "scopeSelector").raw, mp_get(b, "scopeSelector").raw);
 }
 
+static void quota_free_entries(struct quota *q)
+{
+    for (unsigned i = 0; i < q->count; i++) buf_free(&q->entries[i].classes);
+    mem_free(q->entries);
+}
+
 static void quota_parse(struct quota *q, bool keeps_usage)
 {
     struct mp hard = doc_path(q->object->body, "spec.hard");
     doc_unref(q->measured);
     q->measured = NULL;
-    q->count = 0;
     if (!keeps_usage) {
-        mem_free(q->entries);
+        quota_free_entries(q);
         q->entries = mem_zalloc((hard.count + 1) * sizeof *q->entries);
     }
+    q->count = 0;
     for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
         struct quota_entry *entry = &q->entries[q->count++];
         entry->name = it.key;
         entry->hard_text = mp_str(it.value);
         entry->measure = measure_parse(it.key);
+        quota_entry_find_classes(entry, q->ns->all->world);
         entry->hard = 0;
         quantity_milli(entry->hard_text, &entry->hard);
     }
@@ -258,7 +272,7 @@ static void quota_free(struct quota *q)
     list_remove(&q->link);
     object_unref(q->object);
     doc_unref(q->measured);
-    mem_free(q->entries);
+    quota_free_entries(q);
     mem_free(q);
 }
 
@@ -330,14 +344,61 @@ static void quota_namespace_changed(struct quotas *all, struct quota_namespace *
     }
 }
 
+/* Applies the overlap between a version of a pod and its claim for extended resources. */
+static void quota_namespace_overlap(struct quota_namespace *qn, const struct object *pod, int sign)
+{
+    const struct object *claim = quota_owned_claim(qn->all->world, pod);
+    if (!claim) return;
+    list_each(it, &qn->quotas)
+    {
+        struct quota *q = container_of(it, struct quota, link);
+        if (!quota_counts(q, kind_resourceclaim) || !quota_has_counted(q, claim)) continue;
+        quota_measure(q, kind_resourceclaim, claim->body);
+        for (unsigned i = 0; i < q->count; i++)
+            q->entries[i].used -= sign * (quota_sum)quota_entry_overlap(&q->entries[i], pod->body);
+        quota_notify(qn->all, q);
+    }
+}
+
+static bool quota_limits_requests(const struct quota *q, struct str resource)
+{
+    for (unsigned i = 0; resource.n && i < q->count; i++)
+        if (q->entries[i].measure.of == MEASURE_REQUEST &&
+            str_eq(q->entries[i].measure.what, resource))
+            return true;
+    return false;
+}
+
+/* A class that gains or loses an extendedResourceName changes which claims count toward that resource. */
+static void quotas_class_changed(struct quotas *all, const struct change *c)
+{
+    static const char field[] = "spec.extendedResourceName";
+    struct str before = mp_str(doc_path(c->before ? c->before->body : NULL, field)),
+               after = mp_str(doc_path(c->after ? c->after->body : NULL, field));
+    struct quota_namespace *qn;
+    if (str_eq(before, after)) return;
+    for (size_t i = 0; (qn = map_next(&all->namespaces, &i));) list_each(it, &qn->quotas)
+        {
+            struct quota *q = container_of(it, struct quota, link);
+            if (!quota_limits_requests(q, before) && !quota_limits_requests(q, after)) continue;
+            quota_parse(q, false);
+            recount_begin(q);
+            quota_notify(all, q);
+        }
+}
+
 void quotas_changed(struct quotas *all, const struct change *c)
 {
     const struct object *any = c->after ? c->after : c->before;
+    if (any->id->kind == kind_deviceclass) quotas_class_changed(all, c);
     if (!any->id->ns) return;
     quota_release_folded(all, any);
     const struct quota *born = any->id->kind == kind_quota ? quota_object_changed(all, c) : NULL;
     struct quota_namespace *qn = quotas_namespace(all, any->id->ns);
     if (qn && !same_use(c->before, c->after)) quota_namespace_changed(all, qn, c, born);
+    if (!qn || any->id->kind != kind_pod) return;
+    quota_namespace_overlap(qn, c->before, -1);
+    quota_namespace_overlap(qn, c->after, 1);
 }
 
 static void quotas_clear(struct quotas *all)

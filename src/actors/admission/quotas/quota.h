@@ -17,6 +17,7 @@ typedef __int128 quota_sum;
 struct quota_entry {
     struct str name, hard_text;
     struct measure measure;
+    struct buf classes; /* It holds measure.classes. */
     int64_t hard;
     quota_sum used, held;
     /* The amount for generated token Secrets, which is not included in `used`. */
@@ -51,6 +52,7 @@ struct quota_hold {
     const struct kind *kind;
     /* The object's bodies before and after the command. `before` is NULL for a creation. */
     struct doc *before, *after;
+    struct doc *owner; /* The body of the pod that quota_claim_owner has found, or NULL. */
 };
 
 /* The quota state of one namespace. It exists while the namespace has quotas or reservations. */
@@ -121,3 +123,16 @@ void quota_put_amount(struct buf *out, quota_sum milli, struct str like);
 struct doc *quota_body_with_status(const struct object *o, struct doc *body);
 /* Sets each entry's `amount` to the usage of an object with this body, assuming that the object has not finished. */
 void quota_measure(struct quota *q, const struct kind *kind, const struct doc *body);
+
+/* quota_devices.c counts the devices of claims as extended resources. What a pod requests and then gets through its
+ * claim for extended resources counts only once, for the pod. */
+
+/* Sets entry->measure.classes. */
+void quota_entry_find_classes(struct quota_entry *entry, struct world *w);
+/* Returns the unfinished pod whose claim for extended resources has this name and body, or NULL. */
+const struct object *quota_claim_owner(struct world *w, const struct kind *kind, istr ns,
+                                       struct str name, const struct doc *body);
+/* Returns the claim for which quota_claim_owner returns this version of a pod, or NULL. `pod` may be NULL. */
+const struct object *quota_owned_claim(struct world *w, const struct object *pod);
+/* Returns the part of a claim's `amount` that already counts for its owner, whose body may be NULL. */
+int64_t quota_entry_overlap(const struct quota_entry *entry, const struct doc *owner);

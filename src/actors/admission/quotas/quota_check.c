@@ -100,10 +100,12 @@ static bool has_room(struct quota *q, const struct actor *a, struct mp before,
     bool counted =
         before.type != MP_END && scope_matches(doc_path(q->object->body, "spec"), a->kind, before);
     bool finished = a->kind == kind_pod && before.type != MP_END && pod_is_finished(a->object);
+    const struct object *owner =
+        quota_claim_owner(q->ns->all->world, a->kind, a->ns, actor_name(a), after);
     quota_measure(q, a->kind, after);
     for (unsigned i = 0; i < q->count && n < SHORTAGES_MAX; i++) {
         struct quota_entry *entry = &q->entries[i];
-        int64_t more = entry->amount;
+        int64_t more = entry->amount - quota_entry_overlap(entry, owner ? owner->body : NULL);
         if (finished && measure_is_of_live_pods(&entry->measure)) continue;
         if (counted && more) more -= measure_amount(&entry->measure, before);
         if (more <= 0) continue;

@@ -13,7 +13,7 @@ static void hold_apply(struct quota *q, const struct quota_hold *hold, int sign)
     quota_measure(q, hold->kind, hold->after);
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];
-        int64_t more = entry->amount;
+        int64_t more = entry->amount - quota_entry_overlap(entry, hold->owner);
         if (counted)
             more -= measure_applies_to(&entry->measure, hold->kind)
                         ? measure_amount(&entry->measure, doc_root(hold->before))
@@ -36,6 +36,9 @@ void quotas_hold(struct quotas *all, struct command *c, struct doc *after)
     *hold = (struct quota_hold){.ns = qn, .command = c, .kind = c->kind};
     hold->after = grows ? quota_body_with_status(c->actor->object, after) : doc_ref(after);
     if (grows) hold->before = quota_body_with_status(c->actor->object, c->actor->object->body);
+    const struct object *owner =
+        quota_claim_owner(all->world, c->kind, c->ns, str_of(c->name), after);
+    if (owner) hold->owner = doc_ref(owner->body);
     list_push(&qn->holds, &hold->link);
     c->quota_hold = hold;
     list_each(it, &qn->quotas) hold_apply(container_of(it, struct quota, link), hold, 1);
@@ -47,6 +50,7 @@ static void hold_free(struct quota_hold *hold)
     list_remove(&hold->link);
     doc_unref(hold->before);
     doc_unref(hold->after);
+    doc_unref(hold->owner);
     mem_free(hold);
 }
 

@@ -2,9 +2,9 @@
 
 #include "actors/admission/issuers/account_tokens.h"
 #include "base/mem.h"
+#include "proto/object/pod_claims.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
-#include "proto/schema/device_kinds.h"
 
 enum { ONE = 1000 }; /* One unit, expressed in thousandths. */
 
@@ -43,23 +43,31 @@ static struct measure measure_of_class(struct str name)
                                        OF_CLASS "persistentvolumeclaims"};
     for (unsigned i = 0; i < 2; i++)
         if (str_ends(name, ends[i]))
-            return (struct measure){i ? MEASURE_CLAIMS : MEASURE_STORAGE,
-                                    {name.p, name.n - strlen(ends[i])}};
+            return (struct measure){.of = i ? MEASURE_CLAIMS : MEASURE_STORAGE,
+                                    .what = {name.p, name.n - strlen(ends[i])}};
     if (str_ends(name, DEVICES_OF_CLASS))
-        return (struct measure){MEASURE_DEVICES, {name.p, name.n - strlen(DEVICES_OF_CLASS)}};
-    return (struct measure){MEASURE_NOTHING, name};
+        return (struct measure){.of = MEASURE_DEVICES,
+                                .what = {name.p, name.n - strlen(DEVICES_OF_CLASS)}};
+    return (struct measure){.of = MEASURE_NOTHING, .what = name};
 }
 
 struct measure measure_parse(struct str name)
 {
     for (unsigned i = 0; i < COUNT_OF(known); i++)
-        if (str_is(name, known[i].name)) return (struct measure){known[i].of, name};
-    if (cut_prefix(&name, "count/")) return (struct measure){MEASURE_COUNT, name};
-    if (str_is(name, "requests.storage")) return (struct measure){MEASURE_STORAGE, STR("")};
+        if (str_is(name, known[i].name)) return (struct measure){.of = known[i].of, .what = name};
+    if (cut_prefix(&name, "count/")) return (struct measure){.of = MEASURE_COUNT, .what = name};
+    if (str_is(name, "requests.storage"))
+        return (struct measure){.of = MEASURE_STORAGE, .what = STR("")};
     if (str_starts(name, "hugepages-") || cut_prefix(&name, "requests."))
-        return (struct measure){MEASURE_REQUEST, name};
-    if (cut_prefix(&name, "limits.")) return (struct measure){MEASURE_LIMIT, name};
+        return (struct measure){.of = MEASURE_REQUEST, .what = name};
+    if (cut_prefix(&name, "limits.")) return (struct measure){.of = MEASURE_LIMIT, .what = name};
     return measure_of_class(name);
+}
+
+bool measure_is_of_classes(const struct measure *m)
+{
+    return m->of == MEASURE_REQUEST &&
+           (m->classes.count || str_starts(m->what, CLASS_RESOURCE_PREFIX));
 }
 
 bool measure_applies_to(const struct measure *m, const struct kind *kind)
@@ -78,7 +86,7 @@ bool measure_applies_to(const struct measure *m, const struct kind *kind)
     case MEASURE_DEVICES:
         return kind == kind_resourceclaim;
     default:
-        return kind == kind_pod;
+        return kind == kind_pod || (kind == kind_resourceclaim && measure_is_of_classes(m));
     }
 }
 
@@ -113,25 +121,35 @@ static int64_t amount_of_service(const struct measure *m, struct mp body)
     return count * ONE;
 }
 
+static bool measure_has_class(const struct measure *m, struct str class)
+{
+    struct str own = m->what;
+    if (m->of == MEASURE_DEVICES || cut_prefix(&own, CLASS_RESOURCE_PREFIX))
+        return str_eq(own, class);
+    return mp_list_has(m->classes, class);
+}
+
 /* A request with allocationMode All counts as the maximum number of devices that one claim can be allocated. */
-static int64_t devices_requested(struct mp request, struct str class)
+static int64_t devices_requested(struct mp request, const struct measure *m)
 {
     enum { DEVICES_PER_CLAIM_MAX = 32 };
-    if (!str_eq(mp_str(mp_get(request, "deviceClassName")), class)) return 0;
+    if (request.type != MP_MAP || !measure_has_class(m, mp_str(mp_get(request, "deviceClassName"))))
+        return 0;
     if (mp_is(mp_get(request, "allocationMode"), "All")) return DEVICES_PER_CLAIM_MAX;
     int64_t count = mp_i64(mp_get(request, "count"), 1);
     return count < 0 ? 0 : count > INT32_MAX ? INT32_MAX : count;
 }
 
 /* If a request lists alternatives (firstAvailable), the largest one counts. */
-static int64_t amount_of_devices(const struct measure *m, struct mp body)
+int64_t measure_devices(const struct measure *m, struct mp claim)
 {
     int64_t sum = 0;
-    for (struct mp_iter it = mp_items(mp_path(body, "spec.devices.requests")); mp_iter_next(&it);) {
-        int64_t most = devices_requested(mp_get(it.value, "exactly"), m->what);
+    for (struct mp_iter it = mp_items(mp_path(claim, "spec.devices.requests"));
+         mp_iter_next(&it);) {
+        int64_t most = devices_requested(mp_get(it.value, "exactly"), m);
         for (struct mp_iter one = mp_items(mp_get(it.value, "firstAvailable"));
              mp_iter_next(&one);) {
-            int64_t count = devices_requested(one.value, m->what);
+            int64_t count = devices_requested(one.value, m);
             if (count > most) most = count;
         }
         sum = amount_sum(sum, most * ONE);
@@ -179,7 +197,7 @@ int64_t measure_amount(const struct measure *m, struct mp body)
     case MEASURE_COUNT:
         return ONE - measure_exempt(m, body);
     case MEASURE_DEVICES:
-        return amount_of_devices(m, body);
+        return measure_devices(m, body);
     default:
         return ONE;
     }

@@ -8,7 +8,7 @@ enum measure_of {
     MEASURE_NOTHING, /* The resource name is unknown. */
     MEASURE_COUNT,   /* The number of objects of one kind. */
     MEASURE_PODS,    /* The number of pods that have not finished. */
-    MEASURE_REQUEST, /* The resource requests of unfinished pods. */
+    MEASURE_REQUEST, /* The requests of unfinished pods, and of claims for an extended resource. */
     MEASURE_LIMIT,   /* The resource limits of unfinished pods. */
     MEASURE_NODE_PORTS,
     MEASURE_LOAD_BALANCERS,
@@ -23,6 +23,8 @@ struct measure {
     /* The kind's key for MEASURE_COUNT, the resource for MEASURE_REQUEST and MEASURE_LIMIT, or the class name for
      * MEASURE_DEVICES, MEASURE_CLAIMS and MEASURE_STORAGE. */
     struct str what;
+    /* For MEASURE_REQUEST, the names of the DeviceClasses that have this extendedResourceName. The caller sets it. */
+    struct mp classes;
 };
 
 struct measure measure_parse(struct str name);
@@ -30,6 +32,10 @@ struct measure measure_parse(struct str name);
 bool measure_applies_to(const struct measure *m, const struct kind *kind);
 /* Returns the amount that an object uses, in thousandths. measure_applies_to must be true for the object's kind. */
 int64_t measure_amount(const struct measure *m, struct mp body);
+/* Returns whether the measure is an extended resource that DeviceClasses provide. Their devices count toward it. */
+bool measure_is_of_classes(const struct measure *m);
+/* Works like measure_amount for a ResourceClaim and such a measure. */
+int64_t measure_devices(const struct measure *m, struct mp claim);
 /* Returns the amount that measure_amount omits for a generated token Secret, or 0 for any other object. Kubernetes does
  * not generate such Secrets, so quotas are not sized to include them. */
 int64_t measure_exempt(const struct measure *m, struct mp body);

@@ -2,48 +2,17 @@
 
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
-#include "proto/scalar/names.h"
-
-#include <stdio.h>
-
-enum { CLAIM_SUFFIX = 5, CLAIM_PREFIX_MAX = 57 };
-
-void generated_claim_name(const struct object *pod, struct str entry, uint8_t attempt,
-                          char out[GENERATED_CLAIM_NAME])
-{
-    const struct digest_part parts[] = {
-        {&pod->id->uid, sizeof pod->id->uid}, {&attempt, 1}, {str_not_null(entry.p), entry.n}};
-    char suffix[11];
-    name_of_hash(digest_of_parts(parts, COUNT_OF(parts)).lane[0], suffix);
-    struct str owner = object_name(pod);
-    size_t length = owner.n + entry.n + 2;
-    bool is_cut = length > CLAIM_PREFIX_MAX;
-    if (is_cut) {
-        /* Both names are shortened in proportion. The result must neither start with a dash nor have one after a
-         * dot. */
-        if (owner.n > 1) owner.n = owner.n * CLAIM_PREFIX_MAX / length;
-        entry.n = entry.n * CLAIM_PREFIX_MAX / length;
-        if (str_ends(owner, ".")) owner.n--;
-    }
-    snprintf(out, GENERATED_CLAIM_NAME, "%.*s-%.*s%s%.*s", STR_ARGS(owner), STR_ARGS(entry),
-             is_cut ? "" : "-", CLAIM_SUFFIX, suffix);
-}
 
 struct doc *generated_claim_body(const struct object *pod, struct str entry, const char *name,
                                  const struct object *template)
 {
     struct mp spec = doc_path(template->body, "spec"), metadata = mp_get(spec, "metadata");
-    struct str prefix = {name, strlen(name) - CLAIM_SUFFIX};
-    /* The reference does not block the pod's deletion, because the claim itself waits for the pod. */
-    struct record_field owner =
-        RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Pod"),
-               FIELD_TEXT("name", object_name(pod)), FIELD_UID("uid", &pod->id->uid),
-               FIELD_BOOL("controller", true));
+    struct str prefix = {name, strlen(name) - GENERATED_CLAIM_SUFFIX};
     return RECORD_DOC(FIELD_MAP("metadata", FIELD_TEXT("generateName", prefix),
                                 FIELD_COPY("labels", metadata),
                                 FIELD_EDIT("annotations", mp_get(metadata, "annotations"),
                                            FIELD_TEXT(POD_CLAIM_ANNOTATION, entry)),
-                                FIELD_ARRAY("ownerReferences", owner)),
+                                FIELD_ARRAY("ownerReferences", FIELD_CLAIM_OWNER(pod))),
                       FIELD_COPY("spec", spec));
 }
 

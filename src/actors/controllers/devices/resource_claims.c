@@ -121,7 +121,7 @@ static void reserve_claims(struct resource_claims *c, struct work_item *item,
     for (struct pod_claim entry = pod_claims(pod); pod_claim_next(&entry);) {
         const struct object *claim =
             world_get(c->reconciler.world, kind_resourceclaim, item->ns, entry.claim);
-        if (claim && resource_claim_is_reserved_for(claim, pod)) continue;
+        if (entry.is_extended || (claim && resource_claim_is_reserved_for(claim, pod))) continue;
         if (!claim || claim->deleted_s || !resource_claim_is_allocated(claim) ||
             status_path(claim->status, "reservedFor").count >= RESERVED_FOR_MAX) {
             pod_wait_for(c, pod, entry.claim);
@@ -187,7 +187,9 @@ static void scan_pods_once(struct reconciler *r)
 static void claimant_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *pod = change_object(change);
-    if (!pod_body_has_resource_claims(pod->body)) return;
+    /* Without entries, a pod can still have a claim for extended resources. */
+    if (!pod_body_has_resource_claims(pod->body) && !world_count(r->world, kind_resourceclaim))
+        return;
     queue_pod_with_claims(&r->queue, change->after, change->revision);
     if (change->after && !pod_is_done_with_claims(pod)) return;
     wait_lists_remove(&resource_claims_of(r)->waiting, pod);

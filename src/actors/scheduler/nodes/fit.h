@@ -16,7 +16,11 @@ bool fit_selects(const struct node_row *row, const struct pod_view *p);
 bool fit_allowed(const struct node_row *row, const struct pod_view *p);
 static inline struct device_node fit_device_node(const struct node_row *row)
 {
-    return (struct device_node){row->name, row->object, row->version};
+    return (struct device_node){.name = row->name,
+                                .object = row->object,
+                                .version = row->version,
+                                .offered = &row->extended_allocatable,
+                                .lacking = row->lacking};
 }
 /* Returns the result of devices_cost, or 0 for a pod without ResourceClaims. The node must exist. */
 static inline int fit_devices(const struct node_row *row, const struct pod_view *p, struct buf *why)
@@ -47,5 +51,6 @@ static inline __int128 fit_extended_left(const struct node_row *row, uint64_t id
 static inline bool fit_short_of_extended(const struct node_row *row, const struct pod_view *p,
                                          uint32_t i)
 {
-    return p->extended.at[i].amount > fit_extended_left(row, p->extended.at[i].id);
+    return p->extended.at[i].amount > fit_extended_left(row, p->extended.at[i].id) &&
+           !extended_is_claimed(&p->extended.at[i], &row->extended_allocatable);
 }

@@ -63,7 +63,7 @@ bool space_need_extended(struct space *needed, const struct pod_view *pod,
     memset(&needed->lane[RESOURCE_FIXED], 0, SPACE_EXTENDED * sizeof needed->lane[0]);
     for (uint32_t i = 0; i < pod->extended.count; i++) {
         int lane = space_lane_of(row, pod->extended.at[i].id);
-        if (lane == SPACE_NOT_OFFERED) return false;
+        if (lane == SPACE_NOT_OFFERED && !pod->extended.at[i].has_class) return false;
         if (lane >= 0) needed->lane[lane] = space_log((int64_t)pod->extended.at[i].amount);
     }
     return true;

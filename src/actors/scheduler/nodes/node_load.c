@@ -24,8 +24,12 @@ struct node_size node_size_of(const struct node_row *row)
     __int128 offered = extended_accelerators(&row->extended_allocatable);
     if (!offered && !row->devices.accelerators) return size;
     __int128 all = offered + row->devices.accelerators;
-    __int128 free =
-        offered - extended_accelerators(&row->extended_used) + row->devices.free_accelerators;
+    __int128 free = offered + row->devices.free_accelerators;
+    /* What the node does not offer comes from claims, whose devices are counted already. */
+    const struct extended *used = &row->extended_used;
+    for (uint32_t i = 0; i < used->count && used->at[i].id < EXTENDED_ORDINARY; i++)
+        if (extended_find(&row->extended_allocatable, used->at[i].id) >= 0)
+            free -= used->at[i].amount;
     size.accelerators = accelerators_round(all);
     /* The rounding must not make a node seem idle. */
     size.free_accelerators =

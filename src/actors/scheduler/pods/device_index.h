@@ -2,6 +2,7 @@
  * I/O and runs on the core thread. */
 #pragma once
 
+#include "actors/scheduler/pods/extended.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "kube/devices/allocate.h"
@@ -10,6 +11,8 @@ struct device_index {
     struct device_inventory *inventory;
     struct map needs;  /* Maps a digest to its struct device_need. */
     struct map claims; /* Maps a namespace and name to its struct wanted_claim. */
+    struct map
+        providers; /* Maps an extendedResourceName to a reference to the class that provides it. */
     /* The steps that slow searches have taken. Above a limit, nodes count as unsuitable without a search, and their
      * names are appended to `deferred`. The scheduler resets both when it has those nodes checked again. */
     uint64_t slow_steps;
@@ -48,6 +51,8 @@ struct device_node {
     istr name;
     const struct object *object;
     uint64_t version;
+    const struct extended *offered;
+    uint32_t lacking;
 };
 /* Checks whether the node has devices for the claims. If it has not, the reason is appended to `why`, which may be
  * NULL. */

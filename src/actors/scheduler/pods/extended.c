@@ -41,7 +41,9 @@ void extended_add(struct extended *sum, const struct extended *more, int sign)
 bool extended_covers(const struct extended *offered, const struct extended *wanted)
 {
     for (uint32_t i = 0; i < wanted->count; i++)
-        if (wanted->at[i].amount > extended_get(offered, wanted->at[i].id)) return false;
+        if (wanted->at[i].amount > extended_get(offered, wanted->at[i].id) &&
+            !extended_is_claimed(&wanted->at[i], offered))
+            return false;
     return true;
 }
 

@@ -11,6 +11,8 @@ struct extended_amount {
     uint64_t id;     /* The result of extended_id for the name. */
     /* In a pod's requests, the name points into the spec. In all other lists, it is empty. */
     struct str name;
+    /* A DeviceClass provides the resource on nodes that do not offer it. Only a pending pod's own list says so. */
+    bool has_class;
 };
 
 /* A list that is sorted by ID. A zeroed struct is empty. */
@@ -38,9 +40,15 @@ static inline __int128 extended_get(const struct extended *list, uint64_t id)
     int i = extended_find(list, id);
     return i < 0 ? 0 : list->at[i].amount;
 }
+/* Returns whether a pod gets this resource through a ResourceClaim on a node that offers these. */
+static inline bool extended_is_claimed(const struct extended_amount *wanted,
+                                       const struct extended *offered)
+{
+    return wanted->has_class && extended_find(offered, wanted->id) < 0;
+}
 /* Adds `more` to the sum if `sign` is 1, or subtracts it if `sign` is -1. An empty sum holds no memory. */
 void extended_add(struct extended *sum, const struct extended *more, int sign);
-/* Returns whether `offered` has at least the wanted amount of every resource. */
+/* Returns whether `offered` has at least the wanted amount of every resource that is not claimed. */
 bool extended_covers(const struct extended *offered, const struct extended *wanted);
 bool extended_equal(const struct extended *a, const struct extended *b);
 void extended_free(struct extended *list);

@@ -4,6 +4,7 @@
 #include "base/intern.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
+#include "proto/node/node_features.h"
 #include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
 
@@ -13,6 +14,7 @@ struct claims_reader {
     struct pod_devices *out;
     struct mp *specs; /* The specs of the claims that need devices. */
     uint32_t spec_count;
+    bool has_extended_claim; /* The claim for extended resources is read like any other. */
     struct buf shape; /* Everything that pods must have in common to be scheduled as a group. */
 };
 
@@ -99,17 +101,23 @@ static struct claim_use *claims_add_use(struct pod_devices *d, const struct pod_
         return NULL;
     }
     struct claim_use *use = &d->uses[d->count++];
-    *use = (struct claim_use){.pod = d, .claim = claim, .entry = entry->name};
+    *use = (struct claim_use){
+        .pod = d, .claim = claim, .entry = entry->name, .is_extended = entry->is_extended};
     list_push(&claim->users, &use->link);
     return use;
 }
 
 static void claims_read_entry(struct claims_reader *r, const struct pod_claim *entry)
 {
-    struct claim_use *use = entry->claim.n ? claims_add_use(r->out, entry) : NULL;
     const struct object *claim =
         entry->claim.n ? world_get(r->from->world, kind_resourceclaim, r->pod->id->ns, entry->claim)
                        : NULL;
+    /* Until that claim is allocated, the scheduler replaces it if another node needs other requests. */
+    if (entry->is_extended && !r->from->is_settled &&
+        !(claim && resource_claim_is_allocated(claim) && resource_claim_is_owned_by(claim, r->pod)))
+        return;
+    r->has_extended_claim = entry->is_extended;
+    struct claim_use *use = entry->claim.n ? claims_add_use(r->out, entry) : NULL;
     if (!claim && entry->template.n) {
         claims_note_problem(r, DELAY_CREATION,
                             mem_printf("the resourceclaim for \"%.*s\" has not been created from "
@@ -128,14 +136,53 @@ static void claims_read_entry(struct claims_reader *r, const struct pod_claim *e
         claims_read_allocation(r, use, claim);
 }
 
+static bool resource_has_class(const struct device_source *from, struct str name)
+{
+    return from->has_class_resources && class_provider(from->index, from->world, name);
+}
+
+bool pod_has_class_resources(const struct device_source *from, const struct pod_view *view)
+{
+    for (uint32_t i = 0; i < view->extended.count; i++)
+        if (resource_has_class(from, view->extended.at[i].name)) return true;
+    return false;
+}
+
+/* Marks the extended resources that a claim provides or may provide, and adds that claim to the pod's need. */
+static void claims_read_extended(struct claims_reader *r)
+{
+    struct pod_devices *d = r->out;
+    struct extended *own = &d->view.extended;
+    struct mp status = status_path(r->pod->status, EXTENDED_CLAIM_STATUS);
+    bool is_open = !r->has_extended_claim && !r->from->is_settled, has_any = false;
+    own->at = own->count ? mem_copy(own->at, own->count * sizeof *own->at) : NULL;
+    for (uint32_t i = 0; i < own->count; i++) {
+        struct extended_amount *one = &own->at[i];
+        one->has_class = is_open ? resource_has_class(r->from, one->name)
+                                 : extended_claim_maps(status, STR(""), one->name);
+        has_any |= one->has_class;
+        buf_putc(&r->shape, (char)one->has_class);
+    }
+    if (d->problem || !is_open || (!has_any && status.type != MP_MAP)) return;
+    d->classes = class_resources_new(d->index, r->from->world, doc_path(d->body, "spec"), own,
+                                     r->specs, r->spec_count);
+    const struct claim_variant *all = class_resources_on(d->classes, &(struct extended){0});
+    if (!all->spec.len) return;
+    device_need_unref(d->index, d->need);
+    d->need = all->need;
+    d->need->refs++;
+    buf_append(&r->shape, &d->need->id, sizeof d->need->id);
+    buf_append(&r->shape, all->mappings.data, all->mappings.len);
+}
+
 struct pod_devices *pod_devices_new(const struct device_source *from, const struct object *pod,
                                     const struct pod_view *view)
 {
-    uint32_t entries = doc_path(pod->body, "spec.resourceClaims").count;
+    uint32_t entries = doc_path(pod->body, "spec.resourceClaims").count + 1;
     struct pod_devices *d = mem_alloc(sizeof *d + entries * sizeof *d->uses);
     *d = (struct pod_devices){
         .view = *view, .index = from->index, .uid = pod->id->uid, .body = doc_ref(pod->body)};
-    mem_auto struct mp *specs = mem_alloc((entries + 1) * sizeof *specs);
+    mem_auto struct mp *specs = mem_alloc(entries * sizeof *specs);
     struct claims_reader r = {.from = from, .pod = pod, .out = d, .specs = specs};
     buf_append(&r.shape, &view->shape, sizeof view->shape);
     for (struct pod_claim entry = pod_claims(pod); pod_claim_next(&entry);)
@@ -150,6 +197,7 @@ struct pod_devices *pod_devices_new(const struct device_source *from, const stru
         d->view.local_devices = d->view.claimed_devices &&
                                 !device_inventory_has_network_devices(from->index->inventory);
     }
+    claims_read_extended(&r);
     d->view.shape = digest_of(r.shape.data, r.shape.len);
     d->view.devices = d;
     buf_free(&r.shape);
@@ -165,6 +213,8 @@ void pod_devices_free(struct pod_devices *d)
         buf_free(&d->uses[i].node_selector);
     }
     device_need_unref(d->index, d->need);
+    class_resources_free(d->classes);
+    extended_free(&d->view.extended);
     istr_release(d->only_node);
     doc_unref(d->body);
     mem_free(d->problem);
@@ -182,17 +232,35 @@ static struct str needed_entry(const struct pod_devices *d, uint32_t index)
 {
     for (uint32_t i = 0; i < d->count; i++)
         if (d->uses[i].needs_devices && !index--) return d->uses[i].entry;
-    return STR("");
+    return STR(EXTENDED_CLAIM_ENTRY);
+}
+
+struct device_need *pod_devices_need_on(const struct pod_devices *d, struct device_node node)
+{
+    return d->classes ? class_resources_on(d->classes, node.offered)->need : d->need;
+}
+
+/* Returns why the node is ruled out whatever devices it has, or NULL. */
+static const char *node_obstacle(const struct pod_devices *d, struct device_node node)
+{
+    bool has_extended_claim = d->classes && class_resources_on(d->classes, node.offered)->spec.len;
+    for (uint32_t i = 0; i < d->count; i++) {
+        if (!claim_use_allows(&d->uses[i], node.object)) return CLAIM_UNAVAILABLE;
+        has_extended_claim |= d->uses[i].is_extended;
+    }
+    return has_extended_claim && node.lacking & NODE_EXTENDED_CLAIMS
+               ? "node(s) didn't match Pod's required features (DRAExtendedResource)"
+               : NULL;
 }
 
 enum device_verdict pod_devices_try_selectors(struct pod_devices *d, struct device_node node)
 {
-    for (uint32_t i = 0; i < d->count; i++)
-        if (!claim_use_allows(&d->uses[i], node.object)) return DEVICES_NO_MATCH;
-    struct device_outcome o = device_need_check(d->index, d->need, node, NULL);
+    struct device_need *need = pod_devices_need_on(d, node);
+    if (!need || node_obstacle(d, node)) return DEVICES_NO_MATCH;
+    struct device_outcome o = device_need_check(d->index, need, node, NULL);
     if (o.verdict != DEVICES_SELECTOR_FAILED) return o.verdict;
     buf_auto struct buf why = BUF_INIT;
-    o = device_need_check(d->index, d->need, node, &why);
+    o = device_need_check(d->index, need, node, &why);
     if (o.verdict != DEVICES_SELECTOR_FAILED) return o.verdict;
     d->problem = mem_printf(CLAIMS_UNALLOCATABLE ": claim \"%.*s\": %.*s",
                             STR_ARGS(needed_entry(d, o.claim)), STR_ARGS(buf_str(&why)));
@@ -204,14 +272,13 @@ enum device_verdict pod_devices_try_selectors(struct pod_devices *d, struct devi
 int devices_cost(const struct pod_devices *d, struct device_node node, struct buf *why)
 {
     if (d->problem) return DEVICES_REJECT;
-    for (uint32_t i = 0; i < d->count; i++) {
-        if (claim_use_allows(&d->uses[i], node.object)) continue;
-        if (why) buf_puts(why, CLAIM_UNAVAILABLE);
-        return DEVICES_REJECT;
-    }
-    if (!d->need) return 0;
+    const char *obstacle = node_obstacle(d, node);
+    if (obstacle && why) buf_puts(why, obstacle);
+    if (obstacle) return DEVICES_REJECT;
+    struct device_need *need = pod_devices_need_on(d, node);
+    if (!need) return 0;
     buf_auto struct buf detail = BUF_INIT;
-    struct device_outcome o = device_need_check(d->index, d->need, node, why ? &detail : NULL);
+    struct device_outcome o = device_need_check(d->index, need, node, why ? &detail : NULL);
     uint32_t cost = o.fallbacks * FALLBACK_COST;
     if (o.verdict == DEVICES_FIT) return cost < DEVICES_COST_MAX ? (int)cost : DEVICES_COST_MAX;
     if (why)

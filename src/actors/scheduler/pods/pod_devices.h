@@ -2,8 +2,7 @@
  * for the other claims the node must have free devices. This code reads the world and runs on the core thread. */
 #pragma once
 
-#include "actors/objects/world/world.h"
-#include "actors/scheduler/pods/device_index.h"
+#include "actors/scheduler/pods/class_resources.h"
 #include "actors/scheduler/pods/pod_view.h"
 
 /* The reasons for a node, in Kubernetes' wording. */
@@ -19,6 +18,7 @@ struct claim_use {
     struct buf node_selector; /* A copy of the allocation's node selector, if there is one. */
     bool needs_devices;       /* The claim is a part of the pod's `need`. */
     bool is_movable;          /* The allocation restricts the nodes, and nobody else uses it. */
+    bool is_extended;         /* The claim is that for extended resources. */
     bool has_failed;          /* The binding conditions have failed or timed out. */
 };
 
@@ -26,7 +26,7 @@ struct claim_use {
 enum claim_delay { DELAY_NONE, DELAY_CREATION, DELAY_WRITE };
 
 struct pod_devices {
-    /* A copy of the pod's view, whose `devices` and `shape` include the claims. */
+    /* A copy of the pod's view, whose `devices` and `shape` include the claims. It owns its `extended`. */
     struct pod_view view;
     struct device_index *index;
     struct uid uid;
@@ -34,8 +34,11 @@ struct pod_devices {
     /* The reason why the pod cannot run on any node yet, or NULL. */
     char *problem;
     enum claim_delay delay;
-    istr only_node;           /* The node in view.only_node if a claim has named it, or NULL. */
-    struct device_need *need; /* It is NULL if all claims are allocated, or one is unusable. */
+    istr only_node; /* The node in view.only_node if a claim has named it, or NULL. */
+    /* What a node without device plugins must provide. It is NULL if all claims are allocated, or one is unusable. */
+    struct device_need *need;
+    /* It is set while the pod's claim for extended resources depends on the node. That claim is not among `uses` then. */
+    struct class_resources *classes;
     uint32_t count;
     struct claim_use uses[];
 };
@@ -44,11 +47,18 @@ struct device_source {
     struct world *world;
     struct device_index *index;
     int64_t now_s;
-    bool moves_claims; /* Movable claims count as unallocated. */
+    bool moves_claims;        /* Movable claims count as unallocated. */
+    bool has_class_resources; /* All masters know that DeviceClasses provide extended resources. */
+    /* The claim for extended resources is the one that the pod's status names, if any, because the node is chosen. */
+    bool is_settled;
 };
+/* Returns whether a DeviceClass provides one of the pod's extended resources. */
+bool pod_has_class_resources(const struct device_source *from, const struct pod_view *view);
 /* `view` must outlive the result. */
 struct pod_devices *pod_devices_new(const struct device_source *from, const struct object *pod,
                                     const struct pod_view *view);
+/* Returns what the pod needs on this node, or NULL if that is nothing. */
+struct device_need *pod_devices_need_on(const struct pod_devices *d, struct device_node node);
 /* Searches the node for the pod. If a selector fails there, that becomes the pod's problem. */
 enum device_verdict pod_devices_try_selectors(struct pod_devices *d, struct device_node node);
 void pod_devices_free(struct pod_devices *d); /* `d` may be NULL. */

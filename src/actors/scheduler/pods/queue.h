@@ -58,14 +58,16 @@ struct pending {
     struct doc *body;
     /* The pod's view including its volumes, or NULL if it has no claims or CSI volumes. */
     struct pod_with_claims *with_claims;
-    /* The pod's view including its volumes and ResourceClaims, or NULL if it has no ResourceClaims. */
+    /* The pod's view including its volumes and ResourceClaims, or NULL if it neither has nor may get any. */
     struct pod_devices *devices;
     /* The devices that are kept for the pod while it waits for victims or volumes, or NULL. */
     struct device_hold *hold;
     /* What the pod would need without its unused allocations, or NULL. It is kept so that a slow search continues. */
     struct device_need *moved_need;
     uint64_t move_due_ms[2]; /* The earliest next such search, without and with preemption. */
-    bool awaits_claim;       /* The pod is in queue.later only until a ResourceClaim changes. */
+    uint8_t
+        claim_rounds; /* The writes of its claim for extended resources since its node was chosen. */
+    bool awaits_claim; /* The pod is in queue.later only until a ResourceClaim changes. */
     /* The node that was chosen for the pod, while the binding is in flight or the pod's claims are getting their
      * volumes there. It is NULL otherwise. */
     istr assumed;

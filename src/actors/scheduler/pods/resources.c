@@ -87,8 +87,8 @@ static void reader_add(struct resource_reader *r, struct mp quantities, enum req
             total_add(&r->fixed[i], by, amount);
         } else if (r->extended && (amount || by == BY_WHOLE_POD)) {
             mem_grow(r->mentions, r->count, r->cap, 4);
-            r->mentions[r->count] =
-                (struct resource_mention){{amount, extended_id(it.key), it.key}, r->count, by};
+            r->mentions[r->count] = (struct resource_mention){
+                {.amount = amount, .id = extended_id(it.key), .name = it.key}, r->count, by};
             r->count++;
         }
     }

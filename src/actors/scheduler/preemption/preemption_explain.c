@@ -89,6 +89,7 @@ static bool bucket_is_uniform(const struct node_bucket *b, const struct victim_q
     for (uint32_t i = 0; i < q->pod->extended.count; i++) {
         const struct extended_amount *wanted = &q->pod->extended.at[i];
         int lane = space_lane_of(&q->preemption->placer->nodes.rows[b->root], wanted->id);
+        if (lane == SPACE_NOT_OFFERED && wanted->has_class) continue;
         if (lane == SPACE_NOT_OFFERED || (lane >= 0 && wanted->amount > b->largest[lane]))
             return true;
         all_large &= lane >= 0 && wanted->amount <= b->smallest[lane];

@@ -44,9 +44,13 @@ static struct room room_beside(const struct preemption_input *in, uint32_t node,
             (__int128)row->allocatable.amount[i] - row->used.amount[i] - request;
     }
     if (room.wanted.count) room.extended_left = mem_alloc(room.wanted.count * sizeof(__int128));
-    for (uint32_t i = 0; i < room.wanted.count; i++)
-        room.extended_left[i] =
-            fit_extended_left(row, room.wanted.at[i].id) - room.wanted.at[i].amount;
+    for (uint32_t i = 0; i < room.wanted.count; i++) {
+        const struct extended_amount *wanted = &room.wanted.at[i];
+        /* Victims cannot free what the node does not offer. Callers check that the pod claims it instead. */
+        bool is_offered = extended_find(&row->extended_allocatable, wanted->id) >= 0;
+        room.extended_left[i] = is_offered ? fit_extended_left(row, wanted->id) - wanted->amount
+                                           : (__int128)INT64_MAX << 32;
+    }
     return room;
 }
 

@@ -139,10 +139,11 @@ uint32_t shortages_add_class(struct shortage_count *c, const struct node_class *
         uint32_t root = container_of(it, struct node_bucket, link)->root;
         w.need_count = fixed_count;
         w.lacks_lane = false;
+        const struct node_row *row = &c->ranking->nodes->rows[root];
         for (uint32_t i = 0; i < extended->count && !w.lacks_lane; i++)
-            shortage_walk_need(&w,
-                               space_lane_of(&c->ranking->nodes->rows[root], extended->at[i].id),
-                               (int64_t)extended->at[i].amount, &c->shortages->extended[i]);
+            if (!extended_is_claimed(&extended->at[i], &row->extended_allocatable))
+                shortage_walk_need(&w, space_lane_of(row, extended->at[i].id),
+                                   (int64_t)extended->at[i].amount, &c->shortages->extended[i]);
         shortage_walk_tree(&w, root);
     }
     return w.with_space;

@@ -121,6 +121,60 @@ static void status_resource_claims(struct checker *c, const struct check_scope *
     map_free(&seen);
 }
 
+static void status_request_mapping(struct checker *c, struct mp mapping, unsigned index,
+                                   struct mp container)
+{
+    struct str resource = mp_str(mp_get(mapping, "resourceName")),
+               request = mp_str(mp_get(mapping, "requestName"));
+    mem_auto char *sub = mem_printf("extendedResourceClaimStatus.requestMappings[%u].%s", index,
+                                    container.type == MP_END ? "containerName" : "resourceName");
+    if (container.type == MP_END)
+        check_invalid_str(
+            c, sub, mp_str(mp_get(mapping, "containerName")),
+            "must match the name of an entry in spec.initContainers.name or spec.containers.name");
+    else if (mp_get_str(mp_path(container, "resources.requests"), resource).type == MP_END)
+        check_invalid_str(c, sub, resource,
+                          "must match the extended resource name of an entry in "
+                          "spec.initContainers.resources.requests or "
+                          "spec.containers.resources.requests");
+    const char *wrong = name_check_dns_label(request);
+    if (wrong) check_invalid_str(c, "extendedResourceClaimStatus.requestName", request, wrong);
+}
+
+static void status_extended_claim(struct checker *c, const struct check_scope *at, struct mp spec)
+{
+    struct mp status = check_get(at, "extendedResourceClaimStatus");
+    /* Earlier versions stored this field without checking it. */
+    if (status.type != MP_MAP || mp_same(status, mp_get(at->old, "extendedResourceClaimStatus")))
+        return;
+    struct mp list = mp_get(status, "requestMappings"), main = mp_get(spec, "containers"),
+              init = mp_get(spec, "initContainers");
+    struct map of_main = {0}, of_init = {0}, seen = {0};
+    unsigned i = 0;
+    status_index(main, &of_main);
+    status_index(init, &of_init);
+    if (!list.count)
+        check_required(c, "extendedResourceClaimStatus.requestMappings",
+                       "at least one request mapping is required");
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
+        struct str name = mp_str(mp_get(it.value, "containerName"));
+        struct mp container = status_find(main, &of_main, name);
+        status_request_mapping(c, it.value, i,
+                               container.type == MP_END ? status_find(init, &of_init, name)
+                                                        : container);
+        if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen)) continue;
+        mem_auto char *sub =
+            mem_printf("extendedResourceClaimStatus.requestMappings[%u].containerName", i);
+        check_duplicate(c, sub, name);
+    }
+    struct str claim = mp_str(mp_get(status, "resourceClaimName"));
+    const char *wrong = name_check_dns_subdomain(claim);
+    if (wrong) check_invalid_str(c, "extendedResourceClaimStatus.resourceClaimName", claim, wrong);
+    map_free(&of_main);
+    map_free(&of_init);
+    map_free(&seen);
+}
+
 check_fn check_pod_status;
 void check_pod_status(struct checker *c, const struct check_scope *at)
 {
@@ -139,6 +193,7 @@ void check_pod_status(struct checker *c, const struct check_scope *at)
     }
     status_transitions(c, at, "ephemeralContainerStatuses", (struct mp){0}, (struct mp){0});
     status_resource_claims(c, at, spec);
+    status_extended_claim(c, at, spec);
     status_addresses(c, at, "podIPs");
     if (hosts.count && !str_eq(first_host, mp_str(check_get(at, "hostIP"))))
         check_invalid_str(c, "hostIPs[0].ip", first_host, "must be equal to `hostIP`");

@@ -107,15 +107,13 @@ static void every_other_part_without_effect_is_found(void **state)
     }
 }
 
-static void only_some_fields_of_devices_have_a_warning(void **state)
+static void fields_of_devices_that_are_honored_have_no_warning(void **state)
 {
     (void)state;
     static const char classes[] = "deviceclasses.resource.k8s.io",
                       slices[] = "resourceslices.resource.k8s.io";
     assert_told(classes, "{'spec':{}}", "");
-    assert_told(classes, "{'spec':{'extendedResourceName':'a.io/gpu'}}",
-                "spec.extendedResourceName is kept, but pods that request a.io/gpu get no devices "
-                "of this class: give them a ResourceClaimTemplate, or run a device plugin\n");
+    assert_told(classes, "{'spec':{'extendedResourceName':'a.io/gpu'}}", "");
     assert_told(slices, "{'spec':{'devices':[{'name':'a'}]}}", "");
 }
 
@@ -134,7 +132,7 @@ int main(void)
         cmocka_unit_test(annotations_of_an_ingress_count_for_its_own_controller),
         cmocka_unit_test(volumes_that_nodes_cannot_mount_are_named),
         cmocka_unit_test(every_other_part_without_effect_is_found),
-        cmocka_unit_test(only_some_fields_of_devices_have_a_warning),
+        cmocka_unit_test(fields_of_devices_that_are_honored_have_no_warning),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
