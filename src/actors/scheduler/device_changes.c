@@ -1,4 +1,5 @@
-/* Keeps the inventory of devices, the rankings and the pending pods in step with slices, classes and claims. */
+/* Keeps the inventory of devices, the rankings and the pending pods in step with slices, classes, taint rules and
+ * claims. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/controller.h"
@@ -287,6 +288,8 @@ void devices_changed(struct scheduler *s, const struct change *c)
         device_inventory_set_slice(s->devices.index.inventory, object_name(o), body);
     else if (o->id->kind == kind_deviceclass)
         device_inventory_set_class(s->devices.index.inventory, object_name(o), body);
+    else if (o->id->kind == kind_devicetaintrule)
+        device_inventory_set_rule(s->devices.index.inventory, object_name(o), body);
     if (o->id->kind == kind_deviceclass)
         class_providers_changed(&s->devices.index, system_world(s->system), c);
     devices_update_nodes(s);

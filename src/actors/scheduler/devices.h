@@ -14,7 +14,7 @@ struct scheduler_devices {
     /* This increases whenever the inventory is rebuilt, so that a binding that was sent earlier does not release
      * devices in the new inventory. */
     uint64_t generation;
-    /* A class or a device of several nodes has changed, so any node may have wrong verdicts and counts. */
+    /* A class, a taint rule or a device of several nodes has changed, so any node may have wrong verdicts and counts. */
     bool is_stale;
     bool
         has_freed; /* A claim has lost its allocation since the blocked groups were last retried. */
@@ -33,7 +33,7 @@ struct scheduler_devices {
 /* Starts with an empty inventory. The queue must be empty. */
 void devices_restart(struct scheduler *s);
 void devices_free(struct scheduler *s);
-/* Handles a change if it concerns a slice, a class or a claim. */
+/* Handles a change if it concerns a slice, a class, a taint rule or a claim. */
 void devices_changed(struct scheduler *s, const struct change *c);
 /* Copies the numbers of the node's devices into the node table. */
 void devices_count(struct scheduler *s, istr node);

@@ -225,18 +225,18 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
     queue_init(&s->queue);
     pod_finder_init(&s->finder, system_world(system), &s->subscriber);
     at_once_start(s);
-    s->subscriber =
-        (struct subscriber){.name = "scheduler",
-                            .changed = scheduler_changed,
-                            .restored = scheduler_restored,
-                            .lead = scheduler_lead,
-                            .turn = schedule_turn,
-                            .takes = "namespaces persistentvolumes csinodes.storage.k8s.io "
-                                     "csistoragecapacities.storage.k8s.io "
-                                     "deviceclasses.resource.k8s.io resourceslices.resource.k8s.io "
-                                     "resourceclaims.resource.k8s.io "
-                                     "poddisruptionbudgets.policy nodes pods",
-                            .is_urgent = true};
+    s->subscriber = (struct subscriber){
+        .name = "scheduler",
+        .changed = scheduler_changed,
+        .restored = scheduler_restored,
+        .lead = scheduler_lead,
+        .turn = schedule_turn,
+        .takes = "namespaces persistentvolumes csinodes.storage.k8s.io "
+                 "csistoragecapacities.storage.k8s.io "
+                 "deviceclasses.resource.k8s.io resourceslices.resource.k8s.io "
+                 "devicetaintrules.resource.k8s.io resourceclaims.resource.k8s.io "
+                 "poddisruptionbudgets.policy nodes pods",
+        .is_urgent = true};
     world_subscribe(system_world(system), &s->subscriber);
     scheduler_restored(&s->subscriber);
     return s;

@@ -18,6 +18,7 @@ static const char *const order[] = {
     "priorityclasses.scheduling.k8s.io",
     "storageclasses.storage.k8s.io",
     "deviceclasses.resource.k8s.io",
+    "devicetaintrules.resource.k8s.io",
     "serviceaccounts",
     "clusterroles.rbac.authorization.k8s.io",
     "roles.rbac.authorization.k8s.io",

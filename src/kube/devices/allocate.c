@@ -15,6 +15,7 @@ static void attempt_begin(struct device_inventory *inv, struct device_demand *de
     a->memory = arena_new();
     a->demand = demand;
     a->node = node;
+    a->rules = &inv->rules;
     a->steps = 10 * (demand->option_count + (uint64_t)1);
     a->steps_max = ATTEMPT_STEPS_MAX;
     a->has_skipped_slices = false;

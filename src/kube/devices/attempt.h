@@ -14,6 +14,7 @@
 #include "kube/devices/allocate.h"
 #include "kube/devices/reach.h"
 #include "kube/devices/selection.h"
+#include "kube/devices/taint_rules.h"
 
 enum {
     CLAIM_DEVICES_MAX = 32,
@@ -57,7 +58,7 @@ struct option_findings {
     /* The number of matching devices that are unavailable for each reason. */
     uint32_t unavailable[DEVICE_VERDICTS];
     uint32_t too_small; /* The devices that pass the selectors but lack the requested capacity. */
-    const struct device *tainted;
+    struct mp taint;    /* The first taint that has ruled out a device. */
     const struct device_constraint *unmet; /* A device lacks the attribute of this constraint. */
     /* The range of the available devices on which a selector fails. */
     uint32_t first_failure, end_failure;
@@ -135,6 +136,7 @@ struct device_attempt {
     struct arena *memory;
     struct device_demand *demand;
     const struct object *node;
+    struct taint_rules *rules;
     struct slice_parts parts;
     const struct device_pool *bad_pool; /* The node's first incomplete or invalid pool. */
     struct device_candidate *candidates;
@@ -171,6 +173,7 @@ struct device_inventory {
     device_change_fn *changed;
     void *ctx;
     struct map slices, pools, classes;
+    struct taint_rules rules;
     struct buf pool_name;
     struct device_reach reach;
     struct device_selection selection;

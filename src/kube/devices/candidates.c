@@ -91,13 +91,22 @@ static struct attribute_value *constraint_value(struct device_attempt *a,
     return v;
 }
 
-static bool taints_repel(struct device_attempt *a, const struct device_option *o,
-                         const struct device *d)
+/* Returns the first taint of the device or of its rules that the option does not tolerate, or MP_END. */
+static struct mp repelling_taint(struct device_attempt *a, const struct device_option *o,
+                                 const struct device *d)
 {
-    struct mp taints = mp_get(d->spec, "taints");
-    a->steps += FIELD_STEPS * (mp_items(o->tolerations).left + (uint64_t)1) * mp_items(taints).left;
-    return device_attempt_is_spent(a) ||
-           taints_first_untolerated(taints, o->tolerations).type != MP_END;
+    const struct device_id id = {{d->slice->driver, d->slice->pool_name, d->name}};
+    uint64_t steps = FIELD_STEPS * (mp_items(o->tolerations).left + (uint64_t)1);
+    struct mp taints = d->has_taints ? mp_get(d->spec, "taints") : (struct mp){0};
+    a->steps += steps * mp_items(taints).left + (a->rules->by_name.count ? FIELD_STEPS : 0);
+    if (device_attempt_is_spent(a)) return (struct mp){0};
+    struct mp taint = taints_first_untolerated(taints, o->tolerations);
+    for (const struct taint_rule *rule = NULL;
+         taint.type == MP_END && !device_attempt_is_spent(a) &&
+         (rule = taint_rules_next(a->rules, &id, rule));
+         a->steps += steps)
+        if (!taints_tolerated(o->tolerations, rule->taint)) taint = rule->taint;
+    return taint;
 }
 
 /* Returns why a matching device is unavailable, or DEVICES_FIT once it has found the candidate's values. */
@@ -107,9 +116,10 @@ static enum device_verdict candidate_check(struct device_attempt *a, struct devi
     const struct device *d = c->device;
     if (!o->is_admin && (d->slice->blocked & device_set_of(d->index))) return DEVICES_IN_USE;
     if (!o->is_admin && !draws_fit(a, c->shares, c->share_count)) return DEVICES_NO_CAPACITY;
-    if (d->has_taints && taints_repel(a, o, d)) {
-        if (!o->found.tainted) o->found.tainted = d;
-        return DEVICES_TAINTED;
+    if (d->has_taints || a->rules->by_name.count) {
+        struct mp taint = repelling_taint(a, o, d);
+        if (o->found.taint.type == MP_END) o->found.taint = taint;
+        if (taint.type != MP_END || device_attempt_is_spent(a)) return DEVICES_TAINTED;
     }
     if (!o->is_admin && !counters_allow(a, d)) return DEVICES_NO_COUNTERS;
     if (!o->constraint_count) return DEVICES_FIT;

@@ -1,6 +1,5 @@
 /* Puts into words why a demand does not fit on a node. */
 #include "kube/devices/attempt.h"
-#include "kube/selector/taints.h"
 
 /* What is said of one device, and of several, that are unavailable for a reason. */
 static const struct unavailability {
@@ -30,8 +29,7 @@ static void explain_predicate(const struct device_option *o, const struct unavai
     buf_printf(out, " %s %s", f->unavailable[u->verdict] == 1 ? u->one : u->many, u->rest);
     if (u->verdict == DEVICES_CONSTRAINT) buf_printf(out, " (%.*s)", STR_ARGS(f->unmet->attribute));
     if (u->verdict != DEVICES_TAINTED) return;
-    struct mp taint = taints_first_untolerated(mp_get(f->tainted->spec, "taints"), o->tolerations);
-    struct str key = mp_str(mp_get(taint, "key"));
+    struct str key = mp_str(mp_get(f->taint, "key"));
     buf_printf(out, " (%.*s)", STR_ARGS(key));
 }
 

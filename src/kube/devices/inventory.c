@@ -23,6 +23,7 @@ void device_inventory_free(struct device_inventory *inv)
     map_free(&inv->slices);
     map_free(&inv->pools);
     map_free(&inv->classes);
+    taint_rules_free(&inv->rules);
     buf_free(&inv->pool_name);
     device_reach_free(&inv->reach);
     device_selection_free(&inv->selection);
@@ -105,6 +106,11 @@ void device_inventory_set_class(struct device_inventory *inv, struct str name, s
         map_put(&inv->classes, class->bytes, name.n, class);
     }
     inventory_report(inv, NULL, true);
+}
+
+void device_inventory_set_rule(struct device_inventory *inv, struct str name, struct doc *body)
+{
+    if (taint_rules_set(&inv->rules, name, body)) inventory_report(inv, NULL, true);
 }
 
 static void inventory_count_results(struct device_inventory *inv, struct mp allocation, int sign)

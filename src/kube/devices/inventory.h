@@ -1,5 +1,6 @@
 /* The devices of a cluster for dynamic resource allocation: the ResourceSlices that publish them, the DeviceClasses
- * that select them, and the allocations that occupy them. The owner reports every change, in any order.
+ * that select them, the DeviceTaintRules that taint them, and the allocations that occupy them. The owner reports
+ * every change, in any order.
  *
  * An inventory belongs to one thread. It reads no clock and draws no random numbers, and what it allocates depends only
  * on its contents, not on the order in which they arrived. */
@@ -22,6 +23,7 @@ void device_inventory_free(struct device_inventory *inv);
  * the spec. An unchanged spec is not reported as a change. */
 void device_inventory_set_slice(struct device_inventory *inv, struct str name, struct doc *body);
 void device_inventory_set_class(struct device_inventory *inv, struct str name, struct doc *body);
+void device_inventory_set_rule(struct device_inventory *inv, struct str name, struct doc *body);
 
 /* Marks the devices in a claim's status.allocation as occupied, until it is released with an equal value. Both calls
  * accept a missing value, and devices that no slice publishes. Calls are counted, so to replace an allocation in flight

@@ -121,6 +121,9 @@ static void untie(const struct api_type *t, struct buf *out)
     keep_ties(out, (struct mp){0}, "metadata.labels");
     keep_ties(out, (struct mp){0}, "metadata.annotations");
     if (strcmp(t->key, "resourceclaims.resource.k8s.io") == 0) drop_allocation_finalizer(out);
+    /* With its old time, a recreated taint would evict at once, whatever the claims tolerate. */
+    if (strcmp(t->key, "devicetaintrules.resource.k8s.io") == 0)
+        manifest_remove(out, "spec.taint.timeAdded");
     if (strcmp(t->key, "jobs.batch") != 0) return;
     if (mp_bool(mp_path(mp_read_buf(out), "spec.manualSelector"), false)) return;
     manifest_remove(out, "spec.selector");

@@ -1,28 +1,13 @@
-/* Evicts the pods that use a device with a NoExecute taint, once their claim no longer tolerates it. The work items are
- * claims. */
+/* Evicts the pods that use a device with a NoExecute taint, once their claim no longer tolerates it. The taint comes
+ * from the device's slice or from a DeviceTaintRule. The work items are claims, and rules for their status. */
+#include "actors/controllers/devices/device_taints.h"
+
 #include "actors/controllers/common/ages.h"
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/reconciler.h"
-#include "actors/controllers/common/recorder.h"
-#include "actors/controllers/common/sorted_index.h"
 #include "actors/controllers/devices/claim_release.h"
 #include "kube/selector/taints.h"
 #include "proto/object/pod_claims.h"
 #include "proto/scalar/timefmt.h"
-
-#define NEVER_S INT64_MAX
-/* No change of a claim announces a binding, a jump of the clock, or that an outdated slice is the newest again. */
-enum { TAINT_RECHECK_S = 10 };
-
-struct device_taints {
-    struct reconciler reconciler;
-    struct recorder *recorder;
-    struct sorted_index pools; /* All slices, by their pool. */
-    struct sorted_index
-        tainted; /* The slices, by each of their devices that has a NoExecute taint. */
-    struct sorted_index holders; /* The claims, by each of their devices. */
-    struct buf key;
-};
 
 static struct device_taints *device_taints_of(struct reconciler *r)
 {
@@ -59,22 +44,29 @@ static struct mp allocation_results(const struct object *claim)
 
 /* --- when to evict --- */
 
-/* Returns the seconds until the taint may evict. The shortest of the matching tolerations counts, unless one of them
- * has no limit. */
-static int64_t taint_left_s(struct system *s, const struct object *slice, struct mp taint,
-                            struct mp tolerations)
+int64_t taint_tolerated_s(struct mp taint, struct mp tolerations)
 {
-    int64_t shortest_s = -1, added_s = time_parse_s(mp_str(mp_get(taint, "timeAdded")));
-    if (!mp_is(mp_get(taint, "effect"), "NoExecute")) return NEVER_S;
+    int64_t shortest_s = -1;
     for (struct mp_iter it = mp_items(tolerations); mp_iter_next(&it);) {
         if (!toleration_matches(it.value, taint)) continue;
         int64_t seconds = mp_i64(mp_get(it.value, "tolerationSeconds"), NEVER_S);
         if (seconds > NEVER_S / 2) return NEVER_S;
         if (shortest_s < 0 || seconds < shortest_s) shortest_s = seconds < 0 ? 0 : seconds;
     }
+    return shortest_s < 0 ? 0 : shortest_s;
+}
+
+/* Returns the seconds until a taint of this slice or rule may evict. */
+static int64_t taint_left_s(struct system *s, const struct object *source, struct mp taint,
+                            struct mp tolerations)
+{
+    if (!mp_is(mp_get(taint, "effect"), "NoExecute")) return NEVER_S;
+    int64_t tolerated_s = taint_tolerated_s(taint, tolerations),
+            added_s = time_parse_s(mp_str(mp_get(taint, "timeAdded")));
+    if (tolerated_s == NEVER_S) return NEVER_S;
     /* Earlier versions stored taints without a time. */
-    if (!added_s) added_s = slice->id->created_s;
-    uint64_t left_ms = controller_age_left_ms(s, slice, added_s, shortest_s < 0 ? 0 : shortest_s);
+    if (!added_s) added_s = source->id->created_s;
+    uint64_t left_ms = controller_age_left_ms(s, source, added_s, tolerated_s);
     return (int64_t)(left_ms + 999) / 1000;
 }
 
@@ -98,7 +90,7 @@ static int64_t result_left_s(struct system *s, const struct object *slice, struc
     return NEVER_S;
 }
 
-static bool slice_is_outdated(struct device_taints *t, const struct object *slice)
+bool slice_is_outdated(struct device_taints *t, const struct object *slice)
 {
     int64_t own = mp_i64(doc_path(slice->body, "spec.pool.generation"), 0);
     const struct sorted_entry *e =
@@ -106,6 +98,39 @@ static bool slice_is_outdated(struct device_taints *t, const struct object *slic
     for (; e; e = sorted_index_next(e))
         if (mp_i64(doc_path(e->actor->object->body, "spec.pool.generation"), 0) > own) return true;
     return false;
+}
+
+static void item_recheck(struct work_item *item, int64_t left_s)
+{
+    if (left_s <= 0 || left_s > TAINT_RECHECK_S) left_s = TAINT_RECHECK_S;
+    work_item_requeue_at(item, item->queue->now_ms + (uint64_t)left_s * 1000);
+}
+
+/* Returns a rule whose taint evicts the claim's pods now, and puts all such rules into `names`, unless that is NULL. The
+ * index only finds the rules. Their stored versions decide, so that a rule that was just changed or deleted evicts nothing. */
+static const struct object *evicting_rule(struct device_taints *t, struct work_item *item,
+                                          const struct object *claim, struct map *names)
+{
+    const struct object *evicting = NULL;
+    for (struct mp_iter it = mp_items(allocation_results(claim)); mp_iter_next(&it);) {
+        const struct device_id id = device_id_of_result(it.value);
+        for (const struct taint_rule *r = NULL; (r = taint_rules_next(&t->rules, &id, r));) {
+            struct object *rule =
+                world_get(t->reconciler.world, kind_devicetaintrule, NULL, r->name);
+            if (!rule || !taint_selector_matches(doc_path(rule->body, "spec.deviceSelector"), &id))
+                continue;
+            int64_t left_s =
+                taint_left_s(t->reconciler.system, rule, doc_path(rule->body, "spec.taint"),
+                             mp_get(it.value, "tolerations"));
+            if (left_s == NEVER_S) continue;
+            rule_report_outdate(t, rule);
+            if (left_s > 0) item_recheck(item, left_s);
+            if (left_s > 0) continue;
+            evicting = rule;
+            if (names) map_put(names, rule->id->name, rule->id->name_len, rule);
+        }
+    }
+    return evicting;
 }
 
 /* Returns the slice whose taint evicts the claim's pods now. If one may do so later, the item is queued again. */
@@ -119,29 +144,39 @@ static const struct object *evicting_slice(struct device_taints *t, struct work_
             int64_t left_s = result_left_s(t->reconciler.system, e->actor->object, it.value);
             if (left_s == NEVER_S) continue;
             if (left_s <= 0 && !slice_is_outdated(t, e->actor->object)) return e->actor->object;
-            if (left_s <= 0 || left_s > TAINT_RECHECK_S) left_s = TAINT_RECHECK_S;
-            work_item_requeue_at(item, item->queue->now_ms + (uint64_t)left_s * 1000);
+            item_recheck(item, left_s);
         }
     }
     return NULL;
 }
 
+const struct object *evictable_pod(struct world *w, const struct object *claim, struct mp consumer)
+{
+    const struct object *pod = claim_live_pod(w, claim->id->ns, consumer);
+    return pod && pod->node && !pod->deleted_s && pod_uses_resource_claim(pod, object_name(claim))
+               ? pod
+               : NULL;
+}
+
 static void device_taints_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct device_taints *t = device_taints_of(r);
+    if (item->kind == kind_devicetaintrule) {
+        rule_report_reconcile(t, item);
+        return;
+    }
     const struct object *claim = world_get(r->world, item->kind, item->ns, work_item_name(item));
-    const struct object *slice = claim ? evicting_slice(t, item, claim) : NULL;
-    if (!slice) return;
+    const struct object *source = evicting_rule(t, item, claim, NULL);
+    if (!source) source = evicting_slice(t, item, claim);
+    if (!source) return;
     for (struct mp_iter it = mp_items(status_path(claim->status, "reservedFor"));
          mp_iter_next(&it);) {
-        const struct object *pod = claim_live_pod(r->world, item->ns, it.value);
-        if (!pod || !pod->node || pod->deleted_s ||
-            !pod_uses_resource_claim(pod, object_name(claim)))
-            continue;
+        const struct object *pod = evictable_pod(r->world, claim, it.value);
+        if (!pod) continue;
         recorder_event(t->recorder, pod, "Normal", "DeviceTaintManagerEviction",
                        "Marking for deletion");
         struct command *c =
-            command_condition(pod, r->queue.user, slice->revision, "DisruptionTarget", "True",
+            command_condition(pod, r->queue.user, source->revision, "DisruptionTarget", "True",
                               "DeletionByDeviceTaintManager",
                               "Device Taint manager: deleting due to NoExecute taint");
         c->op = COMMAND_DELETE;
@@ -150,7 +185,37 @@ static void device_taints_reconcile(struct reconciler *r, struct work_item *item
     work_item_poll_at(item, r->queue.now_ms + (uint64_t)TAINT_RECHECK_S * 1000);
 }
 
+static void device_taints_answered(struct reconciler *r, struct work_item *item,
+                                   const struct command *command, const struct result *result)
+{
+    if (command->op != COMMAND_DELETE || result->http >= 400 || !command->held ||
+        command->held->deleted_s)
+        return;
+    struct map rules = {0};
+    const struct object *rule;
+    evicting_rule(device_taints_of(r), item,
+                  world_get(r->world, item->kind, item->ns, work_item_name(item)), &rules);
+    for (size_t i = 0; (rule = map_next(&rules, &i));)
+        rule_report_count_eviction(device_taints_of(r), rule);
+    map_free(&rules);
+}
+
 /* --- the indexes --- */
+
+static void index_rule(struct device_taints *t, const struct change *change)
+{
+    const struct object *rule = change->after;
+    struct str name = object_name(change_object(change));
+    bool evicts = rule && mp_is(doc_path(rule->body, "spec.taint.effect"), "NoExecute");
+    if (taint_rules_set(&t->rules, name, evicts ? rule->body : NULL) && evicts)
+        work_queue_scan(&t->reconciler.queue, kind_resourceclaim, NULL, NULL, change->revision);
+    rule_report_changed(t, change);
+}
+
+static bool device_taints_exist(const struct device_taints *t)
+{
+    return t->tainted.entries.count || t->rules.by_name.count;
+}
 
 static void index_slice(struct device_taints *t, const struct object *slice, int sign)
 {
@@ -181,20 +246,21 @@ static void device_taints_changed(struct reconciler *r, const struct change *cha
         index_slice(t, change->before, -1);
         index_slice(t, change->after, 1);
     }
+    if (o->id->kind == kind_devicetaintrule) index_rule(t, change);
     if (o->id->kind != kind_resourceclaim) return;
     struct mp results = allocation_results(change->after);
     if (!str_eq(allocation_results(change->before).raw, results.raw)) {
         index_holder(t, change->before, -1);
         index_holder(t, change->after, 1);
     }
-    if (results.count && t->tainted.entries.count)
+    if (results.count && device_taints_exist(t))
         work_queue_add(&r->queue, kind_resourceclaim, o->id->ns, object_name(o), change->revision);
 }
 
 static void device_taints_add_all(struct reconciler *r)
 {
-    if (device_taints_of(r)->tainted.entries.count)
-        work_queue_add_all(&r->queue, kind_resourceclaim);
+    work_queue_add_all(&r->queue, kind_devicetaintrule);
+    if (device_taints_exist(device_taints_of(r))) work_queue_add_all(&r->queue, kind_resourceclaim);
 }
 
 static void device_taints_restored(struct reconciler *r)
@@ -203,6 +269,8 @@ static void device_taints_restored(struct reconciler *r)
     sorted_index_clear(&t->pools);
     sorted_index_clear(&t->tainted);
     sorted_index_clear(&t->holders);
+    taint_rules_free(&t->rules);
+    rule_reports_clear(t);
 }
 
 static void device_taints_init(struct reconciler *r, const struct controller_times *times)
@@ -223,13 +291,15 @@ static const struct reconciler_type device_taints_type = {
     .name = "device-taint-eviction",
     .user = "system:serviceaccount:kube-system:device-taint-eviction-controller",
     .size = sizeof(struct device_taints),
-    .takes = "resourceslices.resource.k8s.io resourceclaims.resource.k8s.io",
+    .takes = "resourceslices.resource.k8s.io devicetaintrules.resource.k8s.io "
+             "resourceclaims.resource.k8s.io",
     .respects_budget = true,
     .init = device_taints_init,
     .free = device_taints_free,
     .changed = device_taints_changed,
     .restored = device_taints_restored,
     .add_all = device_taints_add_all,
-    .reconcile = device_taints_reconcile};
+    .reconcile = device_taints_reconcile,
+    .answered = device_taints_answered};
 const struct controller device_taints_controller = {.duties = {"device-taint-eviction"},
                                                     .reconciler = &device_taints_type};

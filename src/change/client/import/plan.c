@@ -23,6 +23,7 @@ static const struct {
     {.key = "priorityclasses.scheduling.k8s.io"},
     {.key = "runtimeclasses.node.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
     {.key = "deviceclasses.resource.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
+    {.key = "devicetaintrules.resource.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
     {.key = TYPE_DRIVERS, .traits = IMPORT_INFRASTRUCTURE},
     {.key = TYPE_STORAGE_CLASSES, .traits = IMPORT_INFRASTRUCTURE},
     {.key = TYPE_INGRESS_CLASSES, .traits = IMPORT_INFRASTRUCTURE},

@@ -60,6 +60,7 @@ static const char *const needed_kinds[] = {
     "csidrivers.storage.k8s.io",
     "csinodes.storage.k8s.io",
     "deviceclasses.resource.k8s.io",
+    "devicetaintrules.resource.k8s.io",
     "resourceslices.resource.k8s.io",
     "mutatingadmissionpolicies.admissionregistration.k8s.io",
     "mutatingadmissionpolicybindings.admissionregistration.k8s.io",

@@ -27,6 +27,7 @@ static const struct {
     {.type = &ephemeral_claims_controller},
     {.type = &default_class_controller},
     {.type = &resource_claims_controller},
+    {.type = &device_taints_controller, .needs_complete = true},
     {.type = &garbage_collector, .needs_complete = true},
     {.type = &namespace_controller, .needs_complete = true},
     {.type = &crd_controller, .needs_complete = true},

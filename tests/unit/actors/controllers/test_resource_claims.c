@@ -342,6 +342,84 @@ static void a_toleration_counts_from_the_time_of_the_taint(void **state)
     fixture_close(s);
 }
 
+/* `selector` is the field with a trailing comma, or empty. */
+static void write_rule(struct fixture *s, const char *selector, const char *effect)
+{
+    mem_auto char *text =
+        mem_printf("{'metadata':{'name':'r'},'spec':{%s'taint':{'key':'broken','effect':'%s'}}}",
+                   selector, effect);
+    enum command_op op =
+        fixture_has(s, kind_devicetaintrule, "r") ? COMMAND_UPDATE : COMMAND_CREATE;
+    assert_in_range(fixture_send(s, fixture_command(op, kind_devicetaintrule, text)).http, 200,
+                    201);
+}
+
+static void assert_rule_says(struct fixture *s, const char *start)
+{
+    const struct object *rule = fixture_get(s, kind_devicetaintrule, "r");
+    struct mp c = status_condition(rule->status, "EvictionInProgress");
+    mem_auto char *said =
+        mem_printf("%.*s %.*s %.*s", STR_ARGS(mp_str(mp_get(c, "status"))),
+                   STR_ARGS(mp_str(mp_get(c, "reason"))), STR_ARGS(mp_str(mp_get(c, "message"))));
+    if (!str_starts(str_of(said), start)) fail_msg("said: %s", said);
+    assert_int_equal(mp_i64(mp_get(c, "observedGeneration"), 0), object_generation(rule));
+}
+
+static void a_rule_evicts_only_with_its_effect_and_a_selector_that_matches(void **state)
+{
+    (void)state;
+    static const char *const others[] = {
+        "", "'deviceSelector':{'driver':'d','device':'gpu-1'},", "'deviceSelector':{'pool':''},",
+        "'deviceSelector':{'pool':7},", "'deviceSelector':{'newer':'x'},"};
+    struct fixture *s = open_cluster();
+    add_shared(s, "");
+    add_pod(s, "a", SHARED);
+    add_pod(s, "b", SHARED);
+    write_slice(s, "old", 1, "[]");
+    write_slice(s, "new", 2, "[]");
+    for (size_t i = 0; i < COUNT_OF(others); i++) {
+        write_rule(s, others[i], "NoExecute");
+        assert_false(is_evicted_after(s, 1));
+        assert_rule_says(s, "False NotStarted");
+    }
+    write_rule(s, "'deviceSelector':{},", "NoSchedule");
+    assert_false(is_evicted_after(s, 1));
+    assert_rule_says(s, "False OtherEffect");
+    write_rule(s, "'deviceSelector':{},", "None");
+    assert_false(is_evicted_after(s, 1));
+    assert_rule_says(s, "False NoEffect 2 published devices selected. 1 allocated device selected. "
+                        "2 pods would be evicted in 1 namespace if");
+    write_rule(s, "'deviceSelector':{},", "NoExecute");
+    assert_true(is_evicted_after(s, 0));
+    for (unsigned leader = 0; leader < 2; leader++, fixture_fail_over(s)) {
+        pass_seconds(s, 11);
+        assert_rule_says(s, "False Completed 2 pods evicted since starting the controller.");
+    }
+    fixture_close(s);
+}
+
+static void a_toleration_counts_from_the_last_effect_of_a_rule(void **state)
+{
+    (void)state;
+    static const char selector[] = "'deviceSelector':{'driver':'d','pool':'p','device':'gpu-0'},";
+    struct fixture *s = open_cluster();
+    add_shared(s, "{'operator':'Exists','effect':'NoExecute','tolerationSeconds':30}");
+    write_rule(s, selector, "NoExecute");
+    add_pod(s, "a", SHARED);
+    assert_false(is_evicted_after(s, 25));
+    assert_rule_says(s, "True PodsPendingEviction 1 pod needs to be evicted in 1 namespace.");
+    fixture_delete(s, kind_devicetaintrule, "r");
+    assert_false(is_evicted_after(s, 15));
+    write_rule(s, selector, "None");
+    assert_false(is_evicted_after(s, 40));
+    write_rule(s, selector, "NoExecute");
+    assert_false(is_evicted_after(s, 15));
+    fixture_fail_over(s);
+    assert_false(is_evicted_after(s, 14));
+    assert_true(is_evicted_after(s, 1));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -356,6 +434,8 @@ int main(void)
         cmocka_unit_test(allocations_of_others_stay),
         cmocka_unit_test(only_a_current_taint_of_the_own_device_evicts),
         cmocka_unit_test(a_toleration_counts_from_the_time_of_the_taint),
+        cmocka_unit_test(a_rule_evicts_only_with_its_effect_and_a_selector_that_matches),
+        cmocka_unit_test(a_toleration_counts_from_the_last_effect_of_a_rule),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -371,6 +371,27 @@ static void a_selector_that_fails_on_one_node_stops_the_pod(void **state)
     sched_close(&p);
 }
 
+static void a_taint_rule_keeps_pods_off_its_devices(void **state)
+{
+    (void)state;
+    struct sched_fixture p = dra_open(2, 2);
+    sched_create_pod(&p, "first", USES_TEMPLATE "," ON_HOST("n2"));
+    sched_advance(&p, 100);
+    dra_create(&p, kind_devicetaintrule,
+               "{'metadata':{'name':'r'},'spec':{'deviceSelector':{'pool':'n2'},'taint':{'key':'"
+               "old','effect':'NoSchedule'}}}");
+    sched_create_pod(&p, "a", USES_TEMPLATE "," ON_HOST("n2"));
+    sched_create_pod(&p, "b", USES_TEMPLATE);
+    sched_advance(&p, 100);
+    sched_fail_over(&p);
+    dra_assert_waits(&p, "a", "untolerated taint (old)");
+    assert_string_equal(sched_node_of(&p, "b"), "n1");
+    fixture_edit(p.fixture, kind_devicetaintrule, "r", "spec.taint.effect", "'None'");
+    sched_advance(&p, 1100);
+    assert_int_equal(dra_count_bound(&p), 3);
+    sched_close(&p);
+}
+
 static void devices_may_name_their_nodes(void **state)
 {
     (void)state;
@@ -410,6 +431,7 @@ int main(void)
         cmocka_unit_test(a_replayed_pod_is_not_tied_to_its_recorded_allocation),
         cmocka_unit_test(full_nodes_and_nodes_without_devices_are_not_examined),
         cmocka_unit_test(a_selector_that_fails_on_one_node_stops_the_pod),
+        cmocka_unit_test(a_taint_rule_keeps_pods_off_its_devices),
         cmocka_unit_test(devices_may_name_their_nodes),
         cmocka_unit_test(slow_selectors_are_spread_over_turns),
     };

@@ -138,6 +138,33 @@ static void shares_are_rounded_up_by_the_policy(void **state)
     expect(f, ONE(""), DEVICES_IN_USE, "the only matching device is in use");
 }
 
+static void shares_may_be_fractions(void **state)
+{
+    struct fixture *f = *state;
+    put_slice(
+        f, "s",
+        LOCAL("{'name':'a','allowMultipleAllocations':true,'capacity':{'m':{'value':'1',"
+              "'requestPolicy':{'default':'100m','validRange':{'min':'100m','step':'200m'}}}}}"));
+    take(f, MEMORY("0.55"), "r=a");
+    struct mp result = mp_at(mp_path(doc_mp(&f->allocations[0]), "devices.results"), 0);
+    assert_doc(mp_get(result, "consumedCapacity"), "{'m':'700m'}");
+    expect(f, MEMORY("301m"), DEVICES_NO_CAPACITY, "too little capacity left");
+    take(f, MEMORY("300m"), "r=a");
+}
+
+static void the_taint_of_a_rule_can_be_tolerated(void **state)
+{
+    struct fixture *f = *state;
+    doc_auto struct doc *rule = body_with(
+        "spec",
+        "'deviceSelector':{'driver':'d','device':'a'},'taint':{'key':'k','effect':'NoSchedule'}");
+    put_slice(f, "s", LOCAL("{'name':'a'},{'name':'b'}"));
+    device_inventory_set_rule(f->inv, STR("r"), rule);
+    expect(f, ONE(""), DEVICES_FIT, "r=b");
+    expect(f, ONE(ALL), DEVICES_TAINTED, "an untolerated taint (k)");
+    expect(f, ONE(",'tolerations':[{'key':'k','operator':'Exists'}]"), DEVICES_FIT, "r=a");
+}
+
 static void an_allocation_has_its_configuration_and_nodes(void **state)
 {
 #define RACK                                                                                       \
@@ -296,6 +323,8 @@ int main(void)
         FIXTURE_TEST(only_the_complete_newest_generation_counts),
         FIXTURE_TEST(selectors_see_what_they_see_in_kubernetes),
         FIXTURE_TEST(shares_are_rounded_up_by_the_policy),
+        FIXTURE_TEST(shares_may_be_fractions),
+        FIXTURE_TEST(the_taint_of_a_rule_can_be_tolerated),
         FIXTURE_TEST(an_allocation_has_its_configuration_and_nodes),
         FIXTURE_TEST(devices_that_make_a_pod_wait_come_last),
         FIXTURE_TEST(hopeless_claims_are_not_exponential),
