@@ -2,7 +2,8 @@
 
 KUBERNETES_CONFORMANCE is a directory with `e2e.test`, `ginkgo`, the OCI layout `images`, and optionally `kubectl`.
 CONFORMANCE_FOCUS is a regular expression that selects some tests, and CONFORMANCE_PROCESSES is the number that run side
-by side. The cluster's hosts reach no other network, so every image must be in the layout."""
+by side. CONTAINERD_BIN is a directory with a newer runtime than the machine's. The cluster's hosts reach no other
+network, so every image must be in the layout."""
 import functools
 import http.server
 import os
@@ -108,10 +109,12 @@ class Run(unittest.TestCase):
         return server.server_address[1]
 
     @classmethod
-    def serve_names(cls):
+    def prepare_hosts(cls):
         cls.serve(hosts.ROUTER, socketserver.UDPServer, (ROUTER_ADDRESS, 53), NoSuchName)
         for host in cls.network.all:
             write(host, "/etc/resolv.conf", f"nameserver {ROUTER_ADDRESS}\n")
+            if runtime := os.environ.get("CONTAINERD_BIN"):
+                host.run("cp", "-RT", runtime, "/usr/local/bin")
 
     @classmethod
     def setUpClass(cls):
@@ -144,7 +147,8 @@ class Run(unittest.TestCase):
 
 
 class RunOnTwoHosts(Run):
-    """Drivers of devices name fixed directories, so each node has a host of its own. $CONTAINERD_BIN is its runtime."""
+    """Drivers of devices name fixed directories, so each node has a host of its own."""
+    legacy_behavior = "disabled"
 
     @classmethod
     def start_cluster(cls):
@@ -152,12 +156,10 @@ class RunOnTwoHosts(Run):
         cls.addClassCleanup(machines.doCleanups)
         machines.boot(2)
         cls.network = machines.network
-        cls.serve_names()
+        cls.prepare_hosts()
         shutil.rmtree(cls.network.images)
         shutil.copytree(SUITE / "images", cls.network.images)
-        for host in machines.hosts:
-            host.run("cp", "-RT", os.environ["CONTAINERD_BIN"], "/usr/local/bin")
-        machines.init({})
+        machines.init({"legacy-behavior": cls.legacy_behavior})
         return machines.master.config / "admin.conf"
 
 

@@ -23,7 +23,7 @@ class RunOnOneHost(kubernetes_suite.Run):
     def start_cluster(cls):
         cls.network = systemd_hosts.Network(1)
         cls.addClassCleanup(cls.network.close)
-        cls.serve_names()
+        cls.prepare_hosts()
         host, folder = cls.network.all[0], cls.network.dir / "cluster"
         host.run("mount", "--make-rshared", "/")
         shutil.copytree(SUITE / "images", folder / "images")
@@ -45,7 +45,8 @@ class Serial(RunOnOneHost):
 
 
 class Beta(kubernetes_suite.RunOnTwoHosts):
-    pass
+    processes = PROCESSES
+    legacy_behavior = "enabled"  # Only then are the beta versions served.
 
 
 if kubernetes_suite.is_supplied(globals()):

@@ -7,7 +7,7 @@ import kubernetes_suite
 # These tests do not run, for the given reasons.
 LEFT_OUT = {
     r"\[Feature:OffByDefault\]": "Kubernetes has the feature off by default",
-    r"with v1beta[12] API": "Kubernetes serves the beta versions of resource.k8s.io only on request, and Logship never",
+    r"with v1beta[12] API": "Kubernetes has these API versions off by default",
 }
 
 
