@@ -96,11 +96,18 @@ static bool metadata_differs(const struct doc *old, const struct doc *new)
            !doc_same_at(old, new, "metadata");
 }
 
+/* An object that moves to its CRD's new storage version may have the same content in both versions. */
+static bool version_differs(const struct actor *a, const struct doc *new)
+{
+    return a->kind->custom && !doc_same_at(a->object->body, new, "apiVersion");
+}
+
 void object_decide_body(const struct actor *a, struct doc *body, struct decision *out)
 {
     const struct object *o = a->object;
     bool spec = !doc_equal(o->body, body) && spec_differs(o->body, body);
-    if (doc_equal(o->body, body) || (!spec && !metadata_differs(o->body, body))) {
+    if (doc_equal(o->body, body) ||
+        (!spec && !metadata_differs(o->body, body) && !version_differs(a, body))) {
         doc_unref(body);
         return;
     }

@@ -115,8 +115,11 @@ static void all_objects_are_rewritten_in_batches_despite_a_new_leader(void **sta
     (void)state;
     struct fixture *s = open_with_sites(250);
     migrate(s, "m", "example.com", "sites");
-    while (doc_path(fixture_get(s, sites(), "s000")->body, "apiVersion").type == MP_END)
+    for (unsigned ms = 0;
+         doc_path(fixture_get(s, sites(), "s000")->body, "apiVersion").type == MP_END; ms += 10) {
+        assert_true(ms < 1000);
         run(s, 10, true);
+    }
     assert_true(has(s, kind_crd, SITES, "StorageMigrating"));
     assert_int_equal(stored_versions(s).count, 2);
     fixture_fail_over(s);
