@@ -281,7 +281,8 @@ void controllers_resync(struct controllers *c)
     for (unsigned i = 0; i < CONTROLLER_COUNT; i++) {
         const struct controller *type = all_controllers[i];
         bool concerned = type == &bootstrap_controller || type == &root_ca_controller ||
-                         type == &serviceaccount_token_controller;
+                         type == &serviceaccount_token_controller ||
+                         type == &serving_trust_bundle_controller;
         if (concerned && c->started[i] && c->started[i]->leads)
             type->reconciler->add_all(container_of(c->started[i], struct reconciler, subscriber));
     }

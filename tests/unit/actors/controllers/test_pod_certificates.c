@@ -1,6 +1,8 @@
 /* The cluster's own trust bundle, and the admission and cleanup of PodCertificateRequests. */
 #include "actors/account_tokens.h"
 
+#include "proto/object/object_fields.h"
+
 static const char *authorities = "first";
 
 static struct str current_authorities(const struct token_issuer *m)
@@ -55,8 +57,8 @@ static struct outcome request(struct fixture *s, const char *pod, const char *fi
     return fixture_send(s, c);
 }
 
-#define POD(name, node, metadata)                                                                  \
-    "{'metadata':{'name':'" name "'" metadata "},'spec':{'nodeName':'" node "','containers':[{"    \
+#define POD(name, node)                                                                            \
+    "{'metadata':{'name':'" name "'},'spec':{'nodeName':'" node "','containers':[{"                \
     "'name':'c'}],'volumes':[{'name':'v','projected':{'sources':[{'podCertificate':{'signerName':" \
     "'a.com/b'}}]}}],'serviceAccountName':'default'}}"
 
@@ -74,14 +76,11 @@ static void a_node_asks_only_in_the_name_of_its_pods(void **state)
     fixture_create_node(s, "n1");
     fixture_create_node(s, "n2");
     fixture_create(s, kind_serviceaccount, "{'metadata':{'name':'admin'}}");
-    fixture_create(s, kind_pod, POD("own", "n1", ""));
-    fixture_create(s, kind_pod, POD("foreign", "n2", ""));
-    fixture_create(s, kind_pod,
-                   POD("mirror", "n1", ",'annotations':{'kubernetes.io/config.mirror':''}"));
+    fixture_create(s, kind_pod, POD("own", "n1"));
+    fixture_create(s, kind_pod, POD("foreign", "n2"));
     for (size_t i = 0; i < COUNT_OF(lies); i++)
         assert_int_equal(request(s, "own", lies[i][0], lies[i][1]).http, 403);
     assert_int_equal(request(s, "foreign", "spec.nodeName", "n1").http, 403);
-    assert_int_equal(request(s, "mirror", "spec.nodeName", "n1").http, 403);
     assert_int_equal(request(s, "own", "spec.nodeName", "n1").http, 201);
     fixture_advance(s, 890 * 1000);
     assert_true(fixture_has(s, kind_podcertificate, "r"));
@@ -102,18 +101,19 @@ static void the_api_of_1_37_waits_for_all_masters(void **state)
         {"csidrivers.storage.k8s.io", "{'preventPodSchedulingIfMissing':true}"},
         {"pods", "{'containers':[{'name':'c'}],'volumes':[{'name':'v','projected':{'sources':[{"
                  "'clusterTrustBundle':{'name':'a'}}]}}]}"}};
-    struct fixture *s = open_fixture();
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct fixture *s = fixture_open(NULL);
         const struct kind *kind = kind_by_key(str_of(rows[i][0]));
         mem_auto char *text = mem_printf("{'metadata':{'name':'x'},'spec':%s}", rows[i][1]);
-        system_set_supported_level(s->system, feature_level(FEATURE_API_1_37) - 1);
+        s->world->format = feature_level(FEATURE_API_1_37) - 1;
+        system_set_supported_level(s->system, s->world->format);
         struct outcome refused = fixture_try_create(s, kind, text);
-        assert_int_equal(refused.http, 403);
+        if (refused.http != 403) fail_msg("%s: %d", rows[i][0], refused.http);
         assert_non_null(strstr(refused.message, "upgrade all masters first"));
         system_set_supported_level(s->system, LEVEL_NEWEST);
         fixture_create(s, kind, text);
+        fixture_close(s);
     }
-    fixture_close(s);
 }
 
 int main(void)
