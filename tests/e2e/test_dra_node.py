@@ -84,6 +84,8 @@ class Claims(unittest.TestCase):
         self.wait_for_state("first", "Completed")
         self.assertIn(self.status("first")["phase"], ("Pending", "Running"))
         self.assertIn("allocation", c.get(f"{CLAIMS}/first")["status"])
+        self.assertEqual(self.status("first")["containerStatuses"][0]["allocatedResourcesStatus"],
+                         [{"name": "claim:gpu", "resources": [{"health": "Unknown", "resourceID": f"{NAME}/n1/gpu"}]}])
 
         c.kill("n1")
         c.call("DELETE", f"{PODS}/first?gracePeriodSeconds=0")
@@ -109,6 +111,7 @@ class Claims(unittest.TestCase):
                     "name": "main", "image": "busybox", "imagePullPolicy": "IfNotPresent", "command": ["true"],
                     "resources": {"limits": limits}}]}})
         eventually(lambda: self.status("extended")["phase"], equals="Succeeded")
+        self.assertNotIn("allocatedResourcesStatus", self.status("extended")["containerStatuses"][0])
         claim = self.status("extended")["extendedResourceClaimStatus"]["resourceClaimName"]
         self.assertEqual(self.driver.calls[-2:], [f"prepare {claim}", f"unprepare {claim}"])
         eventually(lambda: c.call("GET", f"{CLAIMS}/{claim}")[0], equals=404)

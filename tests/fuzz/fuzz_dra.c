@@ -18,6 +18,18 @@ static void fuzz_response(struct str bytes)
     if (dra_read_unprepared(bytes, STR("u"), &err) < 0) assert(str_is_utf8(str_of(err.text)));
 }
 
+static void fuzz_health(struct str bytes)
+{
+    struct health_table table = {0};
+    struct device_health found;
+    bool changed = false;
+    if (health_table_update(&table, bytes, 1, &changed) &&
+        health_table_find(&table, "", "", &found))
+        assert(changed && str_is_utf8(str_of(found.message)));
+    bool dropped = health_table_expire(&table, UINT64_MAX);
+    assert(dropped == changed && !table.devices.count);
+}
+
 static void check_device(void *arg, const struct held_device *device)
 {
     (void)arg;
@@ -43,6 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct str bytes = {size ? (const char *)data : "", size};
     mem_auto char *text = mem_strndup(bytes.p, bytes.n);
     fuzz_response(bytes);
+    fuzz_health(bytes);
     fuzz_record(bytes);
     int rc = cdi_check_description("containerd", text, "{\"enableCDI\":false}", NULL);
     assert(rc == E_UNSUPPORTED);

@@ -36,6 +36,7 @@ struct plugin_handler agent_dra_handler(const struct agent *a)
 static void dra_wipe_run(uv_work_t *work)
 {
     const struct agent *a = work->data;
+    dra_expire_health(a->dra->dra, clock_now_ms());
     dra_wipe_slices(a->dra->dra, clock_now_ms());
 }
 

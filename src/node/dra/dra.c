@@ -127,6 +127,32 @@ static void claims_each_device(void *ctx, const struct device_pod *pod, struct m
     }
 }
 
+struct health_visit {
+    struct dra *dra;
+    held_device_fn *fn;
+    void *arg;
+};
+
+static void visit_with_health(void *visit, const struct held_device *device)
+{
+    const struct health_visit *v = visit;
+    struct held_device known = *device;
+    struct device_health health;
+    dra_driver_health(v->dra, device, &health);
+    /* A status may name only the claims in the container's spec, so the kubelet leaves this one out too. */
+    if (!str_starts(str_of(device->resource), "claim:" EXTENDED_CLAIM_ENTRY))
+        known.health = health.health;
+    known.health_message = health.message;
+    v->fn(v->arg, &known);
+}
+
+static void claims_each_with_health(void *ctx, const struct device_pod *pod, struct mp container,
+                                    held_device_fn *fn, void *arg)
+{
+    claims_each_device(ctx, pod, container, visit_with_health,
+                       &(struct health_visit){ctx, fn, arg});
+}
+
 static void add_cdi_edits(void *edits, const struct held_device *device)
 {
     for (size_t i = 0; i < device->cdi_count; i++)
@@ -219,7 +245,7 @@ struct device_source dra_device_source(struct dra *d)
                                   .release = claims_release,
                                   .holds = claims_hold,
                                   .each_pod = claims_each_pod,
-                                  .each_device = claims_each_device};
+                                  .each_device = claims_each_with_health};
 }
 
 int dra_open(struct dra **out, const struct dra_options *options, struct error *err)

@@ -18,7 +18,8 @@ struct dra_options {
     const char *dir;  /* The node's directory. The records are in DIR/claims. */
     const char *node; /* The node's name, which must outlive the struct dra. */
     struct node_api *api;
-    /* Signals that a driver has registered or a claim was released, so that waiting pods should try again. */
+    /* Signals that a driver has registered or a claim was released, so that waiting pods should try again, or that
+     * the health of a device has changed. */
     void (*changed)(void *ctx);
     void *ctx;
 };
@@ -27,6 +28,9 @@ MUST_CHECK int dra_open(struct dra **out, const struct dra_options *options, str
 void dra_close(struct dra *d);
 struct device_source dra_device_source(struct dra *d);
 struct plugin_handler dra_plugin_handler(struct dra *d);
+
+/* Makes the health of devices unknown whose drivers have not reported it in time. Call it periodically. */
+void dra_expire_health(struct dra *d, uint64_t now_ms);
 
 /* A driver that restarts within this time keeps its ResourceSlices. */
 enum { DRA_ABSENCE_MS = 30 * 1000 };

@@ -4,13 +4,15 @@
  *   claim_record.c  defines the record of a claim, and detects conflicts
  *   claim_table.c   keeps the records in memory and on disk
  *   drivers.c       tracks the registered drivers, and deletes the ResourceSlices of absent ones
- *   driver_calls.c  calls drivers, and validates their responses */
+ *   driver_calls.c  calls drivers, and validates their responses
+ *   health_watch.c  follows the health of a plugin's devices, which health_table.c keeps */
 #pragma once
 
 #include "base/map.h"
 #include "base/mem.h"
 #include "node/dra/claim_record.h"
 #include "node/dra/dra.h"
+#include "node/dra/health_table.h"
 
 #include <pthread.h>
 
@@ -64,7 +66,24 @@ struct dra_endpoint {
 /* Finds the most recently registered plugin of the driver that accepts connections. */
 MUST_CHECK int dra_driver_find(struct dra *d, struct str name, struct dra_endpoint *out,
                                struct error *err);
+/* Reads the device's health from the newest plugin of its driver that reports it. It is "Unknown" if none does. */
+void dra_driver_health(struct dra *d, const struct held_device *device, struct device_health *out);
 void dra_drivers_free(struct dra *d);
+
+/* --- health_watch.c --- */
+
+#define HEALTH_SERVICE "v1alpha1.DRAResourceHealth"
+
+/* The functions that take a watch accept NULL, for a plugin without that service. */
+struct health_watch;
+MUST_CHECK int health_watch_start(struct health_watch **out, const struct dra_options *options,
+                                  const struct dra_endpoint *endpoint, struct error *err);
+/* This returns at once, because the watch's thread can be canceled whenever it waits. */
+void health_watch_stop(struct health_watch *w);
+/* These two work like the functions of health_table.h. */
+bool health_watch_expire(struct health_watch *w, uint64_t now_ms);
+bool health_watch_find(struct health_watch *w, const struct held_device *device,
+                       struct device_health *out);
 
 /* --- driver_calls.c --- */
 

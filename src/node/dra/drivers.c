@@ -11,6 +11,7 @@
 struct dra_plugin {
     char *socket;
     struct dra_endpoint endpoint;
+    struct health_watch *health;
     struct dra_plugin *older;
 };
 
@@ -22,12 +23,18 @@ struct dra_driver {
     uint64_t wipe_ms;
 };
 
+static bool plugin_offers(const struct plugin_description *plugin, const char *service)
+{
+    for (size_t i = 0; i < plugin->version_count; i++)
+        if (strcmp(plugin->versions[i], service) == 0) return true;
+    return false;
+}
+
 static const char *newest_service(const struct plugin_description *plugin)
 {
     static const char *const services[] = {"v1.DRAPlugin", "v1beta1.DRAPlugin"};
     for (size_t i = 0; i < COUNT_OF(services); i++)
-        for (size_t k = 0; k < plugin->version_count; k++)
-            if (strcmp(plugin->versions[k], services[i]) == 0) return services[i];
+        if (plugin_offers(plugin, services[i])) return services[i];
     return NULL;
 }
 
@@ -39,18 +46,24 @@ static int driver_enter(void *ctx, const struct plugin_description *plugin, stru
         return error_set(err, E_INVALID,
                          "it supports neither v1.DRAPlugin nor v1beta1.DRAPlugin: install a "
                          "version for Kubernetes 1.32 or later");
+    struct dra_plugin entered = {.endpoint.service = service};
+    snprintf(entered.endpoint.path, sizeof entered.endpoint.path, "%s", plugin->endpoint);
+    /* The lock makes whoever learns of the first report wait until the plugin can be found. */
     pthread_mutex_lock(&d->drivers_lock);
+    if (plugin_offers(plugin, HEALTH_SERVICE) &&
+        health_watch_start(&entered.health, &d->options, &entered.endpoint, err) < 0) {
+        pthread_mutex_unlock(&d->drivers_lock);
+        return E_TOOBIG;
+    }
     struct dra_driver *driver = map_get(&d->drivers, plugin->name, strlen(plugin->name));
     if (!driver) {
         driver = mem_new(struct dra_driver);
         driver->name = mem_strdup(plugin->name);
         map_put(&d->drivers, driver->name, strlen(driver->name), driver);
     }
-    struct dra_plugin *p = mem_new(struct dra_plugin);
-    *p = (struct dra_plugin){
-        .socket = mem_strdup(plugin->socket), .endpoint.service = service, .older = driver->newest};
-    snprintf(p->endpoint.path, sizeof p->endpoint.path, "%s", plugin->endpoint);
-    driver->newest = p;
+    entered.socket = mem_strdup(plugin->socket);
+    entered.older = driver->newest;
+    driver->newest = mem_copy(&entered, sizeof entered);
     driver->wipe_ms = 0;
     pthread_mutex_unlock(&d->drivers_lock);
     trace_info("dra", "the driver %s has registered with %s", plugin->name, service);
@@ -58,10 +71,9 @@ static int driver_enter(void *ctx, const struct plugin_description *plugin, stru
     return 0;
 }
 
-static void driver_drop_plugin(struct dra_plugin **at)
+static void plugin_release(struct dra_plugin *p)
 {
-    struct dra_plugin *p = *at;
-    *at = p->older;
+    health_watch_stop(p->health);
     mem_free(p->socket);
     mem_free(p);
 }
@@ -73,8 +85,10 @@ static void driver_leave(void *ctx, const char *name, const char *socket)
     struct dra_driver *driver = map_get(&d->drivers, name, strlen(name));
     struct dra_plugin **at = &driver->newest;
     while (*at && strcmp((*at)->socket, socket) != 0) at = &(*at)->older;
-    if (*at) driver_drop_plugin(at);
+    struct dra_plugin *left = *at;
+    if (left) *at = left->older;
     pthread_mutex_unlock(&d->drivers_lock);
+    if (left) plugin_release(left);
     trace_info("dra", "the driver %s has unregistered %s", name, socket);
 }
 
@@ -113,11 +127,34 @@ int dra_driver_find(struct dra *d, struct str name, struct dra_endpoint *out, st
     return rc;
 }
 
+void dra_driver_health(struct dra *d, const struct held_device *device, struct device_health *out)
+{
+    *out = (struct device_health){.health = "Unknown"};
+    pthread_mutex_lock(&d->drivers_lock);
+    const struct dra_driver *driver = map_get(&d->drivers, device->driver, strlen(device->driver));
+    const struct dra_plugin *p = driver ? driver->newest : NULL;
+    while (p && !health_watch_find(p->health, device, out)) p = p->older;
+    pthread_mutex_unlock(&d->drivers_lock);
+}
+
+void dra_expire_health(struct dra *d, uint64_t now_ms)
+{
+    const struct dra_driver *driver;
+    bool changed = false;
+    pthread_mutex_lock(&d->drivers_lock);
+    for (size_t i = 0; (driver = map_next(&d->drivers, &i));)
+        for (const struct dra_plugin *p = driver->newest; p; p = p->older)
+            changed |= health_watch_expire(p->health, now_ms);
+    pthread_mutex_unlock(&d->drivers_lock);
+    if (changed) d->options.changed(d->options.ctx);
+}
+
 void dra_drivers_free(struct dra *d)
 {
     struct dra_driver *driver;
     for (size_t i = 0; (driver = map_next(&d->drivers, &i));) {
-        while (driver->newest) driver_drop_plugin(&driver->newest);
+        for (struct dra_plugin *p; (p = driver->newest); plugin_release(p))
+            driver->newest = p->older;
         mem_free(driver->name);
         mem_free(driver);
     }

@@ -1,5 +1,6 @@
 #include "node/pod/device_source.h"
 
+#include "base/map.h"
 #include "base/mem.h"
 #include "proto/record/record.h"
 
@@ -86,6 +87,7 @@ struct device_status {
     struct record_list resources;
     char *name; /* The resource to which `devices` belong. */
     struct record_list devices;
+    struct map ids; /* The IDs in `devices`. Each is its own key, and the map owns it. */
 };
 
 static void device_status_end_resource(struct device_status *s)
@@ -95,21 +97,31 @@ static void device_status_end_resource(struct device_status *s)
                     RECORD(FIELD_TEXT("name", s->name), FIELD_LIST("resources", &s->devices)));
     record_list_free(&s->devices);
     mem_free(s->name);
+    char *id;
+    for (size_t i = 0; (id = map_next(&s->ids, &i));) mem_free(id);
+    map_free(&s->ids);
     *s = (struct device_status){.resources = s->resources};
 }
 
-/* Like the kubelet, this identifies a DRA device by its first CDI name if it has one. */
+/* Like the kubelet, this identifies a DRA device by its first CDI name if it has one. An ID may appear only once,
+ * although a claim can have several shares of one device. */
 static void device_status_add(void *status, const struct held_device *d)
 {
     struct device_status *s = status;
     if (!d->health) return;
     if (s->name && strcmp(s->name, d->resource) != 0) device_status_end_resource(s);
     if (!s->name) s->name = mem_strdup(d->resource);
-    mem_auto char *id = d->cdi_count ? mem_strdup(d->cdi_names[0])
-                        : d->claim   ? mem_printf("%s/%s/%s", d->driver, d->pool, d->id)
-                                     : mem_strdup(d->id);
-    record_list_add(&s->devices,
-                    RECORD(FIELD_TEXT("health", d->health), FIELD_TEXT("resourceID", id)));
+    char *id = d->cdi_count ? mem_strdup(d->cdi_names[0])
+               : d->claim   ? mem_printf("%s/%s/%s", d->driver, d->pool, d->id)
+                            : mem_strdup(d->id);
+    if (map_get(&s->ids, id, strlen(id))) {
+        mem_free(id);
+        return;
+    }
+    map_put(&s->ids, id, strlen(id), id);
+    record_list_add(&s->devices, RECORD(FIELD_TEXT("health", d->health),
+                                        OMIT_EMPTY(FIELD_TEXT("message", d->health_message)),
+                                        FIELD_TEXT("resourceID", id)));
 }
 
 void device_sources_put_status(const struct device_sources *all, const struct device_pod *pod,

@@ -55,6 +55,7 @@ struct held_device {
     const char *id; /* The plugin's ID of the device, or its name in the driver's pool. */
     /* "Healthy", "Unhealthy" or "Unknown". NULL leaves the device out of the pod's status. */
     const char *health;
+    const char *health_message; /* The driver's explanation, which may be NULL or empty. */
     const int64_t *numa_nodes;
     size_t numa_count;
     /* The remaining fields are set only for DRA. `claim` names the ResourceClaim, and share_id may be NULL. */

@@ -37,6 +37,7 @@ static struct {
     const char *_Atomic service, *_Atomic failure;
     atomic_int accepted, refused, prepares, unprepares, beta_calls, lists, infos;
     atomic_bool prepared[CLAIMS], masters_away, refuses_deletion, replaces_socket;
+    atomic_bool follows_health, saw_unhealthy;
     struct buf claims[CLAIMS], deleted;
     struct error err;
     int cancel;
@@ -132,6 +133,18 @@ static void respond_unprepared(char *uid)
     respond(&response);
 }
 
+/* The stream ends after this one message. */
+static void respond_health(void)
+{
+    Dra__DeviceName name = DRA__DEVICE_NAME__INIT;
+    Dra__DeviceHealth device = DRA__DEVICE_HEALTH__INIT, *devices = &device;
+    Dra__HealthResponse response = DRA__HEALTH_RESPONSE__INIT;
+    device.device = &name, device.health = 2;
+    device.message = (ProtobufCBinaryData){3, (uint8_t *)"hot"};
+    response.devices = &devices, response.n_devices = 1;
+    respond(&response);
+}
+
 static void driver_serve(struct grpc_server *s)
 {
     const uint8_t *bytes = (const uint8_t *)s->request.data + 5;
@@ -149,6 +162,8 @@ static void driver_serve(struct grpc_server *s)
         enum { REGISTERED_TAG = 8 };
         ++*(bytes[0] == REGISTERED_TAG ? &node.accepted : &node.refused);
         grpc_server_answer(s, "", 0);
+    } else if (strstr(s->headers, " /v1alpha1.DRAResourceHealth/NodeWatchResources")) {
+        respond_health();
     } else {
         Dra__Request *request = dra__request__unpack(NULL, s->request.len - 5, bytes);
         bool prepares = strstr(s->headers, ".DRAPlugin/NodePrepareResources");
@@ -184,11 +199,32 @@ static void ignore_change(void *ctx)
     (void)ctx;
 }
 
+/* Returns whether this JSON is the allocatedResourcesStatus of a container of pod 0. */
+static bool status_is_json(const char *wanted)
+{
+    buf_auto struct buf container = BUF_INIT, status = BUF_INIT, expected = BUF_INIT;
+    const struct device_sources sources = {.items = {node.source}, .count = 1};
+    const struct device_pod pod = {.uid = "00000000-0000-0000-0000-000000000000"};
+    device_sources_put_status(
+        &sources, &pod,
+        parse(&container, "{'resources':{'claims':[{'name':'gpu','request':'a'}]}}"), &status);
+    return status.len && mp_same(mp_read_buf(&status), parse(&expected, "%s", wanted));
+}
+
+#define HEALTH(fields) "[{'name':'claim:gpu/a','resources':[{" fields ",'resourceID':'x/gpu=a'}]}]"
+
+static void note_health(void *ctx)
+{
+    (void)ctx;
+    if (node.follows_health && status_is_json(HEALTH("'health':'Unhealthy','message':'hot'")))
+        node.saw_unhealthy = true;
+}
+
 static void agent_restart(void)
 {
     static const struct csi_times times = {.scan_ms = 5, .call_ms = 60000, .retry_ms = 60000};
     const struct dra_options options = {
-        .dir = node.dir, .node = "n1", .api = (struct node_api *)&node, .changed = ignore_change};
+        .dir = node.dir, .node = "n1", .api = (struct node_api *)&node, .changed = note_health};
     eventually(csi_close(node.csi));
     dra_close(node.dra);
     int before = node.accepted;
@@ -287,6 +323,18 @@ static void expect_names(const char *uses, const char *wanted)
 }
 
 /* --- cases --- */
+
+static void a_device_has_its_health_only_while_the_driver_reports_it(void **state)
+{
+    (void)state;
+    assert_true(prepare(0, 0));
+    driver_kill();
+    node.follows_health = true;
+    driver_start("v1.DRAPlugin");
+    eventually(node.saw_unhealthy);
+    node.follows_health = false;
+    eventually(status_is_json(HEALTH("'health':'Unknown'")));
+}
 
 static void a_shared_claim_is_prepared_once(void **state)
 {
@@ -493,6 +541,7 @@ static void no_device_is_prepared_twice_in_any_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        CASE(a_device_has_its_health_only_while_the_driver_reports_it),
         CASE(a_shared_claim_is_prepared_once),
         CASE(a_failed_preparation_is_undone_by_a_later_agent),
         CASE(after_a_restart_only_a_new_sandbox_needs_the_driver),
