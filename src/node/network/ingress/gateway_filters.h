@@ -20,7 +20,7 @@ struct rule_writer {
     bool h2c; /* At least one backend speaks HTTP/2 without TLS. */
     /* The condition for the lines being written, such as " { var(txn.m) -m int 2 }". It is "" if they apply to every
      * request. */
-    char when[80];
+    char when[100];
 };
 
 /* Appends text for use inside single quotes in HAProxy's configuration, escaping any quote. With `format`, the text is

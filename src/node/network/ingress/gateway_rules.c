@@ -1,7 +1,8 @@
 /* Translates the rules of HTTPRoutes into the lines of an HAProxy backend. The lines use these per-request variables:
  *
  *   txn.m    the index of the struct rule_action that applies to the request
- *   txn.b    the index of the backendRef that was chosen within that rule
+ *   txn.n    a random number below the sum of that rule's weights, which selects the backendRef
+ *   txn.e    the index of the endpoint that was chosen, if that Service is headless
  *   txn.t    the destination, as "ADDRESS_PORT"
  *   txn.h2c  set if the destination speaks HTTP/2 without TLS */
 #include "base/mem.h"
@@ -180,9 +181,8 @@ static int64_t weight_of(struct mp backend)
 static void put_backends(struct rule_writer *w, const struct rule_action *a)
 {
     struct mp backends = mp_get(a->rule, "backendRefs");
-    char when[sizeof w->when];
+    size_t rule_end = strlen(w->when); /* Each backend adds its condition to that of the rule. */
     int64_t total = 0, from = 0;
-    unsigned i = 0;
     for (struct mp_iter it = mp_items(backends); mp_iter_next(&it);) total += weight_of(it.value);
     if (!total) put_refusal(w, 500, "this rule of the HTTPRoute has no backend");
     if (!total) return;
@@ -190,22 +190,16 @@ static void put_backends(struct rule_writer *w, const struct rule_action *a)
         buf_printf(w->out, "  http-request set-var(txn.n) rand(%" PRId64 ")", total);
         end_line(w, "");
     }
-    memcpy(when, w->when, sizeof when);
-    for (struct mp_iter it = mp_items(backends); mp_iter_next(&it); i++) {
+    for (struct mp_iter it = mp_items(backends); mp_iter_next(&it);) {
         int64_t to = from + weight_of(it.value);
         if (to == from) continue;
-        if (backends.count > 1) {
-            char more[80];
-            snprintf(more, sizeof more, " { var(txn.n) -m int %" PRId64 ":%" PRId64 " }", from,
-                     to - 1);
-            buf_printf(w->out, "  http-request set-var(txn.b) int(%u)", i);
-            end_line(w, more);
-            snprintf(w->when, sizeof w->when, "%.40s { var(txn.b) -m int %u }", when, i);
-        }
+        if (backends.count > 1)
+            snprintf(w->when + rule_end, sizeof w->when - rule_end,
+                     " { var(txn.n) -m int %" PRId64 ":%" PRId64 " }", from, to - 1);
         put_backend(w, a, it.value);
         from = to;
     }
-    memcpy(w->when, when, sizeof when);
+    w->when[rule_end] = '\0';
 }
 
 /* --- actions --- */
@@ -244,7 +238,10 @@ void rule_chain_write(const struct view_lookup *f, const struct rule_chain *c, s
     struct rule_writer w = {.lookup = f, .chain = c, .out = out};
     put_matches(&w);
     for (unsigned i = 0; i < w.count; i++) put_action(&w, i);
-    buf_puts(out, "  http-request set-dst var(txn.t),field(1,_)\n"
+    /* Until a line chooses a destination, txn.t names this backend. HAProxy would then connect to the request's own
+     * destination, which is the proxy, and so hide the mistake. */
+    buf_puts(out, "  http-request return status 500 if { var(txn.t) -m beg r }\n"
+                  "  http-request set-dst var(txn.t),field(1,_)\n"
                   "  http-request set-dst-port var(txn.t),field(2,_)\n"
                   "  server service 0.0.0.0:0\n");
     if (w.h2c)

@@ -1,11 +1,10 @@
 /* HTTPRoutes through HAProxy (as root, if it is installed): random routes and requests, compared with the
  * standard's rules of precedence. Each rule answers with a redirect that names it. */
 #include "kube/gateway/gateway.h"
-#include "node/host/exec.h"
 #include "node/host/paths.h"
 #include "node/network/ingress/haproxy.h"
 #include "node/network/ingress/routes.h"
-#include "node/network/view_helper.h"
+#include "node/network/proxy_helper.h"
 
 #include <arpa/inet.h>
 #include <poll.h>
@@ -116,26 +115,12 @@ static void expected(const struct rule *rules, const struct asked *q, char out[8
 
 /* --- HAProxy --- */
 
-static int connect_to_proxy(void)
-{
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(80)};
-    inet_pton(AF_INET, "127.0.78.1", &at.sin_addr);
-    for (int i = 0; i < 200; i++) { /* it begins to listen soon after its start */
-        int fd = socket(AF_INET, SOCK_STREAM, 0);
-        if (!connect(fd, (struct sockaddr *)&at, sizeof at)) return fd;
-        close(fd);
-        poll(NULL, 0, 50);
-    }
-    fail_msg("HAProxy does not listen");
-    return -1;
-}
-
 /* The host that the answer leads to, or the status. */
 static void ask(const struct asked *q, char out[8])
 {
     char answer[4096];
     size_t n = 0;
-    int fd = connect_to_proxy();
+    int fd = connect_to_proxy(80);
     dprintf(fd, "%s %s%s HTTP/1.1\r\nHost: %s\r\n%sConnection: close\r\n\r\n", q->method, q->path,
             q->param ? "?q=1" : "", q->host, q->header ? "x-h: 1\r\n" : "");
     for (ssize_t got; (got = recv(fd, answer + n, sizeof answer - 1 - n, 0)) > 0;) n += (size_t)got;
@@ -220,23 +205,6 @@ static void put_long_match(struct view *v, struct buf *request)
     buf_puts(request, "\r\n");
 }
 
-static bool can_run(void)
-{
-    mem_auto char *program = exec_find("haproxy");
-    bool can = !geteuid() && program;
-    if (!can) print_message("skipped: needs root and haproxy\n");
-    return can;
-}
-
-static void put_gateway(struct view *v)
-{
-    view_put_object(v, "gatewayclasses.gateway.networking.k8s.io", "", "ours",
-                    "{'metadata':{},'spec':{'controllerName':'logship.io/gateway'}}");
-    view_put_object(v, "gateways.gateway.networking.k8s.io", "shop", "web",
-                    "{'metadata':{},'spec':{'gatewayClassName':'ours','listeners':["
-                    "{'name':'a','port':80,'protocol':'HTTP'}]}}");
-}
-
 static void matches_have_any_conditions(void **state)
 {
     (void)state;
@@ -250,7 +218,7 @@ static void matches_have_any_conditions(void **state)
     struct routes *r = routes_new(v);
     if (haproxy_serve(&(struct haproxy){.self = &self}, r, NULL, &err)) fail_msg("%s", err.text);
     for (int i = 0; i < 100 && !strstr(answer, "http://long/"); i++) {
-        int fd = connect_to_proxy();
+        int fd = connect_to_proxy(80);
         assert_int_equal(write(fd, request.data, request.len), request.len);
         ssize_t n = recv(fd, answer, sizeof answer - 1, MSG_WAITALL);
         answer[n > 0 ? n : 0] = '\0';
@@ -332,7 +300,7 @@ static void check_protocol(const char *app_protocol, const char *expected)
     struct routes *r = routes_new(v);
     if (haproxy_serve(&(struct haproxy){.self = &self}, r, NULL, &err)) fail_msg("%s", err.text);
     for (int i = 0; i < 100 && !*got; i++) {
-        int client = connect_to_proxy();
+        int client = connect_to_proxy(80);
         dprintf(client, "GET / HTTP/1.1\r\nHost: a\r\n\r\n");
         struct pollfd p = {.fd = server, .events = POLLIN};
         if (poll(&p, 1, 100) == 1) {
