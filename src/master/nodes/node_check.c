@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
 #include "kube/validation/validate.h"
-#include "proto/object/object.h"
+#include "proto/object/object_fields.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 
@@ -90,11 +90,17 @@ static int check_types(const struct type *type, struct mp given, struct doc **ou
     return rc;
 }
 
-/* Only the field types of a pod's status are checked, which is all that the API checks for its clients as well. */
+/* Only the field types of a pod's status are checked, which is all that the API checks for its clients as well. A node
+ * may read the claims that the status names, so its own word on them is dropped, and the stored names stay. */
 int node_check_pod_status(struct str status, struct doc **out, struct error *err)
 {
     const struct field *field = type_field(kind_pod->versions[0].type, STR("status"));
-    return check_types(field->type, mp_read(status.p, status.n), out, err);
+    static const char *const claims[] = {"resourceClaimStatuses", "extendedResourceClaimStatus"};
+    int rc = check_types(field->type, mp_read(status.p, status.n), out, err);
+    for (size_t i = 0; !rc && i < COUNT_OF(claims); i++)
+        if (doc_path(*out, claims[i]).type != MP_END)
+            *out = replace_field(*out, FIELD_REMOVED(claims[i]));
+    return rc;
 }
 
 /* Returns whether the Event has the form in which agents report each step of a pod. That form evidently satisfies the
