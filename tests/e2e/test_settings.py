@@ -285,6 +285,15 @@ class Installed(unittest.TestCase):
         self.init({**document, "kubernetes-version": "1.20"}, "--restore", m.data / "m1")
         self.assertEqual(m.get("/version")["minor"], "20+")
 
+    def test_a_value_that_older_masters_refuse_is_not_stored(self) -> None:
+        m = self.machine
+        self.init({}, "--no-node", "--master-arg=--max-log-format=9", "--master-arg=--kubernetes-version=1.37")
+        refusal = "kubernetes-version 1.37 needs cluster level 11"
+        self.assertIn(refusal, apply(m, {"kubernetes-version": "1.37"}, status=1))
+        self.assertNotIn("kubernetes-version", m.get(SETTINGS)["settings"])
+        self.restart_with((m.config / "master").read_text().replace("--max-log-format 9", ""))
+        eventually(lambda: m.get(SETTINGS)["settings"].get("kubernetes-version"), equals="1.37")
+
     def test_a_lockout_is_repaired_on_a_master(self) -> None:
         m, tokens = self.machine, self.folder / "tokens.csv"
         tokens.write_text("sesame,carol,1,system:masters\n")

@@ -52,6 +52,9 @@ void cluster_settings_reload(struct cluster_settings *c);
 
 /* Starts the write that an adoption needs, or with `checks_key` a new seal key (settings_writes.c). */
 void cluster_settings_write(struct cluster_settings *c, bool checks_key);
+/* Refuses a value that an older master does not know, because that master would then ignore all stored settings. */
+MUST_CHECK int cluster_settings_check_level(const struct cluster_settings *c,
+                                            const struct settings *next, struct error *err);
 /* Returns the command that replaces the stored settings, unless somebody else changes them first. */
 struct command *cluster_settings_command(struct cluster_settings *c,
                                          const struct stored_settings *next, istr user);

@@ -128,6 +128,7 @@ static int settings_plan(struct settings_request *s, struct error *err)
     if (!rc) rc = settings_check_limits(&s->result.values, &c->file.stored.values, err);
     if (!rc) rc = settings_check_range(s, SETTING_CLUSTER_CIDR, err);
     if (!rc) rc = settings_check_range(s, SETTING_SERVICE_CLUSTER_IP_RANGE, err);
+    if (!rc) rc = cluster_settings_check_level(c, &s->result.values, err);
     if (!rc) rc = network_settings_check_change(c, &s->result.values, err);
     if (rc) return rc;
     s->changes = c->unreadable.code || !stored_settings_equal(&s->result, &c->file.stored);

@@ -32,6 +32,18 @@ static void settings_written(struct command *command, const struct result *r)
         error_set(&c->unwritten, E_CONFLICT, "%.390s", r->message);
 }
 
+int cluster_settings_check_level(const struct cluster_settings *c, const struct settings *next,
+                                 struct error *err)
+{
+    if (strcmp(settings_get(next, SETTING_KUBERNETES_VERSION), "1.37") != 0 ||
+        system_has_feature(c->core->system, FEATURE_API_1_37))
+        return 0;
+    return error_set(err, E_CONFLICT,
+                     "kubernetes-version 1.37 needs cluster level %u: upgrade all masters, and run "
+                     "them without --max-log-format",
+                     (unsigned)feature_level(FEATURE_API_1_37));
+}
+
 /* Returns the body of the Secret if it must change, and NULL otherwise. Reports hold only digests, so a master that
  * does not lead writes a value that the leader may lack. */
 static struct doc *adopt_options(struct cluster_settings *c)
@@ -47,8 +59,9 @@ static struct doc *adopt_options(struct cluster_settings *c)
         c->unwritten.code = 0;
         return NULL;
     }
-    return settings_check(&next.values, &c->unwritten) ? NULL
-                                                       : stored_settings_to_secret(&next, c->keys);
+    if (settings_check(&next.values, &c->unwritten)) return NULL;
+    c->needs_adoption = cluster_settings_check_level(c, &next.values, &c->unwritten) != 0;
+    return c->needs_adoption ? NULL : stored_settings_to_secret(&next, c->keys);
 }
 
 void cluster_settings_write(struct cluster_settings *c, bool checks_key)
