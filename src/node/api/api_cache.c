@@ -41,7 +41,7 @@ static void api_cache_expire(struct api_cache *c, uint64_t now_ms)
     list_each_safe(it, &c->by_arrival)
     {
         struct api_cache_entry *e = container_of(it, struct api_cache_entry, link);
-        if (e->response.asked_ms + API_CACHE_MS > now_ms) break;
+        if (e->response.answered_ms + API_CACHE_MS > now_ms) break;
         api_cache_remove(c, e);
     }
 }
@@ -59,7 +59,7 @@ bool api_cache_find(struct api_cache *c, const char *path, uint64_t now_ms, stru
 {
     pthread_mutex_lock(&c->lock);
     const struct api_cache_entry *e = map_get(&c->by_path, path, strlen(path));
-    bool is_recent = e && e->response.asked_ms + API_CACHE_MS > now_ms;
+    bool is_recent = e && e->response.answered_ms + API_CACHE_MS > now_ms;
     if (is_recent) {
         *out = e->response;
         buf_append(body, e->body.data, e->body.len);
@@ -72,7 +72,7 @@ void api_cache_keep(struct api_cache *c, const char *path, const struct api_cach
                     struct str body)
 {
     pthread_mutex_lock(&c->lock);
-    api_cache_expire(c, response->asked_ms);
+    api_cache_expire(c, response->answered_ms);
     struct api_cache_entry *e = map_get(&c->by_path, path, strlen(path));
     if (!e || e->response.asked_ms <= response->asked_ms) {
         if (e) api_cache_remove(c, e);

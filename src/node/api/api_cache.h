@@ -13,8 +13,10 @@ struct api_cache *api_cache_new(void);
 void api_cache_free(struct api_cache *c);
 
 struct api_cached {
-    uint64_t asked_ms; /* The monotonic time at which the request was sent. */
-    int rc;            /* The result of the call, which `err` describes unless it is 0. */
+    /* Both times are monotonic. The age counts from the answer, because a call that times out can take as long as
+     * API_CACHE_MS. */
+    uint64_t asked_ms, answered_ms;
+    int rc; /* The result of the call, which `err` describes unless it is 0. */
     struct error err;
 };
 /* Returns false if there is no recent response. Otherwise it appends the body. */

@@ -45,6 +45,7 @@ int api_get_shared(struct node_api *api, const char *path, bool is_fresh, struct
     if (!api) return api_get(api, path, answer, err);
     if (is_fresh || !api_cache_find(node_api_cache(api), path, got.asked_ms, &got, answer)) {
         got.rc = api_get(api, path, answer, &got.err);
+        got.answered_ms = clock_now_ms();
         api_cache_keep(node_api_cache(api), path, &got, buf_str(answer));
     }
     if (got.rc && err) *err = got.err;

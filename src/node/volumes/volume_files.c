@@ -206,6 +206,12 @@ static char *new_directory(const char *dir, struct error *err)
     return NULL;
 }
 
+bool volume_files_exist(const char *dir)
+{
+    mem_auto char *data = mem_printf("%s/" DATA, dir);
+    return access(data, F_OK) == 0;
+}
+
 int volume_files_write(const struct volume_files *f, const char *dir, int64_t group,
                        struct error *err)
 {

@@ -36,3 +36,5 @@ void volume_files_free(struct volume_files *f);
  * or NOBODY. */
 int volume_files_write(const struct volume_files *f, const char *dir, int64_t group,
                        struct error *err);
+/* Returns whether volume_files_write has completed in this directory. */
+bool volume_files_exist(const char *dir);

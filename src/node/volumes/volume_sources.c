@@ -170,6 +170,7 @@ static int add_trust_bundle(const struct collection *c, struct mp source, mode_t
     struct buf *bytes = add_credential(c, mp_get(source, "path"), mode, err);
     int rc = bytes ? volume_trust_bundle(c->v, source, c->pass->is_setup, bytes, err) : E_INVALID;
     if (rc == 0) pass_again_at(c->pass, clock_wall_s() + API_CACHE_MS / 1000);
+    c->pass->lacks_bundle = bytes && rc;
     return rc;
 }
 

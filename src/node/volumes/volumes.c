@@ -91,7 +91,8 @@ static int make_files(const struct volumes *v, const struct volume *vol, struct 
     if (rc == 0) rc = path_make_dir(dir, 0755, err);
     if (rc == 0) rc = volume_files_write(&files, dir, pod_fs_group(v->pod->body), err);
     volume_files_free(&files);
-    return rc;
+    /* A pod that lost its sandbox starts again with the bundle that it had, even while the masters are down. */
+    return pass->is_setup && pass->lacks_bundle && volume_files_exist(dir) ? 0 : rc;
 }
 
 static int make_one(const struct volumes *v, const struct volume *vol, struct error *err)

@@ -81,6 +81,7 @@ int volume_make_nfs(const struct volumes *v, struct str name, struct mp source, 
 /* One pass over the pod's volumes. */
 struct volume_pass {
     bool is_setup;        /* The pod has not started, so it must not get anything from a cache. */
+    bool lacks_bundle;    /* A ClusterTrustBundle could not be read. */
     int64_t next_s;       /* The earliest time at which some volume needs another pass, or 0. */
     struct error warning; /* A problem that did not prevent the files from being written. */
 };

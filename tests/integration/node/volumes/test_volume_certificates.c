@@ -60,12 +60,25 @@ static void a_bundle_follows_its_objects_and_survives_errors(void **state)
         forget_responses();
         assert_true(volumes_refresh(&s.v, &next, &s.err) < 0);
         assert_in_range(next, time(NULL) + 1, time(NULL) + 60);
+        fixture_make(&s); /* The pod can still get a new sandbox. */
         expect_text(fixture_path(&s, "memory/volumes/t/ca"), a.data);
     }
     table[0] = (struct answer){BUNDLES, 200, after};
     fixture_make(&s); /* A pod that starts does not use the cached failure. */
     expect_text(fixture_path(&s, "memory/volumes/t/ca"), b.data);
     api_close(&s);
+}
+
+static void a_call_that_timed_out_is_not_repeated_at_once(void **state)
+{
+    (void)state;
+    struct api_cache *c = api_cache_new();
+    struct api_cached got = {.asked_ms = 0, .answered_ms = API_CACHE_MS, .rc = E_IO};
+    buf_auto struct buf body = BUF_INIT;
+    api_cache_keep(c, "/a", &got, STR(""));
+    assert_true(api_cache_find(c, "/a", 2 * API_CACHE_MS - 1, &got, &body));
+    assert_false(api_cache_find(c, "/a", 2 * API_CACHE_MS, &got, &body));
+    api_cache_free(c);
 }
 
 static void a_missing_bundle_stops_the_pod_unless_it_is_optional(void **state)
@@ -177,6 +190,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_bundle_follows_its_objects_and_survives_errors),
+        cmocka_unit_test(a_call_that_timed_out_is_not_repeated_at_once),
         cmocka_unit_test(a_missing_bundle_stops_the_pod_unless_it_is_optional),
         cmocka_unit_test(a_certificate_is_requested_once_and_kept_until_its_successor_arrives),
     };
