@@ -12,6 +12,9 @@
 
 #define EVICTION_CONDITION "EvictionInProgress"
 
+/* Each count visits all claims, so with many rules and claims, the pauses grow to stay below this rate. */
+enum { RECOUNTED_CLAIMS_PER_MS = 20 };
+
 struct rule_count {
     uint32_t generation; /* The generation of the rule that is being counted. */
     bool has_claims;     /* The walk has passed all claims, and continues with the slices. */
@@ -229,7 +232,9 @@ void rule_report_reconcile(struct device_taints *t, struct work_item *item)
                     count_continue(c, t, item, spec, kind_resourceclaim);
     if (!c->has_claims || (previews && !count_continue(c, t, item, spec, kind_resourceslice)))
         return;
-    report->due_ms = item->queue->now_ms + (uint64_t)TAINT_RECHECK_S * 1000;
+    report->due_ms = item->queue->now_ms + (uint64_t)TAINT_RECHECK_S * 1000 +
+                     t->reports.count * world_count(t->reconciler.world, kind_resourceclaim) /
+                         RECOUNTED_CLAIMS_PER_MS;
     report_write(report, item, rule);
     /* Pods may also end on their own. */
     if (evicts && c->pods.count) work_item_poll_at(item, report->due_ms);

@@ -2,6 +2,7 @@
 #include "actors/fixture.h"
 
 #include "actors/controllers/devices/generated_claim.h"
+#include "base/work.h"
 #include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
@@ -420,6 +421,27 @@ static void a_toleration_counts_from_the_last_effect_of_a_rule(void **state)
     fixture_close(s);
 }
 
+static void many_rules_count_many_claims_less_often(void **state)
+{
+    (void)state;
+    enum { RULES = 400, CLAIMS = 1000 };
+    struct fixture *s = open_cluster();
+    add_shared(s, "{'operator':'Exists','effect':'NoExecute','tolerationSeconds':3600}");
+    add_pod(s, "a", SHARED);
+    for (unsigned i = 0; i < CLAIMS + RULES; i++) {
+        mem_auto char *text = mem_printf(
+            "{'metadata':{'name':'n%u'},'spec':%s}", i,
+            i < CLAIMS ? REQUESTS
+                       : "{'deviceSelector':{},'taint':{'key':'broken','effect':'NoExecute'}}");
+        fixture_create(s, i < CLAIMS ? kind_resourceclaim : kind_devicetaintrule, text);
+    }
+    uint64_t before = work_done();
+    pass_seconds(s, 60);
+    /* One count of every rule costs 65 ms. */
+    assert_in_range(work_done() - before, 1, 200 * WORK_PER_MS);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -436,6 +458,7 @@ int main(void)
         cmocka_unit_test(a_toleration_counts_from_the_time_of_the_taint),
         cmocka_unit_test(a_rule_evicts_only_with_its_effect_and_a_selector_that_matches),
         cmocka_unit_test(a_toleration_counts_from_the_last_effect_of_a_rule),
+        cmocka_unit_test(many_rules_count_many_claims_less_often),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
