@@ -12,6 +12,7 @@ from plan_objects import (
     API, BUDGET, CHART, CRD, DB, INGRESS, LOGIN, NIGHTLY, ROLE, SETTINGS, SHOP, WEB, WIDGET, manifest, service,
     workload,
 )
+from pod_signer import PodSigner
 
 POD = "spec.template.spec"
 CONTAINER = f"{POD}.containers.0"
@@ -196,6 +197,26 @@ class Plans(unittest.TestCase):
         for number, change in enumerate(HARMLESS):
             with self.subTest(number):
                 self.assertEqual(self.harm(*change), {})
+
+    def test_a_pod_needs_its_trust_bundle(self):
+        bundle = edit(PodSigner(self.cluster.dir).bundle(), "metadata.labels", {"state": "live"})
+        name = bundle["metadata"]["name"]
+        for source in {"name": name}, {"signerName": bundle["spec"]["signerName"], "labelSelector": {}}:
+            def mounting(**more):
+                volume = {"name": "ca", "projected": {"sources": [{"clusterTrustBundle": source | more}]}}
+                return edit(edit(WEB, f"{POD}.volumes", [volume]),
+                            f"{CONTAINER}.volumeMounts", [{"name": "ca", "mountPath": "/ca"}])
+            self.assertIn("now config Deployment/web", self.harm(mounting(path="ca.pem")))
+            self.assertEqual(self.harm(mounting(path="ca.pem", optional=True)), {})
+            self.assertEqual(self.harm(bundle, mounting(path="ca.pem")), {})
+        self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(bundle))
+        self.addCleanup(self.cluster.kubectl, "delete", "clustertrustbundle", name)
+        user = edit(edit(mounting(path="ca.pem"), "metadata.name", "trusting"), "spec.selector.matchLabels.app", "t")
+        self.cluster.create(edit(user, "spec.template.metadata.labels.app", "t"), "default")
+        self.addCleanup(self.cluster.kubectl, "delete", "--cascade=foreground", "-n", "default", "deploy/trusting")
+        self.cluster.kubectl("rollout", "status", "-n", "default", "deploy/trusting")
+        self.assertEqual(self.harm("--delete", f"clustertrustbundle/{name}"),
+                         {"restart config Deployment/trusting": f"{name} "})
 
     def test_what_is_applied_already_changes_nothing(self):
         for change in (SHOP, [*CHART, "--release", "cache"]):

@@ -16,8 +16,9 @@
 static const struct {
     const char *resources, *fields;
 } suspects[SYMPTOM_NONE] = {
-    [SYMPTOM_CONFIG] = {.resources = "",
-                        .fields = "Ref.|secret|configMap|data|runAs|subPath|Probe|ports"},
+    [SYMPTOM_CONFIG] = {.resources = "clustertrustbundles",
+                        .fields =
+                            "Ref.|secret|configMap|data|runAs|subPath|Probe|ports|TrustBundle"},
     [SYMPTOM_CLAIM] = {.resources = "storageclasses persistentvolumes persistentvolumeclaims nodes",
                        .fields = "torageClass|claimName|olume|accessModes|replicas"},
     [SYMPTOM_FULL] =

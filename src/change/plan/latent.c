@@ -8,7 +8,7 @@
     "namespaces resourcequotas validatingwebhookconfigurations mutatingwebhookconfigurations"
 #define SHAPING_RULES                                                                              \
     "limitranges mutatingadmissionpolicies mutatingadmissionpolicybindings deviceclasses "         \
-    "devicetaintrules resourceslices csidrivers"
+    "devicetaintrules resourceslices csidrivers clustertrustbundles"
 #define POLICY_RULES "validatingadmissionpolicies validatingadmissionpolicybindings"
 /* Workloads restart one after another, so that they do not take each other's place, but in at most BATCHES_MAX groups.
  * A workload with more than ROLLED_PODS_MAX pods is not rolled out again. */

@@ -31,7 +31,8 @@ static bool losses_is_derived(struct world *w, struct object *o)
                (kind == kind_pod && pod_is_finished(o));
     return (!kind->custom &&
             text_names(
-                STR("events endpoints endpointslices controllerrevisions csinodes resourceslices"),
+                STR("events endpoints endpointslices controllerrevisions csinodes resourceslices "
+                    "podcertificaterequests"),
                 str_of(kind->resource))) ||
            str_is(owner, "Pod") || str_is(object_name(o), "kube-root-ca.crt") ||
            (kind == kind_serviceaccount && str_is(object_name(o), "default"));

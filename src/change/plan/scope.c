@@ -9,7 +9,8 @@
     "limitranges persistentvolumeclaims persistentvolumes deployments replicasets statefulsets "   \
     "daemonsets controllerrevisions jobs cronjobs horizontalpodautoscalers poddisruptionbudgets "  \
     "priorityclasses runtimeclasses storageclasses volumeattributesclasses csinodes csidrivers "   \
-    "csistoragecapacities ingresses ingressclasses networkpolicies servicecidrs apiservices"
+    "csistoragecapacities ingresses ingressclasses networkpolicies servicecidrs apiservices "      \
+    "clustertrustbundles"
 #define ALWAYS_READ_GROUPS "rbac.authorization.k8s.io|admissionregistration.k8s.io|resource.k8s.io"
 enum { FOCUS_LISTS_MAX = 20 }; /* With more namespaces, one list of the whole cluster is faster. */
 

@@ -120,6 +120,8 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
         return "the cluster creates it in every namespace";
     if (strcmp(key, "leases.coordination.k8s.io") == 0)
         return "Leases are renewed by their holders";
+    if (strcmp(key, "podcertificaterequests.certificates.k8s.io") == 0)
+        return "its pod's node asks for a new certificate";
     if (is_own_token(i->past)) return "its ServiceAccount gets a new token";
     if (mp_is(mp_get(i->past, "type"), SETTINGS_SECRET_TYPE) ||
         mp_is(mp_get(i->past, "type"), SITES_SECRET_TYPE))

@@ -72,7 +72,10 @@ static const struct reference_rule pod_spec_rules[] = {
     {.path = "volumes",
      .inner = RULES(
          {.path = "persistentVolumeClaim", .field = "claimName", .to = "persistentvolumeclaims"},
-         {.path = "ephemeral.volumeClaimTemplate", .inner = claim_rules})},
+         {.path = "ephemeral.volumeClaimTemplate", .inner = claim_rules},
+         {.path = "projected.sources",
+          .inner = RULES(
+              {.path = "clusterTrustBundle", .to = "clustertrustbundles.certificates.k8s.io"})})},
     {.path = "resourceClaims",
      .inner =
          RULES({.field = "resourceClaimName", .to = "resourceclaims" DEVICES},

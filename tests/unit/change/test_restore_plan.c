@@ -28,6 +28,8 @@ static const struct api_type types[] = {
     {"jobs.batch", "batch", "batch/v1", "jobs", "Job", "job", " ", 1, 1, 1, 1},
     {"persistentvolumeclaims", "", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "", " ",
      1, 1, 1, 1},
+    {"podcertificaterequests.certificates.k8s.io", "certificates.k8s.io", "certificates.k8s.io/v1",
+     "podcertificaterequests", "PodCertificateRequest", "", " ", 1, 1, 1, 1},
 };
 
 static const struct api_type *type_called(const char *key)
@@ -74,6 +76,7 @@ static void a_namespace_comes_back_in_order_without_what_others_make(void **stat
         "{metadata: {name: done}, status: {conditions: [{type: Complete, status: "
         "'True'}]}}",
         NULL);
+    add(&p, "podcertificaterequests.certificates.k8s.io", "{metadata: {name: tool-1}}", NULL);
     add(&p, "namespaces", "{metadata: {name: shop}}", NULL);
     restore_plan_make(&p);
     buf_auto struct buf text = BUF_INIT;
@@ -83,20 +86,21 @@ static void a_namespace_comes_back_in_order_without_what_others_make(void **stat
                    (int)name.n, name.p, p.items[i].reason ? ": " : "",
                    p.items[i].reason ? p.items[i].reason : "");
     }
-    assert_string_equal(text.data,
-                        "+ namespaces/shop\n"
-                        "~ configmaps/a\n"
-                        "= configmaps/b\n"
-                        "- configmaps/kube-root-ca.crt: the cluster creates it in every namespace\n"
-                        "+ services/outside\n"
-                        "+ services/web\n"
-                        "+ endpoints/outside\n"
-                        "- endpoints/web: its Service manages it\n"
-                        "- pods/once: it had ended, and would run again\n"
-                        "+ pods/tool\n"
-                        "- pods/web-1: ReplicaSet web manages it\n"
-                        "+ deployments/web\n"
-                        "- jobs/done: it had ended, and would run again\n");
+    assert_string_equal(
+        text.data, "+ namespaces/shop\n"
+                   "~ configmaps/a\n"
+                   "= configmaps/b\n"
+                   "- configmaps/kube-root-ca.crt: the cluster creates it in every namespace\n"
+                   "+ services/outside\n"
+                   "+ services/web\n"
+                   "+ endpoints/outside\n"
+                   "- endpoints/web: its Service manages it\n"
+                   "- pods/once: it had ended, and would run again\n"
+                   "+ pods/tool\n"
+                   "- pods/web-1: ReplicaSet web manages it\n"
+                   "+ deployments/web\n"
+                   "- jobs/done: it had ended, and would run again\n"
+                   "- podcertificaterequests/tool-1: its pod's node asks for a new certificate\n");
     restore_plan_free(&p);
 }
 

@@ -29,7 +29,7 @@ bool fork_holds(const struct kind *kind)
         "namespaces nodes services configmaps secrets serviceaccounts resourcequotas limitranges "
         "persistentvolumeclaims persistentvolumes storageclasses csinodes csidrivers "
         "priorityclasses runtimeclasses poddisruptionbudgets controllerrevisions deviceclasses "
-        "devicetaintrules resourceslices resourceclaims resourceclaimtemplates";
+        "devicetaintrules resourceslices resourceclaims resourceclaimtemplates clustertrustbundles";
     return kind_has_pods(kind) ||
            (!kind->custom && (strstr(kind->resource, "admissionpolic") ||
                               text_names(str_of(resources), str_of(kind->resource))));

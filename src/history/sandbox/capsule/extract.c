@@ -62,6 +62,7 @@ static const char *const needed_kinds[] = {
     "deviceclasses.resource.k8s.io",
     "devicetaintrules.resource.k8s.io",
     "resourceslices.resource.k8s.io",
+    "clustertrustbundles.certificates.k8s.io",
     "mutatingadmissionpolicies.admissionregistration.k8s.io",
     "mutatingadmissionpolicybindings.admissionregistration.k8s.io",
     "validatingadmissionpolicies.admissionregistration.k8s.io",

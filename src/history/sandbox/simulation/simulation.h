@@ -12,8 +12,8 @@ struct simulation_options {
     bool is_complete;
     bool places_anywhere; /* The Nodes are placeholders, so every pod fits. */
     struct dry_run_options leader;
-    /* Returns whether the world tells which keys a ConfigMap or Secret has, or that it is missing if `o` is NULL. If
-     * this is NULL, it always does. Its context is that of `leader`. */
+    /* Returns whether the world tells which keys a ConfigMap or Secret has, or that an object is missing if `o` is
+     * NULL. If this is NULL, it always does. Its context is that of `leader`. */
     bool (*knows)(void *ctx, const struct kind *kind, istr ns, struct str name,
                   const struct object *o);
     /* The fork is abandoned after this many events, which bounds its memory, or at this clock_now_ms time. */

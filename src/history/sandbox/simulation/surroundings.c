@@ -7,6 +7,7 @@
 #include "actors/objects/volumes/claims.h"
 #include "base/mem.h"
 #include "kube/references/pod_start.h"
+#include "kube/selector/selector.h"
 #include "proto/node/local_path.h"
 #include "proto/object/object_fields.h"
 
@@ -70,6 +71,36 @@ static struct str kubelet_unknown_port(struct mp container)
     return (struct str){0};
 }
 
+/* Returns false if a projected volume's source needs a ClusterTrustBundle that is known to be missing. */
+static bool kubelet_finds_bundle(const struct simulation *s, struct mp source)
+{
+    struct str name = mp_str(mp_get(source, "name"));
+    if (source.type != MP_MAP || mp_bool(mp_get(source, "optional"), false) ||
+        (s->options.knows &&
+         !s->options.knows(s->options.leader.ctx, kind_trustbundle, NULL, name, NULL)))
+        return true;
+    if (name.n) return world_get(s->world, kind_trustbundle, NULL, name);
+    struct selector *selector = NULL;
+    bool found = selector_from_doc(mp_get(source, "labelSelector"), &selector, NULL) != 0;
+    for (struct actor *a = world_first(s->world, kind_trustbundle, NULL); a && !found;
+         a = world_next(a, NULL))
+        found =
+            mp_same(doc_path(a->object->body, "spec.signerName"), mp_get(source, "signerName")) &&
+            selector_matches(selector, doc_path(a->object->body, "metadata.labels"));
+    selector_free(selector);
+    return found;
+}
+
+static void kubelet_check_bundles(const struct simulation *s, struct mp spec, struct buf *why)
+{
+    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); !why->len && mp_iter_next(&it);)
+        for (struct mp_iter i = mp_items(mp_path(it.value, "projected.sources"));
+             !why->len && mp_iter_next(&i);)
+            if (!kubelet_finds_bundle(s, mp_get(i.value, "clusterTrustBundle")))
+                buf_printf(why, "the volume \"%.*s\" finds no ClusterTrustBundle",
+                           STR_ARGS(mp_str(mp_get(it.value, "name"))));
+}
+
 static bool kubelet_completes(const struct simulation *s, const struct object *pod)
 {
     struct uid uid;
@@ -86,6 +117,7 @@ static struct doc *kubelet_status(struct surroundings *around, struct object *po
     around->ns = pod->id->ns;
     pod_start_obstacle(spec, kubelet_look_up, around, &obstacle);
     buf_auto struct buf why = obstacle.message;
+    kubelet_check_bundles(around->fork, spec, &why);
     for (struct mp_iter it = mp_items(mp_get(spec, "containers")); !why.len && mp_iter_next(&it);) {
         struct str port = kubelet_unknown_port(it.value);
         if (port.n)
