@@ -65,6 +65,13 @@ static void group_changes_clear(struct reconciler *r)
     map_free(all);
 }
 
+static void remove_finalizer(struct reconciler *r, struct work_item *item, const struct object *crd)
+{
+    struct command *command = command_on_version(COMMAND_UPDATE, crd, r->queue.user, item->cause);
+    command->body = body_without_finalizer(crd->body, CRD_FINALIZER);
+    work_item_send(item, command);
+}
+
 /* Deletes one batch of the CRD's custom resources. It is repeated until none are left, and then removes the CRD's
  * finalizer. */
 static void delete_objects(struct reconciler *r, struct work_item *item, const struct object *crd,
@@ -83,9 +90,7 @@ static void delete_objects(struct reconciler *r, struct work_item *item, const s
         pass->visited = 0;
         return;
     }
-    struct command *command = command_on_version(COMMAND_UPDATE, crd, r->queue.user, item->cause);
-    command->body = body_without_finalizer(crd->body, CRD_FINALIZER);
-    work_item_send(item, command);
+    remove_finalizer(r, item, crd);
 }
 
 static void accept_names(struct reconciler *r, struct work_item *item, const struct object *crd)
@@ -104,8 +109,13 @@ static void crd_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *crd = world_get(r->world, kind_crd, NULL, work_item_name(item));
     const struct kind *kind = crd ? world_kind(r->world, object_name(crd)) : NULL;
-    /* There is nothing to do if the CRD is gone or names a built-in kind, which validation rejects anyway. */
-    if (!kind || !kind->custom) return;
+    if (!kind) return;
+    /* An older version may have accepted a CRD for a kind that is now built in. The objects outlive that CRD. */
+    if (!kind->custom) {
+        if (crd->deleted_s && body_has_finalizer(crd->body, CRD_FINALIZER))
+            remove_finalizer(r, item, crd);
+        return;
+    }
     const struct group_change *last = group_change_find(r, crd);
     if (last && last->revision > item->cause) item->cause = last->revision;
     if (!crd->deleted_s)

@@ -171,6 +171,20 @@ static void a_definition_is_removed_after_its_objects(void **state)
     fixture_close(s);
 }
 
+static void a_definition_of_a_built_in_kind_is_removed_without_its_objects(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&controller_times_default);
+    define(s, "{'metadata':{'name':'clustertrustbundles.certificates.k8s.io'},'spec':{'group':"
+              "'certificates.k8s.io','scope':'Cluster','names':{'plural':'clustertrustbundles'}}}");
+    assert_int_equal(put(s, kind_trustbundle, "x").http, 201);
+    fixture_delete(s, kind_crd, kind_trustbundle->key);
+    fixture_advance(s, 500);
+    assert_null(fixture_get(s, kind_crd, kind_trustbundle->key));
+    assert_int_equal(object_generation(fixture_get(s, kind_trustbundle, "x")), 1);
+    fixture_close(s);
+}
+
 /* The next leader finishes a deletion. */
 static void a_new_leader_continues_the_deletion(void **state)
 {
@@ -320,6 +334,7 @@ int main(void)
         cmocka_unit_test(names_requested_at_the_same_moment_are_accepted_once),
         cmocka_unit_test(objects_are_accepted_only_while_they_are_defined),
         cmocka_unit_test(a_definition_is_removed_after_its_objects),
+        cmocka_unit_test(a_definition_of_a_built_in_kind_is_removed_without_its_objects),
         cmocka_unit_test(a_new_leader_continues_the_deletion),
         cmocka_unit_test(a_new_storage_version_is_remembered),
         cmocka_unit_test(custom_objects_own_and_are_owned),
