@@ -98,7 +98,7 @@
   kubernetes: Fails; use a `JSONPatch`
   logship: Merges into the value
 
-- what: Off-by-default beta APIs (such as StorageVersionMigration), alpha fields, CBOR
+- what: Off-by-default beta APIs (such as PodGroup), alpha fields, CBOR
   group: deliberate
   logship: Not recognized
   reason: Matches a cluster that has them disabled
@@ -310,6 +310,11 @@
     - {scenario: every-kind, step: "* podtemplates: *", path: "*.metadata.generation"}
     - {scenario: every-kind, step: "* csidrivers: *", path: "*.metadata.generation"}
     - {scenario: every-kind, step: "* endpointslices: *", path: "*.metadata.generation"}
+
+- what: "`metadata.generation` of ClusterTrustBundles, PodCertificateRequests and StorageVersionMigrations"
+  group: deliberate
+  logship: Present
+  reason: Older versions may have stored them as custom resources
 
 - what: "`metadata.generation` of a CRD being deleted"
   group: deliberate
@@ -597,3 +602,15 @@
       step: break the rule
       path: body.message
       actual: 'Widget.differential.example.com "small" is invalid: spec: Invalid value: at most five replicas'
+
+- what: the generation of an autoscaler
+  group: newer than the recordings
+  reason: the feature HPAGeneration is on by default since 1.37
+  seen:
+    - {scenario: every-kind, step: "autoscaling/* horizontalpodautoscalers: *", path: "*.metadata.generation", recorded: <absent>}
+
+- what: a CSIDriver's `preventPodSchedulingIfMissing`
+  group: newer than the recordings
+  reason: the field and its default are on by default since 1.37
+  seen:
+    - {scenario: "*", path: "*preventPodSchedulingIfMissing", recorded: <absent>}

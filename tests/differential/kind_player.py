@@ -21,7 +21,7 @@ CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1"
 NO_CONTROLLERS = ",".join("-" + name for name in """
     scheduler namespace serviceaccount-token root-ca-cert-publisher replicaset replicationcontroller
     garbagecollector endpoint endpointslice endpointslicemirroring resourcequota pvc-protection pv-protection disruption
-    attachdetach nodeipam""".split())
+    attachdetach nodeipam device-taint-eviction storage-version-migrator-controller""".split())
 # The webhooks match only these users, so that they do not see what the cluster itself writes.
 USERS = {"mutating": ["ann"], "validating": ["ann", "val"]}
 

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record-kinds`. Do not edit.
 kubernetes: v1.34.3
-samplesDigest: b9065f3569665cdf
+samplesDigest: 6dc33cead0b83536
 steps:
   'v1 bindings: try to create': [201, [], {validating: [request, {dryRun: true, kind: {group: '', kind: Binding, version: v1}, name: unbound, namespace: diff-every-kind, operation: CREATE, options: {apiVersion: meta.k8s.io/v1, dryRun: [All], fieldManager: writer, kind: CreateOptions}, requestKind: {group: '', kind: Binding, version: v1}, requestResource: {group: '', resource: bindings, version: v1}, resource: {group: '', resource: bindings, version: v1}, userInfo: {groups: ['system:masters', 'system:authenticated'], username: val}, oldObject: null, object: null}], validating.object: [Binding, {apiVersion: v1, kind: Binding, metadata: {managedFields: [{apiVersion: v1, fieldsType: FieldsV1, fieldsV1: {'f:target': {}}, manager: writer, operation: Update, time: <time>}], name: unbound, namespace: diff-every-kind}, target: {name: nowhere}}], body: [Status, {apiVersion: v1, code: 201, kind: Status, metadata: {}, status: Success}]}]
   'v1 bindings: create': [201, [], {mutating: [request, {dryRun: false, options: {dryRun: <absent>}, userInfo: {username: ann}}], validating: [request, {}], mutating.object: [Binding, {}], validating.object: [Binding, {metadata: {annotations: {admitted: create}}}], body: [Status, {}]}]

@@ -175,6 +175,10 @@ kinds:
   ResourceSlice:
     object: {spec: {driver: example.com, nodeName: nowhere, pool: {name: p, generation: 1, resourceSliceCount: 1}}}
     change: {spec: {devices: [{name: d}]}}
+  DeviceTaintRule:
+    object: {spec: {taint: {key: broken, effect: None}}}
+    change: {spec: {deviceSelector: {driver: example.com}}}
+    subresources: *conditions
 
   # Identities and permissions
   ServiceAccount: {change: {automountServiceAccountToken: false}, subresources: {token: {spec: {audiences: [vault]}}}}
@@ -195,6 +199,33 @@ kinds:
     subresources:
       status: {status: {conditions: [*condition]}}
       approval: {status: {conditions: [*condition, {type: Approved, status: "True"}]}}
+  ClusterTrustBundle:
+    object:
+      spec:
+        trustBundle: |
+          -----BEGIN CERTIFICATE-----
+          MIH4MIGroAMCAQICFEYs6erviuqj9aIwiX5WqM7lD6baMAUGAytlcDARMQ8wDQYD
+          VQQDDAZzYW1wbGUwIBcNMjcwMTA0MDkwNTU3WhgPMjEyNjEyMTEwOTA1NTdaMBEx
+          DzANBgNVBAMMBnNhbXBsZTAqMAUGAytlcAMhAPHF3azlgwQb19GaJGCwGpiR4nxf
+          241G/xL+GzLpARdqoxMwETAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBACmXdDNY
+          dv0RfOKTaqUYn3gEjSCEJTFMrLOrBckjlnOP77b7mvLy2k5/3SkSa9U3h3szUkPd
+          ciMgQydvGEy8Iwg=
+          -----END CERTIFICATE-----
+  PodCertificateRequest:
+    object:
+      spec:
+        signerName: example.com/me
+        podName: p
+        podUID: p
+        nodeName: nowhere
+        nodeUID: u
+        serviceAccountName: app
+        serviceAccountUID: u
+        stubPKCS10Request: MIGMMEACAQAwDTELMAkGA1UEAwwCbWUwKjAFBgMrZXADIQC43P2IREn1he0G+CZjKuczzY4VI6iXxId2deGDzXhZvaAAMAUGAytlcANBAIWiaSDureDmOntSSwUCzzC4qyMP7HJmbXWBSfVUFmb//0u5HXcIW+eOMCVsY8bGtvIpsFEi/qYV218+JnSMhg0=
+    subresources:
+      status:
+        status:
+          conditions: [{type: Denied, status: "True", reason: Sample, message: "", lastTransitionTime: "2020-01-01T00:00:00Z"}]
   PodSecurityPolicy:
     object: {spec: {seLinux: &any {rule: RunAsAny}, runAsUser: *any, fsGroup: *any, supplementalGroups: *any}}
   TokenReview: {name: "", object: {spec: {token: wrong}}}
@@ -219,6 +250,7 @@ kinds:
       subresources: {status: {status: {storedVersions: [v1]}}}
   apiextensions.k8s.io/v1beta1 CustomResourceDefinition:
     {<<: *definition, name: things.sample.example.com, object: {spec: {<<: *things, version: v1}}}
+  StorageVersionMigration: {object: {spec: {resource: {resource: configmaps}}}, subresources: *conditions}
   APIService:
     name: v1.aggregated.example.com
     object:
