@@ -94,6 +94,16 @@ class Curl(ClusterTest):
                       'unavailable in v1.22+; use networking.k8s.io/v1 Ingress"', output)
         self.assertNotIn("Warning:", self.run_curl("/apis/networking.k8s.io/v1/ingresses", "-i"))
 
+    def test_newer_kinds_of_an_old_beta_version_carry_no_warning(self):
+        for group, old, newer in (
+                ("certificates", "certificatesigningrequests", ("clustertrustbundles", "podcertificaterequests")),
+                ("authentication", "tokenreviews", ("selfsubjectreviews",))):
+            for resource in old, *newer:
+                body = (*JSON, "-d", "{}") if group == "authentication" else ()
+                output = self.run_curl(f"/apis/{group}.k8s.io/v1beta1/{resource}", "-i", *body)
+                self.assertNotIn("NotFound", output)
+                self.assertEqual("unavailable in v1.22+" in output, resource == old, output)
+
     def test_paths_open_to_unauthenticated_clients(self):
         """As a Kubernetes server with --anonymous-auth=false, except that version and health checks are open."""
         for path in ("/version", "/healthz", "/livez", "/readyz"):

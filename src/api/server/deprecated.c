@@ -5,7 +5,8 @@
 #include "api/server/request_audit.h"
 
 static const struct {
-    /* A NULL kind matches all kinds that have no row of their own. */
+    /* A NULL kind matches all kinds that have no row of their own. A version that has gained kinds since Kubernetes
+     * 1.20 must name the old ones, because 1.22 did not remove the others. */
     const char *group, *version, *kind;
     unsigned since; /* The Kubernetes minor version that deprecated the API. */
     /* The group that serves the kind in v1, or NULL if there is none. */
@@ -31,6 +32,7 @@ static const struct {
      .replacement = "apiregistration.k8s.io"},
     {.group = "authentication.k8s.io",
      .version = "v1beta1",
+     .kind = "TokenReview",
      .since = 19,
      .replacement = "authentication.k8s.io"},
     {.group = "authorization.k8s.io",
@@ -39,6 +41,7 @@ static const struct {
      .replacement = "authorization.k8s.io"},
     {.group = "certificates.k8s.io",
      .version = "v1beta1",
+     .kind = "CertificateSigningRequest",
      .since = 19,
      .replacement = "certificates.k8s.io"},
     {.group = "coordination.k8s.io",
