@@ -126,6 +126,17 @@ static void candidates_add_ips(struct candidates *c, const struct ip *ips, unsig
         if (ips[i].size == c->about.ip_size) candidate_add(c, ips[i], port, kind, plan);
 }
 
+/* With the policy Local, the node port itself may be the endpoint on this node, as for a Gateway with its own address.
+ * It is then left alone, because connections that other nodes have sent here must not be passed on again. */
+static void candidates_add_node_ports(struct candidates *c, struct frontend_plan *plan)
+{
+    for (unsigned i = 0; i < c->f->node_ip_count; i++) {
+        struct target own = {c->f->node_ips[i], c->about.port->node_port};
+        if (!targets_contain(&plan->targets[PATH_OUTSIDE], &own))
+            candidates_add_ips(c, &own.ip, 1, own.port, FRONTEND_NODE_PORT, plan);
+    }
+}
+
 static void candidates_add_other_addresses(struct candidates *c)
 {
     const struct view_service *s = c->about.service;
@@ -136,9 +147,7 @@ static void candidates_add_other_addresses(struct candidates *c)
                        plan);
     candidates_add_ips(c, s->spec.external_ips.at, s->spec.external_ips.count, port->port,
                        FRONTEND_EXTERNAL_IP, plan);
-    if (port->node_port)
-        candidates_add_ips(c, c->f->node_ips, c->f->node_ip_count, port->node_port,
-                           FRONTEND_NODE_PORT, plan);
+    if (port->node_port) candidates_add_node_ports(c, plan);
     plan_unref(plan);
 }
 

@@ -134,6 +134,18 @@ static void policy_local_takes_endpoints_of_this_node_or_machine(void **state)
     assert_leads(s, PATH_OUTSIDE, "192.0.2.1", 30080, "10.244.1.7:8080 10.244.2.7:8080");
 }
 
+static void a_node_port_that_is_its_own_local_endpoint_is_left_alone(void **state)
+{
+    struct fixture *s = *state;
+    service_put(s, "web", "10.96.0.9", "'externalTrafficPolicy':'Local'");
+    view_put_slice(s->view, "shop", "web", "web-1", "[{'name':'','protocol':'TCP','port':30080}]",
+                   "[" READY("192.0.2.1", "n1") "," READY("192.0.2.3", "n3") "]");
+    fixture_settle(s);
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "192.0.2.1:30080 192.0.2.3:30080");
+    assert_leads(s, PATH_INSIDE, "192.0.2.1", 30080, "nothing");
+    assert_leads(s, PATH_OUTSIDE, "192.0.2.1", 30080, "nothing");
+}
+
 static void hints_count_if_all_endpoints_have_them(void **state)
 {
     struct fixture *s = *state;
@@ -347,6 +359,7 @@ int main(void)
         TEST(endpoints_that_terminate_serve_while_there_is_no_other),
         TEST(other_clusters_get_connections_only_while_no_local_endpoint_is_ready),
         TEST(policy_local_takes_endpoints_of_this_node_or_machine),
+        TEST(a_node_port_that_is_its_own_local_endpoint_is_left_alone),
         TEST(hints_count_if_all_endpoints_have_them),
         TEST(nobody_takes_a_cluster_ip_over),
         TEST(the_nodes_own_server_answers_for_cluster_dns),
