@@ -32,7 +32,7 @@ class Entrances(unittest.TestCase):
             cls.cluster.pod_addresses(name)
             cls.cluster.kubectl("label", "pod", name, "app=web", "--overwrite")
         cls.cluster.pod_addresses("client")
-        cls.make("configmap", "load-balancer", "-n", "kube-system", f"--from-literal=addresses={POOL}")
+        cls.make("configmap", "load-balancer", "-n", "kube-system", f"--from-literal=addresses={POOL}-192.0.2.102")
         cls.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {
             "type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8080}]}})
         cls.service = cls.cluster.get("/api/v1/namespaces/default/services/web")
@@ -210,6 +210,30 @@ class Entrances(unittest.TestCase):
         eventually(lambda: "x-by: a b" in ask("/", "-H", "Version: 2"))
         eventually(lambda: "location: https://route.example/old/x" in ask("/old/x"))
         self.assertIn(" 404 ", self.ask("outsider", f"http://{address}:8000/", "-i"))
+
+    def test_gateways_with_their_own_addresses_have_their_own_routes(self):
+        label, group = "node-restriction.kubernetes.io/ingress", {"apiVersion": "gateway.networking.k8s.io/v1"}
+        self.cluster.kubectl("label", "node", "n1", "n2", f"{label}=true", "--overwrite")
+        self.addCleanup(self.cluster.kubectl, "label", "node", "n1", f"{label}-")
+        pool = {"group": "", "kind": "ConfigMap", "namespace": "kube-system", "name": "load-balancer"}
+        objects = [{**group, "kind": "GatewayClass", "metadata": {"name": "own"},
+                    "spec": {"controllerName": "logship.io/gateway", "parametersRef": pool}}]
+        addresses = {"east": "192.0.2.101", "west": "192.0.2.102"}
+        for name, address in addresses.items():
+            modifier = {"type": "ResponseHeaderModifier",
+                        "responseHeaderModifier": {"set": [{"name": "x-by", "value": name}]}}
+            objects += [{**group, "kind": "Gateway", "metadata": {"name": name}, "spec": {
+                "gatewayClassName": "own", "addresses": [{"value": address}],
+                "listeners": [{"name": "http", "port": 80, "protocol": "HTTP"}]}},
+                {**group, "kind": "HTTPRoute", "metadata": {"name": name}, "spec": {
+                    "parentRefs": [{"name": name}],
+                    "rules": [{"filters": [modifier], "backendRefs": [{"name": "web", "port": 80}]}]}}]
+        self.apply({"apiVersion": "v1", "kind": "List", "items": objects})
+        for name, address in addresses.items():
+            eventually(lambda: f"x-by: {name}" in self.ask("outsider", f"http://{address}/", "-i"))
+            # The connections of a pod are spread over both proxies.
+            script = f"for i in $(seq 10); do timeout 2 wget -SqO- http://{address}/ 2>&1; done"
+            eventually(lambda: self.in_pod(script).count(f"x-by: {name}"), equals=10)
 
     def test_a_load_balancer_moves_when_its_node_dies(self):
         self.assert_both_answer(lambda: self.ask("outsider", f"http://{POOL}/"))

@@ -5,12 +5,14 @@
  *   kinds.c      the Gateway API kinds, whose CRDs every cluster has
  *   hostname.c   hostname matching, including wildcards
  *   reference.c  references to other objects, including those in other namespaces
+ *   address.c    Gateways that have their own address
  *   listener.c   the listeners of a Gateway
  *   attach.c     the listeners that a route's parentRef selects
  *   values.c     detection of HTTPRoute settings that the proxies do not support */
 #pragma once
 
 #include "proto/codec/mp.h"
+#include "proto/object/object.h"
 #include "proto/schema/schema.h"
 
 #define GATEWAY_GROUP "gateway.networking.k8s.io"
@@ -91,11 +93,25 @@ void gateway_ports_release(unsigned char ports[GATEWAY_PORTS], int64_t port);
 /* Returns the protocol of a listener, or PORT_UNUSED if the proxies do not support it. */
 enum gateway_protocol gateway_listener_protocol(struct mp listener);
 
+/* --- Gateways that have their own address, instead of sharing those of the proxies --- */
+
+/* Returns whether the class's parametersRef names the address pool of load balancers. Each of its Gateways then has a
+ * LoadBalancer Service, and the proxies serve its listeners on the node ports of that Service. */
+bool gateway_class_has_pool(struct mp class_spec);
+#define GATEWAY_SERVICE_PREFIX "gateway-"
+enum { GATEWAY_SERVICE_NAME = sizeof GATEWAY_SERVICE_PREFIX - 1 + UID_TEXT };
+/* Returns the name of that Service, which is stored in `out`. It contains the Gateway's UID, because the Gateway's name
+ * need not be valid for a Service, and a user's Service may have it. */
+struct str gateway_service_name(const struct uid *gateway, char out[GATEWAY_SERVICE_NAME]);
+
 /* --- listeners --- */
 
 struct gateway_listener {
     struct str name, hostname;
     uint16_t port;
+    /* The port on which the proxies get the listener's connections. Only nodes set it, and only if they serve the
+     * listener. It differs from `port` if the Gateway has its own address. */
+    uint16_t proxy_port;
     bool tls;
     bool takes_routes; /* The listener accepts HTTPRoutes. */
     struct mp spec;

@@ -50,13 +50,14 @@ static void gateway_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct gateway_controller *c = controller_of(r);
     const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
-    buf_auto struct buf status = BUF_INIT;
+    buf_auto struct buf status = BUF_INIT, invalid = BUF_INIT;
     int64_t now_s = controller_wall_s(r->system);
     enum gateway_kind kind = gateway_kind_of(item->kind);
     if (!o && kind == GATEWAY_CLASS && str_is(work_item_name(item), GATEWAY_BUILT_IN_CLASS))
         create_class(item);
     if (!o || o->deleted_s) return;
     if (!c->ports_known) ports_read(c);
+    if (kind == GATEWAY_GATEWAY) own_address_reconcile(c, o, item, &invalid);
     if (kind == GATEWAY_CLASS) {
         if (gateway_class_is_ours(o)) gateway_class_status(o, now_s, &status);
     } else if (kind == GATEWAY_ROUTE) {
@@ -64,7 +65,7 @@ static void gateway_reconcile(struct reconciler *r, struct work_item *item)
         struct mp parents = mp_get(mp_read_buf(&status), "parents");
         if (!parents.count && !has_our_parent(o)) buf_clear(&status);
     } else if (kind == GATEWAY_GATEWAY && gateway_served(c, item->ns, work_item_name(item))) {
-        if (attachments_count(c, o, item)) gateway_status(c, o, now_s, &status);
+        if (attachments_count(c, o, item)) gateway_status(c, o, buf_str(&invalid), now_s, &status);
     }
     if (status.len) write_status(item, o, &status);
     if (kind == GATEWAY_GATEWAY && work_item_has_sent(item))
@@ -175,6 +176,7 @@ static void gateway_changed(struct reconciler *r, const struct change *change)
     if (own == GATEWAY_GATEWAY || own == GATEWAY_ROUTE) follow_attachments(c, own, change);
     if (relabeled) attachments_namespace_changed(c, relabeled);
     if (r->queue.is_closed) return; /* A new leader queues all objects anyway. */
+    if (kind == kind_service || kind == kind_endpointslice) own_address_queue_owner(c, change);
     if (own < GATEWAY_KINDS) {
         own_kind_changed(r, own, change);
     } else if (moved) {

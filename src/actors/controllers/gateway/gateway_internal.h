@@ -78,6 +78,18 @@ void ports_read(struct gateway_controller *c);
 /* Updates the table of ports after a change of a Gateway. Returns true if the change may affect other Gateways. */
 bool ports_follow(struct gateway_controller *c, const struct change *change);
 
+/* --- own_address.c --- */
+bool own_address_is_wanted(const struct gateway_controller *c, const struct object *gateway);
+/* Creates, updates or deletes the Service and the EndpointSlice of a Gateway of any class. If the Service would be
+ * invalid, the reason is appended to `invalid`, which is then passed to gateway_status. */
+void own_address_reconcile(struct gateway_controller *c, const struct object *gateway,
+                           struct work_item *item, struct buf *invalid);
+/* Returns the addresses of the Gateway's Service, in the way of proxy_nodes_addresses. */
+struct str *own_address_list(const struct gateway_controller *c, const struct object *gateway,
+                             uint32_t *count);
+/* Queues the Gateway to which the changed Service or EndpointSlice belongs, if there is one. */
+void own_address_queue_owner(struct gateway_controller *c, const struct change *change);
+
 /* --- lookup.c --- */
 void gateway_lookup_init(struct gateway_controller *c);
 /* Returns the Gateway with this name if it exists and its GatewayClass belongs to this controller, and NULL
@@ -101,7 +113,7 @@ void conditions_add(struct gateway_conditions *c, const char *type, const char *
 
 /* These functions append the new status of an object to `out` as an encoded map (status_*.c). */
 void gateway_class_status(const struct object *class, int64_t now_s, struct buf *out);
-void gateway_status(struct gateway_controller *c, const struct object *gateway, int64_t now_s,
-                    struct buf *out);
+void gateway_status(struct gateway_controller *c, const struct object *gateway, struct str invalid,
+                    int64_t now_s, struct buf *out);
 void gateway_route_status(struct gateway_controller *c, const struct object *route, int64_t now_s,
                           struct buf *out);

@@ -32,9 +32,12 @@ enum { FEATURES = COUNT_OF(features) };
 void gateway_class_status(const struct object *class, int64_t now_s, struct buf *out)
 {
     struct gateway_fault fault = {0};
-    if (doc_path(class->body, "spec.parametersRef").type != MP_END)
+    struct mp spec = doc_path(class->body, "spec");
+    if (mp_get(spec, "parametersRef").type != MP_END && !gateway_class_has_pool(spec))
         fault = (struct gateway_fault){
-            "InvalidParameters", "this controller does not support parametersRef", {0}};
+            "InvalidParameters",
+            "parametersRef can only name the ConfigMap kube-system/load-balancer",
+            {0}};
     struct gateway_conditions conditions = {
         .object = class, .old = status_path(class->status, "conditions"), .now_s = now_s};
     record_list_auto struct record_list supported = {0};

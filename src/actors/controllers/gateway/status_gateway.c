@@ -68,9 +68,9 @@ static bool is_among(struct str text, const struct str *texts, uint32_t count)
 }
 
 /* Returns the reason why the addresses that the Gateway requests cannot be used, or an empty fault if they can. `texts`
- * holds the addresses of the proxies. Sets *unsupported if the reason is an address type other than IPAddress. */
+ * holds the available addresses. Sets *unsupported if the reason is an address type other than IPAddress. */
 static struct gateway_fault check_addresses(struct mp wanted, const struct str *texts,
-                                            uint32_t count, bool *unsupported)
+                                            uint32_t count, bool own, bool *unsupported)
 {
     for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
         struct mp type = mp_get(it.value, "type");
@@ -80,13 +80,15 @@ static struct gateway_fault check_addresses(struct mp wanted, const struct str *
             return (struct gateway_fault){"UnsupportedAddress",
                                           "addresses must be of type IPAddress, not", type.s};
         if (value.n && !is_among(value, texts, count))
-            return (struct gateway_fault){"AddressNotUsable", "no ingress node has the address",
+            return (struct gateway_fault){"AddressNotUsable",
+                                          own ? "the Gateway's Service did not get the address"
+                                              : "no ingress node has the address",
                                           value};
     }
     return (struct gateway_fault){0};
 }
 
-/* Lists the proxy addresses that the Gateway requests, or all of them if it requests none, up to a limit of 16. */
+/* Lists the available addresses that the Gateway requests, or all of them if it requests none, up to a limit of 16. */
 static void list_addresses(struct record_list *out, struct mp wanted, const struct str *texts,
                            uint32_t count)
 {
@@ -123,18 +125,26 @@ static void add_conditions(struct gateway_conditions *c, const struct gateway_su
     conditions_add(c, "Programmed", "Programmed", &programmed);
 }
 
-void gateway_status(struct gateway_controller *c, const struct object *gateway, int64_t now_s,
-                    struct buf *out)
+void gateway_status(struct gateway_controller *c, const struct object *gateway, struct str invalid,
+                    int64_t now_s, struct buf *out)
 {
     uint32_t count = 0;
-    bool unsupported = false;
-    struct str *texts = proxy_nodes_addresses(&c->proxies, &count);
+    bool unsupported = false, own = own_address_is_wanted(c, gateway);
+    char service[GATEWAY_SERVICE_NAME];
+    struct str *texts =
+        own ? own_address_list(c, gateway, &count) : proxy_nodes_addresses(&c->proxies, &count);
     struct mp spec = doc_path(gateway->body, "spec"), wanted = mp_get(spec, "addresses");
     struct gateway_summary *s = summarize(c, gateway);
     struct gateway_fault accepted = gateway_check(spec);
-    struct gateway_fault programmed = check_addresses(wanted, texts, count, &unsupported);
+    struct gateway_fault programmed = check_addresses(wanted, texts, count, own, &unsupported);
     if (unsupported && !accepted.reason) accepted = programmed;
-    if (!count && !unsupported)
+    if (own && !count && !programmed.reason)
+        programmed = (struct gateway_fault){"AddressNotAssigned",
+                                            "no address has been assigned to the Service",
+                                            gateway_service_name(&gateway->id->uid, service)};
+    if (invalid.n)
+        programmed = (struct gateway_fault){"Invalid", "cannot write its Service:", invalid};
+    if (!(own ? c->proxies.nodes.count : count) && !unsupported)
         programmed = (struct gateway_fault){"AddressNotAssigned",
                                             "no ready node is a proxy; run kubectl label node NAME "
                                             "node-restriction.kubernetes.io/ingress=true",

@@ -75,7 +75,7 @@ static void claim_settle(struct host_table *t, uint16_t port, const struct ingre
         return;
     }
     const struct gateway_listener listener = {
-        .hostname = serving->listener, .port = port, .tls = serving->tls};
+        .hostname = serving->listener, .port = port, .proxy_port = port, .tls = serving->tls};
     struct gateway_host *h = chain.count ? host_need(t, &listener, claim->host) : NULL;
     if (!h) return;
     map_put(claim->exact ? &h->ingress_exact : &h->ingress_prefix, claim->path.p, claim->path.n, h);

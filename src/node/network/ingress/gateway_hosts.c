@@ -26,7 +26,7 @@ struct gateway_host *host_need(struct host_table *t, const struct gateway_listen
                                struct str name)
 {
     char key[KEY_MAX];
-    size_t n = host_key(l->port, name, key);
+    size_t n = host_key(l->proxy_port, name, key);
     struct gateway_host *h = n ? map_get(&t->by_key, key, n) : NULL;
     if (h || !n) return h;
     h = mem_zalloc(sizeof *h + n + 1);
@@ -34,6 +34,7 @@ struct gateway_host *host_need(struct host_table *t, const struct gateway_listen
     h->name = name;
     h->listener = l->hostname;
     h->port = l->port;
+    h->proxy_port = l->proxy_port;
     h->tls = l->tls;
     h->id = t->count + 1;
     mem_grow(t->all, t->count, t->cap, 16); // NOLINT: an array of pointers
@@ -64,7 +65,7 @@ const struct gateway_host *host_next_wider(const struct host_table *t, const str
                                            struct str *name)
 {
     while (host_widen(name)) {
-        const struct gateway_host *wider = host_find(t, h->port, *name);
+        const struct gateway_host *wider = host_find(t, h->proxy_port, *name);
         if (wider && str_eq(wider->listener, h->listener)) return wider;
     }
     return NULL;
@@ -73,7 +74,7 @@ const struct gateway_host *host_next_wider(const struct host_table *t, const str
 bool host_belongs_to(const struct host_table *t, const struct gateway_listener *l, struct str name)
 {
     do {
-        const struct gateway_host *h = host_find(t, l->port, name);
+        const struct gateway_host *h = host_find(t, l->proxy_port, name);
         if (h && str_eq(h->listener, h->name)) return str_eq(h->name, l->hostname);
     } while (host_widen(&name));
     return false;

@@ -55,7 +55,7 @@ int rule_match_compare(const void *a, const void *b);
 struct rule_chain {
     const struct rule_match **matches;
     unsigned count;
-    uint16_t port; /* The port on which the requests arrive. */
+    uint16_t port; /* The port to which clients send the requests. */
     bool tls;
 };
 /* If the chain forwards every request unmodified to a single address, appends that address as "ADDRESS_PORT" and

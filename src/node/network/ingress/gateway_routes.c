@@ -19,6 +19,7 @@ struct builder {
     struct map gateways; /* Maps "namespace/name" to its struct gateway. */
     struct host_table hosts;
     unsigned char ports[GATEWAY_PORTS];
+    bool is_reserved[GATEWAY_PORTS]; /* The port belongs to a Gateway with its own address. */
 };
 
 static unsigned count_matches(const struct view_gateway *route)
@@ -40,6 +41,40 @@ static void add_hosts(struct builder *b, const struct gateway_listener *l,
             name.p && host_belongs_to(&b->hosts, l, name) ? host_need(&b->hosts, l, name) : NULL;
         if (h) host_add_rules(h, route, order);
     }
+}
+
+/* --- Gateways with their own address --- */
+
+static const struct view_gateway *class_of(struct view *v, const struct view_gateway *gateway)
+{
+    return view_find_gateway_class(v, mp_str(mp_get(doc_root(gateway->spec), "gatewayClassName")));
+}
+
+static bool has_own_address(struct view *v, const struct view_gateway *gateway)
+{
+    return gateway_class_has_pool(doc_root(class_of(v, gateway)->spec));
+}
+
+static const struct view_service *own_service(struct view *v, const struct view_gateway *gateway)
+{
+    char name[GATEWAY_SERVICE_NAME];
+    return view_find_service(v, istr_str(gateway->ns),
+                             gateway_service_name(&gateway->origin.uid, name));
+}
+
+/* Without this, another Gateway could take requests by naming such a node port in a listener. */
+static void reserve_ports(struct builder *b, const struct view_gateway *gateway)
+{
+    const struct view_service *s = own_service(b->lookup.view, gateway);
+    for (unsigned i = 0; s && i < s->port_count; i++) b->is_reserved[s->ports[i].node_port] = true;
+}
+
+static uint16_t proxy_port_of(struct builder *b, const struct view_gateway *gateway, uint16_t port)
+{
+    if (!has_own_address(b->lookup.view, gateway)) return b->is_reserved[port] ? 0 : port;
+    const struct view_service *s = own_service(b->lookup.view, gateway);
+    const struct view_port *found = s ? service_tcp_port(s, port) : NULL;
+    return found ? found->node_port : 0;
 }
 
 /* --- Gateways and routes --- */
@@ -66,7 +101,7 @@ static void add_route(struct builder *b, const struct view_gateway *route, unsig
         uint64_t attached = gateway_attach(&b->lookup.lookup, istr_str(g->object->ns), g->listeners,
                                            g->count, istr_str(route->ns), spec, it.value, &why);
         for (unsigned i = 0; i < g->count; i++)
-            if (attached >> i & 1 && listener_is_served(&g->listeners[i]))
+            if (attached >> i & 1 && g->listeners[i].proxy_port)
                 add_hosts(b, &g->listeners[i], route, order);
     }
 }
@@ -77,7 +112,8 @@ static void add_certificates(struct builder *b, const struct gateway *g,
     for (struct mp_iter it = mp_items(mp_path(l->spec, "tls.certificateRefs"));
          mp_iter_next(&it);) {
         struct gateway_reference r = certificate_reference(istr_str(g->object->ns), it.value);
-        routes_add_certificate(b->routes, &g->object->entry, l->port, r.ns, r.name, l->hostname);
+        routes_add_certificate(b->routes, &g->object->entry, l->proxy_port, r.ns, r.name,
+                               l->hostname);
     }
 }
 
@@ -92,10 +128,11 @@ static void add_gateway(struct builder *b, const struct view_gateway *object)
     g->count = gateway_listeners(&b->lookup.lookup, ns, doc_root(object->spec), g->listeners);
     map_put(&b->gateways, g->key, n, g);
     for (unsigned i = 0; i < g->count; i++) {
-        const struct gateway_listener *l = &g->listeners[i];
-        if (!listener_is_served(l)) continue;
+        struct gateway_listener *l = &g->listeners[i];
+        if (listener_is_served(l)) l->proxy_port = proxy_port_of(b, object, l->port);
+        if (!l->proxy_port) continue;
         host_need(&b->hosts, l, l->hostname);
-        routes_add_port(b->routes, l->port, l->tls);
+        routes_add_port(b->routes, l->proxy_port, l->tls);
         if (l->tls) add_certificates(b, g, l);
     }
 }
@@ -119,10 +156,10 @@ static bool is_served_here(struct view *v, const struct view_gateway *gateway)
 
 static bool is_served(struct view *v, const struct view_gateway *gateway)
 {
-    struct mp name = mp_get(doc_root(gateway->spec), "gatewayClassName");
-    const struct view_gateway *class = view_find_gateway_class(v, mp_str(name));
+    const struct view_gateway *class = class_of(v, gateway);
     return class && mp_is(mp_get(doc_root(class->spec), "controllerName"), GATEWAY_CONTROLLER) &&
-           !gateway_check(doc_root(gateway->spec)).reason && is_served_here(v, gateway);
+           !gateway_check(doc_root(gateway->spec)).reason &&
+           (has_own_address(v, gateway) || is_served_here(v, gateway));
 }
 
 static int by_age(const void *a, const void *b)
@@ -180,6 +217,7 @@ void routes_add_gateways(struct routes *r, struct view *v, const struct map *ref
     view_lookup_init(&b->lookup, v, b->ports);
     gateway_ports_init(b->ports);
     for (size_t i = 0; i < count; i++) gateway_ports_add(b->ports, doc_root(gateways[i]->spec));
+    for (size_t i = 0; i < count; i++) reserve_ports(b, gateways[i]);
     for (size_t i = 0; i < count; i++)
         if (!routes_skip_refused(r, refusals, &gateways[i]->entry)) add_gateway(b, gateways[i]);
     for (size_t i = 0; i < route_count; i++) {

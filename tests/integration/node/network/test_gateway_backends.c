@@ -132,9 +132,60 @@ static void backends_get_their_shares(void **state)
     }
 }
 
+/* All objects of these tests have the same UID, so each such Gateway needs a namespace. */
+static void put_own_gateway(struct view *v, const char *ns, unsigned node_port)
+{
+    mem_auto char *service = mem_printf(
+        "{'metadata':{},'spec':{'ports':[{'port':80,'protocol':'TCP','nodePort':%u}]}}", node_port);
+    mem_auto char *route =
+        mem_printf("{'metadata':{},'spec':{'parentRefs':[{'name':'web'}],'rules':[{'filters':[{"
+                   "'type':'RequestRedirect','requestRedirect':{'hostname':'%s'}}]}]}}",
+                   ns);
+    view_put_object(
+        v, "gateways.gateway.networking.k8s.io", ns, "web",
+        "{'metadata':{},'spec':{'gatewayClassName':'own','addresses':[{'value':'192.0.2.9'}],"
+        "'listeners':[{'name':'a','port':80,'protocol':'HTTP'}]}}");
+    view_put_object(v, "httproutes.gateway.networking.k8s.io", ns, "web", route);
+    if (node_port)
+        view_put_object(v, "services", ns, "gateway-00000000-0000-0000-0000-000000000000", service);
+}
+
+static void expect_answer(uint16_t port, const char *path, const char *expected)
+{
+    char answer[ANSWER];
+    ask(port, path, answer);
+    assert_string_equal(answer, expected);
+}
+
+static void gateways_with_their_own_address_share_no_routes(void **state)
+{
+    if (!can_run()) skip();
+    struct view *v = *state;
+    view_put_object(
+        v, "gatewayclasses.gateway.networking.k8s.io", "", "own",
+        "{'metadata':{},'spec':{'controllerName':'logship.io/gateway','parametersRef':{"
+        "'group':'','kind':'ConfigMap','namespace':'kube-system','name':'load-balancer'}}}");
+    put_own_gateway(v, "east", 30001);
+    put_own_gateway(v, "west", 30002);
+    put_own_gateway(v, "pending", 0);
+    view_put_object(
+        v, "gateways.gateway.networking.k8s.io", "shop", "web",
+        "{'metadata':{},'spec':{'gatewayClassName':'ours','listeners':["
+        "{'name':'a','port':80,'protocol':'HTTP'},{'name':'b','port':30001,'protocol':'HTTP'}]}}");
+    put_route(v, "shared", "web",
+              "{'matches':[{'path':{'value':'/shared'}}],'backendRefs':[" TO("two", 1) "]}");
+    serve(v);
+    expect_answer(80, "/shared", "2");
+    expect_answer(80, "/", "404");
+    expect_answer(30001, "/shared", "http://east/shared");
+    expect_answer(30002, "/", "http://west/");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(backends_get_their_shares, begin, end)};
+        cmocka_unit_test_setup_teardown(backends_get_their_shares, begin, end),
+        cmocka_unit_test_setup_teardown(gateways_with_their_own_address_share_no_routes, begin,
+                                        end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

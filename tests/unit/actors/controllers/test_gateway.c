@@ -100,6 +100,132 @@ static void grants_get_no_status(void **state)
     fixture_close(s);
 }
 
+/* --- Gateways with their own address --- */
+
+static void set_parameters(struct fixture *s, const char *config_map)
+{
+    struct command *c = command_new(COMMAND_UPDATE, gateway_kind(GATEWAY_CLASS), NULL,
+                                    STR("logship"), istr_of("tester"));
+    mem_auto char *json =
+        mem_printf("{'metadata':{},'spec':{'controllerName':'logship.io/gateway','parametersRef':{"
+                   "'group':'','kind':'ConfigMap','namespace':'kube-system','name':'%s'}}}",
+                   config_map);
+    c->body = fixture_doc(json);
+    assert_int_equal(fixture_send(s, c).http, 200);
+}
+
+static struct object *part_of(struct fixture *s, const struct kind *kind, const char *gateway)
+{
+    char uid[UID_TEXT];
+    uid_text(&fixture_get(s, gateway_kind(GATEWAY_GATEWAY), gateway)->id->uid, uid);
+    mem_auto char *name = mem_printf("gateway-%s", uid);
+    return fixture_get(s, kind, name);
+}
+
+static void expect_address(struct fixture *s, const char *gateway, const char *ip)
+{
+    fixture_advance(s, 3000);
+    struct object *o = fixture_get(s, gateway_kind(GATEWAY_GATEWAY), gateway);
+    struct mp addresses = status_path(o->status, "addresses");
+    EXPECT(s, GATEWAY_GATEWAY, gateway, "Accepted=True Accepted, Programmed=True Programmed");
+    assert_int_equal(addresses.count, 1);
+    assert_true(mp_is(mp_get(mp_at(addresses, 0), "value"), ip));
+}
+
+/* Returns the Service's last node port, after checking that the EndpointSlice leads to it. */
+static int64_t last_node_port(struct fixture *s, const char *gateway, unsigned count)
+{
+    struct mp ports = doc_path(part_of(s, kind_service, gateway)->body, "spec.ports");
+    struct mp slice = doc_root(part_of(s, kind_endpointslice, gateway)->body);
+    int64_t port = mp_i64(mp_get(mp_at(ports, count - 1), "nodePort"), 0);
+    assert_int_equal(ports.count, count);
+    assert_int_equal(mp_i64(mp_get(mp_at(mp_get(slice, "ports"), count - 1), "port"), -1), port);
+    assert_true(
+        mp_is(mp_at(mp_get(mp_at(mp_get(slice, "endpoints"), 0), "addresses"), 0), "192.0.2.1"));
+    return port;
+}
+
+/* The Gateways a and b have the same listener. Only a has an address from the pool so far. */
+static struct fixture *open_with_pool(void)
+{
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_advance(s, 2000);
+    fixture_create(s, kind_node, proxy);
+    fixture_create(s, kind_configmap,
+                   "{'metadata':{'name':'load-balancer','namespace':'kube-system'},"
+                   "'data':{'addresses':'192.0.2.10'}}");
+    set_parameters(s, "load-balancer");
+    for (const char *name = "ab"; *name; name++) {
+        mem_auto char *json = mem_printf(
+            "{'metadata':{'name':'%c'},'spec':{'gatewayClassName':'logship','listeners':[{"
+            "'name':'http','port':80,'protocol':'HTTP'}]},'status':{}}",
+            *name);
+        fixture_create(s, gateway_kind(GATEWAY_GATEWAY), json);
+        fixture_advance(s, 3000);
+    }
+    EXPECT(s, GATEWAY_CLASS, "logship", "Accepted=True Accepted");
+    expect_address(s, "a", "192.0.2.10");
+    return s;
+}
+
+static void gateways_get_their_own_address_while_their_class_names_the_pool(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_pool();
+    const struct kind *gateways = gateway_kind(GATEWAY_GATEWAY);
+    EXPECT(s, GATEWAY_GATEWAY, "b", "Accepted=True Accepted, Programmed=False AddressNotAssigned");
+    assert_int_not_equal(last_node_port(s, "a", 1), last_node_port(s, "b", 1));
+    fixture_delete(s, gateways, "a");
+    expect_address(s, "b", "192.0.2.10");
+    fixture_edit(s, gateways, "b", "spec.addresses", "[{'value':'192.0.2.1'}]");
+    fixture_advance(s, 3000);
+    EXPECT(s, GATEWAY_GATEWAY, "b", "Accepted=True Accepted, Programmed=False AddressNotUsable");
+    assert_true(
+        mp_is(doc_path(part_of(s, kind_service, "b")->body, "spec.loadBalancerIP"), "192.0.2.1"));
+    set_parameters(s, "other");
+    expect_address(s, "b", "192.0.2.1");
+    EXPECT(s, GATEWAY_CLASS, "logship", "Accepted=False InvalidParameters");
+    assert_null(part_of(s, kind_service, "b"));
+    assert_null(part_of(s, kind_endpointslice, "b"));
+    fixture_close(s);
+}
+
+static void the_service_of_a_gateway_follows_it(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_pool();
+    const struct kind *gateways = gateway_kind(GATEWAY_GATEWAY);
+    int64_t port = last_node_port(s, "a", 1);
+    mem_auto char *name = mem_strdup(part_of(s, kind_service, "a")->id->name);
+    fixture_edit(s, kind_service, name, "metadata.labels", "{'theirs':'1'}");
+    fixture_edit(s, gateways, "a", "spec.infrastructure", "{'labels':{'ours':'1'}}");
+    fixture_edit(s, gateways, "a", "spec.listeners",
+                 "[{'name':'new','port':81,'protocol':'HTTP'},"
+                 "{'name':'http','port':80,'protocol':'HTTP'},{'name':'b','port':80,'protocol':'"
+                 "HTTP','hostname':'b'}]");
+    expect_address(s, "a", "192.0.2.10");
+    assert_int_equal(last_node_port(s, "a", 2), port);
+    assert_int_equal(object_labels(part_of(s, kind_service, "a")).count, 2);
+    uint64_t revision = s->world->revision; /* nothing more to write */
+    controllers_stop(s->controllers);
+    controllers_start(s->controllers);
+    fixture_advance(s, 3000);
+    assert_true(world_changed(s->world, kind_service) <= revision);
+    assert_true(world_changed(s->world, kind_endpointslice) <= revision);
+    fixture_delete(s, gateways, "b");
+    fixture_advance(s, 3000);
+    fixture_delete(s, kind_service, name);
+    expect_address(s, "a", "192.0.2.10");
+    last_node_port(s, "a", 2);
+    fixture_edit(s, gateways, "a", "spec.infrastructure", "{'labels':{'not a key':'1'}}");
+    fixture_advance(s, 3000);
+    EXPECT(s, GATEWAY_GATEWAY, "a", "Accepted=True Accepted, Programmed=False Invalid");
+    assert_int_equal(object_labels(part_of(s, kind_service, "a")).count, 1);
+    fixture_close(s);
+}
+
+/* --- certificates and limits --- */
+
 static unsigned secrets_read;
 
 static bool holds_pair(const struct token_issuer *i, struct object *secret)
@@ -272,8 +398,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(routes_tell_of_more_matches_than_are_tried),
-        cmocka_unit_test(statuses_follow_the_cluster), cmocka_unit_test(grants_get_no_status),
+        cmocka_unit_test(statuses_follow_the_cluster),
+        cmocka_unit_test(grants_get_no_status),
         cmocka_unit_test(statuses_after_random_changes_are_those_of_a_new_leader),
+        cmocka_unit_test(gateways_get_their_own_address_while_their_class_names_the_pool),
+        cmocka_unit_test(the_service_of_a_gateway_follows_it),
         cmocka_unit_test(malformed_certificates_are_told)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
