@@ -15,9 +15,8 @@ from hosts import ROUTER
 from packages import TOP
 
 SUITE = pathlib.Path(os.environ.get("GATEWAY_CONFORMANCE", "/nonexistent"))
-LOG = TOP / "build/test-logs/system/gateway_api-suite.log"
 LIMIT_SECONDS = 1200
-CLASS = "/apis/gateway.networking.k8s.io/v1/gatewayclasses/logship"
+CLASSES = "/apis/gateway.networking.k8s.io/v1/gatewayclasses"
 # The tests of version 1.6.0 that need only claimed features. The program cannot list its tests without running them.
 TESTS = """
     GatewayClassObservedGenerationBump GatewayHTTPListenerIsolation GatewayInvalidParametersRef GatewayInvalidRouteKind
@@ -40,8 +39,9 @@ TESTS = """
     HTTPRouteTimeoutBackendRequest HTTPRouteTimeoutRequest HTTPRouteWeight""".split()
 
 
-class Conformance(unittest.TestCase):
+class Run(unittest.TestCase):
     """Runs the suite once, on two hosts that are both proxies. Each case then looks up its result."""
+    gateway_class, left_out = "logship", ()
 
     @classmethod
     def start_cluster(cls):
@@ -64,25 +64,29 @@ class Conformance(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         machines = cls.start_cluster()
-        features = eventually(lambda: machines.master.get(CLASS)["status"]["supportedFeatures"])
+        path = f"{CLASSES}/{cls.gateway_class}"
+        features = eventually(lambda: machines.master.get(path)["status"]["supportedFeatures"])
         cls.claimed = {feature["name"] for feature in features}
         command = [SUITE / "conformance.test", "-test.v", "-test.run=^TestConformance$", "-test.parallel=4",
-                   f"-test.timeout={LIMIT_SECONDS}s", f"-gateway-class={CLASS.rpartition('/')[2]}",
-                   "-conformance-profiles=GATEWAY-HTTP"]
-        with open(LOG, "w") as log:
+                   f"-test.timeout={LIMIT_SECONDS}s", f"-gateway-class={cls.gateway_class}",
+                   "-conformance-profiles=GATEWAY-HTTP", f"-skip-tests={','.join(cls.left_out)}"]
+        cls.log = TOP / f"build/test-logs/system/gateway_api-{cls.__name__.lower()}.log"
+        with open(cls.log, "w") as log:
             cls.status = subprocess.run(machines.network.hosts.command(ROUTER, command), stdout=log, stderr=log,
                                         env={"KUBECONFIG": machines.master.config / "admin.conf",
                                              "PATH": os.environ["PATH"]}, timeout=LIMIT_SECONDS + 60).returncode
-        cls.output = LOG.read_text(errors="replace")
+        cls.output = cls.log.read_text(errors="replace")
         cls.verdicts = {name: verdict for verdict, name
                         in re.findall(r"^ +--- (PASS|FAIL|SKIP): TestConformance/(\S+) ", cls.output, re.MULTILINE)}
 
     def check(self, name):
         """Neither a test nor a part of it may skip itself."""
-        self.assertIn(name, self.verdicts, f"the run ended early; see {LOG}")
+        self.assertIn(name, self.verdicts, f"the run ended early; see {self.log}")
         self.assertEqual({part: verdict for part, verdict in self.verdicts.items()
-                          if part.partition("/")[0] == name and verdict != "PASS"}, {}, f"see {LOG}")
+                          if part.partition("/")[0] == name and verdict != "PASS"}, {}, f"see {self.log}")
 
+
+class WholeRun:
     def test_the_claimed_features_are_those_that_were_run(self):
         lists = re.findall(r"Running \w+, relying on the following features: (.*)", self.output)
         self.assertEqual({feature.partition("-")[0] for line in lists for feature in line.split(", ")}, self.claimed)
@@ -93,8 +97,33 @@ class Conformance(unittest.TestCase):
         self.assertEqual({name for name in self.verdicts if "/" not in name} - excused, set(TESTS))
 
     def test_the_program_succeeds(self):
-        self.assertEqual(self.status, 0, f"see {LOG}")
+        self.assertEqual(self.status, 0, f"see {self.log}")
 
 
-for test in TESTS:
-    setattr(Conformance, f"test_{test}", lambda self, name=test: self.check(name))
+class OwnAddresses(WholeRun, Run):
+    """Each Gateway gets an address from the pool of load balancers."""
+    gateway_class = "own-address"
+
+    @classmethod
+    def start_cluster(cls):
+        machines = super().start_cluster()
+        pool = {"namespace": "kube-system", "name": "load-balancer"}
+        machines.create("/api/v1/namespaces/kube-system/configmaps",
+                        {"metadata": pool, "data": {"addresses": "192.0.2.100-192.0.2.199"}})
+        machines.create(CLASSES, {
+            "apiVersion": "gateway.networking.k8s.io/v1", "kind": "GatewayClass",
+            "metadata": {"name": cls.gateway_class},
+            "spec": {"controllerName": "logship.io/gateway",
+                     "parametersRef": {"group": "", "kind": "ConfigMap", **pool}}})
+        return machines
+
+
+class SharedAddresses(WholeRun, Run):
+    """The built-in class serves Gateways on the nodes' addresses, so it cannot tell apart two with equal listeners."""
+    left_out = ("HTTPRouteMultipleGateways",)
+
+
+for run in OwnAddresses, SharedAddresses:
+    for test in set(TESTS) - set(run.left_out):
+        setattr(run, f"test_{test}", lambda self, name=test: self.check(name))
+del run  # Otherwise, unittest would find that class twice.
