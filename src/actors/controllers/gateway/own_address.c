@@ -76,7 +76,7 @@ static struct mp find_tcp_port(struct mp ports, int64_t number)
 /* A port that the Service already has keeps its node port, so that its connections survive changes of other ports. */
 static void list_ports(struct record_list *out, struct mp listeners, struct mp old_ports)
 {
-    int64_t seen[GATEWAY_LISTENERS_MAX];
+    int64_t seen[GATEWAY_LISTENERS_MAX] = {0};
     for (struct mp_iter it = mp_items(listeners);
          out->count < COUNT_OF(seen) && mp_iter_next(&it);) {
         int64_t port = mp_i64(mp_get(it.value, "port"), 0);
