@@ -24,7 +24,8 @@ bool own_address_is_wanted(const struct gateway_controller *c, const struct obje
     struct str name = mp_str(doc_path(gateway->body, "spec.gatewayClassName"));
     const struct object *class =
         name.n ? world_get(c->reconciler.world, gateway_kind(GATEWAY_CLASS), NULL, name) : NULL;
-    return gateway_class_is_ours(class) && gateway_class_has_pool(doc_path(class->body, "spec"));
+    return class && gateway_class_is_ours(class) &&
+           gateway_class_has_pool(doc_path(class->body, "spec"));
 }
 
 static const struct object *find_part(const struct gateway_controller *c, const struct kind *kind,
