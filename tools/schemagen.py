@@ -336,7 +336,7 @@ class Schema:
             row.fail("either a field and what it is called when stored, or a function for the whole object")
 
     def check_versions(self):
-        """Every field of a version has its place in the stored form."""
+        """Every field of a version has its place in the stored form, and the other way around."""
         for kind in self.kinds.values():
             seen = set()
             for _, _, type_name in kind["list"][1:]:
@@ -355,6 +355,10 @@ class Schema:
                 lines.get(name, field).fail(f"{stored_name} has no place for {type_name}.{name}")
             if stored and field["target"] and stored["target"]:
                 self.check_places(field["target"], stored["target"], seen)
+        placed = {lines[name]["stored"].partition(".")[0] if name in lines else name for name in self.types[type_name]}
+        for name, field in self.types[stored_name].items():
+            if name not in placed and "" not in lines:
+                field.fail(f"{type_name} lacks {name}, so a client could not write back what it has read")
 
     def place(self, type_name, path):
         """The field at a path like "metric.name", or None."""

@@ -52,6 +52,8 @@ static void errors_name_the_line(void **state)
          "either a field and what it is called when stored, or a function"},
         {"types.tsv", "scheduling.v1beta1.PriorityClass\\tmore\\tstring\\n",
          "has no place for scheduling.v1beta1.PriorityClass.more"},
+        {"types.tsv", "scheduling.v1.PriorityClass\\tmore\\tstring\\n",
+         "scheduling.v1beta1.PriorityClass lacks more"},
         {"types.tsv", "core.v1.PodSpec\\tmoreover\\tstring\\n",
          "core.v1.PodSpec.moreover has no number in protobuf.tsv"},
         {"descriptions.tsv", "Podd\\t\\tA pod.\\n", "unknown type Podd"},
