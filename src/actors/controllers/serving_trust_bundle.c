@@ -5,6 +5,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/feature_gate.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
 #define SERVING_SIGNER "kubernetes.io/kube-apiserver-serving"
 #define SERVING_PREFIX "kubernetes.io:kube-apiserver-serving:"

@@ -1,6 +1,7 @@
 #include "node/pod/pod_totals.h"
 
 #include "base/map.h"
+#include "base/mem.h"
 #include "proto/object/pod_resources.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"

@@ -28,7 +28,7 @@ static bool pod_mounts_signer(const struct object *pod, struct mp signer)
 bool admit_pod_certificate(struct admission_request *r)
 {
     struct str user = istr_str(r->command->who);
-    if (!str_starts(user, NODE_USER)) return true;
+    if (!user.p || !str_starts(user, NODE_USER)) return true;
     struct str node = {user.p + strlen(NODE_USER), user.n - strlen(NODE_USER)};
     struct mp spec = mp_get(r->body, "spec");
     const struct object *pod = request_find(r, kind_pod, "podName", "podUID");

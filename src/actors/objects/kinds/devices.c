@@ -72,8 +72,9 @@ void device_taint_rule_decide(struct world *w, const struct actor *a, const stru
     bool keeps_effect = old_added.type == MP_STR && same_text_at(old, taint, "effect");
     doc_auto struct doc *dated = NULL;
     if (taint.type == MP_MAP && (added.type != MP_STR || mp_same(added, old_added)))
-        complete.body = dated =
+        dated =
             edit_field(c->body, keeps_effect ? FIELD_VALUE("spec.taint.timeAdded", old_added)
                                              : FIELD_TIME("spec.taint.timeAdded", now_ms / 1000));
+    if (dated) complete.body = dated;
     object_decide(w, a, &complete, now_ms, out);
 }
