@@ -14,7 +14,8 @@ struct scheduler_devices {
     /* This increases whenever the inventory is rebuilt, so that a binding that was sent earlier does not release
      * devices in the new inventory. */
     uint64_t generation;
-    /* A class, a taint rule or a device of several nodes has changed, so any node may have wrong verdicts and counts. */
+    /* A class, a taint rule or a device of several nodes has changed, so any node may have wrong verdicts and
+     * counts. */
     bool is_stale;
     bool
         has_freed; /* A claim has lost its allocation since the blocked groups were last retried. */

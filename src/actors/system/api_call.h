@@ -1,6 +1,6 @@
-/* HTTP calls that controllers make to aggregated API servers, kubelets, conversion webhooks and other clusters. The core
- * thread does no I/O, so it hands each call to another thread and receives the response like any other input. The log
- * records only what the controller does with the response. */
+/* HTTP calls that controllers make to aggregated API servers, kubelets, conversion webhooks and other clusters. The
+ * core thread does no I/O, so it hands each call to another thread and receives the response like any other input. The
+ * log records only what the controller does with the response. */
 #pragma once
 
 #include "actors/system/system.h"

@@ -38,5 +38,6 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out);
  * synchronously. */
 void webhooks_review(struct webhooks *w, struct review *r,
                      void (*done)(void *ctx, struct review *r), void *ctx);
-/* Carries out the call's rewrite request (actors/system/api_call.h), and passes the call to `done`, possibly at once. */
+/* Carries out the call's rewrite request (actors/system/api_call.h), and passes the call to `done`, possibly at
+ * once. */
 void webhooks_rewrite(struct webhooks *w, struct api_call *c, void (*done)(struct api_call *c));

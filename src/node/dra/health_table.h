@@ -18,8 +18,8 @@ struct health_table {
     struct map devices;
 };
 
-/* Takes a message of NodeWatchResources, and returns false if it is not valid. Sets *changed if a device now has another
- * health or message. */
+/* Takes a message of NodeWatchResources, and returns false if it is not valid. Sets *changed if a device now has
+ * another health or message. */
 MUST_CHECK bool health_table_update(struct health_table *t, struct str response, uint64_t now_ms,
                                     bool *changed);
 /* Drops the reports that are no longer valid at this time, and returns whether there were any. UINT64_MAX empties the

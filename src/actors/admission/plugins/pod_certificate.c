@@ -1,5 +1,5 @@
-/* Checks a PodCertificateRequest that a node creates. Signers trust the identities in it, so they must be those of a pod
- * that runs on this node and mounts a certificate of that signer. */
+/* Checks a PodCertificateRequest that a node creates. Signers trust the identities in it, so they must be those of a
+ * pod that runs on this node and mounts a certificate of that signer. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/object/object_fields.h"
 

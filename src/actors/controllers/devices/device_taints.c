@@ -106,8 +106,9 @@ static void item_recheck(struct work_item *item, int64_t left_s)
     work_item_requeue_at(item, item->queue->now_ms + (uint64_t)left_s * 1000);
 }
 
-/* Returns a rule whose taint evicts the claim's pods now, and puts all such rules into `names`, unless that is NULL. The
- * index only finds the rules. Their stored versions decide, so that a rule that was just changed or deleted evicts nothing. */
+/* Returns a rule whose taint evicts the claim's pods now, and puts all such rules into `names`, unless that is NULL.
+ * The index only finds the rules. Their stored versions decide, so that a rule that was just changed or deleted evicts
+ * nothing. */
 static const struct object *evicting_rule(struct device_taints *t, struct work_item *item,
                                           const struct object *claim, struct map *names)
 {

@@ -95,8 +95,8 @@ static void claim_check_attributes(const struct binder_work *w, const struct obj
             "attributes");
 }
 
-/* Performs the next missing step of the binding, in Kubernetes' order: whoever sees a bound claim can rely on its volume
- * being bound. The claim is reconciled again when that step's command has completed. */
+/* Performs the next missing step of the binding, in Kubernetes' order: whoever sees a bound claim can rely on its
+ * volume being bound. The claim is reconciled again when that step's command has completed. */
 static void claim_bind(const struct binder_work *w, const struct object *volume)
 {
     const struct object *claim = w->object;

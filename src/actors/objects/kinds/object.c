@@ -148,8 +148,8 @@ static struct doc *body_with_metadata(const struct actor *a, const struct comman
     return body;
 }
 
-/* Decides to replace the status and the metadata with one event, so that no version has only one of them. Takes over the
- * reference to `body`. */
+/* Decides to replace the status and the metadata with one event, so that no version has only one of them. Takes over
+ * the reference to `body`. */
 static void decide_status_and_body(const struct actor *a, struct doc *status, struct doc *body,
                                    struct decision *out)
 {

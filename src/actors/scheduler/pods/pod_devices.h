@@ -37,7 +37,8 @@ struct pod_devices {
     istr only_node; /* The node in view.only_node if a claim has named it, or NULL. */
     /* What a node without device plugins must provide. It is NULL if all claims are allocated, or one is unusable. */
     struct device_need *need;
-    /* It is set while the pod's claim for extended resources depends on the node. That claim is not among `uses` then. */
+    /* It is set while the pod's claim for extended resources depends on the node. That claim is not among `uses`
+     * then. */
     struct class_resources *classes;
     uint32_t count;
     struct claim_use uses[];

@@ -14,8 +14,7 @@ struct path_group {
  * covers `name`, and that listener gets all of its requests. */
 struct gateway_host {
     struct str name, listener;
-    uint16_t port,
-        proxy_port; /* These are as in struct gateway_listener. The key has proxy_port. */
+    uint16_t port, proxy_port; /* They are those of the listener, and the key has proxy_port. */
     bool tls;
     unsigned id;
     struct rule_match *matches;
