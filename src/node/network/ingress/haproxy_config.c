@@ -72,7 +72,11 @@ static void put_host_rules(const struct routes *r, struct buf *out)
 
 static void put_gateway_rules(const struct routes *r, struct buf *out)
 {
+    /* set-var leaves its variable unchanged if the expression has no value. A key that is left over from an earlier
+     * lookup would then be looked up again, and the port in "80/" would be read as the ID of a host. */
+    static const char forget_key[] = "  http-request unset-var(txn.k)\n";
     put_host_rules(r, out);
+    buf_puts(out, forget_key);
     for (unsigned i = 1; i <= r->depth; i++)
         buf_printf(out,
                    "  http-request set-var(txn.i) var(txn.ids),field(%u,_)\n"
@@ -81,6 +85,7 @@ static void put_gateway_rules(const struct routes *r, struct buf *out)
                    "  http-request set-var(txn.k) var(txn.i),concat(,txn.dir)\n"
                    "  http-request set-var(txn.t) var(txn.k),map_beg(path-prefix.map) if !found\n",
                    i);
+    buf_puts(out, forget_key);
     buf_puts(out,
              "  http-request unset-var(txn.t) if { var(txn.t) -m str " ROUTE_TO_INGRESSES " }\n");
     buf_puts(out, "  use_backend %[var(txn.t)] if { var(txn.t) -m beg r }\n");

@@ -132,6 +132,32 @@ static void backends_get_their_shares(void **state)
     }
 }
 
+static void expect_answer(uint16_t port, const char *path, const char *expected)
+{
+    char answer[ANSWER];
+    ask(port, path, answer);
+    assert_string_equal(answer, expected);
+}
+
+/* One of these hosts has the ID 80, which is also the number of the port. */
+static void an_unknown_host_reaches_no_route(void **state)
+{
+    if (!can_run()) skip();
+    for (unsigned i = 0; i < 90; i++) {
+        mem_auto char *name = mem_printf("h%u", i);
+        mem_auto char *json = mem_printf(
+            "{'metadata':{},'spec':{'parentRefs':[{'name':'web'}],'hostnames':['%s.example'],"
+            "'rules':[{'backendRefs':[" TO("two", 1) "]}]}}",
+            name);
+        view_put_object(*state, "httproutes.gateway.networking.k8s.io", "shop", name, json);
+    }
+    view_put_object(*state, "gateways.gateway.networking.k8s.io", "shop", "web",
+                    "{'metadata':{},'spec':{'gatewayClassName':'ours','listeners':["
+                    "{'name':'a','port':80,'protocol':'HTTP','hostname':'*.example'}]}}");
+    serve(*state);
+    expect_answer(80, "/", "404");
+}
+
 /* All objects of these tests have the same UID, so each such Gateway needs a namespace. */
 static void put_own_gateway(struct view *v, const char *ns, unsigned node_port)
 {
@@ -148,13 +174,6 @@ static void put_own_gateway(struct view *v, const char *ns, unsigned node_port)
     view_put_object(v, "httproutes.gateway.networking.k8s.io", ns, "web", route);
     if (node_port)
         view_put_object(v, "services", ns, "gateway-00000000-0000-0000-0000-000000000000", service);
-}
-
-static void expect_answer(uint16_t port, const char *path, const char *expected)
-{
-    char answer[ANSWER];
-    ask(port, path, answer);
-    assert_string_equal(answer, expected);
 }
 
 static void gateways_with_their_own_address_share_no_routes(void **state)
@@ -185,6 +204,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(backends_get_their_shares, begin, end),
+        cmocka_unit_test_setup_teardown(an_unknown_host_reaches_no_route, begin, end),
         cmocka_unit_test_setup_teardown(gateways_with_their_own_address_share_no_routes, begin,
                                         end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
