@@ -98,11 +98,15 @@ enum gateway_protocol gateway_listener_protocol(struct mp listener);
 /* Returns whether the class's parametersRef names the address pool of load balancers. Each of its Gateways then has a
  * LoadBalancer Service, and the proxies serve its listeners on the node ports of that Service. */
 bool gateway_class_has_pool(struct mp class_spec);
+/* A Gateway also keeps its address while its class has invalid parameters. Otherwise, a typo in the class would release
+ * the address, and expose the Gateway's routes on the shared addresses. */
+bool gateway_has_own_address(struct mp class_spec, bool has_service);
 #define GATEWAY_SERVICE_PREFIX "gateway-"
 enum { GATEWAY_SERVICE_NAME = sizeof GATEWAY_SERVICE_PREFIX - 1 + UID_TEXT };
 /* Returns the name of that Service, which is stored in `out`. It contains the Gateway's UID, because the Gateway's name
  * need not be valid for a Service, and a user's Service may have it. */
 struct str gateway_service_name(const struct uid *gateway, char out[GATEWAY_SERVICE_NAME]);
+bool gateway_is_service_name(struct str name);
 
 /* --- listeners --- */
 

@@ -28,7 +28,9 @@ static bool proxies_put(struct proxy_nodes *p, const struct ident *id, struct ob
 {
     struct object *old = map_del(&p->nodes, id->name, id->name_len);
     struct object *now = node_serves(node) ? object_ref(node) : NULL;
-    bool same = old && now && str_eq(node_address(old), node_address(now));
+    bool same =
+        old && now &&
+        mp_same(status_path(old->status, "addresses"), status_path(now->status, "addresses"));
     bool changed = (old || now) && !same;
     object_unref(old);
     if (now) map_put(&p->nodes, now->id->name, now->id->name_len, now);

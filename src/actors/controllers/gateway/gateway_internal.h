@@ -87,6 +87,8 @@ void own_address_reconcile(struct gateway_controller *c, const struct object *ga
 /* Returns the addresses of the Gateway's Service, in the way of proxy_nodes_addresses. */
 struct str *own_address_list(const struct gateway_controller *c, const struct object *gateway,
                              uint32_t *count);
+bool own_address_has_port(const struct gateway_controller *c, const struct object *gateway,
+                          uint16_t port);
 /* Queues the Gateway to which the changed Service or EndpointSlice belongs, if there is one. */
 void own_address_queue_owner(struct gateway_controller *c, const struct change *change);
 

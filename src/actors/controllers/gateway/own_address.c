@@ -19,13 +19,11 @@ enum { ENDPOINTS_MAX = 1000 }; /* The API allows no more in one EndpointSlice. *
                        FIELD_TEXT("kind", "Gateway"), FIELD_TEXT("name", object_name(gateway)),    \
                        FIELD_UID("uid", &(gateway)->id->uid), FIELD_BOOL("controller", true)))
 
-bool own_address_is_wanted(const struct gateway_controller *c, const struct object *gateway)
+static const struct object *find_class(const struct gateway_controller *c,
+                                       const struct object *gateway)
 {
     struct str name = mp_str(doc_path(gateway->body, "spec.gatewayClassName"));
-    const struct object *class =
-        name.n ? world_get(c->reconciler.world, gateway_kind(GATEWAY_CLASS), NULL, name) : NULL;
-    return class && gateway_class_is_ours(class) &&
-           gateway_class_has_pool(doc_path(class->body, "spec"));
+    return name.n ? world_get(c->reconciler.world, gateway_kind(GATEWAY_CLASS), NULL, name) : NULL;
 }
 
 static const struct object *find_part(const struct gateway_controller *c, const struct kind *kind,
@@ -34,6 +32,14 @@ static const struct object *find_part(const struct gateway_controller *c, const 
     char name[GATEWAY_SERVICE_NAME];
     return world_get(c->reconciler.world, kind, gateway->id->ns,
                      gateway_service_name(&gateway->id->uid, name));
+}
+
+bool own_address_is_wanted(const struct gateway_controller *c, const struct object *gateway)
+{
+    const struct object *class = find_class(c, gateway);
+    return class && gateway_class_is_ours(class) &&
+           gateway_has_own_address(doc_path(class->body, "spec"),
+                                   find_part(c, kind_service, gateway));
 }
 
 struct str *own_address_list(const struct gateway_controller *c, const struct object *gateway,
@@ -72,6 +78,15 @@ static struct mp find_tcp_port(struct mp ports, int64_t number)
             mp_is(mp_get(it.value, "protocol"), "TCP"))
             return it.value;
     return (struct mp){0};
+}
+
+bool own_address_has_port(const struct gateway_controller *c, const struct object *gateway,
+                          uint16_t port)
+{
+    const struct object *service = find_part(c, kind_service, gateway);
+    return service &&
+           mp_i64(mp_get(find_tcp_port(doc_path(service->body, "spec.ports"), port), "nodePort"),
+                  0);
 }
 
 /* A port that the Service already has keeps its node port, so that its connections survive changes of other ports. */
@@ -220,6 +235,8 @@ void own_address_reconcile(struct gateway_controller *c, const struct object *ga
     const struct object *slice = find_part(c, kind_endpointslice, gateway);
     char space[GATEWAY_SERVICE_NAME];
     struct str name = gateway_service_name(&gateway->id->uid, space);
+    /* The class may only be being replaced, and a released address may go to another Service. */
+    if (!find_class(c, gateway)) return;
     if (!own_address_is_wanted(c, gateway)) {
         delete_part(item, service);
         delete_part(item, slice);
@@ -239,7 +256,7 @@ void own_address_reconcile(struct gateway_controller *c, const struct object *ga
 void own_address_queue_owner(struct gateway_controller *c, const struct change *change)
 {
     const struct object *part = change->before ? change->before : change->after;
-    if (!str_starts(object_name(part), GATEWAY_SERVICE_PREFIX)) return;
+    if (!gateway_is_service_name(object_name(part))) return;
     struct mp owner = body_controller(part->body);
     if (mp_is(mp_get(owner, "kind"), "Gateway"))
         work_queue_add(&c->reconciler.queue, gateway_kind(GATEWAY_GATEWAY), part->id->ns,

@@ -37,7 +37,8 @@ static void add_conflict(struct gateway_conditions *c, const struct gateway_faul
 }
 
 static void add_listener(struct record_list *listeners, const struct object *gateway,
-                         const struct gateway_listener *l, uint32_t routes, int64_t now_s)
+                         const struct gateway_listener *l, uint32_t routes, bool has_port,
+                         int64_t now_s)
 {
     struct mp old = named_item(status_path(gateway->status, "listeners"), l->name);
     struct gateway_conditions c = {
@@ -45,6 +46,9 @@ static void add_listener(struct record_list *listeners, const struct object *gat
     struct gateway_fault programmed = {0};
     if (!listener_is_served(l))
         programmed = (struct gateway_fault){"Invalid", "see the other conditions", {0}};
+    else if (!has_port)
+        programmed = (struct gateway_fault){
+            "Pending", "the Gateway's Service does not have this port yet; see its Events", {0}};
     conditions_add(&c, "Accepted", "Accepted", l->accepted.reason ? &l->accepted : &l->conflict);
     add_conflict(&c, &l->conflict);
     conditions_add(&c, "ResolvedRefs", "ResolvedRefs", &l->refs);
@@ -139,9 +143,10 @@ void gateway_status(struct gateway_controller *c, const struct object *gateway, 
     struct gateway_fault programmed = check_addresses(wanted, texts, count, own, &unsupported);
     if (unsupported && !accepted.reason) accepted = programmed;
     if (own && !count && !programmed.reason)
-        programmed = (struct gateway_fault){"AddressNotAssigned",
-                                            "no address has been assigned to the Service",
-                                            gateway_service_name(&gateway->id->uid, service)};
+        programmed = (struct gateway_fault){
+            "AddressNotAssigned",
+            "no address has been assigned yet; see the Events of this Gateway and of the Service",
+            gateway_service_name(&gateway->id->uid, service)};
     if (invalid.n)
         programmed = (struct gateway_fault){"Invalid", "cannot write its Service:", invalid};
     if (!(own ? c->proxies.nodes.count : count) && !unsupported)
@@ -155,7 +160,8 @@ void gateway_status(struct gateway_controller *c, const struct object *gateway, 
     list_addresses(&addresses, wanted, texts, count);
     add_conditions(&conditions, s, accepted, programmed);
     for (unsigned i = 0; i < s->count; i++)
-        add_listener(&listeners, gateway, &s->listeners[i], s->routes[i], now_s);
+        add_listener(&listeners, gateway, &s->listeners[i], s->routes[i],
+                     !own || own_address_has_port(c, gateway, s->listeners[i].port), now_s);
     record_write(out, RECORD(FIELD_LIST("addresses", &addresses),
                              FIELD_LIST("conditions", &conditions.list),
                              FIELD_LIST("listeners", &listeners)));

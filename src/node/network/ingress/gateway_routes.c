@@ -50,11 +50,6 @@ static const struct view_gateway *class_of(struct view *v, const struct view_gat
     return view_find_gateway_class(v, mp_str(mp_get(doc_root(gateway->spec), "gatewayClassName")));
 }
 
-static bool has_own_address(struct view *v, const struct view_gateway *gateway)
-{
-    return gateway_class_has_pool(doc_root(class_of(v, gateway)->spec));
-}
-
 static const struct view_service *own_service(struct view *v, const struct view_gateway *gateway)
 {
     char name[GATEWAY_SERVICE_NAME];
@@ -62,16 +57,38 @@ static const struct view_service *own_service(struct view *v, const struct view_
                              gateway_service_name(&gateway->origin.uid, name));
 }
 
-/* Without this, another Gateway could take requests by naming such a node port in a listener. */
-static void reserve_ports(struct builder *b, const struct view_gateway *gateway)
+static bool has_own_address(struct view *v, const struct view_gateway *gateway)
 {
-    const struct view_service *s = own_service(b->lookup.view, gateway);
-    for (unsigned i = 0; s && i < s->port_count; i++) b->is_reserved[s->ports[i].node_port] = true;
+    const struct view_service *s = own_service(v, gateway);
+    return gateway_has_own_address(doc_root(class_of(v, gateway)->spec), s && s->exists);
+}
+
+/* Without this, another Gateway could take requests by naming such a node port in a listener. The Services are read
+ * instead of the Gateways, because a Service also receives requests while its Gateway is not served. */
+static void reserve_ports(struct builder *b)
+{
+    const struct view_service *s;
+    for (size_t i = 0; (s = view_next_service(b->lookup.view, &i));)
+        if (s->exists && gateway_is_service_name(str_of(s->name)))
+            for (unsigned p = 0; p < s->port_count; p++)
+                b->is_reserved[s->ports[p].node_port] = true;
+}
+
+static uint16_t shared_port(struct builder *b, const struct view_gateway *gateway, uint16_t port)
+{
+    if (!b->is_reserved[port]) return port;
+    struct view_object object = view_object_of(&gateway->entry);
+    notices_add(
+        &b->routes->notices, NOTICE_PORT_TAKEN, &object,
+        "port %u is not served, because it is a node port of a Gateway with its own address; "
+        "choose a port outside the range of node ports",
+        port);
+    return 0;
 }
 
 static uint16_t proxy_port_of(struct builder *b, const struct view_gateway *gateway, uint16_t port)
 {
-    if (!has_own_address(b->lookup.view, gateway)) return b->is_reserved[port] ? 0 : port;
+    if (!has_own_address(b->lookup.view, gateway)) return shared_port(b, gateway, port);
     const struct view_service *s = own_service(b->lookup.view, gateway);
     const struct view_port *found = s ? service_tcp_port(s, port) : NULL;
     return found ? found->node_port : 0;
@@ -217,7 +234,7 @@ void routes_add_gateways(struct routes *r, struct view *v, const struct map *ref
     view_lookup_init(&b->lookup, v, b->ports);
     gateway_ports_init(b->ports);
     for (size_t i = 0; i < count; i++) gateway_ports_add(b->ports, doc_root(gateways[i]->spec));
-    for (size_t i = 0; i < count; i++) reserve_ports(b, gateways[i]);
+    reserve_ports(b);
     for (size_t i = 0; i < count; i++)
         if (!routes_skip_refused(r, refusals, &gateways[i]->entry)) add_gateway(b, gateways[i]);
     for (size_t i = 0; i < route_count; i++) {

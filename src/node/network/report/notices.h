@@ -8,9 +8,10 @@ enum notice_type {
     /* NOTICE_REFUSED and NOTICE_CERTIFICATE_REFUSED become an Event about the object, and a Node condition. */
     NOTICE_REFUSED,
     NOTICE_CERTIFICATE_REFUSED,
-    /* NOTICE_PATH_TAKEN and NOTICE_TLS_HOST_TAKEN become only an Event, because nothing is wrong with the node. */
+    /* These three become only an Event, because nothing is wrong with the node. */
     NOTICE_PATH_TAKEN,
     NOTICE_TLS_HOST_TAKEN,
+    NOTICE_PORT_TAKEN,
     /* This notice is only logged, because the masters record an Event if the Secret remains missing. */
     NOTICE_CERTIFICATE_MISSING,
     /* This notice concerns no particular object, and becomes a Node condition. */

@@ -28,6 +28,7 @@ static const struct {
     [NOTICE_CERTIFICATE_REFUSED] = {.event_reason = "CertificateNotUsable", .in_summary = true},
     [NOTICE_PATH_TAKEN] = {.event_reason = "PathTaken", .in_summary = false},
     [NOTICE_TLS_HOST_TAKEN] = {.event_reason = "TLSHostTaken", .in_summary = false},
+    [NOTICE_PORT_TAKEN] = {.event_reason = "PortTaken", .in_summary = false},
     [NOTICE_CERTIFICATE_MISSING] = {.event_reason = NULL, .in_summary = false},
     [NOTICE_NODE_FAILURE] = {.event_reason = NULL, .in_summary = true},
 };

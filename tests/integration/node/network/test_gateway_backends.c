@@ -198,6 +198,14 @@ static void gateways_with_their_own_address_share_no_routes(void **state)
     expect_answer(80, "/", "404");
     expect_answer(30001, "/shared", "http://east/shared");
     expect_answer(30002, "/", "http://west/");
+    /* The Service still sends its clients to the node port after its Gateway has become invalid. */
+    view_put_object(v, "gateways.gateway.networking.k8s.io", "east", "web",
+                    "{'metadata':{},'spec':{'gatewayClassName':'absent'}}");
+    struct routes *r = routes_new(v);
+    assert_int_equal(r->notices.count, 1);
+    assert_int_equal(r->notices.items[0].type, NOTICE_PORT_TAKEN);
+    assert_non_null(strstr(r->notices.items[0].text, "30001"));
+    routes_free(r);
 }
 
 int main(void)

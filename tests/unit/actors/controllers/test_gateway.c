@@ -102,14 +102,15 @@ static void grants_get_no_status(void **state)
 
 /* --- Gateways with their own address --- */
 
-static void set_parameters(struct fixture *s, const char *config_map)
+#define PARAMETERS(name)                                                                           \
+    ",'parametersRef':{'group':'','kind':'ConfigMap','namespace':'kube-system','name':'" name "'}"
+
+static void set_class(struct fixture *s, const char *parameters)
 {
     struct command *c = command_new(COMMAND_UPDATE, gateway_kind(GATEWAY_CLASS), NULL,
                                     STR("logship"), istr_of("tester"));
     mem_auto char *json =
-        mem_printf("{'metadata':{},'spec':{'controllerName':'logship.io/gateway','parametersRef':{"
-                   "'group':'','kind':'ConfigMap','namespace':'kube-system','name':'%s'}}}",
-                   config_map);
+        mem_printf("{'metadata':{},'spec':{'controllerName':'logship.io/gateway'%s}}", parameters);
     c->body = fixture_doc(json);
     assert_int_equal(fixture_send(s, c).http, 200);
 }
@@ -154,7 +155,7 @@ static struct fixture *open_with_pool(void)
     fixture_create(s, kind_configmap,
                    "{'metadata':{'name':'load-balancer','namespace':'kube-system'},"
                    "'data':{'addresses':'192.0.2.10'}}");
-    set_parameters(s, "load-balancer");
+    set_class(s, PARAMETERS("load-balancer"));
     for (const char *name = "ab"; *name; name++) {
         mem_auto char *json = mem_printf(
             "{'metadata':{'name':'%c'},'spec':{'gatewayClassName':'logship','listeners':[{"
@@ -182,11 +183,41 @@ static void gateways_get_their_own_address_while_their_class_names_the_pool(void
     EXPECT(s, GATEWAY_GATEWAY, "b", "Accepted=True Accepted, Programmed=False AddressNotUsable");
     assert_true(
         mp_is(doc_path(part_of(s, kind_service, "b")->body, "spec.loadBalancerIP"), "192.0.2.1"));
-    set_parameters(s, "other");
+    set_class(s, "");
     expect_address(s, "b", "192.0.2.1");
-    EXPECT(s, GATEWAY_CLASS, "logship", "Accepted=False InvalidParameters");
     assert_null(part_of(s, kind_service, "b"));
     assert_null(part_of(s, kind_endpointslice, "b"));
+    fixture_close(s);
+}
+
+static void a_mistake_in_the_class_releases_no_address(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_pool();
+    set_class(s, PARAMETERS("typo"));
+    expect_address(s, "a", "192.0.2.10");
+    EXPECT(s, GATEWAY_CLASS, "logship", "Accepted=False InvalidParameters");
+    fixture_edit(s, gateway_kind(GATEWAY_GATEWAY), "a", "spec.gatewayClassName", "'absent'");
+    fixture_advance(s, 3000);
+    assert_non_null(part_of(s, kind_service, "a"));
+    fixture_close(s);
+}
+
+static void the_endpoints_of_a_gateway_follow_the_internal_address(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_pool();
+    for (const char *last = "23"; *last; last++) {
+        mem_auto char *ip = mem_printf("192.0.2.%c", *last);
+        mem_auto char *json = mem_printf(
+            "{'conditions':[{'type':'Ready','status':'True'}],'addresses':["
+            "{'type':'ExternalIP','address':'198.51.100.1'},{'type':'InternalIP','address':'%s'}]}",
+            ip);
+        fixture_set_status(s, kind_node, "n1", json);
+        fixture_advance(s, 1000);
+        struct mp endpoints = doc_path(part_of(s, kind_endpointslice, "a")->body, "endpoints");
+        assert_true(mp_is(mp_at(mp_get(mp_at(endpoints, 0), "addresses"), 0), ip));
+    }
     fixture_close(s);
 }
 
@@ -218,9 +249,15 @@ static void the_service_of_a_gateway_follows_it(void **state)
     expect_address(s, "a", "192.0.2.10");
     last_node_port(s, "a", 2);
     fixture_edit(s, gateways, "a", "spec.infrastructure", "{'labels':{'not a key':'1'}}");
+    fixture_edit(s, gateways, "a", "spec.listeners",
+                 "[{'name':'new','port':82,'protocol':'HTTP'}]");
     fixture_advance(s, 3000);
     EXPECT(s, GATEWAY_GATEWAY, "a", "Accepted=True Accepted, Programmed=False Invalid");
     assert_int_equal(object_labels(part_of(s, kind_service, "a")).count, 1);
+    struct mp listener = mp_at(status_path(fixture_get(s, gateways, "a")->status, "listeners"), 0);
+    expect("the listener", mp_get(listener, "conditions"),
+           "Accepted=True Accepted, Conflicted=False NoConflicts, "
+           "ResolvedRefs=True ResolvedRefs, Programmed=False Pending");
     fixture_close(s);
 }
 
@@ -402,6 +439,8 @@ int main(void)
         cmocka_unit_test(grants_get_no_status),
         cmocka_unit_test(statuses_after_random_changes_are_those_of_a_new_leader),
         cmocka_unit_test(gateways_get_their_own_address_while_their_class_names_the_pool),
+        cmocka_unit_test(a_mistake_in_the_class_releases_no_address),
+        cmocka_unit_test(the_endpoints_of_a_gateway_follow_the_internal_address),
         cmocka_unit_test(the_service_of_a_gateway_follows_it),
         cmocka_unit_test(malformed_certificates_are_told)};
     return cmocka_run_group_tests(tests, NULL, NULL);
