@@ -26,6 +26,8 @@ REFUSAL = re.compile(r"forbidden|Unauthorized|is invalid:|Failed to (watch|patch
                      r"|rejected", re.IGNORECASE)
 # A kubelet closes its own connections when it gets its certificate, which fails the requests that are under way.
 CLOSED_BY_CLIENT = "use of closed network connection"
+# A kubelet may start the new cluster's kube-proxy before it has stopped the old one. The new one then binds again.
+PORT_OF_OLD_PROXY = re.compile(r":102(49|56): bind: address already in use")
 
 
 def documented(page, word):
@@ -245,7 +247,7 @@ class Check:
                 "kube-proxy": self.shell("kubectl -n kube-system logs ds/kube-proxy"),
                 "kube-scheduler": log_of(self.master, "kube-scheduler")}
         lines = [(name, line) for name, log in logs.items() for line in log.splitlines()
-                 if name != "kubelet" or CLOSED_BY_CLIENT not in line]
+                 if (name != "kubelet" or CLOSED_BY_CLIENT not in line) and not PORT_OF_OLD_PROXY.search(line)]
         expect([line for name, line in lines if REFUSAL.search(line) or name != "kubelet" and line[:1] == "E"], [])
         metrics = self.shell("kubectl get --raw /metrics")
         expect(re.findall(r'apiserver_request_total.*code="(?:403|422|500)".*', metrics), [])
