@@ -165,7 +165,7 @@ class BehindNat(unittest.TestCase):
             return [int(h.run("awk", "/VmRSS/ {print $2}", f"/proc/{pid}/status").stdout) >> 10 for h, pid in pids]
 
         def sent():
-            return int(self.edge.run("awk", "/eth0/ {print $10}", "/proc/net/dev").stdout) >> 20
+            return int(self.edge.run("awk", "/^ *eth0:/ {print $10}", "/proc/net/dev").stdout) >> 20
         before, losses = resident(), self.link_losses()
         floods = [self.spawn(*self.kubectl_at(m), "exec", "web", "--", "cat", "/dev/zero") for m in self.masters]
         for flood in floods:
