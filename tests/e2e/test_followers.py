@@ -7,7 +7,9 @@ import http.client
 import json
 import unittest
 
-from cluster import ClusterTest, eventually
+import yaml
+
+from cluster import HERE, ClusterTest, eventually
 from test_kinds import KINDS, POD, SELECTOR, TEMPLATE
 
 MARK = {"sent-by": "test-followers"}
@@ -49,6 +51,10 @@ SAMPLES = {kind: (version, body) for version, kind, _, body, _ in KINDS} | {
     "ReferenceGrant": (GATEWAY + "beta1", {"spec": {"from": [{"group": "", "kind": "Pod", "namespace": "x"}],
                                                     "to": [{"group": "", "kind": "Secret"}]}}),
 }
+DIFFERENTIAL = yaml.safe_load((HERE.parent / "differential/kinds/samples.yaml").read_text())["kinds"]
+SAMPLES |= {kind: (f"{group}.k8s.io/v1", DIFFERENTIAL[kind]["object"]) for kind, group in {
+    "ClusterTrustBundle": "certificates", "PodCertificateRequest": "certificates", "DeviceTaintRule": "resource",
+    "StorageVersionMigration": "storagemigration"}.items()}
 # The content of requests that can only be created, and that leave no object of their own kind.
 REQUESTS = {
     "Binding": {"target": {"kind": "Node", "name": "nowhere"}},
