@@ -104,11 +104,13 @@ void quorum_peer_up(struct quorum *q, uint64_t id, bool up)
     peer->lost = !up;
     if (!q->started || q->halted) return;
     dispatch_begin(q);
-    if (up) libraft_send_soon(q->raft, id);
-    if (up)
+    if (up) {
+        install_source_restart(q, peer);
+        libraft_send_soon(q->raft, id);
         election_peer_found(q);
-    else
+    } else {
         election_peer_lost(q, id);
+    }
     dispatch_end(q);
 }
 

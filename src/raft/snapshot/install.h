@@ -18,6 +18,9 @@
  * responding. */
 void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
                   const struct raft_install_snapshot *args, raft_io_send_cb cb);
+/* Fails the transfer to a peer that has just connected, so that libraft retries with the newest keyframe. The offer may
+ * have been lost, and the peer would then wait until the transfer counts as stalled. */
+void install_source_restart(struct quorum *q, struct peer *to);
 void install_receive_pull(struct quorum *q, struct peer *from, const struct wire *w);
 void install_sources_tick(struct quorum *q);
 void install_sources_cancel(struct quorum *q);

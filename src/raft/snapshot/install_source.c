@@ -157,6 +157,11 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
     install_source_offer(q, s);
 }
 
+void install_source_restart(struct quorum *q, struct peer *to)
+{
+    if (to->source) install_source_end(q, to->source, RAFT_NOCONNECTION);
+}
+
 int install_source_offer_base(struct quorum *q, struct peer *to)
 {
     struct libraft_progress progress = libraft_progress(q->raft, to->id);

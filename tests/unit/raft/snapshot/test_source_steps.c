@@ -114,6 +114,16 @@ static void a_later_request_joins_or_replaces_the_stream(void **state)
     assert_sent(OFFER, "");
 }
 
+static void a_new_connection_ends_the_stream(void **state)
+{
+    (void)state;
+    begin_stream();
+    quorum_peer_up(q, 3, false);
+    assert_called("");
+    quorum_peer_up(q, 3, true);
+    assert_called("first failed");
+}
+
 static void a_stream_ends_after_a_read_error_or_five_silent_timeouts(void **state)
 {
     (void)state;
@@ -284,6 +294,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         scripted_test(a_stream_serves_one_chunk_at_a_time),
         scripted_test(a_later_request_joins_or_replaces_the_stream),
+        scripted_test(a_new_connection_ends_the_stream),
         scripted_test(a_stream_ends_after_a_read_error_or_five_silent_timeouts),
         scripted_test(a_response_has_the_committed_records_that_fit),
         scripted_test(unreadable_history_is_given_up_after_several_requests),
