@@ -66,9 +66,19 @@ class ResourceClaims(unittest.TestCase):
         self.stage(ns)
         before = self.revision()
         claims = f"/apis/{API}/namespaces/{ns}/resourceclaims"
-        allocated = c.get(claims)["items"][0]["metadata"]["resourceVersion"]
-        refused = c.logship("past", "undo", "--revision", allocated, "--yes", "--kubeconfig", c.kubeconfig, check=False)
-        self.assertIn("its devices are allocated", refused.stdout)
+
+        def refusal(claim):
+            done = c.logship("past", "undo", "--revision", claim["metadata"]["resourceVersion"], "--yes",
+                             "--kubeconfig", c.kubeconfig, check=False)
+            self.assertEqual(done.returncode, 1)
+            return done.stdout + done.stderr
+        shared = c.get(f"{claims}/shared")
+        self.assertIn("cannot be undone", refusal(shared))
+        # Kubernetes' scheduler adds the finalizer with an update of its own.
+        for finalizers in None, shared["metadata"]["finalizers"]:
+            _, protected = c.call("PATCH", f"{claims}/shared", {"metadata": {"finalizers": finalizers}},
+                                  headers={"Content-Type": "application/merge-patch+json"})
+        self.assertIn("its devices are allocated", refusal(protected))
         bob = {"Impersonate-User": "bob", "Impersonate-Group": "system:masters"}
         c.call("DELETE", claims, headers=bob)
         c.call("DELETE", f"/api/v1/namespaces/{ns}/pods", headers=bob)

@@ -24,7 +24,7 @@ const char *undo_obstacle(const struct txn *txn, const struct event *e)
     if (e->type == EVENT_BOUND) return "a pod cannot be unbound from its node";
     bool writes = e->type == EVENT_CREATED || e->type == EVENT_UPDATED ||
                   e->type == EVENT_DELETING || e->type == EVENT_REMOVED;
-    return writes ? NULL : "it changed only the status";
+    return writes ? NULL : "it is a status update";
 }
 
 bool undo_was_observed(struct caller_finder *callers, const struct txn *txn, enum observed how)
