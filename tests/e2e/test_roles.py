@@ -10,6 +10,7 @@ FRESH_ACCOUNT = {
     ("selfsubjectaccessreviews.authorization.k8s.io", "[]", "[create]"),
     ("selfsubjectrulesreviews.authorization.k8s.io", "[]", "[create]"),
     ("selfsubjectreviews.authentication.k8s.io", "[]", "[create]"),
+    ("clustertrustbundles.certificates.k8s.io", "[]", "[get list watch]"),
     *(("", f"[{path}]", "[get]") for path in (
         "/.well-known/openid-configuration", "/api/*", "/api", "/apis/*", "/apis", "/healthz", "/livez", "/openapi/*",
         "/openapi", "/openid/v1/jwks", "/readyz", "/version/", "/version",
@@ -107,7 +108,9 @@ class Roles(ClusterTest):
         events = eventually(read)
         self.assertIn("seen", [e["name"] for e in events])
         self.assertNotIn("unseen", [e["name"] for e in events])
-        self.assertEqual({e.get("namespace", e["name"]) for e in events}, {self.ns})
+        # Every account may list the trust bundles, of which the masters publish one.
+        places = {e.get("namespace", e["name"].rpartition(":")[0] or e["name"]) for e in events}
+        self.assertEqual(places, {self.ns, "kubernetes.io:kube-apiserver-serving"})
 
 
 class OpenAccess(ClusterTest):
