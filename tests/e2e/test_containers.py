@@ -211,7 +211,8 @@ def wait_for_resize(name):
         statuses = {c["name"]: c for c in status.get("initContainerStatuses", []) + status["containerStatuses"]}
         assert status["observedGeneration"] == pod["metadata"]["generation"]
         assert not [c for c in status["conditions"] if c["type"].startswith("PodResize")], status["conditions"]
-        assert status.get("resources") == spec.get("resources")
+        if "resources" in spec or len(statuses) == 1:  # Otherwise, the status has the sums of the containers.
+            assert status["resources"] == spec.get("resources", spec["containers"][0].get("resources", {})), status
         for c in spec.get("initContainers", []) + spec["containers"]:
             assert "running" in statuses[c["name"]]["state"]
             assert statuses[c["name"]]["resources"] == c.get("resources", {})
