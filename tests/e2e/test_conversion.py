@@ -200,7 +200,7 @@ class Conversion(ClusterTest):
         with refused.exception as got:
             self.assertIn(b"conversion webhooks are not called in a replay", got.read())
 
-    def test_a_migration_frees_the_old_storage_version(self):
+    def test_a_migration_lets_the_old_version_be_removed(self):
         def conditions():
             return {each["type"]: each for each in self.cluster.get(migration)["status"]["conditions"]}
         self.define()
