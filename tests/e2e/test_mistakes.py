@@ -130,6 +130,7 @@ class Up(Story):
         self.assertIn("the other simulated nodes, up to sim-119, are joining in the background", said)
         self.assertNotIn("not joined", said)
         c.kill("n1")
+        time.sleep(1)  # The last heartbeat must not be of the second in which the node starts again.
         (c.dir / "join-token").rename(c.dir / "away")
         self.assertIn("not joined: n1; see", c.logship("up", "--dir", c.dir, "--detach").stdout)
 
