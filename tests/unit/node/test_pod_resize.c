@@ -79,6 +79,7 @@ static void the_totals_of_the_pod_follow_a_resize(void **state)
     assert_true(status_has(&f, "\"64Mi\"},\"requests\":{\"cpu\":\"100m\"}},\"startTime\""));
     step_succeeds(&f);
     assert_true(status_has(&f, "\"32Mi\"},\"requests\":{\"cpu\":\"200m\"}},\"startTime\""));
+    fixture_close(&f);
 }
 
 static void a_resize_during_the_step_causes_another_step(void **state)
