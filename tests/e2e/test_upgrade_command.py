@@ -211,6 +211,20 @@ class OnLoopback(unittest.TestCase):
             self.assertEqual((status, self.versions()), (0, [new] * 4))
             self.assertEqual(self.first.get("/logship/status")["logFormat"], old_format)
 
+        planned: list[Machine] = []
+
+        def restart_before_the_request(line: str) -> None:
+            """While the command waits for the second follower, the first one restarts with the earlier release."""
+            if found := re.search(r"- Restart master (\S+)", line):
+                planned.append(by_name[found[1]])
+            if line.startswith("[2/"):
+                paused = planned[1].pid("master")
+                os.kill(paused, signal.SIGSTOP)
+                time.sleep(0.5)
+                planned[0].kill()
+                self.restart(planned[0])
+                os.kill(paused, signal.SIGCONT)
+
         self.install(LOGSHIP)
         self.upgrade(LOGSHIP, on_line=lambda line: bool(asked_master(line)))
         self.assertIn("Finish with 'logship upgrade' first", self.confirm(check=False).stderr)
@@ -222,7 +236,7 @@ class OnLoopback(unittest.TestCase):
         self.writers.await_writes()
         self.install(earlier)
         eventually(lambda: "has version " + self.old in self.confirm(check=False).stderr)
-        status, output = self.upgrade(LOGSHIP)
+        status, output = self.upgrade(LOGSHIP, on_line=restart_before_the_request)
         self.assertEqual((status, self.versions(), "cannot be asked" in output), (0, [self.old] * 4, False))
         self.assertEqual(self.first.call("GET", RECORD)[0], 404)
 

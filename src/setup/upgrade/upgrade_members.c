@@ -235,7 +235,8 @@ int upgrade_ask_restart(struct upgrade *u, struct upgrade_member *m, bool is_dry
                                       .total_ms = RESTART_CALL_MS,
                                       .silence_ms = RESTART_CALL_MS};
     if (!cluster_process_fetch(&u->cluster, m->process, call, &a, err)) return 0;
-    bool lasts = a.status / 100 == 4 && a.status != 429 &&
+    /* A process that lacks the path has restarted with a legacy version since it was read. */
+    bool lasts = a.status / 100 == 4 && a.status != 429 && !session_lacks_path(&a) &&
                  !mp_is(mp_get(mp_read_buf(&a.packed), "reason"), "Busy");
     return error_wrap(err, lasts ? E_CONFLICT : E_BUSY, "%s cannot restart", m->process->label);
 }

@@ -79,8 +79,9 @@ static int restart_advance(struct step *s, struct restart *r, bool may_ask, stru
         return error_set(err, E_BUSY, "%s has not been restarted", m->process->label);
     }
     memcpy(r->before, m->instance, sizeof r->before);
-    int rc = upgrade_ask_restart(s->u, m, false, err);
-    r->was_asked |= !rc;
+    /* A second request could reach the next process, and its refusal would say nothing about this restart. */
+    int rc = r->was_asked ? 0 : upgrade_ask_restart(s->u, m, false, err);
+    r->was_asked = !rc;
     return rc ? rc : error_set(err, E_BUSY, "%s has not stopped", m->process->label);
 }
 
