@@ -150,11 +150,13 @@ class Host:
         self.power_off()
         shutil.rmtree(self.dir)
 
+    def command(self, *args):
+        return ["nsenter", "--target", self.pid, "--all", "env", "-i", f"HOME={self.dir}/home",
+                "PATH=/usr/sbin:/usr/bin:/sbin:/bin", *INHERITED, *args]
+
     def run(self, *args, check=True, stdin=None):
         """Runs a command as root does on this host."""
-        command = ["nsenter", "--target", self.pid, "--all", "env", "-i", f"HOME={self.dir}/home",
-                   "PATH=/usr/sbin:/usr/bin:/sbin:/bin", *INHERITED, *args]
-        done = shell(*command, stdin=stdin, check=False)
+        done = shell(*self.command(*args), stdin=stdin, check=False)
         if check and done.returncode:
             raise AssertionError(f"{self.name}: {shlex.join(map(str, args))}: {done.stdout}{done.stderr}")
         return done

@@ -8,6 +8,7 @@ import subprocess
 import time
 import unittest
 import urllib.parse
+from collections.abc import Callable
 
 import packages
 import systemd_hosts
@@ -318,6 +319,42 @@ class WithSystemd(test_machines.HostsTest):
             refused = terminal.run("kubectl", "--as=ann", "--as-group=system:masters", "get", "--raw",
                                    f"/api/v1/nodes/h3/proxy{path}", check=False)
             self.assertRegex(refused.stderr, "Forbidden|NotFound")
+
+
+class BackToTheLastRelease(test_machines.HostsTest):
+    host_count = 1
+
+    def roll_out(self, package: pathlib.Path, on_line: Callable[[str], None]) -> int:
+        host, = self.network.all
+        host.run("dpkg", "--install", "--no-triggers", "--force-depends", "--force-unsafe-io", "--log=/dev/null",
+                 package)
+        return drive(host.command("env", "--chdir=/var/lib", LOGSHIP, "upgrade", *quick_options()), on_line)[0]
+
+    def test_it_waits_until_the_agent_reports_its_version(self) -> None:
+        host, = self.network.all
+        earlier = packages.earlier_release(self.network.dir, packages.earlier_program())
+        host.install(earlier)
+        host.run("logship", "init")
+        self.wait_until_well(host)
+
+        def restart_by_hand(line: str) -> None:
+            if "cannot be asked" in line:
+                host.run("systemctl", "restart", line.split()[-1])
+        self.assertEqual(self.roll_out(self.package, restart_by_hand), 0)
+
+        # The next agent serves its port, but cannot reach the master, so the Node keeps the version of this one.
+        host.run("nft", "add table inet test; add chain inet test out { type filter hook output priority 0; }; "
+                 "add rule inet test out tcp dport 7100 tcp flags == syn reject with tcp reset")
+
+        def connect_later(line: str) -> None:
+            if line.startswith("[1/2] Restarting node"):
+                eventually(lambda: "NotFound" in host.run(
+                    "kubectl", "get", "--raw", "/api/v1/nodes/h1/proxy/logship/process", check=False).stderr)
+                time.sleep(1)
+                host.run("nft", "delete table inet test")
+        self.assertEqual(self.roll_out(earlier, connect_later), 0)
+        version = packages.version_name(packages.earlier_program()).split()[0]
+        self.assertIn(f"+logship.{version}", host.get("/api/v1/nodes/h1")["status"]["nodeInfo"]["kubeletVersion"])
 
 
 if __name__ == "__main__":

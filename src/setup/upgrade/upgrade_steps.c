@@ -68,8 +68,10 @@ static int restart_advance(struct step *s, struct restart *r, bool may_ask, stru
         return m->is_ready || !r->must_be_ready
                    ? 0
                    : error_set(err, E_BUSY, "%s is not ready", m->process->label);
+    /* The version of a legacy agent is read from its Node, which it updates only once it has connected. */
+    bool may_be_outdated = m->is_legacy && m->process->role == PROCESS_NODE;
     if (r->was_asked && strcmp(r->before, m->instance) != 0)
-        return error_set(err, E_CONFLICT,
+        return error_set(err, may_be_outdated ? E_BUSY : E_CONFLICT,
                          "%s has restarted with version %s. Check which program its service starts",
                          m->process->label, m->running.name);
     if (!may_ask) return E_BUSY;
