@@ -15,9 +15,9 @@ void encoded_events_free(struct encoded_events *r)
     r->count = 0;
 }
 
-/* Returns whether two neighbors in a batch belong to what Kubernetes stores with one write. A batch is one log entry,
- * in which an object has the events of at most one command. A condition that precedes a deletion is a write of its own
- * in Kubernetes too. An entry of a recording can have several versions of an object. */
+/* Returns whether Kubernetes would store two consecutive changes of a batch with one write. A batch is one log entry,
+ * and all of its events for an object come from one command. Creation is a separate write in Kubernetes, and so is the
+ * condition that precedes a deletion. An entry of a recording can hold several writes, which differ in their version. */
 static bool watch_is_same_write(const struct feed_change *first, const struct feed_change *next)
 {
     const struct object *a = first->after, *b = next->after;

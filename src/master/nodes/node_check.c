@@ -91,7 +91,7 @@ static int check_types(const struct type *type, struct mp given, struct doc **ou
 }
 
 /* Only the field types of a pod's status are checked, which is all that the API checks for its clients as well. A node
- * may read the claims that the status names, so its own word on them is dropped, and the stored names stay. */
+ * may read the claims that the status names, so the names that it sends are dropped, and the stored ones stay. */
 int node_check_pod_status(struct str status, struct doc **out, struct error *err)
 {
     const struct field *field = type_field(kind_pod->versions[0].type, STR("status"));

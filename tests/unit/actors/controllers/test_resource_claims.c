@@ -437,7 +437,7 @@ static void many_rules_count_many_claims_less_often(void **state)
     }
     uint64_t before = work_done();
     pass_seconds(s, 60);
-    /* One count of every rule costs 65 ms. */
+    /* Counting the affected pods of all rules once costs 65 ms, so the limit allows about three such counts. */
     assert_in_range(work_done() - before, 1, 200 * WORK_PER_MS);
     fixture_close(s);
 }
