@@ -113,6 +113,16 @@ class Bundle(unittest.TestCase):
         self.assertRegex(output, r"^Wrote .*, with 1 master and 0 nodes.\n$")
         self.assertEqual(json.loads(files["masters/m1/recording.json"])["gaps"], [])
 
+    def test_2_a_directory_whose_name_looks_like_a_pattern(self) -> None:
+        data = self.dir / "lib[1]"
+        data.symlink_to(self.first.data)
+        files, _ = self.collect(self.first, "--kubeconfig", self.first.kubeconfig, "--config-dir", self.first.config,
+                                "--data-dir", data)
+        refused = self.first.run("init", "--no-node", "--config-dir", self.dir / "empty", "--data-dir", data,
+                                 "--address", self.first.address, check=False)
+        self.assertEqual(("this-machine/master.log" in files, f"{data}/m1/identity" in refused.stderr), (True, True),
+                         refused.stderr)
+
     def test_3_without_a_quorum_and_without_any_process(self) -> None:
         self.second.kill()
         self.third.kill()

@@ -1,5 +1,6 @@
 #include "setup/procedures/init.h"
 
+#include "base/file_glob.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
@@ -22,7 +23,6 @@
 #include "setup/settings/settings_call.h"
 #include "setup/settings/settings_start.h"
 
-#include <glob.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -32,9 +32,8 @@
 /* Returns the first file in `dir` that matches the glob pattern, or NULL if none does. */
 static const char *find_file(const char *dir, const char *pattern)
 {
-    mem_auto char *whole = mem_printf("%s/%s", dir, pattern);
     glob_t found;
-    if (glob(whole, 0, NULL, &found)) return NULL;
+    if (!file_glob_find(dir, pattern, &found)) return NULL;
     const char *first = istr_of(found.gl_pathv[0]);
     globfree(&found);
     return first;

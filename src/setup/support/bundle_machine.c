@@ -1,6 +1,7 @@
 /* Collects the options and logs on this machine, which are there even if no process runs. */
 #include "setup/support/bundle.h"
 
+#include "base/file_glob.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/redact.h"
@@ -12,7 +13,6 @@
 
 #include <fcntl.h>
 #include <fts.h>
-#include <glob.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -34,9 +34,8 @@ static int read_tail(const char *path, struct buf *out, struct error *err)
 
 static void add_log_files(struct support_bundle *b, const char *dir)
 {
-    mem_auto char *pattern = mem_printf("%s/*.log", dir);
     glob_t found;
-    if (glob(pattern, 0, NULL, &found)) return;
+    if (!file_glob_find(dir, "*.log", &found)) return;
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *path = found.gl_pathv[i];
         buf_auto struct buf tail = BUF_INIT, text = BUF_INIT;
