@@ -17,7 +17,7 @@ void encoded_events_free(struct encoded_events *r)
 
 /* Returns whether Kubernetes would store two consecutive changes of a batch with one write. A batch is one log entry,
  * and all of its events for an object come from one command. Creation is a separate write in Kubernetes, and so is the
- * condition that precedes a deletion. An entry of a recording can hold several writes, which differ in their version. */
+ * condition that precedes a deletion. An entry of a recording can hold several writes, each with its own version. */
 static bool watch_is_same_write(const struct feed_change *first, const struct feed_change *next)
 {
     const struct object *a = first->after, *b = next->after;
