@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record legacy-behavior`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 990eafbb986bd34c
+scenarioDigest: b7d7a7c3b41a5406
 steps:
 
   create ServiceAccount robot:
@@ -185,11 +185,18 @@ steps:
       spec:
         hard:
           secrets: '1'
+          services: '0'
     code: 201
     warnings: []
 
   wait ResourceQuota secrets:
     code: 200
+    warnings: []
+
+  the quota is enforced:
+    body:
+      message: 'services "probe" is forbidden: exceeded quota: secrets, requested: services=1, used: services=0, limited: services=0'
+    code: 403
     warnings: []
 
   create Secret first:

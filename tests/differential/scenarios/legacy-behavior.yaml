@@ -62,10 +62,20 @@ steps:
     refused: true
     compare: body.kind
   - name: a quota with room for one Secret
-    create: {apiVersion: v1, kind: ResourceQuota, metadata: {name: secrets}, spec: {hard: {secrets: "1"}}}
+    create:
+      {apiVersion: v1, kind: ResourceQuota, metadata: {name: secrets}, spec: {hard: {secrets: "1", services: "0"}}}
     compare: body.spec
   - wait: v1 ResourceQuota secrets
     until: {body.status.used.secrets: <any>}
+  - name: the quota is enforced  # Kubernetes charges nothing while its cache lacks the status of the quota.
+    create: {apiVersion: v1, kind: Service, metadata: {name: probe}, spec: {ports: [{port: 80}]}}
+    dryRun: true
+    until:
+      code: 403
+      body.message: >-
+        services "probe" is forbidden: exceeded quota: secrets, requested: services=1, used: services=0,
+        limited: services=0
+    compare: body.message
   - create: {apiVersion: v1, kind: Secret, metadata: {name: first}}
     compare: body.type
   - create: {apiVersion: v1, kind: Secret, metadata: {name: second}}
