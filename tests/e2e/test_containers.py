@@ -458,6 +458,17 @@ class Disturbances(unittest.TestCase):
         eventually(lambda: cluster.kubectl("exec", "stays", "--", "echo", "here").stdout.strip() == "here")
         self.assertEqual([container(n)["containerID"] for n in ("stays", "ends")], before)
 
+    def test_1_a_client_has_time_for_another_write_after_changing_the_spec(self):
+        create("edited", box(SLEEP))
+        wait_for_phase("edited", "Running")
+        began = time.monotonic()
+        status, pod = cluster.call("PATCH", f"{PODS}/edited", {"spec": {"activeDeadlineSeconds": 9999}},
+                                   headers=STRATEGIC)
+        self.assertEqual((status, pod["metadata"]["generation"]), (200, 2))
+        eventually(lambda: read("edited")["status"]["observedGeneration"] == 2, every=0.005)
+        self.assertGreater(time.monotonic() - began, 0.1)
+        delete("edited", 0)
+
     def test_1_deferred_resize_outlasts_the_agent_and_begins_when_there_is_room(self):
         whole = cluster.get("/api/v1/nodes/n1")["status"]["allocatable"]["cpu"]
         for name in ("grows", "yields"):

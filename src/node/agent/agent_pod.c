@@ -16,7 +16,12 @@
 
 #include <stdio.h>
 
-enum { GRACE_REMOVED_MS = 30 * 1000 };
+enum {
+    GRACE_REMOVED_MS = 30 * 1000,
+    /* A client that has changed a pod's spec often reads and writes the pod again at once. Some rely on a kubelet
+     * being too slow to conflict with that, so the agent waits this long before it reports the next status. */
+    STATUS_HOLD_MS = 200,
+};
 
 static struct agent_pod *pod_find(struct agent *a, const struct uid *uid)
 {
@@ -194,6 +199,15 @@ static void pod_begin_refresh(struct agent_pod *p, uint64_t *wake_ms)
     }
 }
 
+/* A pod that is stopping is reported at once, because its deletion or the machine's shutdown waits for that. */
+static bool pod_holds_status(struct agent_pod *p, uint64_t *wake_ms)
+{
+    if (p->worker.stopping || p->deletion_requested || agent_now_ms(p->agent) >= p->status_due_ms)
+        p->status_due_ms = 0;
+    if (p->status_due_ms) wake_by(wake_ms, p->status_due_ms);
+    return p->status_due_ms != 0;
+}
+
 static void pod_wake_at(struct agent_pod *p, uint64_t wake_ms)
 {
     uint64_t now_ms = agent_now_ms(p->agent);
@@ -237,8 +251,8 @@ void agent_pod_step(struct agent_pod *p)
         agent_pod_free(p);
         return;
     }
+    if (!pod_holds_status(p, &wake_ms)) pod_report(p);
     pod_wake_at(p, wake_ms);
-    pod_report(p);
     agent_pod_save(p);
 }
 
@@ -313,6 +327,8 @@ static void pod_take_status(struct agent_pod *p, const struct node_message *m)
     doc_unref(p->master_status);
     p->master_status = m->status.n ? doc_new(m->status.p, m->status.n) : NULL;
     p->revision = m->revision;
+    if (p->info.generation && m->generation > p->info.generation && !p->status_due_ms)
+        p->status_due_ms = agent_now_ms(p->agent) + STATUS_HOLD_MS;
     p->info.generation = m->generation;
     p->info.created_s = m->created_s;
     p->info.deleted_s = m->deleted_s;

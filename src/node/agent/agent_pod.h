@@ -80,6 +80,8 @@ struct agent_pod {
     struct pod_disks disks; /* The result of the last measurement by agent_disks.c. */
     /* The last contents of the pod's state file, and the last status that was sent to the masters. */
     struct buf saved, reported;
+    /* The status is not reported before this time, which is 0 if nothing delays it. */
+    uint64_t status_due_ms;
     uv_timer_t wake;        /* Fires when the next step or probe is due. */
     struct agent_job *step; /* The job of the step in progress, or NULL. */
     /* The number of the pod's unfinished jobs. The pod is not freed until the last one has finished. */
