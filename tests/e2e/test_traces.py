@@ -2,7 +2,7 @@
 import json
 import unittest
 
-from cluster import Cluster, config_map
+from cluster import Cluster, config_map, eventually
 from watchers import wait_until_stored
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -32,6 +32,8 @@ class Traces(unittest.TestCase):
 
     def test_each_read_is_in_the_log_when_it_is_answered(self):
         c = self.cluster
+        # A new leader writes this Secret, which must not come between the revisions below.
+        eventually(lambda: c.get("/api/v1/namespaces/kube-system/secrets/logship-settings"))
         old = {name: self.rotate(name) for name in ("a", "b", "c")}
         wait_until_stored(c)
         answers = [c.call("GET", QUESTION + "a")[1], c.call("GET", f"/logship/at/{old['b']}{SECRETS}/b")[1],
