@@ -139,6 +139,10 @@ static inline struct mp object_labels(const struct object *o)
 {
     return doc_path(o->body, "metadata.labels");
 }
+static inline struct str object_annotation(const struct object *o, const char *key)
+{
+    return mp_str(mp_get(doc_path(o->body, "metadata.annotations"), key));
+}
 
 /* Appends the complete Kubernetes form of the object as msgpack, in the order apiVersion, kind, metadata, spec and
  * other fields, status.

@@ -3,6 +3,9 @@
 
 #include "proto/object/object.h"
 
+/* A pod with this annotation represents a static pod of its node. */
+#define MIRROR_ANNOTATION "kubernetes.io/config.mirror"
+
 /* Returns the pod's phase, or a slice with a NULL pointer if it has none. This function, pod_is_ready and
  * pod_is_finished cache their result for all pods that share a status form (object_status.h). Any thread may call
  * them. */

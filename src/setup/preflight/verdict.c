@@ -57,8 +57,7 @@ static bool is_created_by_cluster(const struct kind *kind, struct mp doc)
     }
     if (kind == kind_event) return true;
     if (kind == kind_pod)
-        return mp_get(mp_get(metadata, "annotations"), "kubernetes.io/config.mirror").type !=
-               MP_END;
+        return mp_get(mp_get(metadata, "annotations"), MIRROR_ANNOTATION).type != MP_END;
     /* The controllers are no field managers, and their endpoints may have addresses that a client could not write. */
     return (kind == kind_endpoints || kind == kind_endpointslice) &&
            !mp_get(metadata, "managedFields").count;

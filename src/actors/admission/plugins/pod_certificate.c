@@ -2,6 +2,7 @@
  * pod that runs on this node and mounts a certificate of that signer. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/pod.h"
 
 #define NODE_USER "system:node:"
 
@@ -39,8 +40,7 @@ bool admit_pod_certificate(struct admission_request *r)
                                 "node \"%.*s\"",
                                 STR_ARGS(node));
     if (!pod || !str_eq(istr_str(pod->node), node) ||
-        mp_get(doc_path(pod->body, "metadata.annotations"), "kubernetes.io/config.mirror").type !=
-            MP_END)
+        mp_get(doc_path(pod->body, "metadata.annotations"), MIRROR_ANNOTATION).type != MP_END)
         return admission_forbid(r,
                                 "spec.podName and spec.podUID must be those of a pod on node "
                                 "\"%.*s\" that is not a mirror pod",

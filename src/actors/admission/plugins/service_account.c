@@ -1,6 +1,7 @@
 /* The ServiceAccount admission plugin. It assigns a ServiceAccount to every pod, and mounts the account's token at the
  * path where clients expect it. */
 #include "actors/admission/plugins/account_volume.h"
+#include "proto/object/pod.h"
 
 #include <stdio.h>
 
@@ -64,7 +65,7 @@ static bool admit_mirror(struct admission_request *r)
 bool admit_account(struct admission_request *r)
 {
     struct mp annotations = mp_path(r->body, "metadata.annotations");
-    if (mp_get(annotations, "kubernetes.io/config.mirror").type != MP_END) return admit_mirror(r);
+    if (mp_get(annotations, MIRROR_ANNOTATION).type != MP_END) return admit_mirror(r);
     name_account(r);
     if (!r->issuer) return true;
     struct mp spec = mp_get(r->body, "spec");

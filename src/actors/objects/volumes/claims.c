@@ -8,11 +8,6 @@
 #include "proto/object/object_fields.h"
 #include "proto/scalar/quantity.h"
 
-struct str object_annotation(const struct object *o, const char *key)
-{
-    return mp_str(mp_get(doc_path(o->body, "metadata.annotations"), key));
-}
-
 /* Annotation keys contain dots, so they cannot be part of an edit_doc path. */
 struct doc *body_with_annotation(const struct doc *body, const char *key, struct str value)
 {

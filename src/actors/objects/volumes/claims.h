@@ -10,7 +10,6 @@
 #define BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
 #define BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
 #define SELECTED_NODE       "volume.kubernetes.io/selected-node"
-struct str object_annotation(const struct object *o, const char *key);
 /* Returns a new reference to a copy of the body with this annotation set, or removed if value.p is NULL. */
 struct doc *body_with_annotation(const struct doc *body, const char *key, struct str value);
 

@@ -5,6 +5,7 @@
 #include "kube/manifest/release_marks.h"
 #include "kube/manifest/secret_digest.h"
 #include "proto/node/local_path.h"
+#include "proto/object/pod.h"
 
 enum { OWNER_DEPTH_MAX = 16 };
 
@@ -70,7 +71,7 @@ static const char *omit_pod(const struct import_item *i)
 {
     struct mp phase = mp_path(i->source, "status.phase");
     if (object_controller(i->source).type != MP_END) return "their controllers create new pods";
-    if (release_annotation(i->source, "kubernetes.io/config.mirror").n) return "static pods";
+    if (release_annotation(i->source, MIRROR_ANNOTATION).n) return "static pods";
     if (mp_is(phase, "Succeeded") || mp_is(phase, "Failed")) return "they would run again";
     return NULL;
 }

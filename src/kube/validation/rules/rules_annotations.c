@@ -6,9 +6,9 @@
 #include "kube/defaults/seccomp.h"
 #include "proto/codec/json.h"
 #include "proto/object/named.h"
+#include "proto/object/pod.h"
 #include "proto/schema/schema_prune.h"
 
-#define MIRROR        "kubernetes.io/config.mirror"
 #define DELETION_COST "controller.kubernetes.io/pod-deletion-cost"
 #define TOLERATIONS   "scheduler.alpha.kubernetes.io/tolerations"
 #define APPARMOR      APPARMOR_CONTAINER_PREFIX
@@ -47,9 +47,9 @@ void check_pod_specific_annotations(struct checker *c, const char *where, struct
     for (struct mp_iter it = mp_items(mp_path(pod, "metadata.annotations")); mp_iter_next(&it);) {
         struct str key = it.key, value = mp_str(it.value);
         if (!key.p) continue; /* Skip the items of an array, which have no keys. */
-        bool is_reported = str_is(key, MIRROR) || str_starts(key, APPARMOR);
+        bool is_reported = str_is(key, MIRROR_ANNOTATION) || str_starts(key, APPARMOR);
         mem_auto char *item = is_reported ? mem_printf("%s[%.*s]", where, STR_ARGS(key)) : NULL;
-        if (str_is(key, MIRROR) && check_empty(mp_get(spec, "nodeName"))) {
+        if (str_is(key, MIRROR_ANNOTATION) && check_empty(mp_get(spec, "nodeName"))) {
             check_invalid(c, item, it.value,
                           "must set spec.nodeName if mirror pod annotation is set");
         } else if (str_is(key, SECCOMP_POD_ANNOTATION) ||
@@ -144,7 +144,7 @@ static void check_immutable_annotations(struct checker *c, struct mp annotations
 {
     for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);) {
         struct mp other = mp_get_str(other_annotations, it.key);
-        bool mirror = str_is(it.key, MIRROR);
+        bool mirror = str_is(it.key, MIRROR_ANNOTATION);
         if (!mirror && !str_starts(it.key, APPARMOR)) continue;
         if (*verb == 'a' ? other.type != MP_END : mp_same(it.value, other)) continue;
         if (!mirror && *verb != 'a' && other.type == MP_END &&

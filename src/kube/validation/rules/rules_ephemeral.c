@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/object/pod.h"
 #include "proto/record/record.h"
 
 #define NOT_HERE "cannot be set for an Ephemeral Container"
@@ -98,7 +99,7 @@ static void ephemeral_kept(struct checker *c, struct mp old, const struct map *n
 
 void check_ephemeral_update(struct checker *c, struct mp now, struct mp old)
 {
-    static const char mirror[] = "kubernetes.io/config.mirror";
+    static const char mirror[] = MIRROR_ANNOTATION;
     struct mp list = mp_get(now, "ephemeralContainers");
     struct mp *items = mem_alloc((list.count + 1) * sizeof *items);
     struct map by_name = {0};

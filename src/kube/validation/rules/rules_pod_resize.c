@@ -117,7 +117,7 @@ static void resize_check_other_resources(struct checker *c, struct mp spec, stru
 void check_pod_resize(struct checker *c, struct mp spec, struct mp old_pod)
 {
     struct mp old = mp_get(old_pod, "spec"), notes = mp_path(old_pod, "metadata.annotations");
-    if (mp_get(notes, "kubernetes.io/config.mirror").type != MP_END) {
+    if (mp_get(notes, MIRROR_ANNOTATION).type != MP_END) {
         check_forbidden(c, "", "static pods cannot be resized");
         return;
     }
