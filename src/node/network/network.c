@@ -146,7 +146,7 @@ static int network_open_parts(struct network *n, const struct network_options *o
     if (!rc) rc = services_open(&n->services, &n->loop, n->view, &n->self, err);
     if (rc) return rc;
     const bool routes_pods = !(n->self.providers & PROVIDERS_EXTERNAL_PODS);
-    if (routes_pods) n->routes = routes_open(&n->loop, n->view, &n->self);
+    if (routes_pods) n->routes = routes_open(&n->loop, n->view, &n->self, n->reporter);
     if (n->self.providers & PROVIDERS_EXTERNAL_POLICIES) {
         policies_remove(n->self.device);
     } else {

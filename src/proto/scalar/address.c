@@ -1,5 +1,7 @@
 #include "proto/scalar/address.h"
 
+#include "base/digest.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 
@@ -111,4 +113,14 @@ struct ip ip_range_at(struct ip_range range, uint32_t n)
         ip.bytes[i] = (uint8_t)carry;
     }
     return ip;
+}
+
+uint32_t ip_range_number(struct ip_range range)
+{
+    const uint8_t *b = range.first.bytes;
+    if (range.first.size == 16) {
+        struct digest d = digest_of(b, range.first.size);
+        return (uint32_t)d.lane[0] | 1;
+    }
+    return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 | b[3];
 }

@@ -49,3 +49,5 @@ bool ip_is_loopback(struct ip ip);
 /* Returns the address at offset n in the range. Offset 0 is the first address. */
 struct ip ip_range_at(struct ip_range range, uint32_t n);
 struct ip ip_range_last(struct ip_range range);
+/* Returns the number of a pod range, from which the names of its devices and its VXLAN address are made. */
+uint32_t ip_range_number(struct ip_range range);

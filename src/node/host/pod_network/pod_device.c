@@ -10,25 +10,14 @@
 
 #include <stdio.h>
 
-/* Returns a 32-bit number that distinguishes the pod ranges on one machine. */
-static uint32_t range_number(struct ip_range range)
-{
-    const uint8_t *b = range.first.bytes;
-    if (range.first.size == 16) {
-        struct digest d = digest_of(b, range.first.size);
-        return (uint32_t)d.lane[0] | 1;
-    }
-    return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 | b[3];
-}
-
 void pod_device_name(struct ip_range range, char out[POD_DEVICE_NAME])
 {
-    snprintf(out, POD_DEVICE_NAME, "ls%08x", range_number(range));
+    snprintf(out, POD_DEVICE_NAME, "ls%08x", ip_range_number(range));
 }
 
 uint32_t pod_route_metric(struct ip_range range)
 {
-    return range_number(range);
+    return ip_range_number(range);
 }
 
 struct ip pod_device_address(struct ip_range range, unsigned providers)

@@ -10,6 +10,7 @@
 #include "node/network/packet_check/firewall.h"
 #include "node/network/packet_check/packet.h"
 #include "node/network/packet_check/pod_ranges.h"
+#include "node/network/routes/routes.h"
 #include "node/network/routes/tunnel.h"
 #include "node/network/view/own_file.h"
 
@@ -41,7 +42,7 @@ enum {
 struct packet_check {
     int device;
     const struct network_self *self;
-    const struct view *view;
+    struct view *view;
     const struct dns_supervisor *dns;
     struct ip_range range;
     /* `own` is the last address of the node's pod CIDR, which no pod gets, and `node` is address 1. Address 0 is not
@@ -193,14 +194,11 @@ static void admit_senders(const struct packet_check *p)
 
 static void choose_senders(struct packet_check *p)
 {
-    struct own_link *links = NULL;
     struct peer_routes peers = {0};
-    size_t count = own_links(&links);
-    peers_find(p->view, p->self, links, count, &peers);
+    routes_find(p->view, p->self, &peers, NULL);
     p->senders[0] = p->own;
     p->sender_count = 1 + pod_ranges_ends(&peers, p->senders + 1);
     peer_routes_free(&peers);
-    mem_free(links);
 }
 
 /* Sends the test packets. The first ones test forwarding and are routed back to the TUN device. One appears to come
@@ -292,7 +290,7 @@ static int device_open(const struct network_self *self, struct ip own, struct er
     return rc;
 }
 
-struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
+struct packet_check *packet_check_open(uv_loop_t *loop, struct view *view,
                                        const struct network_self *self,
                                        const struct dns_supervisor *dns)
 {

@@ -23,7 +23,7 @@ struct packet_check;
 
 /* Starts the periodic test. Call it on the loop's thread; it needs root. Returns NULL if the test cannot run on this
  * node. `dns` must listen on address number 1 of the node's IPv4 pod CIDR, and must not be closed first. */
-struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
+struct packet_check *packet_check_open(uv_loop_t *loop, struct view *view,
                                        const struct network_self *self,
                                        const struct dns_supervisor *dns);
 /* Stops the test. The memory is freed once the loop has closed the handles. */

@@ -8,26 +8,73 @@
 
 /* --- which routes are wanted --- */
 
-static bool is_own(struct ip ip, const struct own_link *links, size_t count)
+struct peer_search {
+    const struct own_network *own;
+    const struct view_service *api; /* The Service whose endpoints are the masters, or NULL. */
+    struct map numbers; /* Maps a node's number to the node, or to the search if several have it. */
+    struct notices *refused;
+};
+
+static bool is_own(struct ip ip, const struct own_network *own)
 {
-    for (size_t i = 0; i < count; i++)
-        if (ip_equal(links[i].ip, ip)) return true;
+    for (size_t i = 0; i < own->link_count; i++)
+        if (ip_equal(own->links[i].ip, ip)) return true;
     return false;
 }
 
-static bool is_near(struct ip ip, const struct own_link *links, size_t count)
+static bool is_near(struct ip ip, const struct own_network *own)
 {
-    for (size_t i = 0; i < count; i++)
-        if (ip_range_contains(links[i].network, ip)) return true;
+    for (size_t i = 0; i < own->link_count; i++)
+        if (ip_range_contains(own->links[i].network, ip)) return true;
     return false;
+}
+
+/* Returns whether the address can be that of one other machine. The kernel refuses or floods packets for the rest. */
+static bool is_remote_host(struct ip ip)
+{
+    static const struct ip_range special[] = {
+        {{4, {0}}, 8},    {{4, {127}}, 8},          {{4, {224}}, 3},
+        {{16, {0}}, 127}, {{16, {0xfe, 0x80}}, 10}, {{16, {0xff}}, 8}};
+    for (size_t i = 0; i < COUNT_OF(special); i++)
+        if (ip_range_contains(special[i], ip)) return false;
+    return true;
 }
 
 /* Returns the peer's end of the tunnel, which must have the same IP family as this node's first address. */
 static struct ip tunnel_end(const struct view_node *n, const struct network_self *self)
 {
     for (unsigned i = 0; i < n->ip_count; i++)
-        if (n->ips[i].size == self->ips[0].size) return n->ips[i];
+        if (n->ips[i].size == self->ips[0].size && is_remote_host(n->ips[i])) return n->ips[i];
     return (struct ip){0};
+}
+
+static bool covers_master(const struct view_service *api, struct ip_range range)
+{
+    if (!api) return false;
+    list_each(it, &api->slices)
+    {
+        const struct view_slice *s = container_of(it, struct view_slice, link);
+        for (unsigned i = 0; i < s->endpoint_count; i++)
+            if (ip_range_contains(range, s->endpoints[i].ip)) return true;
+    }
+    return false;
+}
+
+/* Returns why a route for the range would take traffic that is not for the node's pods, or NULL. The addresses of other
+ * nodes are not considered, because a node could then have any range refused by claiming an address in it. */
+static const char *range_objection(const struct peer_search *s, struct ip_range range)
+{
+    const struct own_network *own = s->own;
+    if (ip_range_contains(range, own->self->ips[0]) || ip_range_contains(range, own->self->ips[1]))
+        return "contains the address of this node";
+    if (covers_master(s->api, range)) return "contains the address of a master";
+    for (unsigned i = 0; i < own->cluster_count; i++)
+        if (own->cluster[i].bits <= range.bits && ip_range_contains(own->cluster[i], range.first))
+            return NULL;
+    for (size_t i = 0; i < own->link_count; i++)
+        if (ip_ranges_overlap(own->links[i].network, range))
+            return "overlaps with a network of this machine";
+    return NULL;
 }
 
 static void add(struct peer_routes *p, const struct peer_route *route)
@@ -36,22 +83,35 @@ static void add(struct peer_routes *p, const struct peer_route *route)
     p->items[p->count++] = *route;
 }
 
-static void node_add(const struct view_node *n, const struct network_self *self,
-                     const struct own_link *links, size_t link_count, struct peer_routes *out)
+static void node_add(const struct peer_search *s, const struct view_node *n,
+                     struct peer_routes *out)
 {
     for (unsigned i = 0; n->range_count && i < n->ip_count; i++)
-        if (is_own(n->ips[i], links, link_count)) return;
+        if (is_own(n->ips[i], s->own)) return;
     for (unsigned r = 0; r < n->range_count; r++) {
         struct peer_route route = {.range = n->ranges[r], .number = pod_route_metric(n->ranges[0])};
+        char range[IP_RANGE_TEXT];
         for (unsigned i = 0; i < n->ip_count && !route.address.size; i++)
-            if (n->ips[i].size == route.range.first.size && is_near(n->ips[i], links, link_count))
+            if (n->ips[i].size == route.range.first.size && is_near(n->ips[i], s->own) &&
+                is_remote_host(n->ips[i]))
                 route.address = n->ips[i];
         /* A kubelet node has no tunnel endpoint, so traffic to its pods is left to the machine's other routes. */
         if (!route.address.size && !n->is_kubelet) {
-            route.address = tunnel_end(n, self);
+            route.address = tunnel_end(n, s->own->self);
             route.tunnel = true;
         }
-        if (route.address.size) add(out, &route);
+        if (!route.address.size) continue;
+        const char *why =
+            route.tunnel && map_get(&s->numbers, &route.number, sizeof route.number) != n
+                ? "gives it the same VXLAN address as another node"
+                : range_objection(s, route.range);
+        if (why)
+            notices_add(s->refused, NOTICE_NODE_FAILURE, NULL,
+                        "the pods of node %s are not routed, because their range %s %s; delete "
+                        "that Node, so that it gets another range",
+                        n->name, ip_range_text(route.range, range), why);
+        else
+            add(out, &route);
     }
 }
 
@@ -61,12 +121,27 @@ static void index_make(struct peer_routes *p)
         map_put(&p->by_range, &p->items[i].range, sizeof p->items[i].range, &p->items[i]);
 }
 
-void peers_find(const struct view *v, const struct network_self *self, const struct own_link *links,
-                size_t link_count, struct peer_routes *out)
+void peers_find(struct view *v, const struct own_network *own, struct peer_routes *out,
+                struct notices *refused)
 {
-    const struct view_node *n;
+    struct peer_search s = {.own = own,
+                            .api = view_find_service(v, STR("default"), STR("kubernetes")),
+                            .refused = refused};
+    struct view_node *n;
+    size_t count = 0;
+    for (size_t i = 0; view_next_node(v, &i);) count++;
+    mem_auto uint32_t *numbers = mem_alloc((count + 1) * sizeof *numbers);
+    uint32_t *number = numbers;
+    for (size_t i = 0; (n = view_next_node(v, &i));) {
+        if (n->gone || !n->range_count || n->is_kubelet) continue;
+        *number = pod_route_metric(n->ranges[0]);
+        map_put(&s.numbers, number, sizeof *number,
+                map_get(&s.numbers, number, sizeof *number) ? (void *)&s : n);
+        number++;
+    }
     for (size_t i = 0; (n = view_next_node(v, &i));)
-        if (n->name != self->node && !n->gone) node_add(n, self, links, link_count, out);
+        if (n->name != own->self->node && !n->gone) node_add(&s, n, out);
+    map_free(&s.numbers);
     index_make(out);
 }
 

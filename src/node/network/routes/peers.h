@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "node/network/report/notices.h"
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
 
@@ -29,10 +30,20 @@ struct peer_routes {
     struct map by_range; /* Maps a struct ip_range to its entry in `items`. */
 };
 
+/* What this machine knows about its own network. */
+struct own_network {
+    const struct network_self *self;
+    const struct own_link *links;
+    size_t link_count;
+    const struct ip_range *cluster; /* The cluster's pod CIDRs. */
+    unsigned cluster_count;
+};
+
 /* Computes the routes to the nodes in the view. Nodes on this machine need no route, and nodes without a reachable
- * address get none. */
-void peers_find(const struct view *v, const struct network_self *self, const struct own_link *links,
-                size_t link_count, struct peer_routes *out);
+ * address get none. Neither does a range that would take traffic from other machines, whoever has chosen it. Such
+ * ranges are added to `refused`, which may be NULL. */
+void peers_find(struct view *v, const struct own_network *own, struct peer_routes *out,
+                struct notices *refused);
 void peer_routes_free(struct peer_routes *p);
 bool peers_need_tunnel(const struct peer_routes *p);
 

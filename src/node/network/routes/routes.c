@@ -4,8 +4,10 @@
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/pod_network/pod_device.h"
+#include "node/network/report/reporter.h"
 #include "node/network/routes/peers.h"
 #include "node/network/routes/tunnel.h"
+#include "node/network/view/own_file.h"
 
 enum { REPAIR_MS = 10 * 1000 };
 
@@ -15,7 +17,8 @@ struct routes {
     const struct network_self *self;
     uv_timer_t repair;
     uv_work_t work;
-    bool changed, working, closing;
+    struct reporter *reporter;
+    bool changed, working, closing, has_refused;
     /* The worker thread owns `wanted`, `made` and `err` while `working` is set. */
     struct peer_routes wanted, made;
     struct error err;
@@ -53,8 +56,9 @@ static void work_run(uv_work_t *work)
     if (tunnel_prepare(r->self, &r->wanted, &r->err) == 0 &&
         kernel_list(r->self, &listed, &r->err) == 0) {
         routes_change(&r->wanted, &r->made, &listed, r->self, &ip, &bridge);
+        /* An entry that the kernel refuses must not hold up the routes to all other nodes. */
         int rc = batch_run("bridge", &bridge, &r->err);
-        if (rc == 0) (void)batch_run("ip", &ip, &r->err);
+        (void)batch_run("ip", &ip, rc ? NULL : &r->err);
     }
     peer_routes_free(&listed);
 }
@@ -62,6 +66,18 @@ static void work_run(uv_work_t *work)
 /* --- on the loop's thread --- */
 
 static void routes_begin(struct routes *r);
+
+void routes_find(struct view *v, const struct network_self *self, struct peer_routes *out,
+                 struct notices *refused)
+{
+    struct own_link *links = NULL;
+    struct own_file file;
+    size_t count = own_links(&links);
+    own_file_read(self->dir, &file);
+    peers_find(v, &(struct own_network){self, links, count, file.pods, file.pod_count}, out,
+               refused);
+    mem_free(links);
+}
 
 static void work_ended(uv_work_t *work, int status)
 {
@@ -90,16 +106,17 @@ static void routes_free(uv_handle_t *handle)
 
 static void routes_begin(struct routes *r)
 {
-    struct own_link *links = NULL;
+    struct notices refused = {0};
     if (r->working) return;
     if (r->closing) {
         uv_close((uv_handle_t *)&r->repair, routes_free);
         return;
     }
-    size_t count = own_links(&links);
     r->changed = false;
-    peers_find(r->view, r->self, links, count, &r->wanted);
-    mem_free(links);
+    routes_find(r->view, r->self, &r->wanted, &refused);
+    reporter_set(r->reporter, REPORT_ROUTES, &refused);
+    r->has_refused = refused.count;
+    notices_free(&refused);
     r->working = true;
     uv_queue_work(r->repair.loop, &r->work, work_run, work_ended);
 }
@@ -119,12 +136,14 @@ static void on_settled(struct view_listener *l)
 static void on_repair(uv_timer_t *timer)
 {
     struct routes *r = timer->data;
-    if (r->made.count || r->said.code) routes_begin(r);
+    if (r->made.count || r->said.code || r->has_refused) routes_begin(r);
 }
 
-struct routes *routes_open(uv_loop_t *loop, struct view *view, const struct network_self *self)
+struct routes *routes_open(uv_loop_t *loop, struct view *view, const struct network_self *self,
+                           struct reporter *reporter)
 {
     struct routes *r = mem_new(struct routes);
+    r->reporter = reporter;
     r->view = view;
     r->self = self;
     r->listener = (struct view_listener){.node = on_node, .settled = on_settled};

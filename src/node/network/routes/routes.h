@@ -10,13 +10,20 @@
 
 #include <uv.h>
 
+struct notices;
+struct peer_routes;
+struct reporter;
 struct routes;
 
 /* Starts maintaining the routes. Call it before the first view_settle. The result is used only on the loop's thread and
  * needs root, and `self` must outlive it. */
-struct routes *routes_open(uv_loop_t *loop, struct view *view, const struct network_self *self);
+struct routes *routes_open(uv_loop_t *loop, struct view *view, const struct network_self *self,
+                           struct reporter *reporter);
 /* Stops maintaining the routes, which stay in the kernel. The memory is freed once the loop has closed the handles. */
 void routes_close(struct routes *r);
 
 /* Removes a stopped node's routes, its VXLAN device and the device's firewall rules. The call blocks. */
 void routes_remove(const struct network_self *self);
+/* Calls peers_find with the networks that this machine has now. */
+void routes_find(struct view *v, const struct network_self *self, struct peer_routes *out,
+                 struct notices *refused);

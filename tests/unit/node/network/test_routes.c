@@ -10,6 +10,8 @@
 /* This machine: 192.0.2.1/24 and a loopback address. */
 static struct own_link links[2];
 static struct network_self self;
+static const struct ip_range cluster = {{4, {10, 244}}, 16};
+static const struct own_network own = {&self, links, 2, &cluster, 1};
 
 static int open_all(void **state)
 {
@@ -34,11 +36,11 @@ static void put_node(struct view *v, const char *name, const char *address, cons
     view_put_object(v, "nodes", "", name, text);
 }
 
-static void assert_changes(const struct view *v, const char *ip, const char *bridge)
+static void assert_changes(struct view *v, const char *ip, const char *bridge)
 {
     struct peer_routes wanted = {0}, none = {0};
     struct buf buf_auto a = BUF_INIT, b = BUF_INIT;
-    peers_find(v, &self, links, 2, &wanted);
+    peers_find(v, &own, &wanted, NULL);
     routes_change(&wanted, &none, &none, &self, &a, &b);
     assert_string_equal(a.len ? a.data : "", ip);
     assert_string_equal(b.len ? b.data : "", bridge);
@@ -100,6 +102,54 @@ static void nodes_of_this_machine_need_no_route(void **state)
     view_free(v);
 }
 
+static void a_range_that_would_take_other_traffic_is_reported_and_not_routed(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *address, *range, *notice;
+    } cases[] = {
+        {"192.0.2.77", "192.0.2.128/29", "overlaps with a network of this machine"},
+        {"192.0.2.77", "128.0.0.0/1", "contains the address of this node"},
+        {"192.0.2.77", "203.0.113.0/24", "contains the address of a master"},
+        {"224.0.0.1", "10.244.7.0/24", NULL},
+        {"0.0.0.0", "10.244.7.0/24", NULL},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct view *v = view_new(istr_of("n1"));
+        struct peer_routes wanted = {0};
+        struct notices refused = {0};
+        view_put_object(v, "services", "default", "kubernetes",
+                        "{'metadata':{},'spec':{'clusterIP':'10.96.0.1','ports':[{'port':443}]}}");
+        view_put_slice(v, "default", "kubernetes", "kubernetes", "[{'port':6443}]",
+                       "[{'addresses':['203.0.113.9']}]");
+        put_node(v, "n2", "192.0.2.2", "10.88.0.0/24");
+        put_node(v, "odd", cases[i].address, cases[i].range);
+        peers_find(v, &own, &wanted, &refused);
+        assert_int_equal(wanted.count, 1);
+        assert_int_equal(wanted.items[0].range.first.bytes[1], 88);
+        assert_int_equal(refused.count, cases[i].notice != NULL);
+        if (cases[i].notice) assert_non_null(strstr(refused.items[0].text, cases[i].notice));
+        notices_free(&refused);
+        peer_routes_free(&wanted);
+        view_free(v);
+    }
+}
+
+static void a_node_cannot_take_the_tunnel_address_of_another(void **state)
+{
+    (void)state;
+    struct view *v = view_new(istr_of("n1"));
+    struct ip_range six;
+    assert_true(ip_range_parse(STR("fd00::/64"), &six));
+    uint32_t n = pod_route_metric(six);
+    mem_auto char *same =
+        mem_printf("%u.%u.%u.%u/32", n >> 24, n >> 16 & 255, n >> 8 & 255, n & 255);
+    put_node(v, "n2", "198.51.100.2", "fd00::/64");
+    put_node(v, "n3", "198.51.100.3", same);
+    assert_changes(v, "", "");
+    view_free(v);
+}
+
 static void only_other_nodes_may_send_to_the_tunnel(void **state)
 {
     (void)state;
@@ -108,7 +158,7 @@ static void only_other_nodes_may_send_to_the_tunnel(void **state)
     struct buf buf_auto rules = BUF_INIT;
     put_node(v, "n2", "192.0.2.2", "10.244.2.0/24");
     put_node(v, "n3", "198.51.100.3", "10.244.3.0/24");
-    peers_find(v, &self, links, 2, &wanted);
+    peers_find(v, &own, &wanted, NULL);
     tunnel_rules(&self, &wanted, &rules);
     assert_non_null(strstr(rules.data, "elements = { 198.51.100.3 }"));
     assert_non_null(strstr(rules.data, "@th,96,24 15991040 ip saddr != @nodes drop"));
@@ -188,7 +238,7 @@ static void any_change_of_nodes_ends_in_their_routes(void **state)
         view_tell_revision(v, step + 1);
         struct peer_routes wanted = {0}, listed = {0};
         struct buf buf_auto ip = BUF_INIT, bridge = BUF_INIT;
-        peers_find(v, &self, links, 2, &wanted);
+        peers_find(v, &own, &wanted, NULL);
         if (!peers_need_tunnel(&wanted)) { /* the device goes, with all on it */
             memset(k.neighbour, 0, sizeof k.neighbour);
             memset(k.entry, 0, sizeof k.entry);
@@ -230,6 +280,8 @@ int main(void)
         cmocka_unit_test(a_node_behind_a_router_is_reached_through_the_tunnel),
         cmocka_unit_test(a_kubelet_gets_a_plain_route_or_none),
         cmocka_unit_test(nodes_of_this_machine_need_no_route),
+        cmocka_unit_test(a_range_that_would_take_other_traffic_is_reported_and_not_routed),
+        cmocka_unit_test(a_node_cannot_take_the_tunnel_address_of_another),
         cmocka_unit_test(only_other_nodes_may_send_to_the_tunnel),
         cmocka_unit_test(any_change_of_nodes_ends_in_their_routes),
     };
