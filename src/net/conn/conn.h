@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/buf.h"
-#include "net/tls/tls.h"
+#include "net/tls/node_client.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -41,6 +41,8 @@ struct conn_target {
     /* The server as "host:port". If the host resolves to several addresses, they are tried in order. */
     const char *address;
     struct tls_config *tls; /* The TLS configuration, or NULL for plain TCP. */
+    /* The node whose server is meant, or NULL for any other server. It must outlive the handshake. */
+    const struct node_client *node;
     /* If true, the server's certificate must match the host name, as in HTTPS. */
     bool check_name;
     /* If true, the TLS handshake offers HTTP/2 as well as HTTP/1.1. conn_speaks_http2 returns the outcome. */
@@ -93,6 +95,8 @@ unsigned conn_peer_ip(const struct conn *c, char out[46]);
 /* Writes the SHA-256 of the peer's certificate in hexadecimal, or "" if it has none. Unlike conn_peer, it also covers a
  * certificate that was not verified. The TLS handshake has proved that the peer holds the certificate's key. */
 void conn_peer_fingerprint(const struct conn *c, char out[65]);
+/* Returns why the server of an open connection with this conn_target.node must get no request, or NULL. */
+const char *conn_node_objection(const struct conn *c, const struct node_client *node);
 /* Returns whether the TCP connection has yet to be established. */
 bool conn_is_connecting(const struct conn *c);
 

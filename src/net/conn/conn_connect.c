@@ -171,6 +171,7 @@ struct conn *conn_connect(struct uv_loop_s *loop, const struct conn_target *targ
     conn_set_owner(c, events, owner);
     c->address = mem_strdup(target->address);
     c->check_name = target->check_name;
+    if (target->node) node_client_attach(c->ssl, target->tls, target->node);
     if (c->ssl && target->http2) tls_ask_for_http2(c->ssl);
     uv_update_time(loop);
     unsigned handshake_ms = target->handshake_ms ? target->handshake_ms : CONN_HANDSHAKE_MS;

@@ -38,6 +38,7 @@ struct conn *conn_connect_in_process(struct uv_loop_s *loop, const struct conn_t
     c->address = mem_strdup(target->address);
     other->address = mem_strdup(target->address);
     c->check_name = target->check_name;
+    if (target->node) node_client_attach(c->ssl, target->tls, target->node);
     if (target->http2) tls_ask_for_http2(c->ssl);
     *other_end = other;
     char host[256], port[8];

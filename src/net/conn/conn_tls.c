@@ -82,6 +82,11 @@ bool conn_speaks_http2(const struct conn *c)
     return c->ssl && tls_speaks_http2(c->ssl);
 }
 
+const char *conn_node_objection(const struct conn *c, const struct node_client *node)
+{
+    return node_client_objection(c->ssl, node);
+}
+
 void conn_peer_fingerprint(const struct conn *c, char out[65])
 {
     tls_fingerprint(c->ssl ? SSL_get0_peer_certificate(c->ssl) : NULL, out);

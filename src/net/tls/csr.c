@@ -21,11 +21,6 @@ struct csr {
     struct csr_info info;
 };
 
-struct csr_ca {
-    X509 *cert;
-    EVP_PKEY *key;
-};
-
 void csr_free(struct csr *c)
 {
     if (!c) return;
@@ -208,6 +203,16 @@ static bool add_uses(X509 *cert, X509 *ca, const struct csr_grant *grant)
     return pki_add_extensions(cert, ca, extensions, COUNT_OF(extensions));
 }
 
+bool csr_ca_complete(const struct csr_ca *ca, X509 *cert, const X509_NAME *subject,
+                     GENERAL_NAMES *names, const struct csr_grant *grant)
+{
+    return X509_set_subject_name(cert, subject) == 1 &&
+           X509_set_issuer_name(cert, X509_get_subject_name(ca->cert)) == 1 &&
+           add_uses(cert, ca->cert, grant) &&
+           (!names || X509_add1_ext_i2d(cert, NID_subject_alt_name, names, 0, 0) == 1) &&
+           X509_sign(cert, ca->key, EVP_sha256());
+}
+
 static bool put_pem(X509 *cert, struct buf *out)
 {
     BIO *memory = BIO_new(BIO_s_mem());
@@ -225,14 +230,12 @@ int csr_sign(const struct csr_ca *ca, const struct csr *c, const struct csr_gran
              struct buf *pem, struct error *err)
 {
     X509 *cert = pki_cert_new(X509_REQ_get0_pubkey(c->request), 0);
+    if (grant->epoch) pki_set_epoch(cert, grant->epoch);
     X509_gmtime_adj(X509_getm_notAfter(cert), (long)grant->valid_s);
     if (ASN1_TIME_compare(X509_get0_notAfter(cert), X509_get0_notAfter(ca->cert)) > 0)
         X509_set1_notAfter(cert, X509_get0_notAfter(ca->cert));
-    bool good = X509_set_subject_name(cert, X509_REQ_get_subject_name(c->request)) == 1 &&
-                X509_set_issuer_name(cert, X509_get_subject_name(ca->cert)) == 1 &&
-                add_uses(cert, ca->cert, grant);
-    if (good && c->names) good = X509_add1_ext_i2d(cert, NID_subject_alt_name, c->names, 0, 0) == 1;
-    good = good && X509_sign(cert, ca->key, EVP_sha256()) && put_pem(cert, pem);
+    bool good = csr_ca_complete(ca, cert, X509_REQ_get_subject_name(c->request), c->names, grant) &&
+                put_pem(cert, pem);
     X509_free(cert);
     return good ? 0 : tls_error(err, E_INVALID, "cannot create the certificate");
 }

@@ -43,6 +43,8 @@ struct csr_grant {
     bool enciphers;
     /* The lifetime in seconds from now. It is cut off at the expiry of the CA. */
     int64_t valid_s;
+    /* The epoch of a node's credentials (actors/objects/world/node_revocation.h), or 0. */
+    uint64_t epoch;
 };
 /* Issues a certificate with the subject and alternative names of the CSR, and appends it in PEM format. */
 int csr_sign(const struct csr_ca *ca, const struct csr *c, const struct csr_grant *grant,

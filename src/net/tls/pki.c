@@ -84,6 +84,32 @@ static void pki_set_serial(X509 *cert)
     BN_free(number);
 }
 
+/* Such a serial number has the longest form that RFC 5280 allows: a marker, the epoch, and 8 random bytes. */
+#define EPOCH_MARKER "node"
+enum { EPOCH_AT = sizeof EPOCH_MARKER - 1, EPOCH_SERIAL_BYTES = 20 };
+
+void pki_set_epoch(X509 *cert, uint64_t epoch)
+{
+    unsigned char serial[EPOCH_SERIAL_BYTES];
+    int filled = RAND_bytes(serial, sizeof serial);
+    assert(filled == 1);
+    memcpy(serial, EPOCH_MARKER, EPOCH_AT);
+    for (unsigned i = 0; i < 8; i++) serial[EPOCH_AT + i] = (unsigned char)(epoch >> (56 - 8 * i));
+    ASN1_STRING_set(X509_get_serialNumber(cert), serial, sizeof serial);
+}
+
+uint64_t pki_epoch(const X509 *cert)
+{
+    const ASN1_INTEGER *number = X509_get0_serialNumber(cert);
+    const unsigned char *serial = ASN1_STRING_get0_data(number);
+    uint64_t epoch = 0;
+    if (ASN1_STRING_length(number) != EPOCH_SERIAL_BYTES ||
+        memcmp(serial, EPOCH_MARKER, EPOCH_AT) != 0)
+        return 0;
+    for (unsigned i = 0; i < 8; i++) epoch = epoch << 8 | serial[EPOCH_AT + i];
+    return epoch;
+}
+
 static bool pki_add_name(X509_NAME *name, int nid, const char *text)
 {
     /* With the explicit type V_ASN1_UTF8STRING, OpenSSL does not enforce the X.520 limit of 64 characters.

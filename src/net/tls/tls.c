@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "net/tls/pem.h"
+#include "net/tls/pki_internal.h"
 
 #include <assert.h>
 #include <openssl/err.h>
@@ -29,6 +30,7 @@ struct tls_config {
     _Atomic(SSL_CTX *) ctx;
     enum tls_verify verify;
     struct tls_file files[TLS_FILES];
+    struct csr_ca ca; /* See node_client_set_ca. */
     /* The contexts that refreshes have replaced. They are freed only with the configuration, because another thread may
      * be starting a session with one of them. Certificates are renewed rarely, so few accumulate. */
     struct former_context {
@@ -121,6 +123,7 @@ SSL_CTX *tls_context(void)
      * this configuration, so that it is not valid at another listener of the process. */
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(ctx, 1);
+    SSL_CTX_set_session_ticket_cb(ctx, tls_on_new_ticket, NULL, NULL);
     unsigned char id[SSL_MAX_SSL_SESSION_ID_LENGTH];
     int filled = RAND_bytes(id, sizeof id);
     assert(filled == 1);
@@ -228,6 +231,7 @@ static int tls_context_load(SSL_CTX **out, const char *cert_file, const char *ke
         SSL_CTX_set_cert_verify_callback(ctx, tls_verify_without_refusal, NULL);
     }
     int result = tls_load_files(ctx, cert_file, key_file, ca_file, err);
+    if (result == 0 && verify == TLS_PEER_OPTIONAL) node_client_announce(ctx);
     if (result == 0)
         *out = ctx;
     else
@@ -289,6 +293,7 @@ void tls_config_free(struct tls_config *c)
     SSL_CTX_free(atomic_load(&c->ctx));
     for (unsigned i = 0; i < c->former_count; i++) SSL_CTX_free(c->former[i].ctx);
     mem_free(c->former);
+    node_client_set_ca(c, NULL);
     for (unsigned i = 0; i < TLS_FILES; i++) mem_free(c->files[i].path);
     mem_free(c);
 }
@@ -296,6 +301,11 @@ void tls_config_free(struct tls_config *c)
 struct tls_expiry tls_config_expiry(const struct tls_config *c)
 {
     return tls_context_expiry(atomic_load(&((struct tls_config *)c)->ctx));
+}
+
+struct csr_ca *tls_config_ca(struct tls_config *c)
+{
+    return &c->ca;
 }
 
 bool tls_checks_server(const struct tls_config *c)

@@ -20,7 +20,7 @@ enum tls_verify {
     /* A client with an invalid certificate is treated as having none. The API server uses this mode, because it also
      * accepts tokens. */
     TLS_PEER_REQUESTED,
-    /* Any server is accepted, such as a node with a self-signed certificate. This mode is only for outgoing
+    /* Any server is accepted, such as a pod with a self-signed certificate. This mode is only for outgoing
      * connections. */
     TLS_PEER_NONE,
 };
@@ -65,14 +65,15 @@ struct tls_peer {
     /* The organizations in the subject, which Kubernetes treats as groups. */
     char **organizations;
     unsigned organization_count;
-    /* The Unix time at which the certificate expires, or 0 if it is unknown. */
+    /* The Unix time at which the certificate or one of its CAs expires, or 0 if it is unknown. */
     int64_t expires_s;
+    uint64_t epoch;       /* The csr_grant.epoch with which the certificate was issued, or 0. */
     char fingerprint[65]; /* The SHA-256 of the certificate in hexadecimal. */
     /* With TLS_PEER_REQUESTED, the reason why the client's certificate was ignored. It is NULL in all other cases. */
     const char *rejection;
 };
 /* Returns whether the peer's certificate names a user and has not expired at `now_s`. The time matters because a
- * connection can outlive its certificate. */
+ * connection can outlive its certificate. A master that calls a node is no user (node_client.h). */
 bool tls_peer_is_user(const struct tls_peer *peer, int64_t now_s);
 bool tls_peer_is_in(const struct tls_peer *peer, const char *group, int64_t now_s);
 #define TLS_REJECTION_EXPIRED "has expired: get a new one"

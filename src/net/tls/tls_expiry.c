@@ -2,6 +2,7 @@
 #include "net/tls/tls_internal.h"
 
 #include <openssl/x509v3.h>
+#include <string.h>
 #include <time.h>
 
 enum { CHAIN_MAX = 8 };
@@ -10,6 +11,29 @@ int64_t tls_expires(const X509 *cert)
 {
     struct tm end;
     return ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1 ? timegm(&end) : 0;
+}
+
+int64_t tls_peer_expires(SSL *ssl)
+{
+    const STACK_OF(X509) *chain = SSL_get0_verified_chain(ssl);
+    int64_t earliest = tls_expires(SSL_get0_peer_certificate(ssl));
+    void *stored = NULL;
+    size_t n = 0;
+    SSL_SESSION_get0_ticket_appdata(SSL_get_session(ssl), &stored, &n);
+    if (n == sizeof earliest) memcpy(&earliest, stored, n);
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        int64_t expires = tls_expires(sk_X509_value(chain, i));
+        if (expires < earliest) earliest = expires;
+    }
+    return earliest;
+}
+
+int tls_on_new_ticket(SSL *ssl, void *arg)
+{
+    (void)arg;
+    if (!SSL_get0_peer_certificate(ssl)) return 1;
+    int64_t expires = tls_peer_expires(ssl);
+    return SSL_SESSION_set1_ticket_appdata(SSL_get_session(ssl), &expires, sizeof expires);
 }
 
 /* Returns the better issuer of the certificate `of`, out of the current choice `a` and the candidate `b`. A CA can have

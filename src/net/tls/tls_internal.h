@@ -1,7 +1,7 @@
 /* Creates TLS sessions for connections, and converts OpenSSL errors. This header is internal to src/net. */
 #pragma once
 
-#include "net/tls/tls.h"
+#include "net/tls/node_client.h"
 
 #include <openssl/ssl.h>
 
@@ -22,6 +22,10 @@ bool tls_session_is_current(const SSL *ssl, struct tls_config *c, int64_t now_s)
 int tls_verify_by_signer(int good, X509_STORE_CTX *chain);
 /* Returns the Unix time at which the certificate expires, or 0 if it is unknown. */
 int64_t tls_expires(const X509 *cert);
+/* Returns the earliest time at which a certificate in the peer's chain expires. The peer must have a certificate. */
+int64_t tls_peer_expires(SSL *ssl);
+/* The callback that stores that time in a session ticket, because a resumed session has no chain. */
+int tls_on_new_ticket(SSL *ssl, void *arg);
 /* Writes the SHA-256 of the certificate in hexadecimal, or "" if `cert` is NULL. */
 void tls_fingerprint(const X509 *cert, char out[65]);
 struct tls_expiry tls_context_expiry(SSL_CTX *ctx);
@@ -48,3 +52,12 @@ int tls_error(struct error *err, int code, const char *what);
 /* Sets `err` after OpenSSL has failed to read a file. The message says whether the file is missing, is unreadable, or
  * does not contain `wanted`, such as "certificate" or "private key". */
 int tls_file_error(struct error *err, const char *path, const char *wanted);
+
+/* Returns where the configuration keeps the CA from node_client_set_ca. */
+struct csr_ca *tls_config_ca(struct tls_config *c);
+/* Makes a client session choose its certificate as node_client.h describes. `c` must outlive the handshake. */
+void node_client_attach(SSL *ssl, struct tls_config *config, const struct node_client *c);
+const char *node_client_objection(const SSL *ssl,
+                                  const struct node_client *c); /* See conn_node_objection. */
+/* Makes a server with a CA tell its clients that it knows the identity of node_client.h. */
+void node_client_announce(SSL_CTX *ctx);

@@ -4,6 +4,7 @@
 #include "net/tls/tls_internal.h"
 
 #include "base/mem.h"
+#include "net/tls/pki_internal.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -79,7 +80,9 @@ void tls_peer_clear(struct tls_peer *peer)
 
 bool tls_peer_is_user(const struct tls_peer *peer, int64_t now_s)
 {
-    return peer && peer->common_name[0] && (!peer->expires_s || peer->expires_s >= now_s);
+    return peer && peer->common_name[0] &&
+           !str_starts(str_of(peer->common_name), NODE_CLIENT_PREFIX) &&
+           (!peer->expires_s || peer->expires_s >= now_s);
 }
 
 bool tls_peer_is_in(const struct tls_peer *peer, const char *group, int64_t now_s)
@@ -111,6 +114,7 @@ int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err)
     BIO *in = BIO_new_mem_buf(pem.n ? pem.p : "", (int)pem.n);
     X509 *cert = PEM_read_bio_X509(in, NULL, NULL, (void *)"");
     *out = (struct tls_peer){.expires_s = cert ? tls_expires(cert) : 0};
+    if (cert) out->epoch = pki_epoch(cert);
     if (cert) tls_fingerprint(cert, out->fingerprint);
     int result = cert ? tls_read_names(X509_get_subject_name(cert), out, err)
                       : error_set(err, E_INVALID, "there is no certificate in PEM");
@@ -149,7 +153,8 @@ int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err)
                      ? tls_read_names(X509_get_subject_name(cert), peer, err)
                      : error_set(err, E_DENIED, "the certificate %s", tls_rejection(verdict));
     if (result == 0) {
-        peer->expires_s = tls_expires(cert);
+        peer->expires_s = tls_peer_expires(ssl);
+        peer->epoch = pki_epoch(cert);
         tls_fingerprint(cert, peer->fingerprint);
         *out = peer;
         return 0;

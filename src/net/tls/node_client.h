@@ -1,0 +1,37 @@
+/* The identity with which a master calls the server of a node's agent or kubelet.
+ *
+ * A node chooses the address of its server, and users choose the paths that are requested there, so the identity must
+ * be worthless anywhere else. The master therefore issues itself a certificate for each connection, with a user name
+ * that is derived from the node's name. That node's agent accepts it, a kubelet learns from the API's authorizer that
+ * it may use that node, and no other server of Logship takes it for a user.
+ *
+ * Older versions know the masters only by the group system:masters. That group is added only for a server whose
+ * certificate has the node's name, and only such a server sees the master's own certificate if the master has no CA
+ * key. The name proves nothing, because nodes sign their own certificates. But an honest server never claims another's
+ * name, and a dishonest one gains nothing from a connection to itself. Any thread may call these functions. */
+#pragma once
+
+#include "net/tls/tls.h"
+
+#define NODE_CLIENT_PREFIX "logship-node-client-"
+#define NODE_CLIENT_GROUP  "system:logship-node-clients"
+
+#define NODE_CLIENT_OTHER_SERVER "the server there does not have the node's certificate"
+
+enum { NODE_CLIENT_NAME = sizeof NODE_CLIENT_PREFIX + 32 };
+/* Writes the user name for calls to this node. It holds a hash, because a node's name can exceed a common name. */
+void node_client_name(struct str node, char out[NODE_CLIENT_NAME]);
+/* Returns whether the peer is a master that calls this node. */
+bool node_client_calls(const struct tls_peer *peer, const char *node, int64_t now_s);
+
+/* The node whose server a connection is meant for. */
+struct node_client {
+    char node[254], host[254]; /* The node's name, and the host name that it reports. */
+    bool is_kubelet;
+    bool
+        has_older_master; /* A kubelet's access review may reach a master that does not know this identity. */
+};
+
+struct csr_ca;
+/* Sets the CA that signs the certificates for connections with this configuration, and keeps a reference to it. */
+void node_client_set_ca(struct tls_config *c, const struct csr_ca *ca);
