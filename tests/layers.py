@@ -73,6 +73,7 @@ FOLDERS = {
         "multicluster",
         "network",
         "admission/webhook",
+        "admission/nodes",
     ],
 
     "net": [

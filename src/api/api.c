@@ -74,6 +74,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     struct api *a = mem_new(struct api);
     a->options = *options;
     list_init(&a->past_instances);
+    list_init(&a->revocable);
     a->metrics = options->metrics ? options->metrics : request_metrics_new();
     a->serve = dispatch_serve;
     a->refused = access_note_refusal;

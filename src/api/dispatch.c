@@ -11,6 +11,7 @@
 #include "api/auth/endpoints/handlers.h"
 #include "api/auth/history_access.h"
 #include "api/auth/impersonate.h"
+#include "api/auth/nodes/revocations.h"
 #include "api/auth/secret_reads.h"
 #include "api/auth/user_info.h"
 #include "api/connect/handlers.h"
@@ -180,6 +181,7 @@ static void dispatch_resource(struct request *r)
     if (r->coverage) request_warn_of_state(r);
     deprecated_warn(r);
     if (!reads && !route->connect.n) caller_record(r, str_of(verb_name(verb)));
+    if (!reads) r->sender = authorize_sender(r);
     if (read_only && !reads && route->kind->verbs != VERB_CREATE)
         reply_error(r, 403, "Forbidden", "%s", read_only);
     else if (handle && route->kind == kind_secret)
@@ -366,6 +368,13 @@ static void dispatch_as_user(struct request *r)
         past_enter(r);
 }
 
+/* Watches, followed logs, and connections to pods and nodes last until the client disconnects. */
+static bool dispatch_is_endless(struct request *r)
+{
+    if (r->route.connect.n || (r->plain && r->plain->streams)) return true;
+    return str_is(http_method(r->x), "GET") && (request_watches(r) || request_flag(r, "follow"));
+}
+
 /* Continues after authentication. `account` is the user whose signed token the client presented, or NULL. */
 static void dispatch_authenticated(struct request *r, const struct account_user *account)
 {
@@ -385,7 +394,7 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
     if (!r->user)
         dispatch_refuse_stranger(r);
     else
-        dispatch_as_user(r);
+        revocations_admit(r, account, dispatch_is_endless(r), dispatch_as_user);
 }
 
 /* Returns whether the request is served at once, without authenticating a token. */
@@ -452,13 +461,6 @@ static const char *dispatch_choose_credential(struct http_exchange *x, int64_t n
     if (!auth_takes_certificate(http_peer(x), authorization, now_s)) return websocket_token_move(x);
     if (authorization.p) http_replace_header(x, "Authorization", (struct str){0});
     return NULL;
-}
-
-/* Watches, followed logs, and connections to pods and nodes last until the client disconnects. */
-static bool dispatch_is_endless(struct request *r)
-{
-    if (r->route.connect.n || (r->plain && r->plain->streams)) return true;
-    return str_is(http_method(r->x), "GET") && (request_watches(r) || request_flag(r, "follow"));
 }
 
 void dispatch_request(void *ctx, struct http_exchange *x)

@@ -1,5 +1,6 @@
 #include "api/plain_paths.h"
 
+#include "actors/objects/world/node_revocation.h"
 #include "api/aggregation/aggregation.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/auth/oidc/oidc.h"
@@ -84,6 +85,11 @@ const struct plain_path plain_paths[] = {
      .takes_body = true,
      .needs_cluster = true},
     {.path = "/logship/join-tokens", .by_master = MASTER_JOIN_TOKENS, .needs_cluster = true},
+    {.path = REVOCATION_PATH,
+     .serve = serve_revoke_node,
+     .checks_permissions = true,
+     .shows_objects = true,
+     .needs_cluster = true},
     {.path = "/logship/relay", .by_master = MASTER_RELAY, .open = true, .needs_cluster = true},
     {.path = "/logship/past/timeline",
      .by_master = MASTER_TIMELINE,

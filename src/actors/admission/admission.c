@@ -41,6 +41,8 @@ struct admission {
     struct quotas quotas;
     struct service_allocations service_allocations;
     struct node_ranges node_ranges;
+    const char *const *api_addresses;
+    unsigned api_count;
     struct rule_index rules;
     struct role_journal roles;
 };
@@ -150,16 +152,6 @@ static bool namespace_accepts(struct world *w, const struct actor *a, struct dec
     return ns && !ns->deleted_s;
 }
 
-/* Every update adds the defaults that the stored pod lacks. That alone must not count as a resize, because the state of
- * the pod's node could then cause the update to be rejected. */
-static bool update_resizes_pod(struct mp body, struct mp old)
-{
-    buf_auto struct buf complete = BUF_INIT;
-    if (!resize_changes_pod(mp_get(body, "spec"), mp_get(old, "spec"))) return false;
-    defaults_apply(kind_pod, old, &complete);
-    return resize_changes_pod(mp_get(body, "spec"), mp_get(mp_read_buf(&complete), "spec"));
-}
-
 /* Returns the admitted body, or NULL if a plugin rejects it. Takes over the reference to `body`. If `c` is NULL, only
  * the mutating plugins run. */
 static struct doc *run_plugins(struct world *w, const struct actor *a, const struct command *c,
@@ -176,6 +168,8 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
                                   .security_waits = all->security_waits,
                                   .service_allocations = &all->service_allocations,
                                   .node_ranges = &all->node_ranges,
+                                  .api_addresses = all->api_addresses,
+                                  .api_count = all->api_count,
                                   .actor = a,
                                   .command = c,
                                   .body = doc_root(whole),
@@ -355,6 +349,11 @@ const struct role_journal *admission_roles(const struct admission *a)
     return &a->roles;
 }
 
+const struct node_ranges *admission_node_ranges(const struct admission *a)
+{
+    return &a->node_ranges;
+}
+
 struct quotas *admission_quotas(struct admission *a)
 {
     return &a->quotas;
@@ -455,6 +454,8 @@ struct admission *admission_new(const struct admission_options *options)
     a->supported_level = LEVEL_NEWEST;
     a->issuer = options->issuer;
     a->disabled_plugins = options->disabled_plugins;
+    a->api_addresses = options->api_addresses;
+    a->api_count = options->api_count;
     read_cluster_info(a);
     quotas_init(&a->quotas, w);
     a->quotas.need_status = options->disabled_plugins & ADMIT_QUOTA_AT_ONCE;

@@ -16,6 +16,7 @@
 
 struct admission;
 struct ip_range;
+struct node_ranges;
 struct role_journal;
 struct rule_filter;
 struct rule_index;
@@ -31,6 +32,9 @@ struct admission_options {
     /* The cluster's pod ranges (see addresses/node_ranges.h). */
     const struct ip_range *pod_ranges;
     unsigned pod_range_count;
+    /* The addresses of the masters, as in system_options. They must outlive admission. */
+    const char *const *api_addresses;
+    unsigned api_count;
     /* The Service address ranges. There must be at least one, and at most one per IP family. */
     const struct ip_range *service_ranges;
     unsigned service_range_count;
@@ -83,6 +87,7 @@ void admission_release(struct command *c);
 
 struct rule_index *admission_rules(struct admission *a);
 const struct role_journal *admission_roles(const struct admission *a);
+const struct node_ranges *admission_node_ranges(const struct admission *a);
 
 struct quotas;
 /* Returns the quota accounting, for the controller that writes the status of ResourceQuotas. */

@@ -41,13 +41,13 @@ static bool needs_signature(const struct certificate_issuer *issuer, const struc
 }
 
 /* Signs the request, and returns its status with either the certificate or a Failed condition that gives the reason. */
-static struct doc *signed_status(const struct certificate_issuer *issuer, const struct object *o,
-                                 int64_t now_s)
+static struct doc *signed_status(const struct certificate_issuer *issuer, struct world *w,
+                                 const struct object *o, int64_t now_s)
 {
     buf_auto struct buf pem = BUF_INIT, text = BUF_INIT, value = BUF_INIT;
     struct error err = {0};
     work_add(WORK_PER_MS); /* The library that signs counts no work. */
-    if (issuer->issue(issuer, doc_path(o->body, "spec"), &pem, &err))
+    if (issuer->issue(issuer, w, o, &pem, &err))
         return status_with_condition(status_doc(o->status), "Failed", STR("True"),
                                      STR("SignerValidationFailure"), str_of(err.text), now_s,
                                      "lastUpdateTime");
@@ -67,7 +67,7 @@ static void signing_reconcile(struct reconciler *r, struct work_item *item)
     uint64_t left_ms = age_s ? controller_age_left_ms(r->system, o, since_s, age_s) : 0;
     if (!(r->left & SIGNING) && needs_signature(issuer, o)) {
         struct command *c = command_on_version(COMMAND_STATUS, o, r->queue.user, item->cause);
-        c->status = signed_status(issuer, o, controller_wall_s(r->system));
+        c->status = signed_status(issuer, r->world, o, controller_wall_s(r->system));
         work_item_send(item, c);
     } else if (age_s && !left_ms) {
         work_item_send(item, command_on_version(COMMAND_DELETE, o, r->queue.user, item->cause));

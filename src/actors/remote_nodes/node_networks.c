@@ -1,7 +1,6 @@
 #include "actors/remote_nodes/node_networks.h"
 
 #include "proto/node/kubelet.h"
-#include "proto/object/condition.h"
 
 static struct map *network_group_of(struct node_networks *n, const struct object *node)
 {
@@ -11,11 +10,7 @@ static struct map *network_group_of(struct node_networks *n, const struct object
     const bool is_accepted =
         mp_is(mp_get(doc_path(node->body, "metadata.annotations"), PROVIDERS_ANNOTATION), "true");
     if (!is_agent) return is_accepted ? NULL : &n->groups[NODE_NETWORK_KUBELET];
-    /* An older agent with its own network has no such condition, but it does not ask for a pod range either. */
-    if (mp_is(mp_get(status_condition(node->status, PROVIDERS_CONDITION), "reason"),
-              PROVIDERS_OWN_NETWORK) ||
-        !doc_path(node->body, "spec.podCIDRs").count)
-        return is_accepted ? NULL : &n->groups[NODE_NETWORK_OWN];
+    if (node_has_own_network(node)) return is_accepted ? NULL : &n->groups[NODE_NETWORK_OWN];
     return &n->groups[network_providers_of(node, NULL)];
 }
 

@@ -1,4 +1,6 @@
+#include "actors/objects/world/node_revocation.h"
 #include "actors/remote_nodes/remotes_internal.h"
+#include "actors/system/guarded_objects.h"
 #include "base/intern.h"
 #include "proto/node/network_providers.h"
 #include "proto/object/condition.h"
@@ -10,6 +12,7 @@ struct remote *remote_of(struct remotes *r, istr name)
     if (remote) return remote;
     remote = mem_new(struct remote);
     remote->name = name;
+    remote->refusals = rate_limit_full(1, 10);
     map_put(&r->by_name, &remote->name, sizeof remote->name, remote);
     list_push(&r->all, &remote->known);
     list_init(&remote->joining);
@@ -21,6 +24,15 @@ istr remote_user(struct remote *remote)
 {
     if (!remote->user) remote->user = istr_printf("system:node:%s", remote->name);
     return remote->user;
+}
+
+struct command *remote_command(struct remote *remote, enum command_op op, const struct kind *kind,
+                               istr ns, struct str name)
+{
+    struct command *c = command_new(op, kind, ns, name, remote_user(remote));
+    c->sender = SENDER_NODE;
+    c->node_epoch = remote->epoch;
+    return c;
 }
 
 static void remote_add_pod(struct remotes *r, const struct object *pod)
@@ -176,6 +188,16 @@ struct object *remotes_pod(struct remotes *r, const struct ident *id)
     return pod && uid_equal(&pod->id->uid, &id->uid) ? pod : NULL;
 }
 
+static void remotes_secret_changed(struct remotes *r, const struct object *secret)
+{
+    struct str revoked = node_revocation_name(secret);
+    istr name = revoked.n ? istr_find(revoked) : NULL;
+    struct remote *remote = name ? map_get(&r->by_name, &name, sizeof name) : NULL;
+    if (!remote || !remote->edge || !node_revocation_covers(secret, remote->epoch)) return;
+    remotes_disconnect(r, remote, NODE_MESSAGE_REFUSE, NODE_REVOKED_ADVICE);
+    remote->left = true;
+}
+
 static void remotes_changed(struct subscriber *s, const struct change *c)
 {
     struct remotes *r = container_of(s, struct remotes, subscriber);
@@ -183,6 +205,7 @@ static void remotes_changed(struct subscriber *s, const struct change *c)
     if (kind == kind_pod) remotes_pod_changed(r, c);
     remotes_forget_body(r, c);
     if (kind == kind_node) remotes_node_changed(r, c);
+    if (kind == kind_secret) remotes_secret_changed(r, c->after);
     if (r->connected && (kind == kind_secret || kind == kind_configmap))
         interests_note_change(r, c->after ? c->after : c->before);
 }
@@ -246,6 +269,8 @@ static void remotes_lead(struct subscriber *s, bool leads)
 void remotes_set_network(struct remotes *r, unsigned providers)
 {
     r->network = providers;
+    system_set_network_plugin(r->options.system,
+                              providers & (PROVIDERS_EXTERNAL_PODS | PROVIDERS_UNKNOWN));
     if (providers == r->told_network ||
         !system_has_feature(r->options.system, FEATURE_NETWORK_PROVIDERS))
         return;

@@ -16,11 +16,6 @@
 #include "proto/node/node_message.h"
 #include "proto/node/usage.h"
 
-/* An operator sets this annotation on a Node to let it trust masters that are behind the revision that the node has
- * already seen. It applies only if the node has seen no revision above the annotation's value
- * (node/link/masters_seen.h). */
-#define NODE_FORGET_REVISION "node.logship/forget-revision"
-
 struct remotes;
 
 struct remotes_options {
@@ -109,6 +104,7 @@ struct remote_report {
     struct uid uid;
     uint64_t revision;
     struct doc *body, *status; /* References to the reported documents. Either may be NULL. */
+    uint64_t epoch;            /* The epoch of the node's credential (world/node_revocation.h). */
     bool wants_ranges;         /* In a hello, the node requests pod CIDR ranges. */
     /* In a hello, the reason why no Node can be created from the body, or NULL. The report owns the string. */
     char *flaw;

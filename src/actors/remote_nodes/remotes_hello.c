@@ -1,5 +1,6 @@
 /* Handles the hello message of a connecting agent. The agent is redirected to the leader, rejected, or welcomed and
  * sent its pods. */
+#include "actors/objects/world/node_revocation.h"
 #include "actors/remote_nodes/remotes_internal.h"
 #include "proto/node/node_features.h"
 
@@ -36,7 +37,7 @@ static void hello_decided(struct command *c, const struct result *result)
 static void hello_make_node(struct remotes *r, struct remote *remote, struct remote_report *report)
 {
     struct command *c =
-        command_new(COMMAND_CREATE, kind_node, NULL, istr_str(remote->name), remote_user(remote));
+        remote_command(remote, COMMAND_CREATE, kind_node, NULL, istr_str(remote->name));
     c->body = report->body;
     report->body = NULL;
     c->data = r;
@@ -44,11 +45,10 @@ static void hello_make_node(struct remotes *r, struct remote *remote, struct rem
     system_send(r->options.system, c);
 }
 
-/* Rejects a new node because the Node object that it sent is invalid. */
-static void hello_refuse_flaw(struct remote_edge *e, const struct remote_report *report)
+static void hello_refuse(struct remote_edge *e, const struct remote_report *report, const char *why)
 {
     struct remote_message *m = remotes_queue(e, report->link, NODE_MESSAGE_REFUSE);
-    m->text = mem_strdup(report->flaw);
+    m->text = mem_strdup(why);
     m->closes = true;
 }
 
@@ -135,6 +135,7 @@ static void hello_welcome(struct remotes *r, struct remote *remote, struct remot
     rival_forget(remote); /* If the rival is still connecting, it will be detected again. */
     remote->edge = e;
     remote->link = report->link;
+    remote->epoch = report->epoch;
     remote->agent = report->agent;
     remote->left = false;
     remote->ignores_features = node_features_are_unknown_to(doc_root(report->status));
@@ -153,8 +154,12 @@ void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_repor
         hello_elsewhere(r, e, report);
         return;
     }
+    if (node_is_revoked(r->world, istr_str(report->node), report->epoch)) {
+        hello_refuse(e, report, NODE_REVOKED_ADVICE);
+        return;
+    }
     if (report->flaw && !world_get(r->world, kind_node, NULL, istr_str(report->node))) {
-        hello_refuse_flaw(e, report);
+        hello_refuse(e, report, report->flaw);
         return;
     }
     struct remote *remote = remote_of(r, report->node);

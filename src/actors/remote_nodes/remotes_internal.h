@@ -4,6 +4,7 @@
 
 #include "actors/controllers/common/recorder.h"
 #include "actors/remote_nodes/remotes.h"
+#include "base/rate_limit.h"
 
 /* A rival is an agent that has the same directory ID as the node's owner, and that tried to connect while the owner was
  * connected. */
@@ -29,6 +30,8 @@ struct remote {
     /* The edge to which the node is connected, or NULL if it is not connected. */
     struct remote_edge *edge;
     uint64_t link, heard_ms;
+    uint64_t epoch; /* The epoch of the credential with which the agent has connected. */
+    struct rate_limit refusals; /* Limits how often a rejected report is logged. */
     /* The connected agent, or NULL if there is none or it did not identify itself. */
     struct node_agent *agent;
     bool left;             /* This leader has seen the node's last connection close. */
@@ -72,6 +75,10 @@ struct remotes *remotes_of(struct world *w);
 struct remote *remote_of(struct remotes *r, istr name);
 /* Returns the user who makes the node's writes. */
 istr remote_user(struct remote *remote);
+/* Returns a new command for something that the node has sent. The actor system judges it like an API request of the
+ * node (system/node_commands.h), so every report must become a command in this way. */
+struct command *remote_command(struct remote *remote, enum command_op op, const struct kind *kind,
+                               istr ns, struct str name);
 /* Frees the state of the node if nothing needs it any more. */
 void remote_release(struct remotes *r, struct remote *remote);
 /* Returns a borrowed pointer to the pod with this ident, or NULL if it was removed. */

@@ -66,8 +66,9 @@ void remotes_request_ranges(struct remotes *r, struct remote_edge *e, struct rem
 {
     const struct object *node = world_get(r->world, kind_node, NULL, istr_str(report->node));
     struct command *c =
-        command_new(node ? COMMAND_UPDATE : COMMAND_CREATE, kind_node, NULL, istr_str(report->node),
-                    remote_user(remote_of(r, report->node)));
+        remote_command(remote_of(r, report->node), node ? COMMAND_UPDATE : COMMAND_CREATE,
+                       kind_node, NULL, istr_str(report->node));
+    c->node_epoch = report->epoch; /* The agent has not been welcomed yet. */
     struct range_request *q = mem_new(struct range_request);
     *q = (struct range_request){r, e, report->link};
     if (node) {

@@ -45,6 +45,7 @@ static void remotes_reported(struct command *c, const struct result *result)
     bool later = result->http == 429 || result->http >= 500;
     bool foreign = c->kind == kind_pod && (result->http == 404 || result->http == 409);
     if (!later && !foreign) {
+        if (!rate_limit_take(&remote->refusals, remote->heard_ms)) return;
         struct remote_message *refusal =
             remotes_queue(remote->edge, remote->link, NODE_MESSAGE_HEARTBEAT);
         refusal->text =
@@ -65,13 +66,18 @@ static void remotes_send(struct remotes *r, struct remote *remote, struct comman
     system_send(r->options.system, c);
 }
 
+/* History follows the cause of a change back to a user, so a revision that does not exist yet is not recorded. */
+static uint64_t report_cause(const struct remotes *r, const struct remote_report *report)
+{
+    return report->revision <= r->world->revision ? report->revision : 0;
+}
+
 static void report_pod(struct remotes *r, struct remote *remote, struct remote_report *report)
 {
     enum command_op op =
         report->type == NODE_MESSAGE_POD_STOPPED ? COMMAND_CONFIRM_GONE : COMMAND_STATUS;
-    struct command *c =
-        command_new(op, kind_pod, report->ns, str_of(report->name), remote_user(remote));
-    c->cause = report->revision;
+    struct command *c = remote_command(remote, op, kind_pod, report->ns, str_of(report->name));
+    c->cause = report_cause(r, report);
     c->has_uid = true;
     c->uid = report->uid;
     /* A node reports a stopped pod only once, so the command must be retried if admission rejects it. */
@@ -85,7 +91,7 @@ void remotes_report_node(struct remotes *r, struct remote *remote, struct remote
 {
     if (!report->status) return;
     struct command *c =
-        command_new(COMMAND_STATUS, kind_node, NULL, istr_str(remote->name), remote_user(remote));
+        remote_command(remote, COMMAND_STATUS, kind_node, NULL, istr_str(remote->name));
     c->status = rival_mark_status(remote, report->status);
     report->status = NULL;
     remotes_send(r, remote, c);
@@ -96,8 +102,8 @@ static void report_event(struct remotes *r, struct remote *remote, struct remote
     /* When an Event recurs, the node sends it again with a higher count. */
     struct str name = str_of(report->name);
     bool known = world_get(r->world, kind_event, report->ns, name) != NULL;
-    struct command *c = command_new(known ? COMMAND_UPDATE : COMMAND_CREATE, kind_event, report->ns,
-                                    name, remote_user(remote));
+    struct command *c = remote_command(remote, known ? COMMAND_UPDATE : COMMAND_CREATE, kind_event,
+                                       report->ns, name);
     c->body = report->body;
     report->body = NULL;
     system_send(r->options.system, c);

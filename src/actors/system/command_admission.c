@@ -9,7 +9,7 @@
  * admission starts over. A waiting command exists only in this master's memory, so after a change of leader a client's
  * command is sent to the new leader and admitted again. */
 #include "actors/system/command_request.h"
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 #include "kube/admission/webhook/exemptions.h"
@@ -26,7 +26,7 @@ static unsigned pending_phases(struct system *s, const struct command *c,
     unsigned phases = rule_index_phases(rules, target) & ~c->admitted;
     if (c->review) phases &= ~c->review->phases;
     if (!phases || c->api_version) return phases;
-    if (reserved_secret_of_command(s->world, c)) return 0;
+    if (guard_is_vital(s->world, c)) return 0;
     bool is_status = str_is(target->subresource, "status");
     return exemptions_cover_own_write(c->kind, is_status ? "status" : NULL, c->ns) ? 0 : phases;
 }

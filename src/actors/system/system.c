@@ -3,7 +3,8 @@
 #include "actors/admission/quotas/quota.h"
 #include "actors/objects/world/upgrade_record.h"
 #include "actors/objects/world/world_bases.h"
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
+#include "actors/system/node_commands.h"
 #include "actors/system/system_internal.h"
 #include "base/expensive.h"
 #include "base/mem.h"
@@ -42,6 +43,8 @@ struct system *system_new(const struct system_options *options)
         .rule_filter = options->reviewer ? options->rule_filter : NULL,
         .pod_ranges = options->pod_ranges,
         .pod_range_count = options->pod_range_count,
+        .api_addresses = options->api_addresses,
+        .api_count = options->api_count,
         .service_ranges = s->options.service_ranges,
         .service_range_count = s->options.service_range_count,
     });
@@ -116,6 +119,11 @@ struct role_update system_role_update(struct system *s, uint64_t known)
 void system_set_space(struct system *s, enum system_space space)
 {
     s->space = space;
+}
+
+void system_set_network_plugin(struct system *s, bool has_plugin)
+{
+    s->has_network_plugin = has_plugin;
 }
 
 void system_set_supported_level(struct system *s, uint64_t supported)
@@ -249,6 +257,15 @@ void command_persist(struct system *s, struct command *c, struct decision *d)
     batch_add(s, c, d);
 }
 
+/* These checks run again whenever a command returns from a review, because the object may have changed. */
+static bool sender_may_write(struct system *s, const struct actor *a, struct command *c,
+                             struct decision *d)
+{
+    if (c->sender == SENDER_MASTER) return true;
+    return (c->sender != SENDER_NODE || node_command_is_allowed(s, a, c, d)) &&
+           guard_allows(a, c, d);
+}
+
 static void system_decide(struct system *s, struct actor *a, struct command *c)
 {
     assert(!a->persisting && a->waiting > 0);
@@ -260,6 +277,10 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
     }
     struct decision d = {.result.http = c->op == COMMAND_CREATE ? 201 : 200, .result.reason = ""};
     c->actor = a;
+    if (!sender_may_write(s, a, c, &d)) {
+        command_answer(c, &d.result);
+        return;
+    }
     if (!command_admit(s, c)) return;
     if (command_is_joint(c)) {
         joint_command_admitted(s, c);
@@ -333,18 +354,15 @@ static bool system_has_room(struct system *s, const struct command *c)
         c->op == COMMAND_UPDATE ? world_get(s->world, c->kind, c->ns, str_of(c->name)) : NULL;
     if (o && o->deleted_s) return true;
     /* A handover to another site and a shorter retention are ways out of a full disk. */
-    if (reserved_secret_of_command(s->world, c)) return true;
+    if (guard_is_vital(s->world, c)) return true;
     return s->space == SYSTEM_SPACE_LOW && c->kind != kind_event &&
            (!request_id_is_given(&c->request) || command_is_vital(c));
 }
 
 void system_send(struct system *s, struct command *c)
 {
-    const struct reserved_secret *reserved = reserved_secret_of_command(s->world, c);
     if (strlen(c->name) > ACTOR_NAME_MAX) {
         command_refuse(c, 404, "NotFound", "the object name is too long");
-    } else if (reserved && c->api_version) {
-        command_refuse(c, 403, "Forbidden", reserved->refusal);
     } else if (c->dry_run) {
         system_route(s, c); /* A dry run writes nothing, so any master may decide it. */
     } else if (!s->leads) {

@@ -110,6 +110,9 @@ bool system_is_idle(const struct system *s);
 struct usage_table *system_usage(struct system *s);
 const struct claim_users *system_claim_users(const struct system *s);
 
+/* Says whether a network plugin gives pods their addresses, which then need not be in the ranges of their nodes. */
+void system_set_network_plugin(struct system *s, bool has_plugin);
+
 /* Submits a command and takes ownership of it. Its `done` callback runs on this thread; for most rejections, it runs
  * before system_send returns. A master that is not the leader rejects the command with 503, unless it is a dry run. */
 void system_send(struct system *s, struct command *c);

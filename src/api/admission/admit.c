@@ -1,6 +1,7 @@
 #include "api/admission/admit.h"
 
 #include "actors/admission/rule_index.h"
+#include "actors/objects/world/node_revocation.h"
 #include "api/auth/user_info.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
@@ -51,6 +52,10 @@ void admit_describe(struct request *r, struct mp delete_options)
 
 void admit_mark_command(const struct request *r, struct command *c)
 {
+    assert(r->sender != SENDER_MASTER);
+    c->sender = r->sender;
+    if (c->sender == SENDER_NODE)
+        c->node_epoch = r->impersonates ? EPOCH_NEVER_REVOKED : r->revocable.epoch;
     c->can_restart = true;
     c->admitted = r->admitted;
     c->requester = r->admitted == REVIEW_BOTH ? NULL : doc_ref(r->requester);

@@ -1,5 +1,6 @@
 #include "api/auth/authorize.h"
 
+#include "actors/system/guarded_objects.h"
 #include "api/auth/access_events.h"
 #include "api/auth/delegation.h"
 #include "api/auth/nodes/node_permissions.h"
@@ -9,6 +10,7 @@
 #include "api/server/request_audit.h"
 #include "kube/crd/definition.h"
 #include "kube/selector/field_selector.h"
+#include "proto/node/join_token.h"
 #include "proto/node/local_path.h"
 #include "proto/record/record.h"
 #include "proto/schema/device_kinds.h"
@@ -166,12 +168,29 @@ bool authorize_is_denied(struct request *r, const struct rbac_access *a)
 struct str authorize_node(struct request *r)
 {
     struct request_user u;
-    if (r->masters || !request_authorizer(r)) return (struct str){0};
+    if (r->masters || !request_authorizer(r) || !str_starts(istr_str(r->user), NODE_USER_PREFIX))
+        return (struct str){0};
     request_user_init(&u, r);
     /* The result points into r->user, so it outlives `u`. */
     struct str node = node_of_user(&u.user);
     request_user_free(&u);
     return node;
+}
+
+bool authorize_is_cluster_admin(struct request *r)
+{
+    const struct rbac_access everything = {
+        .verb = STR("*"), .group = STR("*"), .resource = STR("*"), .all_names = true};
+    return authorize_decide(r, &everything, NULL) == ACCESS_ALLOWED;
+}
+
+enum command_sender authorize_sender(struct request *r)
+{
+    if (r->masters && !r->impersonates) return SENDER_SYSTEM_MASTERS;
+    if (authorize_node(r).n) return SENDER_NODE;
+    return guard_needs_cluster_admin(r->route.kind, r->route.ns) && authorize_is_cluster_admin(r)
+               ? SENDER_CLUSTER_ADMIN
+               : SENDER_USER;
 }
 
 /* --- requests --- */

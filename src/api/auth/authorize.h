@@ -61,6 +61,10 @@ void authorize_refuse(struct request *r, struct str name, const char *why);
 /* Returns the node name if the request's user is a node. The result is empty if the user is not a node or is allowed
  * everything. */
 struct str authorize_node(struct request *r);
+/* Returns whether the roles of the request's user allow everything, as those of cluster-admin do. */
+bool authorize_is_cluster_admin(struct request *r);
+/* Returns how far the commands of a request for a resource are trusted. */
+enum command_sender authorize_sender(struct request *r);
 
 /* The name and groups of the request's effective user, which may be an impersonated one. */
 struct request_user {

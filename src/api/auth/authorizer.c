@@ -2,7 +2,7 @@
 
 #include "actors/objects/volumes/claims.h"
 #include "actors/objects/volumes/drivers.h"
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "api/auth/nodes/node_permissions.h"
 #include "api/server/core_access.h"
 #include "base/inbox_budget.h"
@@ -146,6 +146,7 @@ enum verdict authorizer_decide(const struct authorizer *z, const struct rbac_use
                                const struct rbac_access *a, struct buf *why)
 {
     if (!z || rbac_user_in_group(u, "system:masters")) return ACCESS_ALLOWED;
+    if (node_client_is_allowed(u, a)) return ACCESS_ALLOWED;
     if (!z->loaded) return ACCESS_UNKNOWN;
     struct str node = node_of_user(u);
     if (node.n && node_allows(z->nodes, node, a)) return ACCESS_ALLOWED;
@@ -163,7 +164,7 @@ const struct rbac *authorizer_table(const struct authorizer *z)
 
 bool authorizer_is_configured(const struct object *settings)
 {
-    if (!reserved_secret_of(settings)) return false;
+    if (!guard_of_secret(settings)) return false;
     struct str how = object_annotation(settings, "settings.logship.io/authorization");
     return how.n && !str_starts(how, "reset");
 }

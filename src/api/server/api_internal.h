@@ -35,6 +35,8 @@ struct api {
      * the current roles. */
     struct authorizer *past_authorizer;
     struct api_recording *recording; /* This is NULL on an ordinary cluster. */
+    /* The long-running requests that end when a node is revoked (api/auth/nodes/revocations.h). */
+    struct list revocable;
     struct watch_hub *watches;
     struct network_feed *network; /* The network streams of nodes. */
     struct definitions *definitions;

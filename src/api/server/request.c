@@ -115,6 +115,7 @@ struct request *request_new(struct api *a, struct http_exchange *x)
     request_identify(r);
     request_route(r);
     list_init(&r->task.link);
+    list_init(&r->revocable.link);
     http_set_data(x, r, request_disconnected);
     request_begins(r);
     if (a->options.gate->follows) request_tell_lag(r);
@@ -146,6 +147,7 @@ void request_unref(struct request *r)
 {
     if (--r->refs) return;
     task_queue_remove(&r->task);
+    list_remove(&r->revocable.link);
     request_unmark_in_flight(r);
     flow_leave(&r->stream);
     flow_leave(&r->seat);

@@ -39,7 +39,16 @@ struct request {
     bool has_past_roles;
     bool is_account; /* The client authenticated with a service account token. */
     bool is_node;    /* The client authenticated with a node token. */
-    istr own_user;   /* If `impersonates` is set, the user that was authenticated. */
+    /* For a write, how far its commands are trusted. It is determined while the exchange still exists. */
+    enum command_sender sender;
+    /* The node whose revocation makes the client's credential invalid, or NULL, and the credential's epoch. `link` is
+     * in api->revocable while the request streams (api/auth/nodes/revocations.h). */
+    struct {
+        istr node;
+        uint64_t epoch;
+        struct list link;
+    } revocable;
+    istr own_user; /* If `impersonates` is set, the user that was authenticated. */
     /* If `impersonates` is set, the authenticated user's groups as a msgpack array. */
     struct buf own_groups;
     /* The UserInfo of a client that authenticated with OpenID Connect or a TokenReview, or NULL. */

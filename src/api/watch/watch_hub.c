@@ -2,6 +2,7 @@
 #include "api/watch/watch.h"
 
 #include "api/auth/authorizer.h"
+#include "api/auth/nodes/revocations.h"
 #include "api/encoding/render.h"
 #include "api/read/snapshot.h"
 #include "api/routing/api_services.h"
@@ -194,6 +195,7 @@ static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
 static void hub_batch(struct feed_listener *l, struct feed_batch *b)
 {
     struct watch_hub *h = container_of(l, struct watch_hub, listener);
+    if (!h->dispatching) revocations_follow(h->api, b);
     if (b->reset) hub_reset(h, b);
     if (b->reset && !h->closing) hub_tell_listeners(h, b);
     if (b->forget && !h->closing) hub_forget(h, b);

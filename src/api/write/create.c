@@ -274,7 +274,7 @@ static void create_try(struct request *r)
                        mp_str(mp_get(metadata, "generateName")));
     if (!create_document(r, &whole)) return;
     if (!escalation_check(r, (struct mp){0}, create_read(&whole)) ||
-        !node_restriction_check(r, (struct mp){0}, create_read(&whole)) ||
+        !node_restriction_check(r, NULL, create_read(&whole)) ||
         !signer_check(r, (struct mp){0}, create_read(&whole)))
         return;
     if (c->has_version) {

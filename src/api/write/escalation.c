@@ -158,10 +158,7 @@ static bool check_role(struct request *r, struct rbac_user *u, struct mp old, st
     mem_free(rules);
     bool aggregates = mp_get(next, "aggregationRule").type == MP_MAP ||
                       mp_get(old, "aggregationRule").type == MP_MAP;
-    const struct rbac_access everything = {
-        .verb = STR("*"), .group = STR("*"), .resource = STR("*"), .all_names = true};
-    if (good && aggregates &&
-        authorizer_decide(r->api->authorizer, u, &everything, NULL) != ACCESS_ALLOWED) {
+    if (good && aggregates && !authorize_is_cluster_admin(r)) {
         authorize_refuse(r, name, "must have cluster-admin privileges to use the aggregationRule");
         return false;
     }

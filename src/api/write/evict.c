@@ -5,6 +5,7 @@
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
+#include "api/write/node_restriction.h"
 #include "api/write/prepare.h"
 #include "base/mem.h"
 #include "kube/selector/selector.h"
@@ -250,6 +251,8 @@ static void evict_with_pod(struct request *r, struct fetch *f)
                             .dry_run = e->options.write.dry_run};
     object_unref(e->pod);
     e->pod = f->count ? object_ref(f->objects[0]) : NULL;
+    /* The leader would refuse the deletion only after the pod's budget has been used. */
+    if (e->pod && !node_restriction_check(r, e->pod, (struct mp){0})) return;
     if (e->tries)
         evict_pod(r);
     else

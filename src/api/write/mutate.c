@@ -206,7 +206,7 @@ static void mutate_store(struct request *r, struct mp admitted)
     struct mp whole = mutate_read(&a->next_doc), old = mutate_read(&a->old_doc);
     (void)admitted;
     if (!escalation_check(r, old, whole) || !signer_check(r, old, whole) ||
-        !node_restriction_check(r, old, whole) || !claim_status_check(r, old, whole))
+        !node_restriction_check(r, a->old, whole) || !claim_status_check(r, old, whole))
         return;
     if (object_split(r->route.kind, whole, &parts, &a->err)) {
         reply_error(r, 400, NULL, "%s", a->err.text);

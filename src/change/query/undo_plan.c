@@ -1,7 +1,7 @@
 /* The undo query plans how to revert a set of changes. For each object it returns the current version, the desired
  * version, and the fields that stay because others have changed them since (history/versions/revert.h). The query
  * changes nothing. Clients apply the plan with ordinary requests, under their own permissions. */
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "change/query/chosen.h"
 #include "change/query/queries.h"
@@ -345,10 +345,10 @@ static int decide(struct story *s)
         s->reason = s->gap_reason.data;
         return 0;
     }
-    const struct reserved_secret *reserved = reserved_secret_of(s->state);
-    if (reserved) {
+    const struct guard *guard = guard_of_secret(s->state);
+    if (guard && guard->is_left_by_undo) {
         s->on_purpose = true;
-        s->reason = reserved->undo_hint;
+        s->reason = guard_undo_hint(guard);
         return 0;
     }
     if (!s->wanted.len && s->planning->q->coverage)

@@ -1,7 +1,6 @@
 #include "change/steps/restore_plan.h"
 
-#include "actors/objects/world/upgrade_record.h"
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "kube/manifest/noise.h"
@@ -123,11 +122,9 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
     if (strcmp(key, "podcertificaterequests.certificates.k8s.io") == 0)
         return "its pod's node asks for a new certificate";
     if (is_own_token(i->past)) return "its ServiceAccount gets a new token";
-    if (mp_is(mp_get(i->past, "type"), SETTINGS_SECRET_TYPE) ||
-        mp_is(mp_get(i->past, "type"), SITES_SECRET_TYPE))
-        return "only the masters write it";
-    if (mp_is(mp_get(i->past, "type"), UPGRADE_SECRET_TYPE))
-        return "only 'logship upgrade' writes it";
+    const struct guard *guard = guard_of_secret_named(
+        mp_str(mp_path(i->past, "metadata.namespace")), name, mp_str(mp_get(i->past, "type")));
+    if (guard && guard->is_left_by_undo) return guard_undo_hint(guard);
     return NULL;
 }
 

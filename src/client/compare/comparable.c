@@ -1,7 +1,7 @@
 #include "client/compare/comparable.h"
 
 #include "actors/objects/world/upgrade_record.h"
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "client/catalog.h"
 

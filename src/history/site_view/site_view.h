@@ -5,12 +5,12 @@
  * masters, which only copy the log. A switch or a promotion starts a new branch (proto/node/branch_path.h), whose log
  * is that of the previous branch up to the fork. The first voters of a branch are its founders (site_founding.h).
  *
- * The view is stored as JSON in an annotation of the sites Secret (actors/system/reserved_secrets.h) and in each
+ * The view is stored as JSON in an annotation of the sites Secret (actors/system/guarded_objects.h) and in each
  * master's site file (site_file.h), and masters of different sites exchange it. docs/internals/sites.md explains the
  * rules. */
 #pragma once
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "proto/node/branch_path.h"
 #include "proto/record/layout.h"
 #include "raft/wire/member_list.h"

@@ -124,6 +124,11 @@ void defaults_apply_version(const struct kind_version *version, struct mp doc, s
     apply_to_object(NULL, version->type, doc, out);
 }
 
+void defaults_apply_type(const struct type *type, struct mp value, struct buf *out)
+{
+    apply_to_object(NULL, type, value, out);
+}
+
 void defaults_apply(const struct kind *kind, struct mp doc, struct buf *out)
 {
     buf_reserve(out, doc.raw.n + 512);

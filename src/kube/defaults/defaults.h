@@ -7,6 +7,8 @@
 
 /* Appends `doc`, which must be in the stored form, with its defaults filled in. */
 void defaults_apply(const struct kind *kind, struct mp doc, struct buf *out);
+/* Works like defaults_apply for one part of a built-in object. */
+void defaults_apply_type(const struct type *type, struct mp value, struct buf *out);
 /* Works like defaults_apply, but with the legacy behavior that a pod template with hostNetwork also gets default host
  * ports. `old` is the stored document or MP_END. If `old` has the same template without host ports, they are not added,
  * because the changed template would replace all pods. */

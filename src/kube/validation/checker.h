@@ -19,6 +19,7 @@
 enum checks { CHECK_VALID, CHECK_SUPPORTED, CHECK_BOTH };
 
 struct checker {
+    bool is_report; /* See validate_pod_status. */
     const struct kind *kind;
     /* The name of the subresource that is written, or NULL for the main resource. */
     const char *subresource;

@@ -8,6 +8,7 @@
 #include "kube/validation/checker.h"
 #include "kube/validation/ratchet.h"
 #include "kube/validation/structural_validate.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
 #include <assert.h>
@@ -417,6 +418,28 @@ void validate_document(const struct kind *kind, struct mp doc, struct mp old,
                        const char *subresource, struct causes *causes)
 {
     validate_built_in(kind, doc, old, subresource, false, causes);
+}
+
+void validate_pod_status(struct mp spec, struct str node, struct mp status, struct mp old,
+                         struct causes *causes)
+{
+    const struct type *pod = kind_pod->versions[0].type;
+    const struct field *field = type_field(pod, STR("status"));
+    struct checker c = {
+        .kind = kind_pod, .subresource = "status", .is_report = true, .causes = causes};
+    struct mp values[SCHEMA_FIELDS_MAX];
+    buf_auto struct buf bound = BUF_INIT;
+    /* Only a nomination depends on the pod's node. */
+    if (mp_get(status, "nominatedNodeName").type != MP_END) {
+        record_write(&bound, FIELD_EDIT(NULL, spec, FIELD_TEXT("nodeName", node)));
+        spec = mp_read_buf(&bound);
+    }
+    memset(values, 0, pod->field_count * sizeof *values);
+    values[type_field(pod, STR("spec")) - pod->fields] = spec;
+    path_field(&c.path, STR("status"));
+    validate_object(&c, &(struct check_scope){.type = pod, .values = values}, field->type, status,
+                    old);
+    checker_free(&c);
 }
 
 void validate_legacy(const struct kind *kind, struct mp doc, struct mp old, const char *subresource,

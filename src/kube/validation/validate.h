@@ -22,9 +22,14 @@ void validate_legacy(const struct kind *kind, struct mp doc, struct mp old, cons
 void validate_custom(const struct kind *kind, struct mp doc, struct mp old, const char *subresource,
                      struct causes *causes, struct causes *warnings);
 /* Validates a new object whose content an older version may have accepted: a pod or claim that a controller creates
- * from a stored template, a static pod, or an object that an older node reports. The rules that rules.tsv marks as
+ * from a stored template, or a static pod. The rules that rules.tsv marks as
  * newer are skipped, so that an upgrade does not stop any workload. */
 void validate_inherited(const struct kind *kind, struct mp doc, struct causes *causes);
+/* Validates an agent's report of a pod's status by the rules of the subresource, at a cost that does not depend on the
+ * size of the rest of the pod. `spec` need not have the pod's `node`. A terminated container may run again, because
+ * agents report that after a reboot or a change of its image, whereas a kubelet hides it. */
+void validate_pod_status(struct mp spec, struct str node, struct mp status, struct mp old,
+                         struct causes *causes);
 /* Adds a cause for each feature of a pod, or of an object's pod template, that the nodes do not support. Such a pod is
  * valid but must be rejected, because nothing that a pod asks for may be silently ignored. */
 void validate_support(const struct kind *kind, struct mp doc, struct causes *causes);

@@ -10,9 +10,8 @@
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
 
-#define ADDRESS_PATH        "/logship/address"
-#define ADDRESS_SECRET_TYPE "logship.io/api-address"
-#define ADDRESS_ANNOTATION  "logship.io/setting"
+#define ADDRESS_PATH       "/logship/address"
+#define ADDRESS_ANNOTATION "logship.io/setting"
 
 enum { SETTING_NAMES_MAX = 100, SETTING_NAME_TEXT = 254, SETTING_ADDRESS_TEXT = 264 };
 

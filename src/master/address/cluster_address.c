@@ -29,8 +29,7 @@ istr cluster_address_secret_name(const struct core *core)
 struct object *cluster_address_secret(const struct core *core)
 {
     if (core->options.is_recording) return NULL;
-    return world_get(core->world, kind_secret, istr_of(JOIN_NAMESPACE),
-                     istr_str(cluster_address_secret_name(core)));
+    return guarded_secret_find(core->world, cluster_address_secret_name(core));
 }
 
 int cluster_address_read(const struct object *secret, struct address_setting *out,
@@ -162,8 +161,8 @@ static void add_site_address(struct core *core, const struct site_master *first,
         if (m < first) return;
         is_silent &= sites_master_is_out_of_touch(core->sites, m);
     }
-    const struct object *secret = world_get(core->world, kind_secret, istr_of(JOIN_NAMESPACE),
-                                            istr_str(secret_name_of_site(core, first->site)));
+    const struct object *secret =
+        guarded_secret_find(core->world, secret_name_of_site(core, first->site));
     if (!secret || cluster_address_read(secret, &setting, &ignored) || !setting.address[0]) return;
     record_list_add(addresses, FIELD_TEXT(NULL, setting.address));
     if (is_silent) record_list_add(silent, FIELD_TEXT(NULL, setting.address));

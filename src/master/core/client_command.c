@@ -10,7 +10,7 @@
 #include "master/core/core_internal.h"
 
 #include "actors/objects/command/command_delta.h"
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "base/activity.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -194,7 +194,7 @@ static void client_command_send(struct client_command *x)
     struct core *core = x->core;
     struct quorum_status q = quorum_status(core->quorum);
     if (core->options.is_recording && x->c->op != COMMAND_ERASE &&
-        !reserved_secret_of_command(core->world, x->c)) {
+        !guard_is_vital(core->world, x->c)) {
         client_command_refuse(x, 403, "Forbidden",
                               "this is a recording, which cannot be changed: send the request to "
                               "the recorded cluster");

@@ -5,6 +5,7 @@
 #include "master/join/join_endpoint.h"
 
 #include "actors/admission/addresses/service_range.h"
+#include "actors/objects/world/node_revocation.h"
 #include "api/auth/caller.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
@@ -43,6 +44,7 @@ struct join_job {
     struct join_request asked;
     struct join_plan plan;
     struct object *token, *holder;
+    uint64_t epoch; /* The epoch for the credentials that the node gets. */
     /* For a standby master, its entry in the list of sites, the sites Secret if there is one, and its next body. */
     struct site_master standby;
     char first_site[SITE_NAME_MAX];
@@ -109,7 +111,8 @@ static uint64_t join_member(const struct join_job *j)
 
 static int join_put_answer(struct join_job *j, struct error *err)
 {
-    static const struct csr_grant grant = {.valid_s = AUTHORITY_ISSUES_DAYS * 24L * 3600};
+    const struct csr_grant grant = {.valid_s = AUTHORITY_ISSUES_DAYS * 24L * 3600,
+                                    .epoch = j->epoch};
     const struct keyring *k = j->keyring;
     buf_auto struct buf certificate = BUF_INIT, keys = BUF_INIT, view = BUF_INIT;
     record_list_auto struct record_list options = {0};
@@ -227,9 +230,12 @@ static void join_hold_name(struct join_job *j)
 {
     buf_auto struct buf body = BUF_INIT;
     mem_auto char *name = mem_printf(JOIN_HOLDER_PREFIX "%.*s", STR_ARGS(j->asked.name));
-    record_write(&body, RECORD(FIELD_MAP("metadata", FIELD_MAP("annotations",
-                                                               FIELD_TEXT(JOIN_KEY, j->asked.key))),
-                               FIELD_TEXT("type", JOIN_HOLDER_TYPE)));
+    mem_auto char *epoch = mem_printf("%" PRIu64, j->epoch);
+    struct record_field annotations =
+        FIELD_MAP("annotations", FIELD_IF(j->epoch, FIELD_TEXT(EPOCH_ANNOTATION, epoch)),
+                  FIELD_TEXT(JOIN_KEY, j->asked.key));
+    record_write(&body,
+                 RECORD(FIELD_MAP("metadata", annotations), FIELD_TEXT("type", JOIN_HOLDER_TYPE)));
     join_write(j, j->holder, str_of(name), doc_from_buf(&body));
 }
 
@@ -285,11 +291,13 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
     master_places_collect(core, &masters);
     if (j->asked.token) j->token = find_secret(w, JOIN_TOKEN_PREFIX, str_of(j->join_token.id));
     j->holder = find_secret(w, JOIN_HOLDER_PREFIX, j->asked.name);
+    j->epoch = node_epoch(w, j->asked.name);
     const struct join_state state = {.cluster = core->options.cluster,
                                      .now_s = gate_wall_s(&core->gate.gate),
                                      .keys = &j->keyring->seal,
-                                     .token = j->token,
-                                     .holder = j->holder,
+                                     .token = guard_of_secret(j->token) ? j->token : NULL,
+                                     .holder = guard_of_secret(j->holder) ? j->holder : NULL,
+                                     .revocation = node_revocation_find(w, j->asked.name),
                                      .node = world_get(w, kind_node, NULL, j->asked.name),
                                      .masters = &masters,
                                      .system_uid = uid,
@@ -381,6 +389,8 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     j->asked.administrator = j->request->masters;
     j->asked.is_that_node = j->request->user && !j->request->impersonates &&
                             strcmp(j->request->user, csr_info(j->csr)->subject.common_name) == 0;
+    if (j->asked.is_that_node && http_peer(j->request->x))
+        j->asked.epoch = http_peer(j->request->x)->epoch;
     j->asked.has_listed_token = is_listed_token(j->keyring, mp_str(mp_get(body, "listedToken")));
     j->asked.wants_node = mp_bool(mp_get(body, "node"), false);
     j->asked.cluster = mp_str(mp_get(body, "cluster"));

@@ -1,5 +1,6 @@
 #include "master/join/join_rules.h"
 
+#include "actors/objects/world/node_revocation.h"
 #include "base/mem.h"
 #include "base/printable.h"
 #include "proto/object/condition.h"
@@ -161,6 +162,10 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
 {
     bool invited = q->token || q->administrator;
     bool holds = str_eq(annotation(s->holder, JOIN_KEY), q->key);
+    uint64_t epoch = 0;
+    if (holds && !str_to_u64(annotation(s->holder, EPOCH_ANNOTATION), &epoch)) epoch = 0;
+    if (holds && node_revocation_covers(s->revocation, epoch))
+        return error_set(err, E_DENIED, NODE_REVOKED_ADVICE);
     if (!invited && (!holds || !s->node))
         return error_set(err, E_DENIED,
                          "the cluster has no node %.*s with this key: it was deleted, or joined "
@@ -168,7 +173,8 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
                          STR_ARGS(q->name));
     /* After a restore no key, or an outdated one, may be registered for the name; the node's certificate then proves
      * its claim. Only a joining master may displace a registered key that way. */
-    bool returns = q->is_that_node && (!s->holder || q->peer.n);
+    bool returns = q->is_that_node && !node_revocation_covers(s->revocation, q->epoch) &&
+                   (!s->holder || q->peer.n);
     bool reinstalled = node_is_at(s->node, q->peer) || (heir && !node_is_live(s->node));
     struct str released_key = annotation(s->node, JOIN_RELEASED_KEY);
     bool released = released_key.n && str_eq(released_key, annotation(s->holder, JOIN_KEY)) &&

@@ -10,6 +10,7 @@
  *     certificate has expired or its CA was retired while the node was off.
  *   - A reinstalled master has a new key. It takes over the Node that was at its address, including its labels
  *     and taints.
+ *   - A key that has been revoked (actors/objects/world/node_revocation.h) gets no further certificates.
  *   - A node that is reset releases its name. While its Node is not ready, a machine with a token may take it over. */
 #pragma once
 
@@ -24,8 +25,6 @@
 struct doc *join_token_body(const struct join_token *token, int64_t expires_s,
                             const struct seal_keys *keys);
 
-/* The annotation on a master's Node that holds the IP address at which the other masters reach that machine. */
-#define JOIN_MASTER_ADDRESS "node.logship/master-address"
 /* The annotation with which a node releases its name. It holds the ID of the node's key, so it has no effect once
  * another key has taken over the name. */
 #define JOIN_RELEASED_KEY "node.logship/released-key"
@@ -37,6 +36,7 @@ struct join_request {
     bool has_listed_token;
     /* The machine authenticated with a certificate for the node name that it requests. */
     bool is_that_node;
+    uint64_t epoch; /* The epoch of that certificate. */
     struct str key; /* The ID of the machine's key. */
     /* The cluster to which the machine's existing master files belong. It is empty if there are none. */
     struct str cluster;
@@ -65,9 +65,9 @@ struct join_state {
     const char *cluster;
     int64_t now_s;
     const struct seal_keys *keys;
-    /* The token's Secret, the Secret that binds the node name to a key, and the Node. Each is NULL if it does not
-     * exist. */
-    const struct object *token, *holder, *node;
+    /* The token's Secret, the Secret that binds the node name to a key, the one that revokes the node, and the Node.
+     * Each is NULL if it does not exist. */
+    const struct object *token, *holder, *revocation, *node;
     const struct master_places *masters;
     const char *system_uid;
     enum join_data data;

@@ -171,8 +171,10 @@ size_t key_change_old_secrets(struct keyring *k, void (*each)(void *ctx, const s
     size_t count = 0;
     struct actor *a = k->seal.count > 1 ? world_first(k->core->world, kind_secret, NULL) : NULL;
     for (; a; a = world_next(a, NULL)) {
-        /* Clients cannot write a reserved Secret, so the leader encrypts it again by itself. */
-        if (!a->object || reserved_secret_of(a->object) || !seal_uses_old_key(&k->seal, a->object))
+        /* If clients cannot write a Secret, the leader encrypts it again by itself. */
+        const struct guard *guard = guard_of_secret(a->object);
+        if (!a->object || (guard && guard->writer == SENDER_MASTER) ||
+            !seal_uses_old_key(&k->seal, a->object))
             continue;
         if (each) each(ctx, a->object);
         count++;

@@ -13,8 +13,10 @@ static void put_token(const struct node_link *nl, struct buf *out)
 {
     buf_auto struct buf json = BUF_INIT;
     int64_t now_s = gate_wall_s(nl->gateway->options.gate);
-    struct node_claims claims = {
-        .name = istr_str(nl->name), .issued_s = now_s, .expires_s = now_s + TOKEN_S};
+    struct node_claims claims = {.name = istr_str(nl->name),
+                                 .epoch = nl->epoch,
+                                 .issued_s = now_s,
+                                 .expires_s = now_s + TOKEN_S};
     node_claims_write(&claims, &json);
     jwt_sign(nl->gateway->options.account_key, buf_str(&json), out);
 }

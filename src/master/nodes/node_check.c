@@ -1,72 +1,51 @@
 #include "master/nodes/node_check.h"
 
-#include "base/mem.h"
+#include "api/write/pipeline.h"
+#include "kube/admission/nodes/node_restriction.h"
 #include "kube/defaults/defaults.h"
-#include "kube/validation/validate.h"
-#include "proto/object/object_fields.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 
-#define RESTRICTED "node-restriction.kubernetes.io"
-
-static int check_valid(const struct kind *kind, struct mp doc, struct error *err)
+/* Passes the document through the steps of a creation in the API, and splits it into its parts. For a cluster-scoped
+ * object, ns.p is NULL. */
+static int check_object(const struct kind *kind, struct str ns, struct str name, struct mp given,
+                        struct object_parts *out, struct error *err)
 {
-    buf_auto struct buf whole = BUF_INIT;
+    const struct pipeline pipeline = {.kind = kind, .served = &kind->versions[0]};
+    pipeline_created_auto struct pipeline_created created = {0};
+    buf_auto struct buf pruned = BUF_INIT;
     struct causes causes = {0};
-    defaults_apply(kind, doc, &whole);
-    validate_inherited(kind, mp_read_buf(&whole), &causes);
-    int rc = causes.count ? error_set(err, E_INVALID, "%s: %s", causes.items[0].field,
-                                      causes.items[0].message)
-                          : 0;
+    int rc = schema_prune(kind->versions[0].type, given, &pruned, NULL, err);
+    if (rc) return rc;
+    const struct pipeline_creation creation = {.doc = mp_read_buf(&pruned), .ns = ns, .name = name};
+    pipeline_create(&pipeline, &creation, &created, &causes);
+    rc = causes.count
+             ? error_set(err, E_INVALID, "%s: %s", causes.items[0].field, causes.items[0].message)
+             : object_split(kind, created.doc, out, err);
     causes_free(&causes);
     return rc;
 }
 
-/* Adds the name and namespace to the document, prunes and validates it as a whole object, and splits it into its parts
- * again. For a cluster-scoped object, ns.p is NULL. */
-static int check_object(const struct kind *kind, struct str ns, struct str name, struct mp given,
-                        struct object_parts *out, struct error *err)
-{
-    buf_auto struct buf named = BUF_INIT, doc = BUF_INIT;
-    record_write(&named, FIELD_EDIT(NULL, given,
-                                    FIELD_EDIT("metadata", mp_get(given, "metadata"),
-                                               FIELD_TEXT("name", name),
-                                               FIELD_IF(ns.p, FIELD_TEXT("namespace", ns)))));
-    struct mp whole = mp_read_buf(&named);
-    int rc = schema_prune(kind->versions[0].type, whole, &doc, NULL, err);
-    struct mp pruned = mp_read_buf(&doc);
-    if (!rc) rc = check_valid(kind, pruned, err);
-    return rc ? rc : object_split(kind, pruned, out, err);
-}
-
-/* A node may not give itself a label in the node-restriction.kubernetes.io domain. Such a label guarantees that an
- * administrator has set it, so pods can use it to select nodes that nobody could impersonate by joining. */
-static int check_labels(const struct doc *body, struct error *err)
-{
-    struct mp labels = doc_path(body, "metadata.labels");
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);) {
-        struct str rest = it.key, domain = {0};
-        str_split(&rest, '/', &domain);
-        if (rest.p && (str_is(domain, RESTRICTED) || str_ends(domain, "." RESTRICTED)))
-            return error_set(err, E_DENIED,
-                             "a node may not give itself the label %.*s; set it with kubectl label",
-                             STR_ARGS(it.key));
-    }
-    return 0;
-}
-
+/* The leader checks the restrictions again, but only after it has welcomed the node. */
 int node_check_body(struct str name, struct str body, struct doc **out, struct error *err)
 {
     struct object_parts parts = {0};
+    buf_auto struct buf why = BUF_INIT;
     int rc = check_object(kind_node, (struct str){0}, name, mp_read(body.p, body.n), &parts, err);
     if (rc) return rc;
     doc_unref(parts.status);
-    rc = check_labels(parts.body, err);
-    if (rc)
-        doc_unref(parts.body);
-    else
+    const struct node_write w = {.node = name,
+                                 .operation = NODE_CREATES,
+                                 .kind = kind_node,
+                                 .name = name,
+                                 .metadata = doc_path(parts.body, "metadata"),
+                                 .spec = doc_path(parts.body, "spec")};
+    if (node_restriction_allows(&w, &why)) {
         *out = parts.body;
-    return rc;
+        return 0;
+    }
+    doc_unref(parts.body);
+    return error_set(err, E_DENIED, "%s", why.data);
 }
 
 int node_check_status(struct str name, struct str status, struct doc **out, struct error *err)
@@ -90,17 +69,19 @@ static int check_types(const struct type *type, struct mp given, struct doc **ou
     return rc;
 }
 
-/* Only the field types of a pod's status are checked, which is all that the API checks for its clients as well. A node
- * may read the claims that the status names, so the names that it sends are dropped, and the stored ones stay. */
+/* The rules for a pod's status depend on the stored pod, so the leader applies them (actors/system/node_commands.h).
+ * They read only podIPs, which the defaults derive from podIP if the two disagree. */
 int node_check_pod_status(struct str status, struct doc **out, struct error *err)
 {
-    const struct field *field = type_field(kind_pod->versions[0].type, STR("status"));
-    static const char *const claims[] = {"resourceClaimStatuses", "extendedResourceClaimStatus"};
-    int rc = check_types(field->type, mp_read(status.p, status.n), out, err);
-    for (size_t i = 0; !rc && i < COUNT_OF(claims); i++)
-        if (doc_path(*out, claims[i]).type != MP_END)
-            *out = replace_field(*out, FIELD_REMOVED(claims[i]));
-    return rc;
+    const struct type *type = type_field(kind_pod->versions[0].type, STR("status"))->type;
+    buf_auto struct buf complete = BUF_INIT;
+    int rc = check_types(type, mp_read(status.p, status.n), out, err);
+    if (rc || mp_same(doc_path(*out, "podIP"), mp_get(mp_at(doc_path(*out, "podIPs"), 0), "ip")))
+        return rc;
+    defaults_apply_type(type, doc_root(*out), &complete);
+    doc_unref(*out);
+    *out = doc_from_buf(&complete);
+    return 0;
 }
 
 /* Returns whether the Event has the form in which agents report each step of a pod. That form evidently satisfies the

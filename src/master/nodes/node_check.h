@@ -7,8 +7,8 @@
 
 /* These functions check the body and the status of the agent's own Node, the status of a pod, and an Event. Each takes
  * a msgpack document, which may be empty, and returns a new reference in *out. If the document is invalid, they return
- * E_INVALID, and the error text names the first invalid field. node_check_body returns E_DENIED if the Node has a label
- * in the node-restriction.kubernetes.io domain. */
+ * E_INVALID, and the error text names the first invalid field. node_check_body returns E_DENIED if a node may not
+ * create such a Node. */
 int node_check_body(struct str name, struct str body, struct doc **out, struct error *err);
 int node_check_status(struct str name, struct str status, struct doc **out, struct error *err);
 int node_check_pod_status(struct str status, struct doc **out, struct error *err);

@@ -125,7 +125,8 @@ struct remote_report *gateway_report(struct node_link *nl, int type)
         g->reports = mem_resize(g->reports, g->report_cap * sizeof *g->reports);
     }
     struct remote_report *report = &g->reports[g->report_count++];
-    *report = (struct remote_report){.type = type, .link = nl->id, .node = nl->name};
+    *report =
+        (struct remote_report){.type = type, .link = nl->id, .node = nl->name, .epoch = nl->epoch};
     return report;
 }
 

@@ -20,7 +20,8 @@ struct node_link {
     struct node_gateway *gateway;
     struct link *link;
     uint64_t id, heard_ms;
-    istr name; /* The node's name, or NULL until its hello has been accepted. */
+    istr name;      /* The node's name, or NULL until its hello has been accepted. */
+    uint64_t epoch; /* The epoch of the certificate with which the node has connected, or 0. */
     /* Links the node into gateway->beating while its heartbeat is waiting for the core. */
     struct list beating;
     struct usage_report *usage; /* The usage report of the waiting heartbeat, or NULL. */

@@ -55,11 +55,12 @@ static bool node_take_status(struct node_link *nl, struct str status, struct doc
 
 /* The body in the hello is used only to create a new Node, so an invalid body must not lock out a node that already
  * exists. */
-static void node_joins(struct node_link *nl, const struct node_message *m)
+static void node_joins(struct node_link *nl, const struct node_message *m, uint64_t epoch)
 {
     struct doc *status = NULL;
     struct error err = {0};
     nl->name = istr_get(m->name);
+    nl->epoch = epoch;
     nl->wants_api = m->wants_api;
     if (!node_take_status(nl, m->status, &status)) return;
     struct remote_report *report = gateway_report(nl, NODE_MESSAGE_HELLO);
@@ -135,7 +136,7 @@ static void node_hello(struct node_link *nl, const struct node_message *m)
     if (name_check_dns_subdomain(m->name))
         link_refuse(nl, E_INVALID, "the node's name is not a DNS subdomain");
     else
-        node_joins(nl, m);
+        node_joins(nl, m, node_is_certified(nl, m->name) ? link_peer(nl->link)->epoch : 0);
 }
 
 /* Tunnels are open to the same group to which a node's server grants every path. */

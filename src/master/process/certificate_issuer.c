@@ -1,10 +1,12 @@
 #include "master/process/certificate_issuer.h"
 
-#include "actors/objects/world/world.h"
+#include "actors/objects/world/node_revocation.h"
 #include "api/auth/roles/rbac.h"
 #include "base/mem.h"
 #include "net/tls/csr.h"
+#include "net/tls/node_client.h"
 #include "proto/codec/base64.h"
+#include "proto/node/join_token.h"
 
 enum { YEAR_S = 365 * 24 * 3600, SHORTEST_S = 600 };
 
@@ -22,6 +24,8 @@ static const char *client_objection(const struct csr_info *f)
     /* The Raft port knows a master by this name alone. */
     if (str_starts(str_of(f->subject.common_name), "logship-master-"))
         return "common names that begin with logship-master- are reserved for masters";
+    if (str_starts(str_of(f->subject.common_name), NODE_CLIENT_PREFIX))
+        return "common names that begin with " NODE_CLIENT_PREFIX " are reserved for masters";
     return in_group(f, "system:masters") ? "the organization system:masters is not allowed" : NULL;
 }
 
@@ -121,14 +125,30 @@ static int read_request(struct mp spec, struct csr **csr, struct csr_grant *gran
     return objection ? error_set(err, E_INVALID, "%s", objection) : rc;
 }
 
-static int issue(const struct certificate_issuer *i, struct mp spec, struct buf *pem,
-                 struct error *err)
+/* A node could otherwise outlive its revocation, by always having a request for a new certificate on the way. */
+static int grant_epoch(struct world *w, const struct object *request, const struct csr_info *f,
+                       struct csr_grant *grant, struct error *err)
+{
+    const char *user = f->subject.common_name;
+    if (!str_starts(str_of(user), NODE_USER_PREFIX)) return 0;
+    const struct object *revocation =
+        node_revocation_find(w, str_of(user + strlen(NODE_USER_PREFIX)));
+    if (revocation && request->id->created_revision < revocation->revision)
+        return error_set(err, E_INVALID,
+                         "the node was revoked after this request was made; create a new request");
+    grant->epoch = node_revocation_epoch(revocation);
+    return 0;
+}
+
+static int issue(const struct certificate_issuer *i, struct world *w, const struct object *request,
+                 struct buf *pem, struct error *err)
 {
     const struct master_certificate_issuer *m =
         container_of(i, struct master_certificate_issuer, base);
     struct csr_grant grant;
     struct csr *csr = NULL;
-    int rc = read_request(spec, &csr, &grant, err);
+    int rc = read_request(doc_path(request->body, "spec"), &csr, &grant, err);
+    if (!rc) rc = grant_epoch(w, request, csr_info(csr), &grant, err);
     if (!rc) rc = csr_sign(m->ca, csr, &grant, pem, err);
     csr_free(csr);
     return rc;

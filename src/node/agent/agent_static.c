@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/agent/agent_pod.h"
+#include "node/api/api_calls.h"
 #include "node/api/node_api.h"
 #include "node/host/paths.h"
 #include "node/pod/manifest.h"
@@ -38,17 +39,31 @@ struct mirror_job {
     uv_work_t work;
     struct agent *agent;
     struct uid pod; /* The UID of the static pod, or zero if the job deletes a mirror pod. */
-    char *method, *path, *body;
+    char *method, *path;
+    struct buf body; /* The options of a deletion as JSON, or a manifest's `mirror`. */
     int status;
     struct error err;
 };
+
+/* Replaces the body of a creation with the complete mirror pod, for which it reads the UID of the Node. */
+static int mirror_complete(struct mirror_job *j)
+{
+    buf_auto struct buf node = BUF_INIT, mirror = j->body;
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", j->agent->options.name);
+    j->body = BUF_INIT;
+    int rc = api_get(j->agent->api, path, &node, &j->err);
+    if (!rc) manifest_put_mirror(mp_read_buf(&mirror), mp_read_buf(&node), &j->body);
+    return rc;
+}
 
 static void mirror_run(uv_work_t *work)
 {
     struct mirror_job *j = work->data;
     struct buf buf_auto answer = BUF_INIT;
-    j->status =
-        node_api_call(j->agent->api, j->method, j->path, str_of(j->body), API_MS, &answer, &j->err);
+    j->status = strcmp(j->method, "POST") == 0 ? mirror_complete(j) : 0;
+    if (j->status < 0) return;
+    j->status = node_api_call(j->agent->api, j->method, j->path, buf_str(&j->body), API_MS, &answer,
+                              &j->err);
     if (j->status < 400) return;
     struct str why = mp_str(mp_get(mp_read_buf(&answer), "message"));
     error_set(&j->err, E_IO, "%.*s", STR_ARGS(why));
@@ -63,12 +78,13 @@ static void mirror_done(uv_work_t *work, int status)
     if (s) s->asking = false;
     if ((j->status < 0 || j->status >= 400) && j->status != 404 && j->status != 409)
         trace_warn("node", "mirror pod: %s %s: %s", j->method, j->path, j->err.text);
-    mem_free(j->method), mem_free(j->path), mem_free(j->body);
+    mem_free(j->method), mem_free(j->path);
+    buf_free(&j->body);
     mem_free(j);
 }
 
 static void mirror_call(struct agent *a, struct static_pod *s, const char *method, char *path,
-                        const char *body)
+                        const struct buf *body)
 {
     struct mirror_job *j = mem_new(struct mirror_job);
     j->work.data = j;
@@ -79,7 +95,7 @@ static void mirror_call(struct agent *a, struct static_pod *s, const char *metho
     }
     j->method = mem_strdup(method);
     j->path = path;
-    j->body = mem_strdup(body);
+    buf_append(&j->body, body->data, body->len);
     a->jobs++;
     uv_queue_work(&a->loop, &j->work, mirror_run, mirror_done);
 }
@@ -87,7 +103,7 @@ static void mirror_call(struct agent *a, struct static_pod *s, const char *metho
 static void mirror_create(struct agent *a, struct static_pod *s)
 {
     mirror_call(a, s, "POST", mem_printf("/api/v1/namespaces/%s/pods", s->manifest.ns),
-                s->manifest.mirror.data);
+                &s->manifest.mirror);
 }
 
 static void mirror_delete(struct agent *a, struct str ns, struct str name, const struct uid *mirror)
@@ -101,7 +117,7 @@ static void mirror_delete(struct agent *a, struct str ns, struct str name, const
                              FIELD_MAP("preconditions", FIELD_TEXT("uid", uid))));
     mirror_call(a, NULL, "DELETE",
                 mem_printf("/api/v1/namespaces/%.*s/pods/%.*s", STR_ARGS(ns), STR_ARGS(name)),
-                options.data);
+                &options);
 }
 
 bool agent_static_on_desired_state(struct agent *a, const struct node_message *m)

@@ -6,6 +6,7 @@
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 
 #include <stdio.h>
@@ -102,7 +103,18 @@ static void mirror_write(const struct buf *doc, struct manifest *m, const char *
     buf_append(&mirror, doc->data, doc->len);
     annotate(&mirror, pairs, 1);
     edit_text(&mirror, "spec.nodeName", str_of(node));
-    json_write(mp_read_buf(&mirror), &m->mirror);
+    buf_append(&m->mirror, mirror.data, mirror.len);
+}
+
+void manifest_put_mirror(struct mp mirror, struct mp node, struct buf *json)
+{
+    struct mp of_node = mp_get(node, "metadata");
+    struct record_field owner =
+        RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_BOOL("controller", true),
+               FIELD_TEXT("kind", "Node"), FIELD_COPY("name", of_node), FIELD_COPY("uid", of_node));
+    record_write_json(json, FIELD_EDIT(NULL, mirror,
+                                       FIELD_EDIT("metadata", mp_get(mirror, "metadata"),
+                                                  FIELD_ARRAY("ownerReferences", owner))));
 }
 
 int manifest_read(struct str text, const char *node, const char *file, struct manifest *out,

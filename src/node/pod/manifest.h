@@ -5,9 +5,7 @@
  * In the API, it appears as a mirror pod, an object that represents the pod but does not control it. */
 #pragma once
 
-#include "proto/object/object.h"
-
-#define MIRROR_ANNOTATION "kubernetes.io/config.mirror"
+#include "proto/object/pod.h"
 
 struct manifest {
     struct uid uid;
@@ -15,10 +13,12 @@ struct manifest {
     char hash[DIGEST_HEX];
     /* The pod's body, in the same form in which the masters send other pods. */
     struct doc *body;
-    struct buf mirror; /* The mirror pod's API object, as JSON. */
+    struct buf mirror; /* The mirror pod's API object as msgpack, without its owner. */
 };
 /* Parses `text`, which is one Pod in YAML or JSON. Returns E_INVALID, with an error that names the field, if the pod is
  * invalid. A static pod must not refer to objects that only the masters have, such as Secrets and service accounts. */
 MUST_CHECK int manifest_read(struct str text, const char *node, const char *file,
                              struct manifest *out, struct error *err);
 void manifest_free(struct manifest *m);
+/* Appends a manifest's mirror pod as JSON, with the Node as its controller, so that no workload adopts it. */
+void manifest_put_mirror(struct mp mirror, struct mp node, struct buf *json);

@@ -40,11 +40,13 @@ enum feature {
     FEATURE_ERASED_DELTAS,
     FEATURE_KEPT_DELTAS,
     FEATURE_API_1_37,
+    FEATURE_NODE_IDENTITIES,
     FEATURE_COUNT
 };
 
-/* Three features were released without a level of their own, so masters announce them by name in their peer status.
- * This says whose announcements switch such a feature on below its level. New features must not use it. */
+/* Some features were released without a level of their own, so masters announce them by name in their peer status.
+ * This says whose announcements switch such a feature on below its level. A new feature may use it only if it changes
+ * nothing in the log, and must not wait for an upgrade to be confirmed. */
 enum feature_announcers {
     ANNOUNCED_NEVER,
     ANNOUNCED_BY_ALL_MASTERS,
@@ -104,6 +106,9 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     /* The kinds and fields that Kubernetes 1.37 turned on take effect. An older master would fold the new kinds as
      * custom resources, and an older leader would ignore them. */
     [FEATURE_API_1_37] = {.level = 11},
+    /* Masters know the identity with which they call kubelets (net/tls/node_client.h), and the epochs of
+     * credentials. */
+    [FEATURE_NODE_IDENTITIES] = {.level = 12, .announced = ANNOUNCED_BY_CONNECTED_MASTERS},
 };
 
 static inline uint64_t feature_level(enum feature f)

@@ -33,6 +33,9 @@
 #define JOIN_HOLDER_TYPE   "logship.io/node-key"
 #define JOIN_HOLDER_PREFIX "node-key-"
 
+/* The annotation on a master's Node that holds the IP address at which the other masters reach that machine. */
+#define JOIN_MASTER_ADDRESS "node.logship/master-address"
+
 #define NODE_USER_PREFIX "system:node:"
 #define NODE_GROUP       "system:nodes"
 

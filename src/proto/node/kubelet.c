@@ -1,6 +1,8 @@
 #include "proto/node/kubelet.h"
 
 #include "base/mem.h"
+#include "proto/node/node_features.h"
+#include "proto/object/pod.h"
 
 enum { WINDOW_MS = 10 * 1000 }; /* A kubelet averages CPU usage over roughly this period. */
 
@@ -16,7 +18,7 @@ static bool version_is_ours(struct str version)
     return version.n && memmem(version.p, version.n, "logship", strlen("logship"));
 }
 
-static bool node_is_simulated(const struct object *node)
+bool node_is_simulated(const struct object *node)
 {
     return str_starts(mp_str(status_path(node->status, "nodeInfo.containerRuntimeVersion")),
                       "sim://");
@@ -32,6 +34,11 @@ bool node_runs_kubelet(const struct object *node)
 bool node_runs_agent(const struct object *node)
 {
     return version_is_ours(node_version(node)) && !node_is_simulated(node);
+}
+
+bool node_runs_older_agent(const struct object *node)
+{
+    return node_features_lacking(doc_root(status_doc(node->status))) & NODE_OWNED_MIRRORS;
 }
 
 int node_server_address(const struct object *node, struct buf *out, struct error *err)
@@ -79,7 +86,7 @@ static bool pod_has_uid(const struct object *pod, struct str text)
     struct mp annotations = doc_path(pod->body, "metadata.annotations");
     struct uid uid;
     if (uid_parse(text, &uid) && uid_equal(&uid, &pod->id->uid)) return true;
-    return text.n && str_eq(text, mp_str(mp_get(annotations, "kubernetes.io/config.mirror")));
+    return text.n && str_eq(text, mp_str(mp_get(annotations, MIRROR_ANNOTATION)));
 }
 
 static bool container_find(const struct object *pod, struct str name, uint32_t *place)

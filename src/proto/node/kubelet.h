@@ -14,6 +14,9 @@
  * node, and for a Node that has not reported its status yet. */
 bool node_runs_kubelet(const struct object *node);
 bool node_runs_agent(const struct object *node);
+bool node_is_simulated(const struct object *node);
+/* Returns whether the node runs an agent that gives its mirror pods no owner. */
+bool node_runs_older_agent(const struct object *node);
 
 /* Appends the address of the server of the node's agent or kubelet, like "10.0.0.7:10250". */
 int node_server_address(const struct object *node, struct buf *out, struct error *err);

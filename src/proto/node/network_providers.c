@@ -44,6 +44,14 @@ unsigned network_providers_read(struct str text, struct str *obstacle)
     return providers;
 }
 
+/* An older agent with its own network has no such condition, but it does not ask for a pod range either. */
+bool node_has_own_network(const struct object *node)
+{
+    return mp_is(mp_get(status_condition(node->status, PROVIDERS_CONDITION), "reason"),
+                 PROVIDERS_OWN_NETWORK) ||
+           !doc_path(node->body, "spec.podCIDRs").count;
+}
+
 unsigned network_providers_of(const struct object *node, struct str *obstacle)
 {
     const struct mp condition = status_condition(node->status, PROVIDERS_CONDITION);

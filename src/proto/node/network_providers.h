@@ -35,6 +35,8 @@ unsigned network_providers_read(struct str text, struct str *obstacle);
 struct object;
 /* Returns the mask that a Node reports. */
 unsigned network_providers_of(const struct object *node, struct str *obstacle);
+/* Returns whether the node's agent has a network of its own, to which the settings do not apply. */
+bool node_has_own_network(const struct object *node);
 
 struct doc;
 /* Returns whether a running pod with this body would lose its address or its DNS server if another pod network took

@@ -24,6 +24,8 @@ static const struct node_feature_row node_feature_rows[] = {
     /* No spec needs these two. Admission checks them when a pod is resized. */
     {.name = FEATURE_RESIZE_POD_LEVEL, .field = "resizing"},
     {.name = FEATURE_RESIZE_INIT_CONTAINERS, .field = "resizing"},
+    /* No pod needs this one, and Kubernetes has no such gate (see node_runs_older_agent). */
+    {.name = "NodeOwnedMirrorPods", .field = "nothing"},
     {.name = "PodCertificateRequest", .field = "podCertificate", .masters = FEATURE_API_1_37},
     {.name = "RecursiveReadOnlyMounts",
      .field = "recursiveReadOnly: Enabled",

@@ -21,11 +21,12 @@ enum node_feature {
     NODE_HUGE_PAGE_VOLUMES = 1 << 5,
     NODE_RESIZE_POD_LEVEL = 1 << 6,
     NODE_RESIZE_INIT_CONTAINERS = 1 << 7,
-    NODE_POD_CERTIFICATES = 1 << 8,
-    NODE_RECURSIVE_READ_ONLY = 1 << 9,
-    NODE_RESTART_ALL = 1 << 10,
-    NODE_STRICT_GROUPS = 1 << 11,
-    NODE_USER_NAMESPACES = 1 << 12,
+    NODE_OWNED_MIRRORS = 1 << 8,
+    NODE_POD_CERTIFICATES = 1 << 9,
+    NODE_RECURSIVE_READ_ONLY = 1 << 10,
+    NODE_RESTART_ALL = 1 << 11,
+    NODE_STRICT_GROUPS = 1 << 12,
+    NODE_USER_NAMESPACES = 1 << 13,
 };
 
 /* The reason in the status of a pod that was rejected because its node lacks a feature. */

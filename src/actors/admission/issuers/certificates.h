@@ -8,6 +8,7 @@
 #define KUBELET_CLIENT_SIGNER  "kubernetes.io/kube-apiserver-client-kubelet"
 #define KUBELET_SERVING_SIGNER "kubernetes.io/kubelet-serving"
 
+struct object;
 struct world;
 
 /* Whether a request for a kubelet's client certificate is approved without an administrator. */
@@ -22,10 +23,10 @@ enum certificate_approval {
 struct certificate_issuer {
     /* Returns whether the issuer implements this signer (spec.signerName). */
     bool (*has_signer)(const struct certificate_issuer *i, struct str signer);
-    /* Signs the request with this spec and appends the certificate in PEM format. Returns E_INVALID, with the reason in
-     * `err`, if the signer does not accept the request. It is called on the core thread. */
-    int (*issue)(const struct certificate_issuer *i, struct mp spec, struct buf *pem,
-                 struct error *err);
+    /* Signs the CertificateSigningRequest and appends the certificate in PEM format. Returns E_INVALID, with the reason
+     * in `err`, if the signer does not accept the request. It is called on the core thread. */
+    int (*issue)(const struct certificate_issuer *i, struct world *w, const struct object *request,
+                 struct buf *pem, struct error *err);
     /* Decides whether a request for KUBELET_CLIENT_SIGNER is approved automatically, based on its spec and the RBAC
      * roles in the world. It is called on the core thread. */
     enum certificate_approval (*approval)(struct world *w, struct mp spec);

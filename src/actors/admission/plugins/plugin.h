@@ -19,6 +19,8 @@ struct admission_request {
     bool security_waits; /* Pod Security is not enforced yet (see admission_set_security). */
     struct service_allocations *service_allocations;
     struct node_ranges *node_ranges;
+    const char *const *api_addresses; /* See admission_options. */
+    unsigned api_count;
     const struct actor *actor;
     const struct command *command;
     struct mp body; /* The body, including the changes of the previous plugins. */
@@ -54,3 +56,5 @@ admission_fn admit_limits, admit_limits_check, admit_account, admit_priority, ad
     admit_service_allocation, admit_node_ranges, admit_pod_security, admit_resize_defaults,
     admit_resize_on_node, admit_ip_address, admit_claim_count, admit_cluster_level,
     admit_pod_certificate;
+/* Returns whether an update of a pod's body changes its resources. */
+bool update_resizes_pod(struct mp body, struct mp old);

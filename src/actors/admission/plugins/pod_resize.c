@@ -2,6 +2,7 @@
  * perform the resize. */
 #include "proto/object/pod_resize.h"
 #include "actors/admission/plugins/plugin.h"
+#include "kube/defaults/defaults.h"
 #include "proto/node/simulated_node.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_resources.h"
@@ -105,4 +106,14 @@ bool admit_resize_on_node(struct admission_request *r)
     const struct object *node = world_get(r->world, kind_node, NULL, istr_str(name));
     if (!node) return admission_forbid(r, "node \"%s\" not found", name);
     return node_supports_resize(r, node) && node_is_large_enough(r, node);
+}
+
+/* Every update adds the defaults that the stored pod lacks. That alone must not count as a resize, because the state of
+ * the pod's node could then cause the update to be rejected. */
+bool update_resizes_pod(struct mp body, struct mp old)
+{
+    buf_auto struct buf complete = BUF_INIT;
+    if (!resize_changes_pod(mp_get(body, "spec"), mp_get(old, "spec"))) return false;
+    defaults_apply(kind_pod, old, &complete);
+    return resize_changes_pod(mp_get(body, "spec"), mp_get(mp_read_buf(&complete), "spec"));
 }

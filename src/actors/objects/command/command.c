@@ -2,7 +2,9 @@
 #include "actors/objects/command/command.h"
 #include "actors/objects/command/review.h"
 
+#include "actors/objects/world/node_revocation.h"
 #include "base/mem.h"
+#include "proto/node/join_token.h"
 #include "proto/object/object_fields.h"
 #include "proto/schema/kind_holds.h"
 
@@ -125,7 +127,8 @@ void command_encode(const struct command *c, struct buf *out)
                                   FIELD_INT(NULL, c->created_s), doc_or_null(c->client),
                                   text_or_null(c->api_version), FIELD_BOOL(NULL, c->is_unvalidated),
                                   FIELD_BOOL(NULL, c->keeps_generation), doc_or_null(c->requester),
-                                  FIELD_UINT(NULL, c->admitted), FIELD_BOOL(NULL, c->can_restart)));
+                                  FIELD_UINT(NULL, c->admitted), FIELD_BOOL(NULL, c->can_restart),
+                                  FIELD_INT(NULL, c->sender), FIELD_UINT(NULL, c->node_epoch)));
 }
 
 static struct mp take(struct mp_iter *it)
@@ -158,6 +161,28 @@ static istr take_istr(struct mp_iter *it)
     return v.type == MP_STR ? istr_get(v.s) : NULL;
 }
 
+/* A master of an older version does not name the sender, but the caller's record has the user's groups. */
+static enum command_sender sender_of_older_master(const struct command *c)
+{
+    struct mp acting = doc_path(c->client, "actingGroups");
+    if (!c->api_version) return SENDER_MASTER;
+    if (mp_list_has(acting.count ? acting : doc_path(c->client, "groups"), STR("system:masters")))
+        return acting.count ? SENDER_CLUSTER_ADMIN : SENDER_SYSTEM_MASTERS;
+    return str_starts(istr_str(c->who), NODE_USER_PREFIX) ? SENDER_NODE : SENDER_USER;
+}
+
+static bool take_sender(struct command *c, struct mp_iter *it)
+{
+    struct mp given = take(it);
+    int64_t sender = given.type == MP_END ? sender_of_older_master(c) : mp_i64(given, -1);
+    if (sender < SENDER_MASTER || sender > SENDER_NODE) return false;
+    c->sender = (enum command_sender)sender;
+    c->node_epoch =
+        EPOCH_NEVER_REVOKED; /* An older master does not know the epoch, and has accepted the node. */
+    return (given.type == MP_END || take_revision(it, &c->node_epoch)) &&
+           (sender != SENDER_NODE || str_starts(istr_str(c->who), NODE_USER_PREFIX));
+}
+
 static bool take_rest(struct command *c, struct mp_iter *it)
 {
     c->who = take_istr(it);
@@ -188,7 +213,7 @@ static bool take_rest(struct command *c, struct mp_iter *it)
     if (!take_doc(it, &c->requester)) return false;
     c->admitted = (unsigned)mp_i64(take(it), 0) & REVIEW_BOTH;
     c->can_restart = mp_bool(take(it), false);
-    return c->propagation <= PROPAGATION_ORPHAN;
+    return take_sender(c, it) && c->propagation <= PROPAGATION_ORPHAN;
 }
 
 int command_decode(struct str bytes, struct command **out, struct error *err)

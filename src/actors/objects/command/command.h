@@ -38,6 +38,16 @@ enum propagation {
     PROPAGATION_ORPHAN
 };
 
+/* Who sends a command, from the most trusted to the least. */
+enum command_sender {
+    SENDER_MASTER,         /* A master or one of its controllers, also on behalf of a client. */
+    SENDER_SYSTEM_MASTERS, /* A member of the group system:masters, without impersonation. */
+    /* A user whose roles allow everything. The API finds that out only for a guarded object (guarded_objects.h). */
+    SENDER_CLUSTER_ADMIN,
+    SENDER_USER,
+    SENDER_NODE, /* The node that `who` names, through the API or the node protocol. */
+};
+
 /* The cause of a rejection, which goes into the details of a Kubernetes Status. */
 struct result_cause {
     const char *reason, *field; /* Both are NULL if the result has no cause. */
@@ -96,6 +106,9 @@ struct command {
     istr ns; /* The namespace, or NULL for a cluster-scoped object. */
     char *name;
     istr who;
+    enum command_sender sender;
+    /* For SENDER_NODE, the epoch of the node's credential (world/node_revocation.h). */
+    uint64_t node_epoch;
     struct request_id request;
     uint64_t cause;
     /* The new body and status. The command owns these references, and either may be NULL. */

@@ -1,6 +1,7 @@
 #include "api/auth/credentials/account_claims.h"
 
 #include "actors/admission/issuers/account_tokens.h"
+#include "actors/objects/world/node_revocation.h"
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
 
@@ -58,6 +59,7 @@ static void put_bound(const struct account_claims *c, struct str user, struct bu
     record_write(out,
                  RECORD(audiences, FIELD_INT("exp", c->expires_s), FIELD_INT("iat", c->issued_s),
                         FIELD_TEXT("iss", account_issuer()), FIELD_TEXT("jti", c->id), ours,
+                        OMIT_EMPTY(FIELD_UINT(EPOCH_ANNOTATION, c->node_epoch)),
                         FIELD_INT("nbf", c->issued_s), FIELD_TEXT("sub", user)));
 }
 
@@ -96,6 +98,7 @@ static void read_bound(struct mp root, struct account_claims *out)
     out->audiences = mp_get(root, "aud");
     out->id = mp_str(mp_get(root, "jti"));
     out->node = mp_str(mp_path(ours, "node.name"));
+    out->node_epoch = (uint64_t)mp_i64(mp_get(root, EPOCH_ANNOTATION), 0);
     out->node_uid = mp_str(mp_path(ours, "node.uid"));
     for (size_t i = 0; i < BINDABLE; i++) {
         struct mp bound = mp_get(ours, bindable[i].claim);
@@ -153,6 +156,7 @@ static bool bound_object_is_valid(const struct account_claims *c, struct world *
 {
     const struct object *o =
         world_get(w, c->bound, c->bound->namespaced ? ns : NULL, c->bound_name);
+    if (c->bound == kind_pod && node_is_revoked(w, c->node, c->node_epoch)) return false;
     return o && uid_is(o, c->bound_uid) && (!o->deleted_s || now_s <= o->deleted_s + LEEWAY_S);
 }
 

@@ -25,6 +25,8 @@ struct account_claims {
     /* The bound Node, or the node of the bound Pod, which may be deleted while the token is still valid. These fields
      * are empty if there is no such node or it is unknown. */
     struct str node, node_uid;
+    /* The epoch of the pod's node (actors/objects/world/node_revocation.h), which has a copy of the token. */
+    uint64_t node_epoch;
 };
 
 /* Returns the kind with this apiVersion and name, or NULL if tokens cannot be bound to its objects. */

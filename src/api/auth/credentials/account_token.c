@@ -43,7 +43,8 @@ static void identify_done(struct gate_query *a, int status)
     struct account_user user = {.is_node = i->is_node,
                                 .uid = i->claims.uid,
                                 .ns = i->claims.ns,
-                                .node = i->claims.node,
+                                .node = i->is_node ? i->node.name : i->claims.node,
+                                .node_epoch = i->is_node ? i->node.epoch : i->claims.node_epoch,
                                 .node_uid = i->claims.node_uid,
                                 .token = i->claims.id,
                                 .secret = i->claims.secret};

@@ -7,13 +7,14 @@
 
 struct account_user {
     istr name; /* The user name, "system:serviceaccount:ns:name" or "system:node:name". */
-    /* The user is a node. Of the remaining fields, only `audiences` is then set. */
+    /* The user is a node. Of the remaining fields, only `node`, `node_epoch` and `audiences` are then set. */
     bool is_node;
     struct str uid, ns;
     /* The pod that the token is bound to. Both are empty if there is none. */
     struct str pod, pod_uid;
     /* The node that the token or its pod is bound to. Both are empty if there is none. */
     struct str node, node_uid;
+    uint64_t node_epoch; /* The epoch in the token of a node or a pod. */
     /* `token` is the ID of a bound token, and `secret` names the Secret that stores a legacy token. */
     struct str token, secret;
     struct mp audiences; /* The requested audiences that the token is valid for. */

@@ -9,6 +9,7 @@
 
 struct node_claims {
     struct str name; /* The name of the Node. */
+    uint64_t epoch;  /* The epoch of the credential with which the node has connected. */
     int64_t issued_s, expires_s;
 };
 
@@ -18,7 +19,7 @@ void node_claims_write(const struct node_claims *c, struct buf *out);
  * the claims of a node. */
 MUST_CHECK bool node_claims_read(struct str json, struct buf *memory, struct node_claims *out);
 /* Returns whether the claims are valid in this state at this time. They are invalid if the Node does not exist, or was
- * recreated after the token was issued. */
+ * recreated or revoked after the token was issued. */
 bool node_claims_are_valid(const struct node_claims *c, struct world *w, int64_t now_s);
 /* Appends the user name, which has the form "system:node:NAME". */
 void node_claims_username(const struct node_claims *c, struct buf *out);

@@ -10,3 +10,4 @@ void serve_review(struct request *r);
 void serve_token(struct request *r); /* Serves POST serviceaccounts/NAME/token. */
 void openid_configuration(struct request *r);
 void openid_keys(struct request *r);
+void serve_revoke_node(struct request *r);

@@ -1,6 +1,7 @@
 #include "api/auth/nodes/node_permissions.h"
 
 #include "base/mem.h"
+#include "net/tls/node_client.h"
 #include "proto/node/local_path.h"
 #include "proto/schema/device_kinds.h"
 
@@ -81,7 +82,7 @@ static const struct node_right {
     {.group = "", .resource = "pods/eviction", .verbs = "create", .scope = BOUND_POD},
     {.group = "", .resource = "secrets", .verbs = READ, .scope = USED},
     {.group = "", .resource = "configmaps", .verbs = READ, .scope = USED},
-    {.group = "", .resource = "persistentvolumeclaims", .verbs = READ, .scope = USED},
+    {.group = "", .resource = "persistentvolumeclaims", .verbs = "get", .scope = USED},
     {.group = "",
      .resource = "persistentvolumeclaims/status",
      .verbs = "get," WRITE,
@@ -101,9 +102,11 @@ static const struct node_right {
      .verbs = "get,delete," WRITE,
      .scope = SLICE},
     {.group = "resource.k8s.io", .resource = "resourceclaims", .verbs = "get", .scope = CLAIM},
-    {.group = "", .resource = "serviceaccounts", .verbs = READ, .scope = USED},
+    {.group = "", .resource = "serviceaccounts", .verbs = "get", .scope = USED},
     {.group = "", .resource = "serviceaccounts/token", .verbs = "create", .scope = USED},
-    {.group = "", .resource = "persistentvolumes", .verbs = READ, .scope = VOLUME},
+    {.group = "", .resource = "persistentvolumes", .verbs = "get", .scope = VOLUME},
+    /* Unlike a kubelet, an agent provisions volumes, so it finds and deletes those whose data it holds. */
+    {.group = "", .resource = "persistentvolumes", .verbs = "list", .scope = SELECTED},
     {.group = "", .resource = "persistentvolumes", .verbs = "delete", .scope = OVER_VOLUME},
 };
 
@@ -175,7 +178,7 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
     if (r->scope == OWN) return str_eq(a->name, node);
     if (r->scope == SELECTED) return str_eq(a->of_node, node);
     if (!a->name.n) /* A list must be restricted to the node's own objects. */
-        return (r->scope == BOUND_POD || r->scope == VOLUME) && str_eq(a->of_node, node);
+        return r->scope == BOUND_POD && str_eq(a->of_node, node);
     if (r->scope == BOUND_POD) return node_index_pod(x, node, a->ns, a->name) != NULL;
     if (r->scope == ATTACHMENT) return node_index_is_attached(x, node, a->name);
     if (r->scope == SLICE) return node_index_has_slice(x, node, a->name);
@@ -195,4 +198,15 @@ bool node_permission_exists(const struct rbac_access *a, bool in_any_namespace)
     if (a->path.p) return is_node_path(a);
     const struct node_right *r = find_right(a);
     return r && (!r->ns || in_any_namespace || str_is(a->ns, r->ns));
+}
+
+bool node_client_is_allowed(const struct rbac_user *u, const struct rbac_access *a)
+{
+    char name[NODE_CLIENT_NAME];
+    if (!str_starts(u->name, NODE_CLIENT_PREFIX) || !rbac_user_in_group(u, NODE_CLIENT_GROUP) ||
+        a->group.n || !str_is(a->resource, "nodes") || !a->subresource.n ||
+        str_is(a->subresource, "status"))
+        return false;
+    node_client_name(a->name, name);
+    return str_is(u->name, name);
 }

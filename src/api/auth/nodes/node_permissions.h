@@ -4,10 +4,10 @@
  *
  * A node may read a Secret, ConfigMap, ServiceAccount or PersistentVolumeClaim while one of its pods uses it. It may
  * read a PersistentVolume while one of its pods uses it or the volume's data is on the node. To list pods, it must use
- * the field selector spec.nodeName=NAME; to list volumes, logship.io/node=NAME; and to list the other objects,
- * metadata.name. It may also stream GET /logship/network.
+ * the field selector spec.nodeName=NAME; to list volumes, logship.io/node=NAME; and to list Secrets or
+ * ConfigMaps, metadata.name. It may also stream GET /logship/network.
  *
- * Restrictions that depend on the content of a written object are checked later (write/node_restriction.h). This code
+ * Restrictions that depend on the content of a written object are checked later (node_restriction.h). This code
  * does no I/O. */
 #pragma once
 
@@ -22,3 +22,6 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
 bool node_permission_is_scoped(const struct rbac_access *a);
 /* Returns whether a node has this access, at least if it has such a relationship. */
 bool node_permission_exists(const struct rbac_access *a, bool in_any_namespace);
+/* Returns whether the user is a master that calls a node (net/tls/node_client.h), and the access is to that node's
+ * server. Kubelets ask this in access reviews. */
+bool node_client_is_allowed(const struct rbac_user *u, const struct rbac_access *a);

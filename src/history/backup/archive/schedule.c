@@ -1,11 +1,12 @@
 #include "history/backup/archive/schedule.h"
 
+#include "actors/system/guarded_objects.h"
 #include "history/backup/archive/private_secret.h"
 #include "proto/record/layout.h"
 
 #include <sodium.h>
 
-static const struct private_secret schedule_secret = {.type = "logship.io/backup-schedule",
+static const struct private_secret schedule_secret = {.type = SCHEDULE_SECRET_TYPE,
                                                       .key = "schedule"};
 
 enum { LOG_INTERVAL_MIN_MS = 100, LOG_INTERVAL_MAX_MS = 3600 * 1000, SCHEDULE_KEEP_MAX = 10000 };

@@ -1,6 +1,6 @@
 #include "history/backup/single/restore.h"
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "history/backup/single/backup_folder.h"

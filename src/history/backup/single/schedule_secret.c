@@ -8,8 +8,7 @@
 
 struct object *schedule_secret_find(struct world *w)
 {
-    struct object *o = world_get(w, kind_secret, istr_of(SCHEDULE_NAMESPACE), STR(SCHEDULE_SECRET));
-    if (o && o->source_version) return NULL; /* The schedule is that of a recorded cluster. */
+    struct object *o = guarded_secret_find(w, SCHEDULE_SECRET);
     /* In a fork, Secrets have no content. */
     return o && !o->deleted_s && doc_path(o->body, "sealed").type != MP_END ? o : NULL;
 }

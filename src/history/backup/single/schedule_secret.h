@@ -3,10 +3,7 @@
  * nor delete them. This code does no I/O. */
 #pragma once
 
-#include "actors/objects/world/world.h"
-
-#define SCHEDULE_NAMESPACE "kube-system"
-#define SCHEDULE_SECRET    "logship-backups"
+#include "actors/system/guarded_objects.h"
 
 /* Returns a borrowed pointer to the Secret, or NULL if no backups are scheduled. */
 struct object *schedule_secret_find(struct world *w);

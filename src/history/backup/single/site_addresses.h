@@ -3,10 +3,9 @@
  * site, so a restore renames these Secrets. This code does no I/O. */
 #pragma once
 
-#define ADDRESS_SECRET "api-address"
+#include "actors/system/guarded_objects.h"
 
 struct entry_writer;
-struct world;
 /* Adds the events that rename the Secrets, for the site whose masters' addresses are closest to `host`. The leading
  * site is chosen if that does not decide, or if `host` is NULL. */
 void site_addresses_put_renames(struct world *w, const char *host, struct entry_writer *entry);

@@ -1,6 +1,6 @@
 #include "history/query/grants/who_can.h"
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "api/auth/authorizer.h"
 #include "api/auth/nodes/node_permissions.h"
 #include "base/mem.h"

@@ -2,7 +2,7 @@
 
 #include "actors/objects/world/legacy.h"
 #include "actors/objects/world/upgrade_record.h"
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "api/server/coverage.h"
 #include "history/backup/single/backup_folder.h"
 #include "history/backup/single/backup_internal.h"

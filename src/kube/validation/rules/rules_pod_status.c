@@ -56,6 +56,7 @@ static void status_transitions(struct checker *c, const struct check_scope *at, 
     struct mp now = check_get(at, field);
     struct map specs = {0}, statuses = {0};
     unsigned i = 0;
+    if (c->is_report) return;
     status_index(containers, &specs);
     status_index(now, &statuses);
     for (struct mp_iter it = mp_items(mp_get(at->old, field)); mp_iter_next(&it); i++) {

@@ -1,6 +1,6 @@
 #include "master/settings/rules/stored_settings.h"
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "proto/record/record.h"
 

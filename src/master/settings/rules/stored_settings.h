@@ -1,5 +1,5 @@
 /* The settings as the log stores them: each value, and how it came about. They are the value of a Secret
- * (actors/system/reserved_secrets.h) that only the masters can read. This code does no I/O. */
+ * (actors/system/guarded_objects.h) that only the masters can read. This code does no I/O. */
 #pragma once
 
 #include "history/backup/archive/private_secret.h"

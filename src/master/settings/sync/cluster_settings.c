@@ -1,6 +1,6 @@
 #include "master/settings/sync/cluster_settings.h"
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "master/settings/sync/network_settings.h"

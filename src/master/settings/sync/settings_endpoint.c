@@ -1,6 +1,6 @@
 #include "master/settings/sync/settings_endpoint.h"
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "api/auth/caller.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"

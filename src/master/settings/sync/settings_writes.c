@@ -1,7 +1,7 @@
 /* Writes the Secret with the cluster's settings. */
 #include "master/settings/sync/cluster_settings.h"
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 
 static struct command *settings_secret_command(struct core *core, struct doc *body, istr user)
 {

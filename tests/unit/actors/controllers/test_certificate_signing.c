@@ -9,11 +9,11 @@ static bool has_signer(const struct certificate_issuer *i, struct str signer)
     return str_starts(signer, "ours/");
 }
 
-static int issue(const struct certificate_issuer *i, struct mp spec, struct buf *pem,
-                 struct error *err)
+static int issue(const struct certificate_issuer *i, struct world *w, const struct object *request,
+                 struct buf *pem, struct error *err)
 {
-    (void)i;
-    if (mp_is(mp_get(spec, "signerName"), "ours/never"))
+    (void)i, (void)w;
+    if (mp_is(doc_path(request->body, "spec.signerName"), "ours/never"))
         return error_set(err, E_INVALID, "not you");
     buf_puts(pem, "PEM");
     return 0;

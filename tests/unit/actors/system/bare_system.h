@@ -93,6 +93,7 @@ static inline struct reply reply_to(struct fixture *s, struct command *c)
 static inline struct command *of_client(struct fixture *s, struct command *c)
 {
     c->api_version = "v1";
+    c->sender = SENDER_SYSTEM_MASTERS;
     fixture_random(&s->host, &c->request, sizeof c->request);
     return c;
 }

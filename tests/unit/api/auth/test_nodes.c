@@ -65,11 +65,14 @@ static void make_pod(struct local_cluster *c, const char *name, const char *node
 /* n1 has the pod `web`, which uses what is called `used`; n2 has `db`. */
 static int setup(void **state)
 {
-    static const char uses[] = ",\"serviceAccountName\":\"used\",\"imagePullSecrets\":[{\"name\":"
-                               "\"pull\"}],\"volumes\":[{\"name\":\"s\","
-                               "\"secret\":{\"secretName\":\"used\"}},{\"name\":\"c\","
-                               "\"configMap\":{\"name\":\"used\"}},{\"name\":\"d\","
-                               "\"persistentVolumeClaim\":{\"claimName\":\"used\"}}]";
+    static const char uses[] =
+        ",\"serviceAccountName\":\"used\",\"imagePullSecrets\":[{\"name\":"
+        "\"pull\"}],\"volumes\":[{\"name\":\"s\","
+        "\"secret\":{\"secretName\":\"used\"}},{\"name\":\"c\","
+        "\"configMap\":{\"name\":\"used\"}},{\"name\":\"d\","
+        "\"persistentVolumeClaim\":{\"claimName\":\"used\"}},{\"name\":\"t\","
+        "\"projected\":{\"sources\":[{\"serviceAccountToken\":{\"path\":\"token\","
+        "\"expirationSeconds\":3607}}]}}]";
     struct local_cluster *c = local_cluster_new();
     *state = c;
     c->tls = server_tls;
@@ -95,7 +98,8 @@ static int setup(void **state)
 static void sign(struct str name, int64_t issued_s, int64_t expires_s, struct buf *token)
 {
     buf_auto struct buf json = BUF_INIT;
-    node_claims_write(&(struct node_claims){name, issued_s, expires_s}, &json);
+    node_claims_write(
+        &(struct node_claims){.name = name, .issued_s = issued_s, .expires_s = expires_s}, &json);
     jwt_sign(key, (struct str){json.data, json.len}, token);
 }
 
@@ -172,7 +176,8 @@ static void no_token_is_taken_for_one_of_the_other_kind(void **state)
         assert_true(account_claims_read((struct str){json.data, json.len}, &memory, &account));
     }
     buf_auto struct buf json = BUF_INIT, memory = BUF_INIT;
-    node_claims_write(&(struct node_claims){STR("default"), 1, 2}, &json);
+    node_claims_write(&(struct node_claims){.name = STR("default"), .issued_s = 1, .expires_s = 2},
+                      &json);
     assert_false(account_claims_read((struct str){json.data, json.len}, &memory, &account));
     assert_true(node_claims_read((struct str){json.data, json.len}, &memory, &node));
     assert_true(str_is(node.name, "default") && node.issued_s == 1 && node.expires_s == 2);
@@ -323,11 +328,12 @@ static void a_review_goes_by_the_node_that_is_selected(void **state)
     "{\"metadata\":{\"name\":\"" name                                                              \
     "\",\"annotations\":{\"kubernetes.io/config.mirror\":\"1\"}},"                                 \
     "\"spec\":{\"nodeName\":\"" node "\"," CONTAINERS more "}}"
+#define NODE_UID "the UID of the Node n1, once known.."
 #define OWNED_MIRROR(name, version, kind, owner)                                                   \
     "{\"metadata\":{\"name\":\"" name "\",\"annotations\":{\"kubernetes.io/"                       \
     "config.mirror\":\"1\"},\"ownerReferences\":[{\"apiVersion\":\"" version "\",\"kind\":\"" kind \
-    "\",\"name\":\"" owner                                                                         \
-    "\",\"uid\":\"u\",\"controller\":true}]},\"spec\":{\"nodeName\":\"n1\"," CONTAINERS "}}"
+    "\",\"name\":\"" owner "\",\"uid\":\"" NODE_UID                                                \
+    "\",\"controller\":true}]},\"spec\":{\"nodeName\":\"n1\"," CONTAINERS "}}"
 #define SLICES "/apis/resource.k8s.io/v1/resourceslices"
 #define SLICE(place)                                                                               \
     "{\"metadata\":{\"name\":\"s\"},\"spec\":{\"driver\":\"d.io\"," place                          \
@@ -353,13 +359,12 @@ static const struct {
      "{\"metadata\":{\"ownerReferences\":[{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"name\":\"x\","
      "\"uid\":\"u\"}]}}",
      "is not allowed to modify ownerReferences"},
-    {"POST", "/api/v1/nodes", NAMED("n3"),
-     "node \"n1\" may write only the Node that has its own name"},
+    {"POST", "/api/v1/nodes", NAMED("n3"), "node \"n1\" is not allowed to modify node \"n3\""},
     {"POST", LEASES, NAMED("n2"), "may write only the Lease that has its own name"},
     {"POST", LEASES, NAMED("n1"), NULL},
     {"PATCH", PODS "/web/status", LABEL("a"), "cannot update labels through pod status"},
     {"PATCH", PODS "/web/status", "{\"status\":{\"phase\":\"Running\"}}", NULL},
-    {"POST", PODS, MIRROR("m1", "n1", ""), NULL},
+    {"POST", PODS, MIRROR("m1", "n1", ""), "with an owner reference set to itself"},
     {"POST", PODS, MIRROR("m2", "n2", ""), "can only create pods with spec.nodeName set to itself"},
     {"POST", PODS,
      MIRROR("m3", "n1", ",\"volumes\":[{\"name\":\"v\",\"configMap\":{\"name\":\"c\"}}]"),
@@ -367,7 +372,7 @@ static const struct {
     {"POST", PODS,
      MIRROR("m4", "n1",
             ",\"volumes\":[{\"name\":\"v\",\"persistentVolumeClaim\":{\"claimName\":\"c\"}}]"),
-     "can not create pods that reference PersistentVolumeClaim \"c\""},
+     "can not create pods that reference persistentvolumeclaims"},
     {"POST", PODS, "{\"metadata\":{\"name\":\"m5\"},\"spec\":{\"nodeName\":\"n1\"," CONTAINERS "}}",
      "can only create mirror pods"},
     {"POST", PODS, OWNED_MIRROR("m6", "v1", "Node", "n1"), NULL},
@@ -375,7 +380,7 @@ static const struct {
     {"POST", PODS, OWNED_MIRROR("m8", "apps/v1", "ReplicaSet", "n1"),
      "with an owner reference set to itself"},
     {"POST", PODS "/db/eviction", NAMED("db"), "cannot create resource \"pods/eviction\""},
-    {"POST", PODS "/m1/eviction", NAMED("m1"), NULL},
+    {"POST", PODS "/m6/eviction", NAMED("m6"), NULL},
     {"POST", PODS,
      MIRROR("m9", "n1", ",\"resourceClaims\":[{\"name\":\"a\",\"resourceClaimName\":\"c\"}]"),
      "can not create pods that reference resourceclaims"},
@@ -393,13 +398,20 @@ static const struct {
 static void a_node_writes_nothing_that_makes_it_look_trusted(void **state)
 {
     struct local_cluster *c = *state;
+    struct str given =
+        mp_str(mp_path(ask(c, "root", "GET", "/api/v1/nodes/n1", NULL), "metadata.uid"));
+    mem_auto char *uid = mem_strndup(given.p, given.n);
+    assert_int_equal(given.n, strlen(NODE_UID));
     for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+        mem_auto char *body = mem_strdup(writes[i].body);
+        char *placeholder = strstr(body, NODE_UID);
+        if (placeholder) memcpy(placeholder, uid, given.n);
         struct mp doc =
             request_with(c, writes[i].method, writes[i].target,
                          writes[i].method[1] == 'A' ? "Authorization: Bearer n1\r\nContent-Type: "
                                                       "application/merge-patch+json\r\n"
                                                     : "Authorization: Bearer n1\r\n",
-                         str_of(writes[i].body));
+                         str_of(body));
         struct str message = mp_str(mp_get(doc, "message"));
         bool good = writes[i].why
                         ? last_response->status == 403 &&

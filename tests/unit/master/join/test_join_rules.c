@@ -1,4 +1,5 @@
 /* Who may join as what (master/join/join_rules.h). */
+#include "actors/objects/world/node_revocation.h"
 #include "master/join/join_rules.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
@@ -51,8 +52,13 @@ static void fixture_open(struct fixture *c, bool master)
                                  .name = STR("n"),
                                  .wants_node = true,
                                  .peer = str_of(master ? "d:7000" : NULL)};
-    c->s = (struct join_state){"cluster", NOW_S,    &keys, c->stored,     NULL,
-                               NULL,      &masters, "uid", JOIN_DATA_OURS};
+    c->s = (struct join_state){.cluster = "cluster",
+                               .now_s = NOW_S,
+                               .keys = &keys,
+                               .token = c->stored,
+                               .masters = &masters,
+                               .system_uid = "uid",
+                               .data = JOIN_DATA_OURS};
 }
 
 static void fixture_close(struct fixture *c)
@@ -168,6 +174,33 @@ static void data_from_before_a_restore_make_nobody_a_master(void **state)
     fixture_close(&c);
 }
 
+static void a_revoked_key_or_certificate_gets_no_name(void **state)
+{
+    (void)state;
+    struct fixture c;
+    fixture_open(&c, false);
+    struct object *revocation = token_secret(&c.token);
+    annotate(revocation, EPOCH_ANNOTATION, "7");
+    annotate(c.other, JOIN_KEY, "key");
+    c.s.revocation = revocation;
+    c.s.holder = c.s.node = c.other;
+    assert_int_equal(decide(&c), E_DENIED);
+    assert_non_null(strstr(c.err.text, "revoked"));
+    annotate(c.other, EPOCH_ANNOTATION, "8"); /* A restore can bring back an older revocation. */
+    assert_int_equal(decide(&c), 0);
+    annotate(revocation, EPOCH_ANNOTATION, "damaged");
+    assert_int_equal(decide(&c), E_DENIED);
+    annotate(revocation, EPOCH_ANNOTATION, "7");
+
+    c.s.holder = NULL;
+    c.q.is_that_node = true;
+    assert_int_equal(decide(&c), E_CONFLICT);
+    c.q.epoch = 7;
+    assert_int_equal(decide(&c), 0);
+    object_unref(revocation);
+    fixture_close(&c);
+}
+
 static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
 {
     (void)state;
@@ -251,6 +284,7 @@ int main(void)
         cmocka_unit_test(a_master_s_token_belongs_to_the_first_key),
         cmocka_unit_test(address_and_data_say_which_master_it_is),
         cmocka_unit_test(data_from_before_a_restore_make_nobody_a_master),
+        cmocka_unit_test(a_revoked_key_or_certificate_gets_no_name),
         cmocka_unit_test(a_name_belongs_to_a_key_while_its_node_exists),
         cmocka_unit_test(a_reinstalled_master_gets_only_the_node_at_its_address),
         cmocka_unit_test(a_machine_stays_with_its_cluster),

@@ -10,25 +10,24 @@
 
 #include <cmocka.h>
 
-static void a_node_cannot_name_the_claims_of_its_pods(void **state)
+/* The leader validates only podIPs, so a report must not get another address past it in podIP. */
+static void the_address_of_a_pod_is_also_the_first_of_its_addresses(void **state)
 {
     (void)state;
-    struct record_field claim = FIELD_TEXT("resourceClaimName", "foreign");
     buf_auto struct buf report = BUF_INIT;
-    record_write(&report, RECORD(FIELD_TEXT("phase", "Running"),
-                                 FIELD_MAP("extendedResourceClaimStatus", claim),
-                                 FIELD_ARRAY("resourceClaimStatuses", RECORD(claim))));
+    record_write(&report, RECORD(FIELD_TEXT("podIP", "nonsense"),
+                                 FIELD_ARRAY("podIPs", RECORD(FIELD_TEXT("ip", "10.244.0.2")))));
     doc_auto struct doc *status = NULL;
     assert_int_equal(node_check_pod_status(buf_str(&report), &status, NULL), 0);
-    assert_int_equal(doc_root(status).count, 1);
-    assert_true(mp_is(doc_path(status, "phase"), "Running"));
+    assert_true(
+        mp_same(doc_path(status, "podIP"), mp_get(mp_at(doc_path(status, "podIPs"), 0), "ip")));
 }
 
 int main(void)
 {
     schema_init();
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_cannot_name_the_claims_of_its_pods),
+        cmocka_unit_test(the_address_of_a_pod_is_also_the_first_of_its_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

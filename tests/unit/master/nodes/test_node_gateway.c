@@ -241,7 +241,7 @@ static void a_new_node_cannot_give_itself_trusted_labels(void **state)
     m.body = (struct str){labels->own, labels->len};
     node_hello(d, &m);
     UNTIL(d, d->closed == 1);
-    assert_non_null(strstr(d->refused, "may not give itself the label"));
+    assert_non_null(strstr(d->refused, "is not allowed to set the following labels"));
     assert_null(fixture_get(d->s, kind_node, "n1"));
     doc_unref(labels);
 }

@@ -1,6 +1,7 @@
 /* What Kubernetes' signers demand of a request, and the certificates that they make. */
 #include "master/process/certificate_issuer.h"
 
+#include "actors/objects/world/world.h"
 #include "base/mem.h"
 #include "net/tls/csr.h"
 #include "net/tls/pki.h"
@@ -20,6 +21,7 @@
 #include <unistd.h>
 
 static struct master_certificate_issuer issuer;
+static struct world *world;
 static X509 *ca;
 static EVP_PKEY *key;
 
@@ -37,6 +39,8 @@ static int setup(void **state)
     fclose(f);
     unlink(ca_file), unlink(ca_key), rmdir(dir);
     key = EVP_EC_gen("P-256");
+    schema_init();
+    world = world_new("5f0e2c0a-0000-4000-8000-000000000001");
     return rc;
 }
 
@@ -44,6 +48,7 @@ static int teardown(void **state)
 {
     (void)state;
     csr_ca_free(issuer.ca);
+    world_free(world);
     X509_free(ca);
     EVP_PKEY_free(key);
     return 0;
@@ -84,11 +89,15 @@ static int issue(const char *signer, const char *usages, int seconds, const stru
 {
     buf_auto struct buf request = BUF_INIT, spec = BUF_INIT;
     base64_encode((struct str){pem->data, pem->len}, &request);
-    mem_auto char *json = mem_printf("{\"signerName\":\"kubernetes.io/%s\",\"usages\":[%s],"
-                                     "\"expirationSeconds\":%d,\"request\":\"%s\"}",
-                                     signer, usages, seconds, request.data);
+    mem_auto char *json =
+        mem_printf("{\"spec\":{\"signerName\":\"kubernetes.io/%s\",\"usages\":[%s],"
+                   "\"expirationSeconds\":%d,\"request\":\"%s\"}}",
+                   signer, usages, seconds, request.data);
     assert_int_equal(json_parse(json, strlen(json), &spec, err), 0);
-    return issuer.base.issue(&issuer.base, mp_read(spec.data, spec.len), cert, err);
+    struct object *o = object_new(ident_new(kind_csr, NULL, STR("csr")), doc_from_buf(&spec), NULL);
+    int rc = issuer.base.issue(&issuer.base, world, o, cert, err);
+    object_unref(o);
+    return rc;
 }
 
 #define CLIENT  "kube-apiserver-client"
@@ -105,6 +114,7 @@ static const struct {
     {CLIENT, AUTH, "O=devs/O=ops/CN=jane", NULL, NULL},
     {CLIENT, AUTH, "CN=jane", "DNS:x", NULL},
     {CLIENT, AUTH, "O=devs/O=system:masters/CN=jane", NULL, "system:masters is not allowed"},
+    {CLIENT, AUTH, "CN=logship-node-client-0", NULL, "reserved for masters"},
     {CLIENT, SERVE, "CN=jane", NULL, "the usage \"server auth\" is not allowed"},
     {CLIENT, "\"digital signature\"", "CN=jane", NULL, "the usage \"client auth\" is required"},
     {CLIENT, AUTH, "CN=jane/CN=system:admin", NULL, "several common names"},

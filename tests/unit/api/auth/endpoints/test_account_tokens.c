@@ -354,8 +354,10 @@ static void a_node_token_is_for_this_server(void **state)
 {
     (void)state;
     buf_auto struct buf json = BUF_INIT;
-    node_claims_write(
-        &(struct node_claims){STR("n1"), node->id->created_s, node->id->created_s + 86400}, &json);
+    node_claims_write(&(struct node_claims){.name = STR("n1"),
+                                            .issued_s = node->id->created_s,
+                                            .expires_s = node->id->created_s + 86400},
+                      &json);
     assert_text(yaml(json.data), "sub", "system:node:n1");
     token = signed_by(signing_key, json.data);
     assert_string_equal(user_for("[]"), "system:node:n1");

@@ -316,7 +316,7 @@ static void verification_restores_and_leaves_nothing_behind(void **state)
     mem_auto char *crashed = mem_printf("%s-0.partial/log", a.fetched),
                   *pattern = mem_printf("%s*", a.fetched);
     take_backup(&a, true);
-    fixture_secret(a.t, ++a.revision, SCHEDULE_SECRET, "Opaque");
+    fixture_secret(a.t, ++a.revision, SCHEDULE_SECRET, SCHEDULE_SECRET_TYPE);
     copy_log(&a, &a.copy);
     assert_ok(a.t, scratch_dir_open(&in_use, a.fetched, &a.t->err));
     assert_ok(a.t, files_make_dirs(crashed, &a.t->err));

@@ -146,7 +146,7 @@ static void a_cluster_with_a_schedule_and_sites_is_restored(void **state)
     struct restore_result r;
     struct replay *replay;
     fixture_master(t, 1, 3);
-    fixture_secret(t, 4, SCHEDULE_SECRET, "Opaque");
+    fixture_secret(t, 4, SCHEDULE_SECRET, SCHEDULE_SECRET_TYPE);
     fixture_secret(t, 5, SITES_SECRET, SITES_SECRET_TYPE);
     scratch_close(t);
     assert_ok(t, restore(t, ".", "new", &r));

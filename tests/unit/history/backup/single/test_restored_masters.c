@@ -1,7 +1,7 @@
 /* The IDs, the entries and the addresses that a restore gives to its masters, and when it refuses. */
 #include "history/backup/single/printed.h"
 
-#include "actors/system/reserved_secrets.h"
+#include "actors/system/guarded_objects.h"
 #include "history/backup/single/rehearsal.h"
 #include "history/backup/single/site_addresses.h"
 #include "history/site_view/site_view.h"
@@ -262,7 +262,7 @@ static void a_restore_avoids_the_ids_of_other_sites_and_says_what_to_check(void 
     rehearsal_auto struct rehearsal r = {0};
     write_sites(l, "ewn");
     fixture_secret(l->t, 5, SETTINGS_SECRET, SETTINGS_SECRET_TYPE);
-    fixture_secret(l->t, 6, "logship-backups", "Opaque");
+    fixture_secret(l->t, 6, SCHEDULE_SECRET, SCHEDULE_SECRET_TYPE);
     assert_ok(l->t, scratch_dir_open(&scratch, leader_path(l, "scratch"), &l->t->err));
     assert_ok(l->t, rehearsal_run(
                         &(struct backup_source){.store = l->t->store, .info = fixture_info(l->t)},
