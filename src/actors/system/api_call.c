@@ -28,10 +28,10 @@ struct api_call *api_call_new(struct object *service, const char *user, const ch
     return c;
 }
 
-struct api_call *api_call_to_kubelet(const char *address, const char *target)
+struct api_call *api_call_to_kubelet(struct object *node, const char *target)
 {
     struct api_call *c = mem_new(struct api_call);
-    c->kubelet = mem_strdup(address);
+    c->kubelet = object_ref(node);
     c->method = "GET";
     c->path = mem_strdup(target);
     c->timeout_ms = 5000;
@@ -65,7 +65,7 @@ void api_call_end(struct api_call *c)
     object_unref(c->peer.secret);
     doc_unref(c->peer.known);
     doc_unref(c->answer);
-    mem_free(c->kubelet);
+    object_unref(c->kubelet);
     mem_free(c->path);
     mem_free(c);
 }

@@ -29,8 +29,8 @@ void rewrite_request_clear(struct rewrite_request *r);
 enum { API_CALL_PARAMS = 2 };
 struct api_call {
     struct object *service; /* A reference to the APIService to call. */
-    /* The host:port of a kubelet to call instead of a service. `path` is then the whole request target. */
-    char *kubelet;
+    /* A reference to the Node of a kubelet to call instead of a service. `path` is then the whole request target. */
+    struct object *kubelet;
     struct peer_request peer;
     struct rewrite_request rewrite;
     const char *method;
@@ -71,8 +71,8 @@ bool api_calls_possible(const struct system *s);
 struct object *api_call_service(struct system *s, struct str name);
 /* Creates a GET request for /apis/GROUP/VERSION followed by `rest`, with a timeout of five seconds. */
 struct api_call *api_call_new(struct object *service, const char *user, const char *rest);
-/* Creates a GET request for `target` to the kubelet at `address`, with a timeout of five seconds. */
-struct api_call *api_call_to_kubelet(const char *address, const char *target);
+/* Creates a GET request for `target` to the kubelet of the Node, with a timeout of five seconds. */
+struct api_call *api_call_to_kubelet(struct object *node, const char *target);
 void api_call_start(struct system *s, struct api_call *c, void (*done)(struct api_call *c),
                     void *data);
 void api_call_end(struct api_call *c);

@@ -1,7 +1,10 @@
 #include "api/connect/kubelet_call.h"
 
+#include "api/connect/node_dial.h"
 #include "base/mem.h"
+#include "net/conn/conn.h"
 #include "net/http_client/http_client.h"
+#include "net/http_client/http_dial.h"
 #include "proto/codec/json.h"
 
 #include <uv.h>
@@ -50,28 +53,49 @@ static void read_answer(struct api_call *c, const struct buf *text)
         c->answer = doc_from_buf(&doc);
 }
 
-static void exchange_on_done(struct http_call *h, const struct error *err)
+static void exchange_end(struct kubelet_exchange *x, const struct error *err)
 {
-    struct kubelet_exchange *x = http_call_data(h);
     struct api_call *c = x->call;
     if (!c->err.code) c->err = *err;
     if (!c->err.code) read_answer(c, &x->answer);
-    http_client_close(x->client);
+    if (x->client) http_client_close(x->client);
     buf_free(&x->answer);
     x->done(c);
     mem_free(x);
 }
 
-void kubelet_call(struct uv_loop_s *loop, struct tls_config *tls, struct api_call *c,
-                  void (*done)(struct api_call *c))
+static void exchange_on_done(struct http_call *h, const struct error *err)
+{
+    exchange_end(http_call_data(h), err);
+}
+
+static void exchange_on_dialed(void *arg, struct conn *conn, const struct error *err)
 {
     static const struct http_call_events events = {exchange_on_status, exchange_on_body,
                                                    exchange_on_done};
+    struct kubelet_exchange *x = arg;
+    const struct api_call *c = x->call;
+    if (!conn) {
+        exchange_end(x, err);
+        return;
+    }
+    x->client = http_client_new(x->loop, conn_address(conn), NULL);
+    http_client_adopt(x->client, conn);
+    http_call(x->client, c->method, c->path, NULL, NULL, 0, c->timeout_ms, &events, x);
+}
+
+void kubelet_call(const struct service_dialer_options *way, struct api_call *c,
+                  void (*done)(struct api_call *c))
+{
+    struct node_place place;
+    if (node_place_find(c->kubelet, &place, &c->err)) {
+        done(c);
+        return;
+    }
     struct kubelet_exchange *x = mem_new(struct kubelet_exchange);
     *x = (struct kubelet_exchange){.call = c,
                                    .done = done,
-                                   .loop = loop,
-                                   .client = http_client_new(loop, c->kubelet, tls),
-                                   .deadline_ms = uv_now(loop) + c->timeout_ms};
-    http_call(x->client, c->method, c->path, NULL, NULL, 0, c->timeout_ms, &events, x);
+                                   .loop = way->loop,
+                                   .deadline_ms = uv_now(way->loop) + c->timeout_ms};
+    node_dial(way, &place, c->timeout_ms, exchange_on_dialed, x);
 }

@@ -3,10 +3,8 @@
 
 #include "actors/system/api_call.h"
 
-struct tls_config;
-struct uv_loop_s;
+struct service_dialer_options;
 
-/* Starts the call. It must run on the loop's thread, and `tls` must hold a master's client certificate. `done` later
- * receives the call with its response. */
-void kubelet_call(struct uv_loop_s *loop, struct tls_config *tls, struct api_call *c,
+/* Starts the call. It must run on the thread of the options' loop. `done` later receives the call with its response. */
+void kubelet_call(const struct service_dialer_options *way, struct api_call *c,
                   void (*done)(struct api_call *c));

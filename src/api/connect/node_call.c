@@ -211,7 +211,7 @@ static void call_on_dialed(void *arg, struct conn *conn, const struct error *err
     else if (!conn)
         reply_unreachable(r, err);
     else
-        call_forward(r, conn_address(conn), r->api->options.node_tls, conn,
+        call_forward(r, conn_address(conn), NULL, conn,
                      c->target.data + (c->to_kubelet ? c->prefix_length : 0));
     request_unref(r);
 }

@@ -54,10 +54,15 @@ int node_place_find(const struct object *node, struct node_place *out, struct er
     int rc = node_server_address(node, &address, err);
     if (rc) return rc;
     struct str fingerprint = tunnel_fingerprint(node);
-    snprintf(out->name, sizeof out->name, "%s", node->id->name);
+    out->client = (struct node_client){0};
+    snprintf(out->client.node, sizeof out->client.node, "%s", node->id->name);
     snprintf(out->address, sizeof out->address, "%s", address.data);
     snprintf(out->fingerprint, sizeof out->fingerprint, "%.*s", STR_ARGS(fingerprint));
-    out->is_kubelet = node_runs_kubelet(node);
+    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), "Hostname"))
+            snprintf(out->client.host, sizeof out->client.host, "%.*s",
+                     STR_ARGS(mp_str(mp_get(it.value, "address"))));
+    out->client.is_kubelet = node_runs_kubelet(node);
     return 0;
 }
 
@@ -102,30 +107,36 @@ static void node_dial_fail_if_exhausted(struct node_dial *d)
     if (d->node.fingerprint[0])
         error_set(&err, d->direct_error.code,
                   "%.120s; and node %.64s opened no tunnel, because %.170s", d->direct_error.text,
-                  d->node.name, d->tunnel_error.text);
+                  d->node.client.node, d->tunnel_error.text);
     else
         error_set(
             &err, d->direct_error.code,
             "%.160s. Check that the %s of node %.64s runs, and open this port for the masters%s",
-            d->direct_error.text, d->node.is_kubelet ? "kubelet" : "agent", d->node.name,
-            d->node.is_kubelet ? "" : " or upgrade the agent, which then needs no open port");
+            d->direct_error.text, d->node.client.is_kubelet ? "kubelet" : "agent",
+            d->node.client.node,
+            d->node.client.is_kubelet ? ""
+                                      : " or upgrade the agent, which then needs no open port");
     node_dial_finish(d, NULL, &err);
 }
 
-static bool reaches_the_node(const struct node_dial *d, const struct conn *c)
+/* Returns why the server must not get the request, or NULL. */
+static const char *server_objection(const struct node_dial *d, const struct conn *c)
 {
     char found[sizeof d->node.fingerprint];
     conn_peer_fingerprint(c, found);
-    return !d->node.fingerprint[0] || strcmp(found, d->node.fingerprint) == 0;
+    if (d->node.fingerprint[0] && strcmp(found, d->node.fingerprint) != 0)
+        return NODE_CLIENT_OTHER_SERVER;
+    /* The node has chosen the fingerprint too, so it may be that of another server. */
+    return conn_node_objection(c, &d->node.client);
 }
 
 /* Handles the end of the TLS handshake, on either route. The request is sent only to the right node. */
 static void route_on_open(struct conn *c)
 {
     struct node_dial *d = conn_owner(c);
-    if (!reaches_the_node(d, c)) {
-        conn_abort(c, E_DENIED, "%s: the server there does not have the node's certificate",
-                   d->node.address);
+    const char *objection = server_objection(d, c);
+    if (objection) {
+        conn_abort(c, E_DENIED, "%s: %s", d->node.address, objection);
         return;
     }
     *(c == d->direct ? &d->direct : &d->tunneled) = NULL;
@@ -176,8 +187,10 @@ static void tunneled_on_closed(struct conn *c, const struct error *reason)
 static void tunnel_handshake(struct node_dial *d)
 {
     static const struct conn_events events = {.open = route_on_open, .closed = tunneled_on_closed};
-    struct conn_target target = {
-        .address = d->node.address, .tls = d->options.node_tls, .handshake_ms = d->timeout_ms};
+    struct conn_target target = {.address = d->node.address,
+                                 .tls = d->options.node_tls,
+                                 .node = &d->node.client,
+                                 .handshake_ms = d->timeout_ms};
     struct conn *outer = link_detach(d->leader), *end;
     d->leader = NULL;
     uv_timer_stop(&d->timer);
@@ -196,7 +209,7 @@ static void leader_on_open(struct link *l)
              left_ms = d->tunnel_end_ms > now_ms ? d->tunnel_end_ms - now_ms : 0;
     struct node_message m = {
         .type = NODE_MESSAGE_TUNNEL_REQUEST,
-        .name = str_of(d->node.name),
+        .name = str_of(d->node.client.node),
         .patience_ms = left_ms / 2 > LEADER_MARGIN_MS ? left_ms - LEADER_MARGIN_MS : left_ms / 2};
     node_message_write(&m, &frame);
     link_send(l, frame.data, frame.len, NULL, NULL);
@@ -308,8 +321,10 @@ void node_dial(const struct service_dialer_options *options, const struct node_p
                                       .freshness = FRESH_ANY,
                                       .on_core = leader_find_on_core,
                                       .done = leader_on_found}};
+    d->node.client.has_older_master = !gate_has_feature(options->gate, FEATURE_NODE_IDENTITIES);
     struct conn_target target = {.address = node->address,
                                  .tls = options->node_tls,
+                                 .node = &d->node.client,
                                  .connect_ms = at_most(d, DIRECT_CONNECT_MS),
                                  .handshake_ms = timeout_ms};
     d->direct = conn_connect(options->loop, &target, &events, d);

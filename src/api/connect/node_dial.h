@@ -8,16 +8,17 @@
 
 #include "api/connect/service_dialer.h"
 #include "base/error.h"
+#include "net/tls/node_client.h"
 
 struct conn;
 struct object;
 
 /* What a master must know about a node in order to reach its server. */
 struct node_place {
-    char name[254], address[280];
+    struct node_client client;
+    char address[280];
     /* The fingerprint that the server's certificate must have, or "" if the node opens no tunnels. */
     char fingerprint[65];
-    bool is_kubelet;
 };
 int node_place_find(const struct object *node, struct node_place *out, struct error *err);
 

@@ -53,7 +53,7 @@ static void dial_next(struct service_dial *s);
 
 static void dial_explain(struct service_dial *s, const struct http_dial_result *result)
 {
-    const char *node = s->place.through.len ? s->place.node.name : NULL;
+    const char *node = s->place.through.len ? s->place.node.client.node : NULL;
     /* A 404 means that the node does not know the path. */
     bool old = node && result->status == 404;
     if (old)
@@ -88,10 +88,8 @@ static void dial_on_node(void *arg, struct conn *c, const struct error *err)
         conn_discard(c);
         dial_give_up(s);
     } else {
-        struct http_route way = {.address = s->place.address.data,
-                                 .through = s->place.through.data,
-                                 .tls = s->dialer->options.node_tls,
-                                 .conn = c};
+        struct http_route way = {
+            .address = s->place.address.data, .through = s->place.through.data, .conn = c};
         http_dial_try(s->dial, &way, dial_on_result, s);
     }
 }

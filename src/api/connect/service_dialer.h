@@ -22,7 +22,7 @@ struct service_dialer_options {
     struct uv_loop_s *loop;
     struct inbox *home; /* The inbox of the loop's thread. */
     struct gate *gate;
-    /* The TLS configuration for connections to nodes, with a master's certificate. */
+    /* The master's own TLS configuration, from which its identity for nodes is derived (net/tls/node_client.h). */
     struct tls_config *node_tls;
 };
 struct service_dialer;

@@ -68,7 +68,7 @@ static int edge_open_api(struct edge *e)
     options.master = o->core.name;
     options.seal_key = &e->m->keys.seal;
     options.account_key = e->m->keys.account;
-    options.node_tls = e->m->node_client_tls;
+    options.node_tls = e->m->peer_tls;
     options.front_proxy = &e->m->front_proxy;
     options.webhook_failures = &e->m->extensions.failures;
     options.metrics = e->m->request_metrics;

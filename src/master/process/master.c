@@ -23,6 +23,7 @@
 #include "master/backup/backup_copies.h"
 #include "master/process/review_thread.h"
 #include "net/tls/csr.h"
+#include "net/tls/node_client.h"
 #include "net/tls/tls.h"
 #include "proto/node/join_token.h"
 #include "raft/transport/peers.h"
@@ -216,6 +217,7 @@ static int loop_open_mint(struct master *m, struct error *err)
     int rc = o->ca_key_file ? master_certificate_issuer_open(&m->certificate_issuer, o->ca_file,
                                                              o->ca_key_file, err)
                             : 0;
+    node_client_set_ca(m->peer_tls, m->certificate_issuer.ca);
     if (rc || !o->account_key_file) return rc;
     return master_token_issuer_open(&m->token_issuer, m->keys.account, &m->keys.seal, o->ca_file,
                                     err);
@@ -250,6 +252,7 @@ static void loop_keys_changed(struct keyring *k)
     review_thread_caller(m->reviewer)->authority = buf_str(&m->front_proxy_authorities);
     csr_ca_free(m->certificate_issuer.ca);
     m->certificate_issuer.ca = csr_ca_of(&k->authority);
+    node_client_set_ca(m->peer_tls, m->certificate_issuer.ca);
     buf_clear(&m->token_issuer.ca);
     key_list_put_certificates(&k->authority.trusted, &m->token_issuer.ca);
     cluster_settings_reload(&m->settings);
@@ -270,13 +273,7 @@ static int loop_open_tls(struct master *m, struct error *err)
     if (!rc)
         rc = tls_config_load(&m->node_tls, o->cert_file, o->key_file, o->ca_file, TLS_PEER_OPTIONAL,
                              err);
-    /* Like a kubelet, a node serves with a self-signed certificate, so the master does not verify it. The node does
-     * verify the master's certificate. */
-    if (!rc)
-        rc = tls_config_load(&m->node_client_tls, o->cert_file, o->key_file, o->ca_file,
-                             TLS_PEER_NONE, err);
-    m->certificates = (struct certificate_files){
-        .configs = {m->peer_tls, m->api_tls, m->node_tls, m->node_client_tls}};
+    m->certificates = (struct certificate_files){.configs = {m->peer_tls, m->api_tls, m->node_tls}};
     return rc ? rc : loop_open_mint(m, err);
 }
 
@@ -285,8 +282,7 @@ static int loop_open_extensions(struct master *m, struct error *err)
 {
     int rc = loop_derive_front_proxy(m, err);
     if (rc) return rc;
-    const struct service_dialer_options way = {m->loop, &m->inbox, &m->core.gate.gate,
-                                               m->node_client_tls};
+    const struct service_dialer_options way = {m->loop, &m->inbox, &m->core.gate.gate, m->peer_tls};
     pthread_mutex_init(&m->extensions.failures.lock, NULL);
     m->extensions.webhook_clients =
         (struct webhook_clients){.loop = m->loop, .dialer = service_dialer_new(&way)};
@@ -295,7 +291,7 @@ static int loop_open_extensions(struct master *m, struct error *err)
                                                           .core_inbox = &m->inbox,
                                                           .failures = &m->extensions.failures,
                                                           .gate = &m->core.gate.gate,
-                                                          .node_tls = m->node_client_tls,
+                                                          .node_tls = m->peer_tls,
                                                           .seal_key = &m->keys.seal,
                                                           .front_proxy = &m->front_proxy});
     review_thread_caller(m->reviewer)->authority = buf_str(&m->front_proxy_authorities);

@@ -69,7 +69,7 @@ struct master {
     struct edge **edges;
     unsigned edge_count, edges_stopped;
     struct certificate_files certificates;
-    struct tls_config *peer_tls, *api_tls, *node_tls, *node_client_tls;
+    struct tls_config *peer_tls, *api_tls, *node_tls;
     struct keyring keys;
     struct cluster_address address;
     /* The front proxy CA that is derived from the active seal key. */

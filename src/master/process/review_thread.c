@@ -137,8 +137,10 @@ static void call_begin(struct inbox_task *task)
 {
     struct api_call *c = container_of(task, struct api_call, task);
     struct review_thread *t = c->caller;
+    const struct service_dialer_options way = {&t->loop, &t->inbox, t->options.gate,
+                                               t->options.node_tls};
     if (c->kubelet)
-        kubelet_call(&t->loop, t->options.node_tls, c, call_done);
+        kubelet_call(&way, c, call_done);
     else if (c->rewrite.objects)
         webhooks_rewrite(t->webhooks, c, call_done);
     else if (c->peer.member)

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "net/http_server/http_tunnel.h"
+#include "net/tls/node_client.h"
 #include "net/tls/tls_fingerprint.h"
 #include "proto/scalar/address.h"
 
@@ -118,9 +119,10 @@ static bool server_allows(const char *methods, struct str method)
     return false;
 }
 
-bool server_client_is_master(const struct http_exchange *x)
+bool server_client_is_master(const struct node_server *s, const struct http_exchange *x)
 {
-    return tls_peer_is_in(http_peer(x), "system:masters", clock_wall_s());
+    return node_client_calls(http_peer(x), s->options.name, clock_wall_s()) ||
+           tls_peer_is_in(http_peer(x), "system:masters", clock_wall_s());
 }
 
 void server_dispatch(struct node_server *s, struct http_exchange *x)
@@ -143,7 +145,7 @@ void server_dispatch(struct node_server *s, struct http_exchange *x)
 
 static void server_handle(void *ctx, struct http_exchange *x)
 {
-    if (server_client_is_master(x))
+    if (server_client_is_master(ctx, x))
         server_dispatch(ctx, x);
     else
         server_authorize(ctx, x);
@@ -151,8 +153,7 @@ static void server_handle(void *ctx, struct http_exchange *x)
 
 static bool server_takes_upload(void *ctx, struct http_exchange *x)
 {
-    (void)ctx;
-    return server_client_is_master(x) && str_starts(http_path(x), "/proxy/");
+    return server_client_is_master(ctx, x) && str_starts(http_path(x), "/proxy/");
 }
 
 /* --- start and stop --- */

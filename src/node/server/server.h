@@ -15,10 +15,10 @@
  *   /logship/process/...              describes or restarts the agent (process_page.h)
  *   /pages/...                        serves only the read-only paths above, including logs, and those of the agent
  *
- * A client with a certificate from the cluster's CA for the group system:masters may use every path; this is how the
- * masters connect. Other clients need a bearer token or a certificate, and the masters decide what they may do
- * (access.h). The server does not depend on the node agent, which supplies its data through struct server_source. It
- * runs on the agent's event loop thread. */
+ * A master that calls this node (net/tls/node_client.h) may use every path, and so may a client with a certificate from
+ * the cluster's CA for the group system:masters. Other clients need a bearer token or a certificate, and the masters
+ * decide what they may do (access.h). The server does not depend on the node agent, which supplies its data through
+ * struct server_source. It runs on the agent's event loop thread. */
 #pragma once
 
 #include "base/buf.h"

@@ -51,7 +51,7 @@ struct server_path {
 void server_refuse(struct http_exchange *x, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void server_refuse_error(struct http_exchange *x, const struct error *err);
-bool server_client_is_master(const struct http_exchange *x);
+bool server_client_is_master(const struct node_server *s, const struct http_exchange *x);
 /* Returns whether a query parameter is "true" or "1". */
 bool server_flag(struct http_exchange *x, const char *name);
 

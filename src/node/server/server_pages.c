@@ -109,7 +109,8 @@ void serve_process_page(struct node_server *s, struct http_exchange *x,
         return;
     }
     s->source.describe_process(s->source.ctx, &host);
-    host.serves_administrator = server_client_is_master(x) && !str_starts(http_path(x), "/pages/");
+    host.serves_administrator =
+        server_client_is_master(s, x) && !str_starts(http_path(x), "/pages/");
     process_page_serve(x, (struct str){first.p - 1, (size_t)(last.p + last.n - first.p) + 1},
                        &host);
 }

@@ -89,7 +89,7 @@ void serve_pod_connect(struct node_server *s, struct http_exchange *x,
     struct error err = {0};
     struct str to;
     buf_auto struct buf address = BUF_INIT;
-    if (!server_client_is_master(x)) {
+    if (!server_client_is_master(s, x)) {
         server_refuse(x, 403, "only masters may do this");
     } else if (!http_wants_upgrade(x, &to)) {
         server_refuse(x, 400, "Upgrade request required");

@@ -68,11 +68,13 @@ static void poll_failed(struct kubelet_poll *p, const struct api_call *call)
     const struct object *node =
         world_get(p->controller->reconciler.world, kind_node, NULL, istr_str(p->node));
     if (++p->failures % FAILURES_BETWEEN_EVENTS != FAILURES_TO_TELL || !node) return;
+    buf_auto struct buf address = BUF_INIT;
+    if (node_server_address(call->kubelet, &address, NULL)) return;
     recorder_event(
         p->controller->recorder, node, "Warning", "FailedGetUsage",
         "The masters cannot read CPU and memory usage from the kubelet at %s: %s. They must reach "
         "that port, and the kubelet's clientCAFile must have the cluster's CA",
-        call->kubelet, call->err.text);
+        address.data, call->err.text);
 }
 
 static void poll_answered(struct api_call *call)
@@ -109,7 +111,7 @@ static void usage_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct kubelet_usage *u = usage_of(r);
     struct str name = work_item_name(item);
-    const struct object *node = world_get(r->world, kind_node, NULL, name);
+    struct object *node = world_get(r->world, kind_node, NULL, name);
     buf_auto struct buf address = BUF_INIT;
     if (!is_polled(node) || node_server_address(node, &address, NULL)) {
         poll_free(map_del(&u->polls, name.p, name.n));
@@ -124,7 +126,7 @@ static void usage_reconcile(struct reconciler *r, struct work_item *item)
     } else {
         u->calls++;
         p->next_ms = r->queue.now_ms + u->period_ms;
-        p->call = api_call_to_kubelet(address.data, KUBELET_SUMMARY_TARGET);
+        p->call = api_call_to_kubelet(node, KUBELET_SUMMARY_TARGET);
         api_call_start(r->system, p->call, poll_answered, p);
     }
 }

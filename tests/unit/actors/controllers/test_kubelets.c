@@ -219,7 +219,7 @@ static void a_kubelet_is_believed_about_its_own_pods(void **state)
     put_pod_stats(&pods, "mirror", STR("abc"));
     fixture_advance(s, 50);
     assert_int_equal(kubelets.count, 1);
-    assert_string_equal(kubelets.calls[0]->kubelet, "192.0.2.7:10250");
+    assert_string_equal(kubelets.calls[0]->kubelet->id->name, "k1");
     mem_auto char *summary =
         mem_printf("{'node':{" STATS(1500000000, 4096) "},'pods':[%s]}", pods.data);
     answer(s, summary);

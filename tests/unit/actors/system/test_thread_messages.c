@@ -49,11 +49,13 @@ static void a_call_owns_its_parts_until_it_ends(void **state)
     BARE(s, .api_caller = &caller);
     create_api_services(s);
     struct object *service = fixture_get(s, kind_apiservice, "v1.a.io");
+    fixture_create(s, kind_node, "{'metadata':{'name':'n1'}}");
+    struct object *node = world_get(s->world, kind_node, NULL, STR("n1"));
     struct api_call *calls[] = {api_call_new(service, "ann", "/cups"),
-                                api_call_to_kubelet("node:1", "/stats")};
+                                api_call_to_kubelet(node, "/stats")};
     assert_ptr_equal(calls[0]->service, service);
     assert_string_equal(calls[0]->user, "ann");
-    assert_string_equal(calls[1]->kubelet, "node:1");
+    assert_ptr_equal(calls[1]->kubelet, node);
     for (size_t i = 0; i < COUNT_OF(calls); i++) {
         struct api_call *c = calls[i];
         int status = 0;
