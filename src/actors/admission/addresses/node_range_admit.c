@@ -1,8 +1,9 @@
 /* The admission plugin for the pod ranges (spec.podCIDRs) of Nodes. It allocates ranges on request, and checks that the
- * ranges which a Node specifies are free. */
+ * ranges which a Node specifies are free. Every other node routes a range to its node, so it must hide no machine. */
 #include "actors/admission/addresses/node_ranges.h"
 #include "actors/admission/addresses/service_allocations.h"
 #include "actors/admission/plugins/plugin.h"
+#include "proto/node/join_token.h"
 #include "proto/record/record.h"
 
 static bool refuse(struct admission_request *r, struct str text, const char *why, const char *owner)
@@ -10,6 +11,40 @@ static bool refuse(struct admission_request *r, struct str text, const char *why
     decision_invalid(r->out, r->actor, "spec.podCIDRs: Invalid value: \"%.*s\": %s%s",
                      STR_ARGS(text), why, owner ? owner : "");
     return false;
+}
+
+/* Returns the master's address, which has size 0 if it is a host name or a wildcard. */
+static struct ip master_address(const struct admission_request *r, unsigned i)
+{
+    struct ip ip;
+    bool is_known = !address_is_wildcard(r->api_addresses[i]) &&
+                    ip_parse(address_host(r->api_addresses[i]), &ip);
+    return is_known ? ip : (struct ip){0};
+}
+
+static bool is_inside(struct ip_range outer, struct ip_range range)
+{
+    return outer.bits <= range.bits && ip_range_contains(outer, range.first);
+}
+
+/* A cluster on loopback shares its machine with others, so its nodes choose ranges that are free there
+ * (setup/local/pod_range.h). */
+static bool is_range_of_local_cluster(const struct admission_request *r, struct ip_range range)
+{
+    static const struct ip_range local[] = {
+        {{4, {10, 112}}, 12}, {{4, {10, 128}}, 9}, {{16, {0xfd, 0, 0, 0x10}}, 32}};
+    bool is_local = r->api_count && ip_is_loopback(master_address(r, 0));
+    for (size_t i = 0; is_local && i < COUNT_OF(local); i++)
+        if (is_inside(local[i], range)) return true;
+    return false;
+}
+
+/* Only an administrator knows which other addresses are unused in the network. */
+static bool node_may_choose(const struct admission_request *r, struct ip_range range)
+{
+    for (unsigned i = 0; i < r->node_ranges->cluster_count; i++)
+        if (is_inside(r->node_ranges->cluster[i].range, range)) return true;
+    return is_range_of_local_cluster(r, range);
 }
 
 static bool is_free(struct admission_request *r, struct str text)
@@ -26,6 +61,20 @@ static bool is_free(struct admission_request *r, struct str text)
                           ip_range_text(services->families[i].range, taken));
     if (node_ranges_find(r->node_ranges, range, &owner) && !str_is(actor_name(r->actor), owner))
         return refuse(r, text, "overlaps with the pod range of node ", owner);
+    if (node_ranges_find_number(r->node_ranges, range, &owner) &&
+        !str_is(actor_name(r->actor), owner))
+        return refuse(r, text, "has the same VXLAN address as the pod range of node ", owner);
+    for (unsigned i = 0; i < r->api_count; i++)
+        if (ip_range_contains(range, master_address(r, i)))
+            return refuse(r, text, "contains the address of the master at ", r->api_addresses[i]);
+    if (node_ranges_cover_node(r->node_ranges, range, actor_name(r->actor), &owner))
+        return refuse(r, text, "contains an address of node ", owner);
+    if (r->command->sender == SENDER_NODE && !node_may_choose(r, range))
+        return refuse(
+            r, text,
+            "a node may only choose a range inside the cluster's pod range (--cluster-cidr). An "
+            "administrator can create its Node with another one in spec.podCIDRs",
+            NULL);
     return true;
 }
 

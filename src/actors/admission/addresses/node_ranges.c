@@ -2,6 +2,7 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "proto/node/kubelet.h"
 
 enum { NODE_BITS_4 = 24, NODE_BITS_6 = 64 };
 
@@ -39,25 +40,53 @@ static int range_compare(const void *key, const struct tree_node *node)
 
 /* Ranges in use do not overlap each other, so the only candidate is the first one that ends at or after the start of
  * `range`. */
-static struct used_range *find(const struct node_ranges *n, struct ip_range range)
+static struct used_range *find(const struct tree *ranges, struct ip_range range)
 {
     struct used_range key = {.last = range.first};
-    struct tree_node *node = tree_ceiling(&n->used, &key);
+    struct tree_node *node = tree_ceiling(ranges, &key);
     struct used_range *u = node ? container_of(node, struct used_range, node) : NULL;
     return u && ip_ranges_overlap(u->range, range) ? u : NULL;
 }
 
 bool node_ranges_find(const struct node_ranges *n, struct ip_range range, istr *node)
 {
-    const struct used_range *u = find(n, range);
+    const struct used_range *u = find(&n->used, range);
     if (u) *node = u->owner;
     return u != NULL;
 }
 
-static void range_take(struct node_ranges *n, struct ip_range range, istr owner)
+static struct ip_range number_of(struct ip_range range)
+{
+    struct ip_range number = {{.size = 4}, 32};
+    uint32_t n = ip_range_number(range);
+    memcpy(number.first.bytes, &n, sizeof n);
+    return number;
+}
+
+bool node_ranges_find_number(const struct node_ranges *n, struct ip_range range, istr *node)
+{
+    const struct used_range *u = find(&n->numbers, number_of(range));
+    if (u) *node = u->owner;
+    return u != NULL;
+}
+
+bool node_ranges_cover_node(const struct node_ranges *n, struct ip_range range, struct str except,
+                            istr *node)
+{
+    const struct used_range *u = find(&n->machines, range);
+    while (u && u->uses == 1 && str_is(except, u->owner)) {
+        struct tree_node *next = tree_next(&u->node);
+        u = next ? container_of(next, struct used_range, node) : NULL;
+    }
+    if (!u || !ip_ranges_overlap(u->range, range)) return false;
+    *node = u->owner;
+    return true;
+}
+
+static void use_add(struct tree *ranges, struct ip_range range, istr owner)
 {
     struct used_range key = {.range = range, .last = ip_range_last(range)};
-    struct tree_node *node = tree_find(&n->used, &key);
+    struct tree_node *node = tree_find(ranges, &key);
     if (node) {
         container_of(node, struct used_range, node)->uses++;
         return;
@@ -67,26 +96,69 @@ static void range_take(struct node_ranges *n, struct ip_range range, istr owner)
     u->owner = owner;
     u->uses = 1;
     struct digest d = digest_of(&u->last, sizeof u->last);
-    tree_insert(&n->used, u, &u->node, (uint32_t)d.lane[0]);
+    tree_insert(ranges, u, &u->node, (uint32_t)d.lane[0]);
+}
+
+/* Returns whether that was the last use of the range. */
+static bool use_remove(struct tree *ranges, struct ip_range range)
+{
+    struct used_range key = {.range = range, .last = ip_range_last(range)};
+    struct tree_node *node = tree_find(ranges, &key);
+    struct used_range *u = container_of(node, struct used_range, node);
+    if (--u->uses) return false;
+    tree_remove(ranges, node);
+    mem_free(u);
+    return true;
+}
+
+static void uses_clear(struct tree *ranges)
+{
+    for (struct tree_node *node; (node = tree_first(ranges));) {
+        tree_remove(ranges, node);
+        mem_free(container_of(node, struct used_range, node));
+    }
+}
+
+static void range_take(struct node_ranges *n, struct ip_range range, istr owner)
+{
+    use_add(&n->used, range, owner);
+    use_add(&n->numbers, number_of(range), owner);
 }
 
 static void range_release(struct node_ranges *n, struct ip_range range, istr owner)
 {
     (void)owner;
-    struct used_range key = {.range = range, .last = ip_range_last(range)};
-    struct tree_node *node = tree_find(&n->used, &key);
-    struct used_range *u = container_of(node, struct used_range, node);
-    if (--u->uses) return;
-    tree_remove(&n->used, node);
-    mem_free(u);
+    use_remove(&n->numbers, number_of(range));
+    if (!use_remove(&n->used, range)) return;
     for (unsigned i = 0; i < n->cluster_count; i++) n->cluster[i].full = false;
 }
 
 static void ranges_clear(struct node_ranges *n)
 {
-    for (struct tree_node *node; (node = tree_first(&n->used));) {
-        tree_remove(&n->used, node);
-        mem_free(container_of(node, struct used_range, node));
+    uses_clear(&n->used);
+    uses_clear(&n->machines);
+    uses_clear(&n->numbers);
+}
+
+/* --- the addresses of nodes --- */
+
+static struct mp addresses_of(const struct object *node)
+{
+    return node && !node_is_simulated(node) ? status_path(node->status, "addresses")
+                                            : (struct mp){0};
+}
+
+/* Adds the node's addresses, or removes them. */
+static void addresses_count(struct node_ranges *n, const struct object *node, bool adds)
+{
+    for (struct mp_iter it = mp_items(addresses_of(node)); mp_iter_next(&it);) {
+        struct ip ip;
+        if (!ip_parse(mp_str(mp_get(it.value, "address")), &ip)) continue;
+        const struct ip_range range = {ip, 8 * ip.size};
+        if (adds)
+            use_add(&n->machines, range, istr_get(object_name(node)));
+        else
+            use_remove(&n->machines, range);
     }
 }
 
@@ -108,12 +180,14 @@ bool node_ranges_choose(struct node_ranges *n, unsigned i, struct ip_range *out)
     uint8_t bits = c->range.first.size == 4 ? NODE_BITS_4 : NODE_BITS_6;
     struct ip_range range = {c->next, bits};
     for (unsigned rounds = 0; !c->full && rounds < 2;) {
-        const struct used_range *u = find(n, range);
+        const struct used_range *u = find(&n->used, range);
         if (!ip_range_contains(c->range, range.first)) {
             range.first = c->range.first;
             rounds++;
         } else if (u) {
             range = range_behind(u->last, bits);
+        } else if (find(&n->numbers, number_of(range))) {
+            range = range_behind(range.first, bits);
         } else {
             *out = range;
             return true;
@@ -147,7 +221,7 @@ static void each_range(struct node_ranges *n, const struct doc *body, istr owner
 
 static void range_take_new(struct node_ranges *n, struct ip_range range, istr owner)
 {
-    if (!find(n, range)) range_note_given(n, range);
+    if (!find(&n->used, range)) range_note_given(n, range);
     range_take(n, range, owner);
 }
 
@@ -155,6 +229,10 @@ void node_ranges_changed(struct node_ranges *n, const struct change *c)
 {
     const struct object *any = c->after ? c->after : c->before;
     if (any->id->kind != kind_node) return;
+    if (!mp_same(addresses_of(c->before), addresses_of(c->after))) {
+        addresses_count(n, c->before, false);
+        addresses_count(n, c->after, true);
+    }
     /* The body is unchanged. */
     if (c->before && c->after && c->before->body == c->after->body) return;
     istr name = istr_get(object_name(any));
@@ -169,8 +247,10 @@ void node_ranges_restored(struct node_ranges *n)
         n->cluster[i].next = n->cluster[i].range.first;
         n->cluster[i].full = false;
     }
-    for (struct actor *a = world_first(n->world, kind_node, NULL); a; a = world_next(a, NULL))
+    for (struct actor *a = world_first(n->world, kind_node, NULL); a; a = world_next(a, NULL)) {
         each_range(n, a->object->body, istr_get(actor_name(a)), range_take);
+        addresses_count(n, a->object, true);
+    }
     list_each(it, &n->holds)
     {
         struct range_hold *hold = container_of(it, struct range_hold, link);
@@ -183,7 +263,10 @@ const struct ip_range node_ranges_default = {{4, {10, 244}}, 16};
 void node_ranges_init(struct node_ranges *n, struct world *w, const struct ip_range *ranges,
                       unsigned count)
 {
-    *n = (struct node_ranges){.world = w, .used = {.compare = range_compare}};
+    *n = (struct node_ranges){.world = w,
+                              .used = {.compare = range_compare},
+                              .machines = {.compare = range_compare},
+                              .numbers = {.compare = range_compare}};
     n->cluster_count = count ? count : 1;
     n->cluster[0].range = node_ranges_default;
     for (unsigned i = 0; i < count; i++) n->cluster[i].range = ranges[i];

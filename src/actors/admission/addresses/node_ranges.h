@@ -21,7 +21,9 @@ struct node_ranges {
     struct world *world;
     struct cluster_range cluster[2];
     unsigned cluster_count;
-    struct tree used; /* The ranges in use, ordered by their last address. */
+    struct tree used;     /* The ranges in use, ordered by their last address. */
+    struct tree machines; /* The addresses of the nodes that are not simulated, each as a range. */
+    struct tree numbers;  /* The ip_range_number of each range in use, as a range of one address. */
     struct list holds;
 };
 
@@ -40,5 +42,10 @@ void node_ranges_release(struct command *c);
 
 /* Returns whether a range in use overlaps with `range`, and if so stores the name of its node in *node. */
 bool node_ranges_find(const struct node_ranges *n, struct ip_range range, istr *node);
+/* Works like node_ranges_find for a range with the same ip_range_number, whose traffic would go to the same node. */
+bool node_ranges_find_number(const struct node_ranges *n, struct ip_range range, istr *node);
+/* Returns whether a node other than `except` has an address in `range`, and if so stores its name in *node. */
+bool node_ranges_cover_node(const struct node_ranges *n, struct ip_range range, struct str except,
+                            istr *node);
 /* Finds the next free node range within n->cluster[i], without reserving it. Returns false if none is left. */
 bool node_ranges_choose(struct node_ranges *n, unsigned i, struct ip_range *out);

@@ -68,9 +68,9 @@ static void a_node_that_does_not_ask_gets_none(void **state)
     joins(&p, 1, "n1");
     expect(&p.e, 1, 0, NODE_MESSAGE_WELCOME);
     assert_int_equal(ranges_of(&p, "n1").count, 0);
-    says(&p, asks(2, "n1", "10.120.1.0/24")); /* a newer agent takes over */
+    says(&p, asks(2, "n1", "10.244.120.0/24")); /* a newer agent takes over */
     expect(&p.e, 2, 0, NODE_MESSAGE_REDIRECT);
-    assert_range(ranges_of(&p, "n1"), "10.120.1.0/24");
+    assert_range(ranges_of(&p, "n1"), "10.244.120.0/24");
     assert_true(mp_is(mp_get(object_labels(fixture_get(p.s, kind_node, "n1")), "kubernetes.io/os"),
                       "linux"));
     remotes_fixture_close(&p);
@@ -81,13 +81,30 @@ static void a_range_that_overlaps_is_refused_with_the_reason(void **state)
     (void)state;
     struct remotes_fixture p;
     remotes_fixture_open(&p);
-    says(&p, asks(1, "n1", "10.120.1.0/24"));
-    says(&p, asks(2, "n2", "10.120.1.128/25"));
+    says(&p, asks(1, "n1", "10.244.120.0/24"));
+    says(&p, asks(2, "n2", "10.244.120.128/25"));
     expect(&p.e, 2, 0, NODE_MESSAGE_REFUSE);
     assert_non_null(strstr(heard(&p.e, 2, 0)->text, "overlaps with the pod range of node n1"));
     assert_null(fixture_get(p.s, kind_node, "n2"));
     says(&p, asks(3, "n2", "10.100.1.0/24"));
     assert_non_null(strstr(heard(&p.e, 3, 0)->text, "10.96.0.0/12"));
+    remotes_fixture_close(&p);
+}
+
+static void a_range_with_the_tunnel_address_of_another_is_refused(void **state)
+{
+    (void)state;
+    struct remotes_fixture p;
+    struct ip_range six;
+    remotes_fixture_open(&p);
+    assert_true(ip_range_parse(STR("fd00::/64"), &six));
+    uint32_t n = ip_range_number(six);
+    mem_auto char *same =
+        mem_printf("%u.%u.%u.%u/32", n >> 24, n >> 16 & 255, n >> 8 & 255, n & 255);
+    fixture_create(p.s, kind_node, "{'metadata':{'name':'n1'},'spec':{'podCIDRs':['fd00::/64']}}");
+    says(&p, asks(2, "n2", same));
+    assert_non_null(
+        strstr(heard(&p.e, 2, 0)->text, "same VXLAN address as the pod range of node n1"));
     remotes_fixture_close(&p);
 }
 
@@ -180,6 +197,7 @@ int main(void)
         cmocka_unit_test(nodes_that_ask_at_once_get_different_ranges),
         cmocka_unit_test(a_node_that_does_not_ask_gets_none),
         cmocka_unit_test(a_range_that_overlaps_is_refused_with_the_reason),
+        cmocka_unit_test(a_range_with_the_tunnel_address_of_another_is_refused),
         cmocka_unit_test(a_full_range_is_told_and_has_room_again_after_a_removal),
         cmocka_unit_test(ranges_never_overlap_and_never_change),
     };
