@@ -1,4 +1,7 @@
 """What a node may do as a client of the API, with the token that the masters give it."""
+import base64
+import json
+
 from cluster import ClusterTest, eventually
 from fake_node import FakeNode
 
@@ -90,6 +93,45 @@ class NodeIdentity(ClusterTest):
         status, answer = node.call("POST", path, {"spec": {}})
         self.assertEqual(status, 403)
         self.assertIn("node requested token not bound to a pod", answer["message"])
+
+    def test_a_node_gets_tokens_only_for_the_audiences_that_its_pod_needs(self):
+        node = self.join("asker")
+        self.cluster.create({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": {"name": "store"},
+                             "spec": {"tokenRequests": [{"audience": "store"}]}}, None)
+        pod = self.pod("asks", "asker", automountServiceAccountToken=False, volumes=[
+            {"name": "a", "projected": {"sources": [{"serviceAccountToken": {"audience": "metrics", "path": "t"}}]}},
+            {"name": "b", "csi": {"driver": "store"}}])
+        bound = {"apiVersion": "v1", "kind": "Pod", "name": "asks", "uid": pod["metadata"]["uid"]}
+
+        def ask(*audiences):
+            return node.call("POST", "/api/v1/namespaces/default/serviceaccounts/default/token",
+                             {"spec": {"boundObjectRef": bound, "audiences": audiences}})[0]
+        self.assertEqual([ask("metrics"), ask("store")], [201, 201])
+        self.assertEqual([ask("vault"), ask(), ask("metrics", "store")], [403, 403, 403])
+        rbac = {"apiVersion": "rbac.authorization.k8s.io/v1", "metadata": {"name": "vault"}}
+        self.cluster.create({**rbac, "kind": "Role", "rules": [
+            {"apiGroups": [""], "resources": ["vault"], "verbs": ["request-serviceaccounts-token-audience"]}]})
+        self.cluster.create({**rbac, "kind": "RoleBinding", "subjects": [{"kind": "Group", "name": "system:nodes"}],
+                             "roleRef": {"kind": "Role", "name": "vault"}})
+        eventually(lambda: ask("vault"), equals=201)
+
+    def test_a_token_has_the_name_uid_and_lifetime_that_were_asked_for(self):
+        pod = self.pod("lasts", "nowhere")
+        bound = {"apiVersion": "v1", "kind": "Pod", "name": "lasts", "uid": pod["metadata"]["uid"]}
+        ours = "https://kubernetes.default.svc.cluster.local"
+
+        def ask(metadata, *audiences):
+            spec = {"boundObjectRef": bound, "audiences": audiences, "expirationSeconds": 3607}
+            return self.cluster.call("POST", "/api/v1/namespaces/default/serviceaccounts/default/token",
+                                     {"metadata": metadata, "spec": spec})
+
+        def lifetime(*audiences):
+            token = ask({}, *audiences)[1]["status"]["token"]
+            claims = json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+            return claims["exp"] - claims["iat"]
+        self.assertEqual([lifetime(ours), lifetime(ours, "vault")], [365 * 24 * 3600, 3607])
+        self.assertEqual(ask({"name": "another"})[0], 422)
+        self.assertEqual(ask({"uid": pod["metadata"]["uid"]})[0], 409)
 
     def test_a_node_cannot_make_itself_trusted(self):
         node = self.join("climber")

@@ -1,16 +1,19 @@
 /* Serves POST serviceaccounts/NAME/token, which issues a bound token. Such a token expires and is not stored in a
  * Secret. */
+#include "actors/objects/world/node_revocation.h"
 #include "api/admission/admit.h"
 #include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
 #include "api/auth/credentials/account_claims.h"
 #include "api/auth/endpoints/handlers.h"
+#include "api/auth/nodes/token_audiences.h"
 #include "api/server/body.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "net/tls/jwt.h"
+#include "proto/codec/json.h"
 #include "proto/object/object_fields.h"
 
 #include <inttypes.h>
@@ -31,6 +34,11 @@ struct token_request {
     struct object *account;
     /* The pod that the token is bound to, and that pod's node. Either may be NULL. */
     struct object *pod, *node;
+    struct gate_query query; /* Reads the node, and the next two fields. */
+    uint64_t node_epoch;
+    bool pod_needs_audience;
+    bool has_default_audience; /* The client named no audience. */
+    struct request *request;
     struct buf answer;
 };
 
@@ -65,6 +73,14 @@ static bool token_check_duration(struct request *r, struct mp doc)
     return false;
 }
 
+/* Another service does not learn that the pod is gone, so a token that it accepts is never extended. */
+static bool audiences_are_all_ours(struct mp audiences)
+{
+    for (struct mp_iter it = mp_items(audiences); mp_iter_next(&it);)
+        if (!account_audience_denotes_us(mp_str(it.value))) return false;
+    return true;
+}
+
 /* Signs the token and appends the TokenRequest's status. `bound` is the object that the token is bound to, or NULL. */
 static void put_status(struct request *r, const struct object *bound, struct mp doc,
                        struct buf *out)
@@ -88,7 +104,7 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
                                     .expires_s = now_s + seconds_of(doc),
                                     .audiences = mp_path(doc, "spec.audiences")};
     if (bound && bound->id->kind == kind_pod && seconds_of(doc) == ODD_S &&
-        account_audience_is_ours(claims.audiences)) {
+        audiences_are_all_ours(claims.audiences)) {
         claims.warn_after_s = claims.expires_s;
         claims.expires_s = now_s + EXTENDED_S;
     }
@@ -99,6 +115,9 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
         claims.bound_uid = str_of(bound_uid);
     }
     if (t->pod) claims.node = istr_str(t->pod->node);
+    /* A node passes on its own epoch, because it may have been revoked since it was authenticated. */
+    claims.node_epoch =
+        r->sender == SENDER_NODE && !r->impersonates ? r->revocable.epoch : t->node_epoch;
     if (t->node) {
         uid_text(&t->node->id->uid, node_uid);
         claims.node_uid = str_of(node_uid);
@@ -108,6 +127,30 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
     jwt_sign(r->api->options.account_key, buf_str(&json), &token);
     record_write(out, RECORD(FIELD_TEXT("token", &token),
                              FIELD_TIME("expirationTimestamp", now_s + seconds_of(doc))));
+}
+
+static struct mp token_audiences(const struct token_request *t)
+{
+    return t->has_default_audience ? (struct mp){0}
+                                   : mp_path(mp_read_buf(&t->doc), "spec.audiences");
+}
+
+/* Appends the reason for a rejection to `why`, unless the node may request a token for this audience. */
+static void token_check_audience(struct request *r, struct buf *why)
+{
+    const struct token_request *t = r->state;
+    const struct rbac_access any = {.verb = STR("request-serviceaccounts-token-audience"),
+                                    .resource = mp_str(mp_at(token_audiences(t), 0)),
+                                    .ns = r->route.ns,
+                                    .name = r->route.name};
+    if (token_audiences(t).count > 1) {
+        buf_puts(why, "node may only request 0 or 1 audiences");
+    } else if (!t->pod_needs_audience && authorize_is_denied(r, &any)) {
+        buf_printf(why,
+                   "audience \"%.*s\" not found in pod spec volume, %s is not authorized to "
+                   "request tokens for this audience",
+                   STR_ARGS(any.resource), r->user);
+    }
 }
 
 /* A node may only request tokens that are bound to its own pods, so that they become invalid with the pod. Returns the
@@ -135,9 +178,11 @@ static void token_issue(struct request *r, const struct object *bound)
 {
     struct token_request *t = r->state;
     struct mp doc = mp_read_buf(&t->doc);
+    buf_auto struct buf why = BUF_INIT;
     const char *objection = token_node_objection(r, mp_path(doc, "spec.boundObjectRef"), bound);
-    if (objection) {
-        authorize_refuse(r, r->route.name, objection);
+    if (!objection && r->sender == SENDER_NODE) token_check_audience(r, &why);
+    if (objection || why.len) {
+        authorize_refuse(r, r->route.name, objection ? objection : why.data);
         return;
     }
     buf_auto struct buf status = BUF_INIT;
@@ -146,18 +191,31 @@ static void token_issue(struct request *r, const struct object *bound)
     access_note_token(r, t->account, token_answer);
 }
 
-static void token_node_found(struct request *r, struct fetch *f)
+static void token_read_node(struct gate_query *q, struct system *s)
 {
-    struct token_request *t = r->state;
-    if (f->count) t->node = object_ref(f->objects[0]);
-    token_issue(r, t->pod);
+    struct token_request *t = container_of(q, struct token_request, query);
+    struct world *w = system_world(s);
+    t->node = object_ref(world_get(w, kind_node, NULL, istr_str(t->pod->node)));
+    t->node_epoch = node_epoch(w, istr_str(t->pod->node));
+    t->pod_needs_audience = pod_needs_audience(w, t->pod, mp_str(mp_at(token_audiences(t), 0)));
+}
+
+static void token_node_found(struct gate_query *q, int status)
+{
+    struct token_request *t = container_of(q, struct token_request, query);
+    struct request *r = t->request;
+    if (r->x && status) reply_error(r, 503, NULL, "this master is stopping");
+    if (r->x && !status) token_issue(r, t->pod);
+    request_unref(r);
 }
 
 static void token_find_node(struct request *r, struct object *pod)
 {
     struct token_request *t = r->state;
     t->pod = object_ref(pod);
-    fetch_start(r, kind_node, (struct str){0}, istr_str(pod->node), FRESH_ANY, token_node_found);
+    t->request = request_ref(r);
+    t->query = (struct gate_query){.on_core = token_read_node, .done = token_node_found};
+    api_query(r->api, &t->query, FRESH_ANY);
 }
 
 static struct mp token_reference(struct request *r)
@@ -243,15 +301,54 @@ static void token_admit(struct request *r, enum review_phase phase, admit_fn *th
     admit_request(r, &a, phase, then);
 }
 
-static void token_mutated(struct request *r, struct mp doc)
+/* Returns false, after sending an error response, if the request's metadata names another account than its path. */
+static bool token_check_name(struct request *r, struct mp doc, const char *key, struct str wanted)
+{
+    struct str given = mp_str(mp_get(mp_get(doc, "metadata"), key));
+    if (!given.n || str_eq(given, wanted)) return true;
+    buf_auto struct buf why = BUF_INIT;
+    mem_auto char *field = mem_printf("metadata.%s", key);
+    buf_puts(&why, "Invalid value: ");
+    json_write_str(given, &why);
+    buf_printf(&why, ": must match the service account %s if specified", key);
+    reply_invalid_field(r, TOKEN_GROUP, TOKEN_KIND, r->route.name, "FieldValueInvalid", field,
+                        why.data);
+    return false;
+}
+
+/* With a UID, a client makes sure that it gets no token of a recreated account. */
+static bool token_check_uid(struct request *r, struct mp doc)
 {
     const struct token_request *t = r->state;
-    if (!token_check_duration(r, doc)) return;
+    struct str given = mp_str(mp_path(doc, "metadata.uid"));
+    char uid[UID_TEXT];
+    uid_text(&t->account->id->uid, uid);
+    if (!given.n || str_is(given, uid)) return true;
+    reply_error(r, 409, NULL,
+                "Operation cannot be fulfilled on " TOKEN_KIND "." TOKEN_GROUP
+                " \"%s\": the UID in the token "
+                "request (%.*s) does not match the UID of the service account (%s)",
+                t->account->id->name, STR_ARGS(given), uid);
+    return false;
+}
+
+static void token_mutated(struct request *r, struct mp doc)
+{
+    struct token_request *t = r->state;
+    if (!token_check_name(r, doc, "name", r->route.name) || !token_check_duration(r, doc)) return;
+    if (!t->account) {
+        /* A node is refused before it learns whether an account exists. */
+        if (r->sender == SENDER_NODE)
+            authorize_refuse(r, r->route.name,
+                             "node requested token for a service account that does not exist");
+        else
+            reply_not_found(r);
+        return;
+    }
+    if (!token_check_uid(r, doc)) return;
+    t->has_default_audience = !mp_path(doc, "spec.audiences").count;
     token_complete(r, doc, true);
-    if (t->account)
-        token_admit(r, REVIEW_VALIDATE, token_validated);
-    else
-        reply_not_found(r);
+    token_admit(r, REVIEW_VALIDATE, token_validated);
 }
 
 static void token_found(struct request *r, struct fetch *f)
@@ -276,6 +373,7 @@ void serve_token(struct request *r)
     if (!body_read(r, r->route.sub->type, false, &body)) return;
     struct mp doc = mp_read_buf(&body);
     if (!body_check_type(r, doc, TOKEN_GROUP "/v1", TOKEN_KIND)) return;
+    if (!token_check_name(r, doc, "namespace", r->route.ns)) return;
     t->dry_run = options.dry_run;
     token_complete(r, doc, false);
     fetch_start(r, kind_serviceaccount, r->route.ns, r->route.name, FRESH_LINEARIZABLE,

@@ -1,0 +1,39 @@
+#include "api/auth/nodes/token_audiences.h"
+
+#include "actors/objects/volumes/drivers.h"
+#include "proto/object/pod.h"
+
+static bool names_audience(struct mp request, struct str audience)
+{
+    return request.type == MP_MAP && str_eq(mp_str(mp_get(request, "audience")), audience);
+}
+
+static struct str driver_of_volume(struct world *w, const struct object *pod, struct mp volume)
+{
+    char name[CLAIM_NAME];
+    if (!pod_claim_name(object_name(pod), volume, name))
+        return mp_str(mp_path(volume, "csi.driver"));
+    const struct object *claim = world_get(w, kind_pvc, pod->id->ns, str_of(name));
+    return volume_driver(claim ? volume_of_claim(w, claim) : NULL);
+}
+
+static bool volume_needs_audience(struct world *w, const struct object *pod, struct mp volume,
+                                  struct str audience)
+{
+    for (struct mp_iter it = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&it);)
+        if (names_audience(mp_get(it.value, "serviceAccountToken"), audience)) return true;
+    struct str name = driver_of_volume(w, pod, volume);
+    const struct object *driver = name.n ? world_get(w, driver_kinds().driver, NULL, name) : NULL;
+    if (!driver) return false;
+    for (struct mp_iter it = mp_items(doc_path(driver->body, "spec.tokenRequests"));
+         mp_iter_next(&it);)
+        if (names_audience(it.value, audience)) return true;
+    return false;
+}
+
+bool pod_needs_audience(struct world *w, const struct object *pod, struct str audience)
+{
+    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
+        if (volume_needs_audience(w, pod, it.value, audience)) return true;
+    return false;
+}
