@@ -47,7 +47,8 @@ READS = {
 # These run in this order. Their damaged responses come from the gateway, so that nothing is written twice.
 WRITES = {
     "record": "--dir recording",
-    "fork": "--dir fork", "token create": "", "token revoke": "{token}", "settings apply": "-f cluster.yaml --yes",
+    "fork": "--dir fork", "token create": "", "token revoke": "{token}", "node revoke": "gone --force",
+    "settings apply": "-f cluster.yaml --yes",
     "kubeconfig": "bob --role view --out bob.conf", "address add-name": "api.test", "address remove-name": "api.test",
     "address set": "--load-balancer 127.0.0.1:1 --force", "address unset": "",
     "keys rotate": "account", "keys retire": "account",

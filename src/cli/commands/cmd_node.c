@@ -4,6 +4,8 @@
 #include "node/network/dns/dns_process.h"
 #include "node/network/explain_node.h"
 #include "node/node.h"
+#include "proto/scalar/names.h"
+#include "setup/machine/revocation.h"
 #include "setup/node/node_args.h"
 
 #include <limits.h>
@@ -24,6 +26,26 @@ int cmd_node(struct invocation *c, struct error *err)
     const struct node_options *node = node_args_complete(c->config);
     if (!node) return 1;
     return c->checks_only ? 0 : node_run(node, err);
+}
+
+static const char about_node_revoke[] =
+    "Throw a machine out of the cluster. The node's credentials and its pods' projected tokens\n"
+    "stop working at once, also on open connections, and its Node is deleted.\n\n"
+    "To use the machine again, run 'logship reset' on it, and then 'logship join' with a token.";
+
+int cmd_node_revoke(struct invocation *c, struct error *err)
+{
+    bool force = false;
+    const struct option_row rows[] = {
+        {.name = "force",
+         OPTION_IN(force),
+         .help = "revoke a name even if the cluster does not know it"}};
+    int rc = CLI_PARSE(c, about_node_revoke, rows);
+    if (rc) return rc;
+    const char *invalid = name_check_dns_subdomain(str_of(c->operands[0]));
+    if (invalid) return cli_usage(c, "invalid node name: %s", invalid);
+    rc = cli_connect(c, err);
+    return rc ? rc : revocation_run(c->session, c->operands[0], force, err);
 }
 
 int cmd_node_dns(struct invocation *c, struct error *err)

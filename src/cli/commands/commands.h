@@ -26,7 +26,7 @@ cli_run_fn cmd_fork, cmd_fork_compare, cmd_fork_replay, cmd_plan;
 cli_run_fn cmd_keys_list, cmd_keys_retire, cmd_keys_rotate;
 cli_run_fn cmd_master, cmd_master_add, cmd_master_broker, cmd_master_list, cmd_master_move,
     cmd_master_prepare, cmd_master_remove, cmd_master_replace;
-cli_run_fn cmd_node, cmd_node_dns, cmd_node_explain;
+cli_run_fn cmd_node, cmd_node_dns, cmd_node_explain, cmd_node_revoke;
 cli_run_fn cmd_settings_apply, cmd_settings_show;
 cli_run_fn cmd_site_follow, cmd_site_list, cmd_site_promote, cmd_site_remove, cmd_site_switch,
     cmd_site_yield;

@@ -11,6 +11,7 @@
 #include "setup/machine/checks/network_probe.h"
 #include "setup/machine/master_node.h"
 #include "setup/machine/master_setup.h"
+#include "setup/machine/revocation.h"
 #include "terminal/phrases.h"
 #include "terminal/print.h"
 
@@ -326,35 +327,75 @@ static bool node_release_name(const struct reset_cluster *c)
            !master_node_patch(s, name, "", RECORD(FIELD_MAP("metadata", released)), NULL);
 }
 
-void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_dir)
+/* A copy of a machine has the same credentials as the original, which must not be thrown out when the copy is reset. */
+static bool node_runs_elsewhere(struct mp node)
+{
+    buf_auto struct buf boot = BUF_INIT;
+    struct mp status = mp_get(node, "status");
+    struct str reported = mp_str(mp_path(status, "nodeInfo.bootID"));
+    bool is_ready = false, is_elsewhere = false;
+    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);)
+        is_ready |=
+            mp_is(mp_get(it.value, "type"), "Ready") && mp_is(mp_get(it.value, "status"), "True");
+    if (reported.n && !files_read_all("/proc/sys/kernel/random/boot_id", &boot, NULL))
+        is_elsewhere = !str_eq(reported, text_trim(buf_str(&boot)));
+    return is_ready && is_elsewhere;
+}
+
+/* It is the last request with the node's certificate, which is deleted next. */
+static void node_revoke(const struct reset_cluster *c, bool is_safe)
+{
+    session_auto struct session *own = NULL;
+    struct error why = {0};
+    int rc = !is_safe     ? error_set(&why, E_CONFLICT, "a copy of this machine seems to use them")
+             : c->api     ? session_open_at(c->api, c->tls, RESET_AGENT, &own, &why)
+             : c->session ? 0
+                          : error_set(&why, E_CLOSED, "no master accepts them");
+    if (!rc) rc = revocation_request(own ? own : c->session, c->m->name, &why);
+    mem_auto char *command = printable_command("logship node revoke %s", c->m->name);
+    if (rc)
+        print_line(stdout, "  The node's credentials were not revoked: %s. To revoke them: %s",
+                   error_on_one_line(&why).text, command);
+    else
+        print_line(stdout, "  The node's credentials are revoked");
+}
+
+/* `status` is that of the request for the Node, and `why` explains any other than 200. */
+static void node_delete(const struct reset_cluster *c, const char *path, int status,
+                        struct error *why)
 {
     const char *name = c->m->name;
     session_answer_auto struct session_answer answer = {0};
-    mem_auto char *path = mem_printf("/api/v1/nodes/%s", name);
-    struct session_call call = {.path = path};
-    struct error why = {0};
-    int status = call_cluster(c, &call, &answer, &why);
-    bool is_own =
-        status == 200 && node_is_this_machine(c->m, node_dir, mp_read_buf(&answer.packed));
-    if (status == 200 && !is_own) {
-        print_line(stdout,
-                   "  Node %s was left in the cluster, because it now belongs to another agent",
-                   name);
-        return;
-    }
-    call.method = "DELETE";
+    bool is_own = status == 200;
     if (is_own && (c->session || c->m->master.exists))
-        status = call_cluster(c, &call, &answer, &why);
+        status = call_cluster(c, SESSION_CALL(.method = "DELETE", .path = path), &answer, why);
     else if (is_own)
-        status = error_set(&why, E_DENIED, "a node may not delete itself");
+        status = error_set(why, E_DENIED, "a node may not delete itself");
     if (status == 200 || status == 404) {
         print_line(stdout, "  Node %s is no longer in the cluster", name);
         return;
     }
-    print_line(stdout, "  Node %s stays in the cluster: %s", name, error_on_one_line(&why).text);
+    print_line(stdout, "  Node %s stays in the cluster: %s", name, error_on_one_line(why).text);
     mem_auto char *deletion = printable_command("kubectl delete node %s", name);
     print_line(stdout, "  %s, run as an administrator: %s",
                is_own && node_release_name(c) ? "unless this machine will join again"
                                               : "before this machine can join again",
                deletion);
+}
+
+void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_dir)
+{
+    session_answer_auto struct session_answer answer = {0};
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
+    struct error why = {0};
+    int status = call_cluster(c, SESSION_CALL(.path = path), &answer, &why);
+    struct mp node = mp_read_buf(&answer.packed);
+    if (status == 200 && !node_is_this_machine(c->m, node_dir, node)) {
+        print_line(stdout,
+                   "  Node %s was left in the cluster, because it now belongs to another agent",
+                   c->m->name);
+        return;
+    }
+    node_delete(c, path, status, &why);
+    node_revoke(c, status != 200 || !node_runs_elsewhere(node));
 }

@@ -24,6 +24,7 @@ MUST_CHECK bool reset_cluster_get(const struct reset_cluster *c, const char *pat
                                   struct session_answer *out);
 /* Removes this machine's master from the membership. The verdict must be RESET_LEAVES. */
 int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err);
-/* Deletes the Node if the credentials allow it, and otherwise releases its name for a later join. It prints the
+/* Deletes the Node if the credentials allow it, and otherwise releases its name for a later join. Then it revokes the
+ * node's credentials. It prints the
  * outcome. Call it after the agent has stopped, which would otherwise create the Node again. */
 void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_dir);
