@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "bench/run/leftovers.h"
+#include "kube/admission/nodes/node_restriction.h"
 #include "proto/codec/json.h"
 
 #include <stdio.h>
@@ -53,6 +54,8 @@ static void create_node_next(struct api_task *t)
 
 struct node_registration {
     char **names;
+    struct str *
+        roles; /* For each node, a patch with the labels that it may not give itself, or nothing. */
     uint64_t progress_ms; /* The time at which the latest node was seen to be ready. */
 };
 
@@ -66,7 +69,13 @@ static void await_node_next(struct api_task *t)
 {
     struct run *r = t->job->owner;
     struct node_registration *all = (struct node_registration *)t->job->subject;
-    if (is_registered(t))
+    struct str *roles = &all->roles[t->index];
+    if (is_registered(t) && roles->n) {
+        struct mp patch = mp_read(roles->p, roles->n);
+        roles->n = 0;
+        api_request(t, "PATCH", 0, FIELD_VALUE(NULL, patch), "/api/v1/nodes/%s",
+                    all->names[t->index]);
+    } else if (is_registered(t))
         all->progress_ms = clock_now_ms();
     else if ((double)(clock_now_ms() - all->progress_ms) / 1e3 > r->options->stall_s)
         api_fail(&r->api, E_TIMEOUT, "the simulated node %s has not become ready",
@@ -76,16 +85,29 @@ static void await_node_next(struct api_task *t)
                     all->names[t->index]);
 }
 
+static struct str roles_patch(struct run *r, struct mp node)
+{
+    struct mp labels = mp_path(node, "metadata.labels");
+    buf_auto struct buf patch = BUF_INIT;
+    for (struct mp_iter it = mp_items(labels); !patch.len && mp_iter_next(&it);)
+        if (!node_restriction_allows_label(it.key))
+            record_write(&patch, RECORD(FIELD_MAP("metadata", FIELD_VALUE("labels", labels))));
+    return patch.len ? (struct str){arena_text(r->arena, buf_str(&patch)), patch.len}
+                     : (struct str){0};
+}
+
 static int simulate_nodes(struct run *r, const struct plan_step *step)
 {
     record_list_auto struct record_list nodes = {0};
     buf_auto struct buf name = BUF_INIT, node = BUF_INIT, json = BUF_INIT;
-    struct node_registration all = {.names = arena_array(r->arena, char *, step->count)};
+    struct node_registration all = {.names = arena_array(r->arena, char *, step->count),
+                                    .roles = arena_array(r->arena, struct str, step->count)};
     for (uint64_t i = 0; i < step->count; i++) {
         buf_clear(&name);
         if (!node_of_step(r, step, i, &name, &node)) return r->api.err.code;
         workload_object_set(&node, FIELD_TEXT("metadata.name", &name));
         record_list_add(&nodes, FIELD_VALUE(NULL, &node));
+        all.roles[i] = roles_patch(r, mp_read_buf(&node));
         all.names[i] = arena_text(r->arena, buf_str(&name));
     }
     record_write_json(&json, RECORD(FIELD_TEXT("kind", "NodeList"), FIELD_LIST("items", &nodes)));

@@ -5,10 +5,18 @@
 #include "bench/servers/children.h"
 #include "bench/servers/node_shape.h"
 #include "client/polling.h"
+#include "kube/admission/nodes/node_restriction.h"
 #include "proto/object/condition.h"
 #include "setup/local/cluster_start.h"
+#include "setup/machine/master_node.h"
 
 enum { SIMULATORS_MAX = 32, NODES_POLL_MS = 500, NODES_PAGE_SIZE = 5000 };
+
+/* Returns whether a node may give itself a label of the form KEY=VALUE. The benchmark adds the others later. */
+static bool is_own_label(const char *label)
+{
+    return node_restriction_allows_label((struct str){label, strcspn(label, "=")});
+}
 
 /* Starts `logship simnodes` with those of the options that have a value. */
 static int simulator_start(struct test_cluster *c, const char *const options[][2], size_t count,
@@ -21,7 +29,8 @@ static int simulator_start(struct test_cluster *c, const char *const options[][2
     arg_list_add(&a, "logship", "simnodes");
     for (size_t i = 0; i < count; i++)
         if (options[i][1]) arg_list_add(&a, options[i][0], options[i][1]);
-    for (size_t i = 0; i < labels.count; i++) arg_list_add(&a, "--label", labels.items[i]);
+    for (size_t i = 0; i < labels.count; i++)
+        if (is_own_label(labels.items[i])) arg_list_add(&a, "--label", labels.items[i]);
     cluster_join_options(&c->logship, &a);
     mem_grow(c->simulators, c->simulator_count, c->simulator_cap, 8);
     int rc = child_start(cluster_choice_program(c->choice), a.words.items + first, log,
@@ -54,6 +63,26 @@ static int simulate_shape(struct test_cluster *c, size_t index, struct error *er
                                       {"--cpu", s.cpu},   {"--memory", s.memory},
                                       {"--pods", s.pods}, {"--start-ms", delay}};
     if (!rc) rc = simulator_start(c, options, COUNT_OF(options), s.labels, err);
+    node_shape_free(&s);
+    return rc;
+}
+
+static int label_shape(struct test_cluster *c, size_t index, struct error *err)
+{
+    struct node_shape s = {0};
+    record_list_auto struct record_list labels = {0};
+    int rc = node_shape_parse(c->choice->nodes->shapes.items[index], &s, err);
+    for (size_t i = 0; i < s.labels.count; i++) {
+        struct str value = str_of(s.labels.items[i]), key;
+        if (!is_own_label(s.labels.items[i]) && str_split(&value, '=', &key))
+            record_list_add_pair(&labels, key, FIELD_TEXT(NULL, value));
+    }
+    for (unsigned long long k = 0; !rc && labels.count && k < s.count; k++) {
+        mem_auto char *name = mem_printf("sim%zu-%llu", index, k);
+        rc = master_node_patch(
+            c->session, str_of(name), "",
+            RECORD(FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_PAIRS(&labels)))), err);
+    }
     node_shape_free(&s);
     return rc;
 }
@@ -111,6 +140,8 @@ int test_cluster_await_nodes(struct test_cluster *c, struct error *err)
             rc = child_check(&c->simulators[i], "'logship simnodes'", log, err);
     }
     if (p.checks) fputc('\n', stderr);
+    for (size_t i = 0; !rc && ready >= nodes->count && i < nodes->shapes.count; i++)
+        rc = label_shape(c, i, err);
     if (rc || ready >= nodes->count) return rc;
     if (unanswered) return unanswered;
     return error_set(err, E_TIMEOUT, "only %llu of %llu nodes (--nodes) are ready after %llu s",

@@ -2,6 +2,8 @@
 #include "node/sim/sim_internal.h"
 
 #include "base/text_file.h"
+#include "base/trace.h"
+#include "kube/admission/nodes/node_restriction.h"
 #include "proto/codec/json.h"
 #include "proto/node/simulated_node.h"
 #include "proto/object/condition.h"
@@ -46,12 +48,27 @@ int sim_like_read(struct sim_like *like, struct str json, struct error *err)
     return rc;
 }
 
+static void like_warn_of_labels(const struct sim_like *like, const char *path)
+{
+    for (size_t i = 0; i < like->count; i++)
+        for (struct mp_iter it = mp_items(mp_path(like->nodes[i], "metadata.labels"));
+             mp_iter_next(&it);) {
+            if (node_restriction_allows_label(it.key)) continue;
+            trace_warn("node",
+                       "a node may not give itself labels such as %.*s, so new Nodes lack them; to "
+                       "keep them, run 'kubectl create -f %s' before this command",
+                       STR_ARGS(it.key), path);
+            return;
+        }
+}
+
 int sim_like_load(struct sim_like *like, const char *path, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
     int rc = text_file_read(path, &text, err);
     if (rc) return rc;
     rc = sim_like_read(like, buf_str(&text), err);
+    if (!rc) like_warn_of_labels(like, path);
     return rc ? error_wrap(err, rc, "%s", path) : 0;
 }
 
@@ -61,12 +78,16 @@ void sim_like_free(struct sim_like *like)
     mem_free(like->nodes);
 }
 
-/* Appends the body from which the masters create the Node object if they do not already have it. */
+/* Appends the body from which the masters create the Node object if they do not already have it. A node may choose
+ * neither its role nor a pod range of another cluster, and simulated pods need no range. */
 void sim_like_put_body(struct mp node, struct buf *out)
 {
     struct mp spec = mp_get(node, "spec");
-    record_write(
-        out, RECORD(FIELD_MAP("metadata", FIELD_COPY("labels", mp_get(node, "metadata"))),
-                    FIELD_MAP("spec", FIELD_COPY("taints", spec), FIELD_COPY("unschedulable", spec),
-                              FIELD_COPY("podCIDR", spec), FIELD_COPY("podCIDRs", spec))));
+    record_list_auto struct record_list labels = {0};
+    for (struct mp_iter it = mp_items(mp_path(node, "metadata.labels")); mp_iter_next(&it);)
+        if (node_restriction_allows_label(it.key))
+            record_list_add_pair(&labels, it.key, FIELD_VALUE(NULL, it.value));
+    record_write(out, RECORD(FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_PAIRS(&labels))),
+                             FIELD_MAP("spec", FIELD_COPY("taints", spec),
+                                       FIELD_COPY("unschedulable", spec))));
 }
