@@ -92,7 +92,8 @@ struct sim {
     bool clients_active; /* clients send requests */
     bool verbose, raft_only;
     bool changes_members;                  /* faults/member_operator.c */
-    bool workloads;                        /* the profile of that name, or `admission` */
+    bool workloads;                        /* the profile of that name, `admission` or `liar` */
+    bool has_liar;                         /* The profile is `liar` (nodes/liar.c). */
     bool admission;                        /* the profile of that name */
     struct admission_info *admission_info; /* checks/admission.h; NULL: other profiles */
     struct workload_info *workload_info;   /* checks/workload_rules.c; NULL: other profiles */

@@ -47,7 +47,8 @@ struct sim;
     X(DROPPED_EARLY, "dropped-early") X(DROP_UNDONE, "drop-undone") X(KEPT_LOST, "kept-lost") \
     X(JUMP_DROPS, "jump-drops") X(JUMP_SILENT, "jump-silent") X(JUMP_STAYS, "jump-stays") \
     X(FORWARD_SILENT, "forward-silent") X(DELTA_OTHER, "delta-other") \
-    X(DEVICE_TWICE, "device-twice") X(CLAIM_EARLY, "claim-early") X(CLAIM_LATE, "claim-late")
+    X(DEVICE_TWICE, "device-twice") X(CLAIM_EARLY, "claim-early") X(CLAIM_LATE, "claim-late") \
+    X(FOREIGN_WRITE, "foreign-write")
 /* clang-format on */
 enum lie {
 #define X(name, text) LIE_##name,

@@ -1,5 +1,5 @@
 /* The pods that are bound to a node fit into it. Pods are evicted, and nodes declared silent, only
- * because of the node's own silence, never because the masters were down. */
+ * because of the node's own silence, never because the masters were down. A node changes only its own objects. */
 #include "sim.h"
 
 #include "proto/scalar/quantity.h"
@@ -145,10 +145,30 @@ static void node_check_declared_silent(struct master_process *proc, const struct
                  c->after->id->name, (double)unheard / US);
 }
 
+/* Returns the node that an object belongs to, which is empty if there is none. */
+static struct str node_of_object(const struct object *o)
+{
+    if (o->id->kind == kind_node) return object_name(o);
+    return o->id->kind == kind_event ? mp_str(doc_path(o->body, "source.host")) : istr_str(o->node);
+}
+
+/* Whatever a node reports, it changes only its own Node, the pods that are bound to it, and its own Events. */
+static void node_check_ownership(struct sim *s, const struct change *c)
+{
+    static const char prefix[] = "system:node:";
+    const struct object *o = c->before ? c->before : c->after;
+    if (!str_starts(c->txn->user, prefix)) return;
+    struct str node = {c->txn->user.p + strlen(prefix), c->txn->user.n - strlen(prefix)};
+    if (!str_eq(node_of_object(o), node) || lie_now(s, LIE_FOREIGN_WRITE))
+        sim_fail(s, "node %.*s has changed %s %s, which is not its own", STR_ARGS(node),
+                 o->id->kind->kind, o->id->name);
+}
+
 void nodes_check(struct master_process *proc, const struct change *c)
 {
     struct sim *s = proc->m->sim;
     const struct object *o = c->after ? c->after : c->before;
+    node_check_ownership(s, c);
     if (o->id->kind == kind_pod) {
         if (c->after && c->after->node && (!c->before || !c->before->node))
             node_check_capacity(s, proc->core.world, c->after->node);

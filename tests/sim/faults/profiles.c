@@ -51,7 +51,8 @@ bool profile_choose(struct sim *s, const char *name, uint64_t seed)
     if (strcmp(name, "mixed") == 0) name = profile_mixed(seed);
     s->raft_only = strcmp(name, "harass") == 0;
     s->admission = strcmp(name, "admission") == 0;
-    s->workloads = s->admission || strcmp(name, "workloads") == 0;
+    s->has_liar = strcmp(name, "liar") == 0;
+    s->workloads = s->admission || s->has_liar || strcmp(name, "workloads") == 0;
     s->scenario = scenario_find(name);
     return s->raft_only || s->workloads || s->scenario || strcmp(name, "swarm") == 0 ||
            disk_profile_choose(s, name) || site_profile_choose(s, name);

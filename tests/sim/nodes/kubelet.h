@@ -2,7 +2,8 @@
  *
  *   kubelet.c             pods, and messages from the master
  *   kubelet_reports.c     messages to the master
- *   kubelet_connection.c  connections, heartbeats and faults of nodes */
+ *   kubelet_connection.c  connections, heartbeats and faults of nodes
+ *   liar.c                false reports */
 #pragma once
 
 #include "sim.h"
@@ -44,3 +45,6 @@ void kubelet_report_pod(struct kubelet *k, const struct kubelet_pod *p, bool gon
 
 /* kubelet_connection.c */
 void kubelet_connect_later(struct kubelet *k, uint64_t us);
+
+/* liar.c */
+void liar_start(struct kubelet *k);

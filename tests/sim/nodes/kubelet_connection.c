@@ -90,6 +90,7 @@ void kubelets_start(struct sim *s)
         kubelet_connect_later(k, random_below(s, 1 * US));
         sim_after(s, NULL, random_below(s, HEARTBEAT_US), kubelet_heartbeat, k);
     }
+    if (s->has_liar) liar_start(&s->kubelets[0]);
 }
 
 void kubelets_disconnect(struct sim *s, struct master_process *proc)
