@@ -8,7 +8,8 @@
 
 #include <uv.h>
 
-enum { ENTRIES = 2000, EVENTS = 200 };
+/* Even a fast machine needs many time slices to read so many entries. */
+enum { ENTRIES = 16000, EVENTS = 200 };
 
 struct reader {
     int status;
