@@ -151,6 +151,7 @@ static struct mp addresses_of(const struct object *node)
 /* Adds the node's addresses, or removes them. */
 static void addresses_count(struct node_ranges *n, const struct object *node, bool adds)
 {
+    if (!node) return;
     for (struct mp_iter it = mp_items(addresses_of(node)); mp_iter_next(&it);) {
         struct ip ip;
         if (!ip_parse(mp_str(mp_get(it.value, "address")), &ip)) continue;
