@@ -3,6 +3,8 @@ import http.client
 import shutil
 import socket
 import ssl
+import subprocess
+import time
 import unittest
 
 from cluster import ClusterTest, eventually
@@ -12,6 +14,17 @@ from machines import Machines
 
 DEFAULT = "/api/v1/namespaces/default"
 SERVICES = "/api/v1/services"
+# This makes a certificate for alice from an intermediate CA that expires at the time $1.
+INTERMEDIATE = r"""
+    touch index; echo 01 >serial
+    printf '[ca]\ndefault_ca=c\n[c]\ndatabase=index\nserial=serial\nnew_certs_dir=.\ndefault_md=sha256\n' >ca.conf
+    printf 'policy=p\n[p]\ncommonName=supplied\n[e]\nbasicConstraints=CA:true\n' >>ca.conf
+    for name in team alice; do
+      openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout $name.key -subj /CN=$name >$name.csr
+    done
+    openssl ca -batch -notext -config ca.conf -extensions e -cert pki/ca.crt -keyfile pki/ca.key -in team.csr \
+      -enddate $1 >team.crt
+    openssl x509 -req -in alice.csr -CA team.crt -CAkey team.key -days 1 | cat - team.crt >alice.crt"""
 
 
 def get(connection, path=SERVICES, token=None):
@@ -119,6 +132,17 @@ class Revocation(ClusterTest):
 
         self.cluster.call("DELETE", "/api/v1/namespaces/kube-system/secrets/revoked-node-n1")
         FakeNode(self.cluster, "n1").close()
+
+    def test_a_resumed_session_does_not_outlive_an_intermediate_ca(self):
+        end = int(time.time()) + 8
+        subprocess.run(["bash", "-ec", INTERMEDIATE, "bash", time.strftime("%y%m%d%H%M%SZ", time.gmtime(end))],
+                       cwd=self.cluster.dir, check=True, capture_output=True)
+        tls = self.cluster.anonymous()
+        tls.load_cert_chain(self.cluster.dir / "alice.crt", self.cluster.dir / "alice.key")
+        session, _, status = self.resumed_status(tls, None)
+        self.assertEqual(status, 403)  # She is authenticated, and has no role.
+        eventually(lambda: self.resumed_status(tls, session)[1:], equals=(True, 401))
+        self.assertGreaterEqual(time.time(), end)
 
     def test_an_unknown_name_is_no_success(self):
         done = self.revoke("misspelled", check=False)

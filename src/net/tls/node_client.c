@@ -36,28 +36,34 @@ enum server_claim {
     SERVER_IS_UNNAMED,
 };
 
-/* An agent says that it knows this identity by listing this name among the CAs that it accepts. Its Node would not
- * always tell, because after a rollback it has the newer version until the agent has reached the leader. */
-static X509_NAME *announcement_new(void)
+/* A server of Logship says what it is by listing one of these names among the CAs that it accepts. For an agent, its
+ * Node would not always tell, because after a rollback it has the newer version until the agent has reached the leader.
+ * For the API, its certificate would not, because an administrator may supply any. */
+#define ANNOUNCES_AGENT NODE_CLIENT_GROUP
+#define ANNOUNCES_API   "system:logship-api"
+
+void node_client_announce(SSL_CTX *ctx, enum tls_verify verify)
 {
-    return pki_name_new(NODE_CLIENT_GROUP, NULL);
+    if (verify == TLS_PEER_OPTIONAL || verify == TLS_PEER_REQUESTED)
+        sk_X509_NAME_push(
+            SSL_CTX_get_client_CA_list(ctx),
+            pki_name_new(verify == TLS_PEER_OPTIONAL ? ANNOUNCES_AGENT : ANNOUNCES_API, NULL));
 }
 
-void node_client_announce(SSL_CTX *ctx)
+static bool server_announces(const SSL *ssl, const char *what)
 {
-    sk_X509_NAME_push(SSL_CTX_get_client_CA_list(ctx), announcement_new());
+    const STACK_OF(X509_NAME) *accepted = SSL_get0_peer_CA_list(ssl);
+    X509_NAME *name = pki_name_new(what, NULL);
+    bool is_listed = false;
+    for (int i = 0; !is_listed && i < sk_X509_NAME_num(accepted); i++)
+        is_listed = X509_NAME_cmp(sk_X509_NAME_value(accepted, i), name) == 0;
+    X509_NAME_free(name);
+    return is_listed;
 }
 
 static bool server_needs_administrator(const SSL *ssl, const struct node_client *c)
 {
-    if (c->is_kubelet) return c->has_older_master;
-    const STACK_OF(X509_NAME) *accepted = SSL_get0_peer_CA_list(ssl);
-    X509_NAME *announcement = announcement_new();
-    bool is_older = true;
-    for (int i = 0; is_older && i < sk_X509_NAME_num(accepted); i++)
-        is_older = X509_NAME_cmp(sk_X509_NAME_value(accepted, i), announcement) != 0;
-    X509_NAME_free(announcement);
-    return is_older;
+    return c->is_kubelet ? c->has_older_master : !server_announces(ssl, ANNOUNCES_AGENT);
 }
 
 /* Many servers have such a name in their certificates, but a machine can be called localhost too. */
@@ -102,7 +108,7 @@ static enum server_claim server_claim(const SSL *ssl, const struct node_client *
     struct tls_peer subject = {0};
     enum server_claim claim = SERVER_IS_ANOTHER;
     if (cert && !tls_read_names(X509_get_subject_name(cert), &subject, NULL) &&
-        !has_group(&subject, "system:masters"))
+        !has_group(&subject, "system:masters") && !server_announces(ssl, ANNOUNCES_API))
         claim = claim_of(cert, str_of(subject.common_name), c);
     tls_peer_clear(&subject);
     ERR_clear_error();

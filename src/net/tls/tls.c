@@ -231,7 +231,7 @@ static int tls_context_load(SSL_CTX **out, const char *cert_file, const char *ke
         SSL_CTX_set_cert_verify_callback(ctx, tls_verify_without_refusal, NULL);
     }
     int result = tls_load_files(ctx, cert_file, key_file, ca_file, err);
-    if (result == 0 && verify == TLS_PEER_OPTIONAL) node_client_announce(ctx);
+    if (result == 0) node_client_announce(ctx, verify);
     if (result == 0)
         *out = ctx;
     else

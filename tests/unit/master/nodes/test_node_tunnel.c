@@ -76,7 +76,7 @@ static void put_status(struct gate *g, struct gate_status *out)
                                 .member_count = 1};
 }
 
-static struct tls_config *issue(const char *name, const char *group)
+static struct tls_config *issue(const char *name, const char *group, enum tls_verify verify)
 {
     const char *dir = t.door->dir;
     mem_auto char *ca = mem_printf("%s/ca.crt", dir), *ca_key = mem_printf("%s/ca.key", dir),
@@ -86,7 +86,7 @@ static struct tls_config *issue(const char *name, const char *group)
         .common_name = name, .organizations = (const char *const[]){group, NULL}, .days = 1};
     struct tls_config *tls = NULL;
     assert_int_equal(pki_issue(ca, ca_key, &request, cert, key, NULL), 0);
-    assert_int_equal(tls_config_load(&tls, cert, key, ca, TLS_PEER_NONE, NULL), 0);
+    assert_int_equal(tls_config_load(&tls, cert, key, ca, verify, NULL), 0);
     return tls;
 }
 
@@ -115,8 +115,8 @@ static int tunnel_setup(void **state)
     memset(&t, 0, sizeof t);
     struct door *d = t.door = *state;
     gate.status = put_status;
-    t.own_tls = issue("n1", "system:nodes");
-    t.master_tls = issue("m2", "system:masters");
+    t.own_tls = issue("n1", "system:nodes", TLS_PEER_NONE);
+    t.master_tls = issue("m2", "system:masters", TLS_PEER_NONE);
     t.own = server_start(t.own_tls);
     t.namesake = server_start(t.master_tls);
     t.info = (struct node_info){.name = "n1",
@@ -184,6 +184,21 @@ static void another_server_at_the_address_of_the_node_is_not_taken_for_it(void *
     assert_int_equal(t.tunnels, 1);
 }
 
+static void the_api_is_not_taken_for_a_node_that_has_the_name_in_its_certificate(void **state)
+{
+    struct door *d = *state;
+    struct tls_config *tls = issue("n1", "servers", TLS_PEER_REQUESTED);
+    struct http_server *api = server_start(tls);
+    struct node_place place = {.client = {.node = "n1", .is_kubelet = true}};
+    snprintf(place.address, sizeof place.address, "%s", http_server_address(api));
+    node_dial(&(struct service_dialer_options){&d->loop, &d->home, &gate, t.master_tls}, &place,
+              60000, on_dialed, NULL);
+    UNTIL(d, t.dialed);
+    assert_non_null(strstr(t.err.text, NODE_CLIENT_OTHER_SERVER));
+    http_server_stop(api, NULL, NULL);
+    tls_config_free(tls);
+}
+
 static void an_open_port_works_without_the_link(void **state)
 {
     struct door *d = *state;
@@ -237,6 +252,7 @@ int main(void)
 #define STORY(name) cmocka_unit_test_setup_teardown(name, tunnel_setup, tunnel_teardown)
     const struct CMUnitTest tests[] = {
         STORY(another_server_at_the_address_of_the_node_is_not_taken_for_it),
+        STORY(the_api_is_not_taken_for_a_node_that_has_the_name_in_its_certificate),
         STORY(an_open_port_works_without_the_link),
         STORY(a_ticket_is_good_only_for_its_node_and_follows_it_to_a_new_link),
         STORY(a_node_cannot_request_a_tunnel),
