@@ -1,5 +1,7 @@
 /* Commands keep all their content when they are copied and encoded. */
 #include "actors/fixture.h"
+#include "actors/objects/world/node_revocation.h"
+#include "proto/record/record.h"
 
 static struct command *command_full(void)
 {
@@ -79,6 +81,52 @@ static void an_encoded_command_keeps_every_field(void **state)
     command_free(there);
 }
 
+/* An older master sends all fields but the last two. */
+static struct command *forwarded(const char *user, const char *client, unsigned missing)
+{
+    struct command *c = command_new(COMMAND_DELETE, kind_pod, istr_of("default"), STR("p"),
+                                    istr_of(user)),
+                   *there;
+    buf_auto struct buf bytes = BUF_INIT, sent = BUF_INIT;
+    c->api_version = "v1";
+    c->client = fixture_doc(client);
+    c->sender = str_starts(str_of(user), "system:node:") ? SENDER_NODE : SENDER_CLUSTER_ADMIN;
+    c->node_epoch = 7;
+    command_encode(c, &bytes);
+    command_free(c);
+    struct mp fields = mp_read_buf(&bytes);
+    mp_put_array(&sent, fields.count - missing);
+    for (uint32_t i = 0; i < fields.count - missing; i++) mp_put(&sent, mp_at(fields, i));
+    assert_int_equal(command_decode(buf_str(&sent), &there, NULL), 0);
+    return there;
+}
+
+static void the_leader_learns_the_sender_also_from_an_older_master(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *user, *client;
+        unsigned missing;
+        enum command_sender sender;
+        uint64_t epoch;
+    } cases[] = {
+        {"system:node:n", "{}", 0, SENDER_NODE, 7},
+        {"ann", "{}", 0, SENDER_CLUSTER_ADMIN, 7},
+        {"system:node:n", "{}", 2, SENDER_NODE, EPOCH_NEVER_REVOKED},
+        {"ann", "{'groups':['a']}", 2, SENDER_USER, EPOCH_NEVER_REVOKED},
+        {"ann", "{'groups':['system:masters']}", 2, SENDER_SYSTEM_MASTERS, EPOCH_NEVER_REVOKED},
+        {"ann", "{'groups':['system:masters'],'actingGroups':['a']}", 2, SENDER_USER,
+         EPOCH_NEVER_REVOKED},
+    };
+    schema_init();
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct command *c = forwarded(cases[i].user, cases[i].client, cases[i].missing);
+        assert_int_equal(c->sender, cases[i].sender);
+        assert_int_equal(c->node_epoch, cases[i].epoch);
+        command_free(c);
+    }
+}
+
 static int forward(const struct kind *kind, const char *ns, struct str name)
 {
     struct command *there = NULL, *c = command_new(COMMAND_DELETE, kind, ns ? istr_of(ns) : NULL,
@@ -116,6 +164,7 @@ int main(void)
         cmocka_unit_test(every_command_that_the_api_can_make_is_decoded),
         cmocka_unit_test(a_copy_has_the_same_content_and_no_callback),
         cmocka_unit_test(an_encoded_command_keeps_every_field),
+        cmocka_unit_test(the_leader_learns_the_sender_also_from_an_older_master),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
