@@ -38,6 +38,13 @@ def earlier_program():
     return str(TOP / "build/earlier/logship")
 
 
+def format_9_program():
+    """Returns release 0.3.0, which has an earlier log format, and whose processes cannot be asked to restart."""
+    with locked():
+        run(TOP / "scripts/build-earlier", TOP / "build/format-9", "13d5d5c1")
+    return str(TOP / "build/format-9/logship")
+
+
 def older_program():
     """Returns release 0.2.0, whose master runs as root, whose node has other files, and whose log has no drops."""
     with locked():

@@ -196,8 +196,8 @@ class OnLoopback(unittest.TestCase):
         self.assertRegex(output, "Stopped at .* deleted the record")
         self.assertEqual((status, "still has format" in output, "[3/" in output), (1, False, False))
 
-    def test_the_last_release_keeps_its_log_format_until_the_confirmation(self) -> None:
-        earlier, new = packages.earlier_program(), packages.version_name(LOGSHIP)
+    def test_an_earlier_release_keeps_its_log_format_until_the_confirmation(self) -> None:
+        earlier, new = packages.format_9_program(), packages.version_name(LOGSHIP)
         self.start(earlier)
         old_format = self.first.get("/logship/status")["masters"][0]["format"]
         by_name = {**{m.get("/logship/status")["self"]: m for m in self.voters},
@@ -321,7 +321,7 @@ class WithSystemd(test_machines.HostsTest):
             self.assertRegex(refused.stderr, "Forbidden|NotFound")
 
 
-class BackToTheLastRelease(test_machines.HostsTest):
+class BackToAnEarlierRelease(test_machines.HostsTest):
     host_count = 1
 
     def roll_out(self, package: pathlib.Path, on_line: Callable[[str], None]) -> int:
@@ -332,7 +332,7 @@ class BackToTheLastRelease(test_machines.HostsTest):
 
     def test_it_waits_until_the_agent_reports_its_version(self) -> None:
         host, = self.network.all
-        earlier = packages.earlier_release(self.network.dir, packages.earlier_program())
+        earlier = packages.earlier_release(self.network.dir, packages.format_9_program())
         host.install(earlier)
         host.run("logship", "init")
         self.wait_until_well(host)
@@ -353,7 +353,7 @@ class BackToTheLastRelease(test_machines.HostsTest):
                 time.sleep(1)
                 host.run("nft", "delete table inet test")
         self.assertEqual(self.roll_out(earlier, connect_later), 0)
-        version = packages.version_name(packages.earlier_program()).split()[0]
+        version = packages.version_name(packages.format_9_program()).split()[0]
         self.assertIn(f"+logship.{version}", host.get("/api/v1/nodes/h1")["status"]["nodeInfo"]["kubeletVersion"])
 
 

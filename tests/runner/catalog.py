@@ -23,6 +23,7 @@ NEEDS = {  # by the trait that asks for them
     "needs-package": ("release:logship", RELEASE_FOLDER_IDLE),
     "needs-benchmarks": ("release:benchmark_objects",),
     "needs-earlier": ("earlier:logship",),
+    "needs-format-9": ("format-9:logship",),
     "needs-older": ("older:logship",),
     "needs-sanitized": ("sanitized:logship",),
     "needs-csi-driver": ("release:csi-test-driver",),

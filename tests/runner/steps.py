@@ -49,6 +49,7 @@ FOLDERS = {  # the command that builds into each, and the steps that it needs
                  ("setup/clang", "setup/ui")),
     "reach": ((sys.executable, "tests/runner/mutation.py", "prepare"), ("setup/coverage",)),
     "earlier": (("scripts/build-earlier",), ("setup/packages",)),
+    "format-9": (("scripts/build-earlier", "build/format-9", "13d5d5c1"), ("setup/packages",)),
     "older": (("scripts/build-earlier", "build/older", "fc6b1c39"), ("setup/packages",)),
     "oldest": (("scripts/build-earlier", "build/oldest", "0d868acb"), ("setup/packages",)),
 }
@@ -57,6 +58,7 @@ STAGES = [
     Stage("build/other-libraries", "release", ("*-other",), ("setup/other-libraries",)),
     Stage("build/unit-tests", "release"),
     Stage("build/earlier", "earlier"),
+    Stage("build/format-9", "format-9"),
     Stage("build/older", "older"),
     Stage("build/oldest", "oldest"),
     Stage("build/other-fuzzers", "sanitized", ("*-other",), ("setup/other-libraries",)),
