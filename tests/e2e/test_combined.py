@@ -60,7 +60,7 @@ class Combined(unittest.TestCase):
         self.assertNotIn("upgrade", names[1:], "only the first action can be an upgrade")
         repeat = f"SEED={seed()} ACTIONS={','.join(names)} scripts/test test_combined"
         print(repeat, flush=True)
-        program = packages.earlier_program() if "upgrade" in names else LOGSHIP
+        program = packages.format_9_program() if "upgrade" in names else LOGSHIP
         installation = Installation(self, seed(), program, FEATURES)
         for installation.step, name in enumerate(["setup", *names]):
             try:

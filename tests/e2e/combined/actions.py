@@ -139,9 +139,9 @@ def roll_out(i: Installation, program: object) -> str:
 
 
 def upgrade(i: Installation) -> None:
-    """The last release is restarted by hand, when the command says so. The second upgrade needs no help.
+    """Release 0.3.0 is restarted by hand, when the command says so. The second upgrade needs no help.
 
-    The other member of the cluster set keeps the last release."""
+    The other member of the cluster set keeps that release."""
     state, old_bucket = i[Backups].await_copy(), i[Backups].copy_of_bucket()
     node = i[NodeBehindNat].node
     for master in i.masters:

@@ -224,7 +224,7 @@ class Devices(Feature):
 
     def check(self) -> None:
         i = self.installation
-        if i.voter.program != LOGSHIP:  # The last release stores the objects above, but refuses such pods.
+        if i.voter.program != LOGSHIP:  # Release 0.3.0 stores the objects above, but refuses such pods.
             return
         self.pods.append(f"pod-{i.step}")
         i.voter.put(self.PODS, self.pods[-1], spec={
@@ -409,7 +409,7 @@ class Backups(Feature):
 
     def check(self) -> None:
         state = self.await_copy()
-        if self.installation.has_settings:  # The last release cannot restore a cluster with sites.
+        if self.installation.has_settings:  # Release 0.3.0 cannot restore a cluster with sites.
             self.check_restore(self.s3, state)
 
     @contextlib.contextmanager

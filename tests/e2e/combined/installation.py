@@ -21,7 +21,7 @@ from site_machines import follow, follower_tokens
 
 Document = dict[str, Any]
 F = TypeVar("F", bound="Feature")
-# The last release takes these settings as files.
+# Release 0.3.0 takes these settings as files.
 FILE_OPTIONS = {"authentication-config": "authentication-config", "audit-policy": "audit-policy-file"}
 cached_tls = functools.cache(tls_of)
 
