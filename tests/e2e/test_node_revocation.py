@@ -193,6 +193,13 @@ class JoinedMachines(unittest.TestCase):
         self.assertEqual(self.status(old), 401)
         self.join(machine)
 
+    def test_a_machine_that_gives_itself_a_role_joins_without_it_and_says_so(self):
+        done = self.machines.add("worker").set_up("join", self.token, "--node-arg=--label=zone=a",
+                                                  "--node-arg=--label=node-role.kubernetes.io/worker=true")
+        self.assertIn("a node may not give itself this label. Run: kubectl label node worker", done.stderr)
+        labels = self.master.get("/api/v1/nodes/worker")["metadata"]["labels"]
+        self.assertEqual((labels["zone"], "node-role.kubernetes.io/worker" in labels), ("a", False))
+
     def test_the_reset_of_a_copy_leaves_the_original_its_credentials(self):
         original, copy = self.machines.add("original"), self.machines.add("copy")
         tls = self.join(original)

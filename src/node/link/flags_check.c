@@ -1,6 +1,8 @@
 #include "node/link/flags_check.h"
 
 #include "base/mem.h"
+#include "base/trace.h"
+#include "kube/admission/nodes/node_restriction.h"
 #include "proto/scalar/address.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
@@ -22,6 +24,12 @@ static int check_label(const char *label, struct error *err)
     str_split(&value, '=', &key);
     const char *why = name_check_qualified(key);
     if (!why && value.p) why = name_check_label_value(value);
+    /* The node starts anyway, because its Node may have got the label from an administrator or an earlier version. */
+    if (!why && !node_restriction_allows_label(key))
+        trace_warn("node",
+                   "a node may not give itself the label %s, so a new Node lacks it until an "
+                   "administrator adds it with 'kubectl label'",
+                   label);
     return why ? error_set(err, E_INVALID, "--label \"%s\" is not a valid label: %s", label, why)
                : 0;
 }

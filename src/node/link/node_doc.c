@@ -1,5 +1,6 @@
 #include "node/link/node_doc.h"
 
+#include "kube/admission/nodes/node_restriction.h"
 #include "proto/node/network_providers.h"
 #include "proto/node/node_features.h"
 #include "proto/node/plugin_resources.h"
@@ -22,7 +23,7 @@ void node_put_body(const struct node_info *f, struct buf *out)
     char text[IP_RANGE_TEXT];
     for (unsigned i = 0; f->labels && f->labels[i]; i++) {
         struct str value = str_of(f->labels[i]), key;
-        if (str_split(&value, '=', &key))
+        if (str_split(&value, '=', &key) && node_restriction_allows_label(key))
             record_list_add_pair(&labels, key, FIELD_TEXT(NULL, value));
     }
     for (unsigned i = 0; i < f->range_count; i++)

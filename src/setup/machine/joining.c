@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "client/polling.h"
+#include "kube/admission/nodes/node_restriction.h"
 #include "net/tls/csr.h"
 #include "node/identity/join_call.h"
 #include "node/link/masters_seen.h"
@@ -250,9 +251,8 @@ static int start_new_agent(struct machine *m, struct error *err)
 }
 
 /* As with a kubelet, the labels in the options count only when the Node is created. */
-static void warn_of_missing_labels(const struct machine *m)
+static void warn_of_missing_labels(const struct machine *m, const struct option_list *words)
 {
-    const struct option_list *words = &m->node.options.configured;
     for (size_t i = 1; i < words->count; i++) {
         struct str value = str_of(words->items[i]), key;
         if (strcmp(words->items[i - 1], "--label") != 0 || !str_split(&value, '=', &key)) continue;
@@ -260,7 +260,10 @@ static void warn_of_missing_labels(const struct machine *m)
         mem_auto char *command =
             printable_command("kubectl label node %s --overwrite %s", m->name, words->items[i]);
         if (actual.type != MP_STR || !str_eq(actual.s, value))
-            fprintf(stderr, "warning: 'label' applies only to a new node. Run: %s\n", command);
+            fprintf(stderr, "warning: %s. Run: %s\n",
+                    node_restriction_allows_label(key) ? "'label' applies only to a new node"
+                                                       : "a node may not give itself this label",
+                    command);
     }
 }
 
@@ -269,7 +272,8 @@ static int node_bring_up(struct machine *m, struct error *err)
     int rc =
         service_is_current(m, &m->node) ? machine_config_save(m, err) : start_new_agent(m, err);
     if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);
-    if (!rc) warn_of_missing_labels(m);
+    if (!rc) warn_of_missing_labels(m, &m->node.options.words);
+    if (!rc) warn_of_missing_labels(m, &m->node.options.configured);
     return rc;
 }
 
