@@ -1,5 +1,6 @@
 """OpenID Connect, the issuer of service account tokens, and `logship kubeconfig`."""
 import base64
+import contextlib
 import hashlib
 import json
 import os
@@ -313,6 +314,12 @@ class Options(WithProvider):
         self.provider.refuse_client = lambda headers, _: origins.append(headers["Origin"]) or refusal
         self.assertIn("for the platform Web", self.log_in_to_the_web_ui())
         self.assertEqual(origins, [None, origin])
+
+    def test_a_setting_may_depend_on_options_as_soon_as_the_cluster_serves(self):
+        for _ in range(4):  # The options are stored at a heartbeat, which may come first.
+            with contextlib.closing(Cluster("--nodes", "0", *self.options(), masters=1)) as new:
+                status, answer = new.call("PUT", "/logship/settings?dryRun=true", {"web-ui-client-id": "cluster"})
+                self.assertEqual(status, 200, answer)
 
     def test_wrong_options_are_refused(self):
         url = "--oidc-issuer-url", "https://id.example"

@@ -117,11 +117,29 @@ static char *settings_describe_drop(const struct settings_request *s)
                       after, before && *before ? before : "everything");
 }
 
+/* A new cluster stores its masters' options only at the next heartbeat, and a document that arrives
+ * earlier may depend on them. Options that the heartbeat would not store are left out here too. */
+static void settings_adopt_early(struct settings_request *s)
+{
+    struct cluster_settings *c = s->cluster;
+    stored_settings_auto struct stored_settings adopted = {0};
+    struct error refused = {0};
+    stored_settings_copy(&s->result, &adopted);
+    settings_adopt(&adopted, &c->masters, &c->merged);
+    if (settings_check(&adopted.values, &refused) ||
+        cluster_settings_check_level(c, &adopted.values, &refused))
+        return;
+    stored_settings_free(&s->result);
+    s->result = adopted;
+    adopted = (struct stored_settings){0};
+}
+
 static int settings_plan(struct settings_request *s, struct error *err)
 {
     struct cluster_settings *c = s->cluster;
     if (s->has_precondition && s->expected_revision != s->revision)
         return error_set(err, E_CONFLICT, "the settings have changed in the meantime; try again");
+    if (!s->revision) settings_adopt_early(s);
     settings_apply(&s->result, &c->masters, &s->document, s->nulls);
     int rc = settings_check_cluster(c, err);
     if (!rc) rc = settings_check(&s->result.values, err);
