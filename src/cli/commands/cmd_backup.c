@@ -138,6 +138,7 @@ int cmd_restore(struct invocation *c, struct error *err)
          OPTION_IN(w.dir),
          .help = "DIR  directory to write the new masters' data to",
          .required = true},
+        BRANCH_OPTION(w.fetch),
         FETCH_OPTIONS(w.fetch),
     };
     int rc = CLI_PARSE(c, about_restore, rows);

@@ -188,6 +188,7 @@ int cmd_backup_rehearse(struct invocation *c, struct error *err)
          OPTION_IN(w.seal_key),
          .help = "FILE  encryption key for Secrets (seal.key), in addition to those in scheduled "
                  "backups"},
+        BRANCH_OPTION(w.fetch),
         FETCH_OPTIONS(w.fetch),
     };
     int rc = CLI_PARSE(c, about, rows);

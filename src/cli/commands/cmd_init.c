@@ -59,6 +59,7 @@ int cmd_init(struct invocation *c, struct error *err)
          OPTION_IN(w.backup),
          .help = "PATH  restore from this backup, location of scheduled backups, or master data "
                  "directory"},
+        BRANCH_OPTION(w.fetch),
         FETCH_OPTIONS(w.fetch),
     };
     int rc = CLI_PARSE(c, about, rows);
@@ -70,6 +71,7 @@ int cmd_init(struct invocation *c, struct error *err)
     if (!w.backup && fetch_args_are_given(&w.fetch))
         return cli_usage(c,
                          "--at, --backup, --passphrase-file and the --s3 options need --restore");
+    if (!w.backup && w.fetch.branch) return cli_usage(c, "--branch needs --restore");
     if (w.floating && w.balancer)
         return cli_usage(c, "give either --api-address or --load-balancer");
     if (w.adopts && (w.settings_path || w.floating || w.balancer || m->advertised || w.backup ||

@@ -186,12 +186,12 @@ static bool begins_as_fork(struct store *s)
 }
 
 /* A restore replaces all masters and then skips revisions with an entry that has no events. */
-int loss_find_restore(struct store *s, struct error *err)
+int loss_find_restore(struct store *s, int64_t since_ms, struct error *err)
 {
     struct store_cursor *c;
     struct record r;
     struct entry_head head;
-    if (begins_as_fork(s)) return 0;
+    if (!since_ms && begins_as_fork(s)) return 0;
     int rc = store_cursor_open(s, store_bounds(s).first_index, &c, err);
     if (rc) return rc;
     store_cursor_use_large_batches(c);
@@ -199,8 +199,8 @@ int loss_find_restore(struct store *s, struct error *err)
         rc = store_cursor_next(c, &r, err);
         if (rc == E_CORRUPT) store_cursor_skip(c);
         if (rc && rc != E_CORRUPT) break;
-        if (!rc && has_replaced && r.first_revision && !entry_peek(r.payload, &head, NULL) &&
-            !head.event_count)
+        if (!rc && has_replaced && r.first_revision && r.time_ms >= since_ms &&
+            !entry_peek(r.payload, &head, NULL) && !head.event_count)
             break;
     }
     store_cursor_close(c);
@@ -213,7 +213,8 @@ int loss_check_beginning(struct store *s, struct error *err)
     struct error gap = {0};
     int rc = copy_describe_beginning(s, &own, err);
     if (rc || own.is_whole) return rc;
-    rc = own.base_index + 1 == store_bounds(s).first_index ? loss_find_restore(s, err) : E_NOTFOUND;
+    rc = own.base_index + 1 == store_bounds(s).first_index ? loss_find_restore(s, 0, err)
+                                                           : E_NOTFOUND;
     if (rc != E_NOTFOUND) return rc;
     loss_describe_gap(s, &gap);
     return error_set(err, E_CORRUPT, "%s", gap.text);

@@ -30,8 +30,9 @@ void loss_report(struct store *s, struct log_range hole, store_report_fn *report
 void loss_describe_gap(struct store *s, struct error *out);
 /* Returns E_CORRUPT, with that text, unless the log is whole or began with a restore. */
 int loss_check_beginning(struct store *s, struct error *err);
-/* Returns 0 if the log shows that the cluster was restored or forked, and E_NOTFOUND if it does not. */
-int loss_find_restore(struct store *s, struct error *err);
+/* Returns 0 if the log shows that the cluster was restored at or after this time, and E_NOTFOUND if it does not. For
+ * the time 0, a fork counts too. */
+int loss_find_restore(struct store *s, int64_t since_ms, struct error *err);
 
 /* Writes a keyframe at the end of the log, from the last one and the readable entries after it, and thereby commits the
  * whole log. `approve` sees the state first, and can prevent that with an error. Nothing else may use the store. */

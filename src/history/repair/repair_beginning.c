@@ -157,7 +157,7 @@ static bool began_with_restore(struct repair *r, const struct copy_status *own)
 {
     if (own->base_index + 1 != store_bounds(r->store).first_index) return false;
     if (r->restore == RESTORE_UNKNOWN) {
-        int rc = loss_find_restore(r->store, NULL);
+        int rc = loss_find_restore(r->store, 0, NULL);
         r->restore = !rc ? RESTORE_FOUND : rc == E_NOTFOUND ? RESTORE_ABSENT : RESTORE_UNKNOWN;
     }
     return r->restore == RESTORE_FOUND;

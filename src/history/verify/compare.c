@@ -87,7 +87,8 @@ static int difference_explain(struct side sides[2], uint64_t end, struct log_dif
     if (!rc) rc = side_read(&sides[1], d->first, err);
     if (rc) return rc;
     const struct record *x = &sides[0].record, *y = &sides[1].record;
-    if (x->term != y->term) {
+    d->terms_differ = x->term != y->term;
+    if (d->terms_differ) {
         d->restored = x->type == RECORD_REPLACEMENT || y->type == RECORD_REPLACEMENT;
         d->uncommitted = d->first > (a < b ? a : b);
         d->last = end;

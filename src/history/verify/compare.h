@@ -7,8 +7,9 @@
 struct log_difference {
     /* The first and last entry that differ between the logs. `first` is 0 if none differ. */
     uint64_t first, last;
-    /* These are set if the logs diverged at a leader change, and not because their files were modified. One log then
-     * has entries that were never committed, or dates from before the cluster was restored. */
+    /* The logs diverged at a leader change, and not because their files were modified. */
+    bool terms_differ;
+    /* One log then may have entries that are not known to be committed, or date from before a restore. */
     bool uncommitted, restored;
 };
 

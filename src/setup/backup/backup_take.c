@@ -18,7 +18,7 @@
 static int backup_open_source(const struct backup_take *w, struct backup_source *out,
                               struct error *err)
 {
-    int rc = backup_source_open(out, w->dir, err);
+    int rc = backup_source_open(out, w->dir, NULL, err);
     if (rc != E_LOCKED) return rc;
     *out = (struct backup_source){0};
     rc = log_source_open(w->dir, NULL, &out->store, err);
@@ -87,7 +87,7 @@ int backup_take_verify(const char *path, struct error *err)
 {
     struct backup_source from = {0};
     PROGRESS_LINE(step, "Verifying the backup");
-    int rc = backup_source_open(&from, path, err);
+    int rc = backup_source_open(&from, path, NULL, err);
     if (!rc) rc = rehearsal_verify(&from, err);
     backup_source_close(&from);
     progress_line_end(&step);

@@ -36,6 +36,11 @@ int fetch_args_detect(const struct fetch_args *f, const char *source, bool *out,
                          "%s is one of several scheduled backups: name the directory above it, and "
                          "select this one with --backup",
                          source);
+    if (*out && f->branch)
+        return error_set(err, E_INVALID,
+                         "%s holds scheduled backups; --branch applies only to the directories of "
+                         "masters",
+                         source);
     if (*out || !fetch_args_are_given(f)) return 0;
     return error_set(err, E_INVALID,
                      "%s holds no scheduled backups, and --at, --backup, --passphrase-file and the "

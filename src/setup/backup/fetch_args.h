@@ -7,6 +7,7 @@
 struct fetch_args {
     struct archive_args archive;
     const char *at, *backup;
+    const char *branch; /* It applies to the directories of masters instead (backup_source.h). */
     const struct scratch_dir *scratch; /* The scratch directory to fetch into, or NULL. */
 };
 
@@ -19,6 +20,12 @@ struct fetch_args {
          OPTION_IN((f).backup),                                                                    \
          .help = "NAME  scheduled backup to start from (default: the one that covers --at)"},      \
         ARCHIVE_OPTIONS((f).archive)
+
+#define BRANCH_OPTION(f)                                                                           \
+    {                                                                                              \
+        .name = "branch", OPTION_IN((f).branch),                                                   \
+        .help = "NAME  if the masters' logs diverge: the one to keep, such as m1"                  \
+    }
 
 MUST_CHECK bool fetch_args_are_given(const struct fetch_args *f);
 /* Sets *out to whether `source` is the location of scheduled backups, rather than one backup directory or a master's

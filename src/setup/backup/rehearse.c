@@ -39,7 +39,7 @@ static int rehearse_open_source(const struct rehearse_args *w, const struct scra
     if (rc) return rc;
     if (!is_location) {
         PROGRESS_LINE(step, "Opening the backup");
-        return backup_source_open(out, w->from, err);
+        return backup_source_open(out, w->from, fetch.branch, err);
     }
     fetch.scratch = scratch;
     rc = fetch_args_run(&fetch, w->from, to, &fetched, err);

@@ -122,7 +122,10 @@ static void restore_say(const char *source, const struct backup_source *from,
            r->info.cluster, source, r->info.revision, time, r->revision);
     restore_print_notes(r);
     if (from->is_backup) return;
-    if (from->masters * 2 > r->masters)
+    if (from->dropped_changes)
+        printf("  it lacks the %" PRIu64 " changes of the other branches; keep their directories\n",
+               from->dropped_changes);
+    else if (from->masters * 2 > r->masters)
         printf("  if the files of these %u masters were saved at the same time, no acknowledged "
                "change is lost\n",
                from->masters);
@@ -218,7 +221,7 @@ static int restore_run(const struct restore_args *w, struct error *err)
     if (rc && rc != E_NOTFOUND) return rc;
     PROGRESS_LINE(step, "Restoring");
     rc = w->fetched ? backup_source_take(&from, w->fetched, err)
-                    : backup_source_open(&from, w->from, err);
+                    : backup_source_open(&from, w->from, w->fetch.branch, err);
     if (rc == E_LOCKED)
         return error_wrap(err, rc,
                           "'logship backup' copies a running cluster; a restore needs the files of "

@@ -100,8 +100,8 @@ static int check_restored(void *machine, const struct restore_preview *p, struct
 
 /* A backup is checked while the master is still running. A master's data directory can be read only after the master
  * has stopped. */
-static int restore_data(struct machine *m, const char *path, uint64_t last_master,
-                        struct restore_result *out, struct error *err)
+static int restore_data(struct machine *m, const char *path, const char *branch,
+                        uint64_t last_master, struct restore_result *out, struct error *err)
 {
     struct backup_source from;
     int rc = files_exists(istr_printf("%s/%s", path, BACKUP_FILE)) ||
@@ -112,7 +112,7 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
     /* The path of a fetched backup is interned, so an equal path that the user gave does not count. */
     if (!rc)
         rc = path == fetch_directory(m) ? backup_source_take(&from, path, err)
-                                        : backup_source_open(&from, path, err);
+                                        : backup_source_open(&from, path, branch, err);
     if (rc) return rc;
     struct restore_options options = {.into = m->data_dir,
                                       .alone = true,
@@ -130,14 +130,14 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
     return rc;
 }
 
-int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
-                        struct error *err)
+int master_restore_data(struct machine *m, const char *path, const char *branch,
+                        struct restore_result *out, struct error *err)
 {
     static struct master_list known;
     /* Errors are ignored, because a restored config directory may lack admin.conf. */
     master_setup_list_masters(m, true, &known, NULL);
     int rc = check_old_masters(m, NULL, err);
-    return rc ? rc : restore_data(m, path, known.last_id, out, err);
+    return rc ? rc : restore_data(m, path, branch, known.last_id, out, err);
 }
 
 void master_fetch_discard(const struct machine *m)

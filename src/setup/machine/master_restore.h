@@ -8,8 +8,8 @@
 
 /* Restores from `path`, which is a backup or a master's data directory. Returns E_CONFLICT if the data belongs to
  * another cluster, if this machine lacks the matching seal key, or if a majority of the old masters is running. */
-int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
-                        struct error *err);
+int master_restore_data(struct machine *m, const char *path, const char *branch,
+                        struct restore_result *out, struct error *err);
 
 /* If *source is the location of scheduled backups, downloads the chosen state into the machine's data directory and
  * points *source to it. It also writes the keys and sets the master's options that the machine lacks. Otherwise it

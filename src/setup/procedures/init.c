@@ -306,7 +306,7 @@ static int init_restore(struct init_args *w, struct error *err)
             m, "Restore your saved copy of a master's " MACHINE_CONFIG_DIR " there", err);
     if (!rc) machine_checks_for_restored_options(m);
     if (!rc) rc = machine_lock(m, err);
-    if (!rc) rc = master_restore_data(m, w->backup, &restored, err);
+    if (!rc) rc = master_restore_data(m, w->backup, w->fetch.branch, &restored, err);
     master_fetch_discard(m);
     if (!rc) rc = service_stop(m, &m->master, err);
     if (rc) return rc;

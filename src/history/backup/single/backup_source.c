@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/progress_line.h"
 #include "history/backup/single/backup_internal.h"
+#include "history/backup/single/branches.h"
 #include "history/backup/single/combine.h"
 #include "history/repair/loss.h"
 #include "history/replay/log_source.h"
@@ -112,31 +113,82 @@ static void source_compare(struct backup_source *best, struct backup_source *one
     best->info.last_master = last;
 }
 
-/* The directories of a cluster's masters. `is_whole` says which of them have not lost the end of their log. */
 struct master_dirs {
-    char **paths;
-    const uint64_t *ids;
-    bool *is_whole;
+    struct master_dir *items;
     unsigned count;
+    uint64_t dropped_changes;
 };
-
-static int source_combine(struct backup_source *out, const struct master_dirs *d, struct error *err)
-{
-    struct combination c;
-    int rc = combination_make(&c, (const char *const *)d->paths, d->count, d->is_whole, err);
-    if (rc) return rc;
-    *out = (struct backup_source){
-        .store = c.store, .dir = mem_strdup(d->paths[c.best]), .scratch = c.scratch};
-    if ((rc = backup_source_describe(out, err))) backup_source_close(out);
-    for (unsigned i = 0; !rc && d->ids && i < d->count; i++)
-        if (d->ids[i] > out->info.last_master) out->info.last_master = d->ids[i];
-    return rc;
-}
 
 static bool is_backup(const char *dir)
 {
     mem_auto char *path = mem_printf("%s/" BACKUP_FILE, dir);
     return files_exists(path);
+}
+
+/* Even a branch that can be left out without asking is shown, because the evidence against it may be incomplete. */
+static void print_branches(const struct branches *b, int rc, size_t chosen)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (b->count > 1) buf_puts(&text, "the logs in these directories diverge:\n");
+    for (size_t i = 0; b->count > 1 && i < b->count; i++) branches_put(b, i, &text);
+    const struct log_copy *head = rc ? NULL : b->items[chosen].head;
+    if (head && b->count > 1) buf_printf(&text, "continuing with branch %s\n", head->name);
+    if (head && head->older.code)
+        buf_printf(&text,
+                   "warning: %s is an older copy of its master's data (%s), so it may lack "
+                   "acknowledged changes that another master's directory has\n",
+                   head->name, head->older.text);
+    if (text.len) progress_line_erase();
+    if (text.len) fputs(text.data, stderr);
+}
+
+static int dirs_compare(struct master_dirs *d, struct log_copy *copies, struct master_dir **owners,
+                        size_t count, const char *branch, struct error *err)
+{
+    branches_auto struct branches b = {0};
+    size_t chosen = 0;
+    int rc = branches_find(&b, copies, count, err);
+    if (rc) return rc;
+    rc = branches_choose(&b, branch, &chosen, err);
+    if (count) print_branches(&b, rc, chosen);
+    for (size_t i = 0; !rc && i < count; i++) {
+        owners[i]->is_aside = copies[i].branch != chosen && !copies[i].is_shared;
+        owners[i]->is_older = copies[i].older.code != 0;
+    }
+    for (size_t i = 0; !rc && i < b.count; i++)
+        if (i != chosen && b.items[i].worth == BRANCH_COMMITTED)
+            d->dropped_changes += b.items[i].changes;
+    return rc;
+}
+
+/* Sets aside the directories of the other branches. One that cannot be opened here is reported when it is opened
+ * again. */
+static int dirs_choose_branch(struct master_dirs *d, const char *branch, struct error *err)
+{
+    mem_auto struct log_copy *copies = mem_zalloc(d->count * sizeof *copies);
+    mem_auto struct master_dir **owners = mem_zalloc(d->count * sizeof(struct master_dir *));
+    size_t count = 0;
+    for (struct master_dir *m = d->items; m < d->items + d->count; m++) {
+        const struct store_options options = {.dir = m->path, .log_only = true, .repairs = true};
+        const char *slash = strrchr(m->path, '/');
+        if (store_open(&copies[count].store, &options, NULL)) continue;
+        copies[count].name = slash && slash[1] ? slash + 1 : m->path;
+        owners[count++] = m;
+    }
+    int rc = dirs_compare(d, copies, owners, count, branch, err);
+    while (count) store_close(copies[--count].store);
+    return rc;
+}
+
+static int source_combine(struct backup_source *out, const struct master_dirs *d, struct error *err)
+{
+    struct combination c;
+    int rc = combination_make(&c, d->items, d->count, err);
+    if (rc) return rc;
+    *out = (struct backup_source){
+        .store = c.store, .dir = mem_strdup(d->items[c.best].path), .scratch = c.scratch};
+    if ((rc = backup_source_describe(out, err))) backup_source_close(out);
+    return rc;
 }
 
 /* A damaged log may be the most up-to-date one, and a log with a gap needs the others too. */
@@ -146,15 +198,16 @@ static int source_open_all(struct backup_source *out, const struct master_dirs *
     struct backup_source best = {0};
     bool has_damage = false;
     int rc = 0;
-    for (unsigned i = 0; i < d->count; i++) {
+    for (struct master_dir *m = d->items; m < d->items + d->count; m++) {
         struct backup_source one;
-        rc = source_open_one(&one, d->paths[i], err);
-        has_damage |= rc == E_CORRUPT && !is_backup(d->paths[i]);
-        d->is_whole[i] = !rc;
+        if (m->is_aside) continue;
+        rc = source_open_one(&one, m->path, err);
+        has_damage |= rc == E_CORRUPT && !is_backup(m->path);
+        m->has_end = !rc;
         if (rc) progress_line_erase();
         if (rc)
             fprintf(stderr, "logship: %s %s: %s\n",
-                    rc == E_CORRUPT ? "found damage in" : "skipping", d->paths[i],
+                    rc == E_CORRUPT ? "found damage in" : "skipping", m->path,
                     err ? err->text : "");
         else
             source_compare(&best, &one);
@@ -167,8 +220,11 @@ static int source_open_all(struct backup_source *out, const struct master_dirs *
     }
     if (!best.store) return rc;
     best.masters = 0;
-    for (unsigned i = 0; i < d->count; i++)
-        best.masters += d->is_whole[i] && source_has_member(&best, d->ids[i]);
+    for (const struct master_dir *m = d->items; m < d->items + d->count; m++) {
+        best.masters += m->has_end && !m->is_older && source_has_member(&best, m->id);
+        if (m->id > best.info.last_master) best.info.last_master = m->id;
+    }
+    best.dropped_changes = d->dropped_changes;
     *out = best;
     return 0;
 }
@@ -176,32 +232,40 @@ static int source_open_all(struct backup_source *out, const struct master_dirs *
 static int source_open_master(struct backup_source *out, const char *dir, struct error *err)
 {
     mem_auto char *path = mem_strdup(dir);
-    bool is_whole;
-    int rc = source_open_one(out, dir, err);
-    if (rc != E_CORRUPT || is_backup(dir)) return rc;
-    return source_combine(out, &(struct master_dirs){&path, NULL, &is_whole, 1}, err);
+    struct master_dir master = {.path = path};
+    struct master_dirs d = {.items = &master, .count = 1};
+    int rc = is_backup(dir) ? 0 : dirs_choose_branch(&d, NULL, err);
+    if (!rc) rc = source_open_one(out, dir, err);
+    if (rc == E_CORRUPT && !is_backup(dir)) rc = source_combine(out, &d, err);
+    if (!rc && master.is_older) out->masters = 0;
+    return rc;
 }
 
-int backup_source_open(struct backup_source *out, const char *dir, struct error *err)
+int backup_source_open(struct backup_source *out, const char *dir, const char *branch,
+                       struct error *err)
 {
+    if (is_data_directory(dir) && branch)
+        return error_set(err, E_INVALID,
+                         "%s has only one log; --branch applies to a directory that holds those of "
+                         "several masters",
+                         dir);
     if (is_data_directory(dir)) return source_open_master(out, dir, err);
     master_ids_auto struct master_ids found = {0};
     int rc = master_ids_read(&found, dir, err);
-    mem_auto char **paths = mem_zalloc((found.count + 1) * sizeof *paths);
-    mem_auto bool *is_whole = mem_zalloc((found.count + 1) * sizeof *is_whole);
-    struct master_dirs d = {paths, found.ids, is_whole, 0};
+    mem_auto struct master_dir *items = mem_zalloc((found.count + 1) * sizeof *items);
+    struct master_dirs d = {.items = items};
     for (size_t i = 0; !rc && i < found.count; i++) {
         mem_auto char *path = mem_printf("%s/m%" PRIu64, dir, found.ids[i]);
         if (!is_data_directory(path)) continue;
         if (store_is_in_use(path))
             rc = error_set(err, E_LOCKED, "%s is in use by a running master", path);
-        found.ids[d.count] = found.ids[i];
-        paths[d.count++] = mem_strdup(path);
+        items[d.count++] = (struct master_dir){.path = mem_strdup(path), .id = found.ids[i]};
     }
     if (!rc && !d.count)
         rc = error_set(err, E_NOTFOUND, "%s has neither a backup nor the data of a master", dir);
+    if (!rc) rc = dirs_choose_branch(&d, branch, err);
     if (!rc) rc = source_open_all(out, &d, err);
-    while (d.count) mem_free(paths[--d.count]);
+    while (d.count) mem_free(items[--d.count].path);
     return rc;
 }
 

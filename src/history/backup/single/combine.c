@@ -21,9 +21,10 @@ struct combining {
 };
 
 /* Returns whether the log has kept its end. */
-static bool combining_add(struct combining *c, struct combination *out, const char *dir,
-                          unsigned position)
+static bool combining_add(struct combining *c, struct combination *out,
+                          const struct master_dir *master, unsigned position)
 {
+    const char *dir = master->path;
     struct store *s;
     struct store_identity identity;
     struct error err = {0};
@@ -49,6 +50,7 @@ static bool combining_add(struct combining *c, struct combination *out, const ch
     source->kind = SOURCE_SITE;
     snprintf(source->name, sizeof source->name, "%s", slash && slash[1] ? slash + 1 : dir);
     c->stores[c->situation.source_count++] = s;
+    if (master->is_aside) return false;
     const bool has_end =
         !store_end_is_damaged(s, NULL) && !store_floor_get(s, &floor, NULL) && !floor.term;
     if (store_erased_get(s) > c->situation.last_erasure)
@@ -129,13 +131,16 @@ static int repair_copy(struct combining *c, struct store *s, struct error *err)
     return rc ? rc : report_losses(s, c->expected > c->end.index ? c->expected : c->end.index, err);
 }
 
-int combination_make(struct combination *out, const char *const *dirs, unsigned count,
-                     bool *has_end, struct error *err)
+int combination_make(struct combination *out, struct master_dir *dirs, unsigned count,
+                     struct error *err)
 {
     mem_auto struct combining *c = mem_new(struct combining);
     *out = (struct combination){0};
-    for (unsigned i = 0; i < count; i++) has_end[i] = combining_add(c, out, dirs[i], i);
-    int rc = c->cluster[0] ? open_copy(out, dirs[out->best], c->end.term + 1, err)
+    for (int adds_aside = 0; adds_aside <= 1; adds_aside++)
+        for (unsigned i = 0; i < count; i++)
+            if (dirs[i].is_aside == adds_aside)
+                dirs[i].has_end = combining_add(c, out, &dirs[i], i);
+    int rc = c->cluster[0] ? open_copy(out, dirs[out->best].path, c->end.term + 1, err)
                            : error_set(err, E_CORRUPT, "no master's directory can be read");
     if (!rc) rc = repair_copy(c, out->store, err);
     for (unsigned i = 0; i < c->situation.source_count; i++) store_close(c->stores[i]);

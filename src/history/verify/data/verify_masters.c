@@ -1,6 +1,7 @@
 /* The part of `logship verify` that checks all masters of one cluster, and compares them with each other. */
 #include "base/mem.h"
 #include "base/progress_line.h"
+#include "history/backup/single/branches.h"
 #include "history/replay/log_source.h"
 #include "history/verify/data/verify.h"
 
@@ -10,8 +11,10 @@
 struct comparison {
     struct verified *masters;
     size_t n;
+    struct branches branches; /* Its copies are in the order of `masters`. */
     FILE *to;
     unsigned found;
+    bool has_branches;
     bool behind; /* Whether some master lacks the last entries of another master. */
 };
 
@@ -71,6 +74,25 @@ static struct verified *pick_reference(struct comparison *c, size_t *agree)
     return best;
 }
 
+static const struct log_copy *copy_of(const struct comparison *c, const struct verified *v)
+{
+    return &c->branches.copies[v - c->masters];
+}
+
+/* Returns whether the two logs are on branches that the masters wrote, as opposed to one log that was modified. A
+ * majority then proves nothing, because it may be one of older copies. */
+static bool are_branches(const struct comparison *c, const struct verified *v,
+                         const struct verified *with, const struct log_difference *d)
+{
+    const struct branches *all = &c->branches;
+    bool has_older = false, has_rival = false;
+    for (size_t i = 0; i < all->copy_count; i++) has_older |= all->copies[i].older.code != 0;
+    for (size_t i = 1; i < all->count; i++) has_rival |= all->items[i].worth == BRANCH_COMMITTED;
+    const struct log_copy *a = copy_of(c, v), *b = copy_of(c, with);
+    return has_rival && a->branch != b->branch && !a->is_shared && !b->is_shared && !d->restored &&
+           (!d->first || d->terms_differ || has_older);
+}
+
 /* Returns whether both logs have the same history in the range that both cover. Reports the difference if they do
  * not. */
 static bool compare_logs(struct comparison *c, struct verified *v, struct verified *with,
@@ -82,6 +104,10 @@ static bool compare_logs(struct comparison *c, struct verified *v, struct verifi
     int rc = logs_compare(v->store, with->store, &d, &err);
     if (rc) {
         tell_uncompared(c, v, with, rc, &err);
+        return false;
+    }
+    if (are_branches(c, v, with, &d)) {
+        c->has_branches = true;
         return false;
     }
     if (!d.first || (d.uncommitted && !d.restored)) return true;
@@ -99,25 +125,29 @@ static bool compare_logs(struct comparison *c, struct verified *v, struct verifi
     return false;
 }
 
-/* Reports the data of `v` if it is an outdated copy, and returns true in that case. The other masters remember how
- * often a master has started, and a copy from before the last start has a lower count. */
-static bool tell_older_copy(struct comparison *c, const struct verified *v)
+static void find_branches(struct comparison *c, struct log_copy *copies)
 {
-    struct stale_disk_evidence own = {0}, seen;
-    if (store_stale_disk_get(v->store, &own, NULL)) return false;
-    for (size_t i = 0; i < c->n; i++) {
-        if (&c->masters[i] == v || store_stale_disk_get(c->masters[i].store, &seen, NULL)) continue;
-        for (uint32_t k = 0; k < seen.count; k++) {
-            if (seen.peers[k].id != v->id || seen.peers[k].incarnation <= own.incarnation) continue;
+    struct error err = {0};
+    for (size_t i = 0; i < c->n; i++)
+        copies[i] = (struct log_copy){.name = c->masters[i].name, .store = c->masters[i].store};
+    int rc = branches_find(&c->branches, copies, c->n, &err);
+    if (rc) tell(c, false, "the branches of the logs cannot be found: %s", err.text);
+    c->found += rc != 0;
+    for (size_t i = 0; i < c->n; i++)
+        if (copies[i].older.code && !c->masters[i].running)
             tell(c, true,
-                 "%s is an older copy of its data: it is from start number %" PRIu64
-                 " of this master, and %s has seen number %" PRIu64
-                 ". The other masters will refuse it; 'logship master replace' replaces it",
-                 v->name, own.incarnation, c->masters[i].name, seen.peers[k].incarnation);
-            return true;
-        }
-    }
-    return false;
+                 "%s is an older copy of its data: %s. The other masters will refuse it; 'logship "
+                 "status' says how to replace it",
+                 copies[i].name, copies[i].older.text);
+}
+
+static void tell_branches(struct comparison *c)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (!c->has_branches && c->branches.committed < 2) return;
+    tell(c, c->has_branches, "the logs diverge, and a restore keeps only one branch (--branch):");
+    for (size_t i = 0; i < c->branches.count; i++) branches_put(&c->branches, i, &text);
+    fputs(text.data, c->to);
 }
 
 /* Reports a log that is shorter than the others. A master that was down is merely behind. If another master knows that
@@ -126,7 +156,7 @@ static void compare_ends(struct comparison *c, struct verified *v, struct verifi
 {
     const struct log_bounds end = store_bounds(v->store);
     buf_auto struct buf range = BUF_INIT;
-    if (tell_older_copy(c, v)) return;
+    if (copy_of(c, v)->older.code) return;
     for (size_t i = 0; i < c->n; i++) {
         struct stale_disk_evidence seen = {0};
         if (&c->masters[i] == v || store_stale_disk_get(c->masters[i].store, &seen, NULL)) continue;
@@ -175,7 +205,9 @@ unsigned verify_masters(struct verified *masters, size_t n, FILE *to)
         if (masters[i].store && masters[i].head.entry && !masters[i].unchecked)
             c.masters[c.n++] = masters[i];
     struct verified *with = c.n > 1 ? pick_reference(&c, &agree) : NULL;
+    mem_auto struct log_copy *copies = mem_alloc((n + 1) * sizeof *copies);
     if (with) fprintf(to, "comparison of %zu masters\n", c.n);
+    if (with) find_branches(&c, copies);
     for (size_t i = 0; with && i < c.n; i++) {
         struct verified *v = &c.masters[i];
         if (v != with && !compare_logs(&c, v, with, agree)) continue;
@@ -183,6 +215,7 @@ unsigned verify_masters(struct verified *masters, size_t n, FILE *to)
         if (v != with) compare_state(&c, v, with);
         same++;
     }
+    tell_branches(&c);
     bool damaged = false;
     for (size_t i = 0; i < c.n; i++) damaged |= c.masters[i].damaged;
     if (with && same == c.n && !c.found)
@@ -191,6 +224,7 @@ unsigned verify_masters(struct verified *masters, size_t n, FILE *to)
                   ? "  up to the last entry of each master, all have the same log and state\n"
                   : "  all have the same log and state\n",
               to);
+    branches_free(&c.branches);
     mem_free(c.masters);
     return c.found;
 }

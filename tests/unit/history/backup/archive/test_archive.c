@@ -354,7 +354,7 @@ static int restore_in_little_space(struct archive_test *a, struct archived_backu
     mem_auto char *to = mem_printf("%s/fetched", small.path);
     int rc = archive_fetch_to_verify(&a->archive, b, to, &small, &a->t->err);
     if (rc) return rc;
-    assert_ok(a->t, backup_source_open(&from, to, &a->t->err));
+    assert_ok(a->t, backup_source_open(&from, to, NULL, &a->t->err));
     assert_int_equal(store_bounds(from.store).first_index, b->end.index + 1);
     backup_source_close(&from);
     assert_ok(a->t, backup_source_take(&from, to, &a->t->err));

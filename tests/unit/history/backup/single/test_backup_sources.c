@@ -9,12 +9,12 @@
 #include "node/link/masters_seen.h"
 
 /* Copies the log as it is now to old/mID, as one of the masters 1 to 3. */
-static const char *leave_master(struct leader_log *l, unsigned id, const char *cluster)
+static char *leave_master(struct leader_log *l, unsigned id, const char *cluster)
 {
     const struct stale_disk_evidence known = {.count = 3,
                                               .peers = {{.id = 1}, {.id = 2}, {.id = 3}}};
     struct store_identity identity = {.server_id = id};
-    const char *dir = leader_text(l, "%s/old/m%u", l->t->dir, id);
+    char *dir = leader_text(l, "%s/old/m%u", l->t->dir, id);
     struct store *s;
     strcpy(identity.cluster, cluster);
     scratch_close(l->t);
@@ -41,7 +41,7 @@ static const char *leave_master(struct leader_log *l, unsigned id, const char *c
 static int open_source(struct leader_log *l, const char *name, struct backup_source *out)
 {
     int saved = printed_begin(l, stderr);
-    int rc = backup_source_open(out, leader_path(l, name), &l->t->err);
+    int rc = backup_source_open(out, leader_path(l, name), NULL, &l->t->err);
     printed_end(l, stderr, saved);
     return rc;
 }
@@ -132,36 +132,36 @@ static void a_missing_beginning_is_reported_or_taken_from_another_master(void **
 static void a_combination_skips_foreign_logs_and_completes_an_erasure(void **state)
 {
     struct leader_log *l = *state;
-    const char *dirs[4] = {leader_path(l, "missing")};
+    struct master_dir dirs[4] = {{.path = leader_path(l, "missing")}};
     struct combination c;
-    bool has_end[4];
     leader_change(l, 2);
     leader_decide_erasure(l, (struct erasure_plan){0});
-    dirs[1] = leave_master(l, 1, CLUSTER);
+    dirs[1].path = leave_master(l, 1, CLUSTER);
     leader_finish_erasures(l);
-    dirs[2] = leave_master(l, 2, CLUSTER);
+    dirs[2].path = leave_master(l, 2, CLUSTER);
     leader_change(l, 1);
-    dirs[3] = leave_master(l, 3, OTHER_CLUSTER);
-    int saved = printed_begin(l, stderr), rc = combination_make(&c, dirs, 4, has_end, &l->t->err);
+    dirs[3].path = leave_master(l, 3, OTHER_CLUSTER);
+    int saved = printed_begin(l, stderr), rc = combination_make(&c, dirs, 4, &l->t->err);
     printed_end(l, stderr, saved);
     assert_ok(l->t, rc);
     assert_printed(l, "/missing: ");
     assert_printed(l, "/m3: it belongs to another cluster");
-    assert_true(c.best == 1 && !has_end[0] && has_end[1] && has_end[2] && !has_end[3]);
+    assert_true(c.best == 1 && !dirs[0].has_end && dirs[1].has_end && dirs[2].has_end &&
+                !dirs[3].has_end);
     struct log_run run = {0};
     assert_ok(l->t, store_read_backward(c.store, (struct log_range){2, 2}, 0, &run, &l->t->err));
     assert_null(memmem(run.bytes.data, run.bytes.len, "<value", 6));
     log_run_free(&run);
     store_close(c.store);
     scratch_dir_close(&c.scratch);
-    assert_fails(l->t, combination_make(&c, dirs, 1, has_end, &l->t->err), E_CORRUPT,
+    assert_fails(l->t, combination_make(&c, dirs, 1, &l->t->err), E_CORRUPT,
                  "no master's directory can be read");
-    assert_int_equal(FAILING("copy_file_range *", ENOSPC,
-                             combination_make(&c, dirs + 1, 1, has_end, &l->t->err)),
-                     E_FULL);
-    assert_int_equal(FAILING("rename */copy/log/*", ENOSPC,
-                             combination_make(&c, dirs + 3, 1, has_end, &l->t->err)),
-                     E_FULL);
+    assert_int_equal(
+        FAILING("copy_file_range *", ENOSPC, combination_make(&c, dirs + 1, 1, &l->t->err)),
+        E_FULL);
+    assert_int_equal(
+        FAILING("rename */copy/log/*", ENOSPC, combination_make(&c, dirs + 3, 1, &l->t->err)),
+        E_FULL);
     assert_int_equal(leader_count_files(l, "old/*"), 3);
 }
 

@@ -32,7 +32,7 @@ static int restore_at(struct scratch *t, const char *from, const char *into, int
     struct backup_source source;
     mem_auto char *path = mem_printf("%s/%s", t->dir, from);
     mem_auto char *to = mem_printf("%s/%s", t->dir, into);
-    int rc = backup_source_open(&source, path, &t->err);
+    int rc = backup_source_open(&source, path, NULL, &t->err);
     if (rc) return rc;
     struct restore_options options = {.into = to, .now_ms = now_ms};
     rc = restore_masters(&source, &options, out, &t->err);
@@ -91,7 +91,7 @@ static void the_directories_of_an_earlier_restore_outweigh_the_clock(void **stat
     assert_ok(t, restore_at(t, "newer", "here", NOW_MS + 100, &second));
     assert_true(second.revision > first.revision + DAY_MS);
     /* A third restore from these directories must take the log of the second one. */
-    assert_ok(t, backup_source_open(&source, here, &t->err));
+    assert_ok(t, backup_source_open(&source, here, NULL, &t->err));
     assert_true(str_ends(str_of(source.dir), "/m7"));
     backup_source_close(&source);
 }
@@ -274,7 +274,7 @@ static void only_the_last_masters_are_counted(void **state)
     assert_ok(t, restore(t, "old/m1", "old", &r)); /* m4, m5 and m6 */
     mem_auto char *lost = mem_printf("%s/m6", old);
     scratch_remove(lost);
-    assert_ok(t, backup_source_open(&source, old, &t->err));
+    assert_ok(t, backup_source_open(&source, old, NULL, &t->err));
     assert_int_equal(source.masters, 2);
     assert_int_equal(source.info.last_master, 6);
     assert_true(str_ends(str_of(source.dir), "/m4"));
