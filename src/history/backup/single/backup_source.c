@@ -131,7 +131,7 @@ static void print_branches(const struct branches *b, int rc, size_t chosen)
     buf_auto struct buf text = BUF_INIT;
     if (b->count > 1) buf_puts(&text, "the logs in these directories diverge:\n");
     for (size_t i = 0; b->count > 1 && i < b->count; i++) branches_put(b, i, &text);
-    const struct log_copy *head = rc ? NULL : b->items[chosen].head;
+    const struct master_log *head = rc ? NULL : b->items[chosen].head;
     if (head && b->count > 1) buf_printf(&text, "continuing with branch %s\n", head->name);
     if (head && head->older.code)
         buf_printf(&text,
@@ -142,8 +142,9 @@ static void print_branches(const struct branches *b, int rc, size_t chosen)
     if (text.len) fputs(text.data, stderr);
 }
 
-static int dirs_compare(struct master_dirs *d, struct log_copy *copies, struct master_dir **owners,
-                        size_t count, const char *branch, struct error *err)
+static int dirs_compare(struct master_dirs *d, struct master_log *copies,
+                        struct master_dir **owners, size_t count, const char *branch,
+                        struct error *err)
 {
     branches_auto struct branches b = {0};
     size_t chosen = 0;
@@ -165,7 +166,7 @@ static int dirs_compare(struct master_dirs *d, struct log_copy *copies, struct m
  * again. */
 static int dirs_choose_branch(struct master_dirs *d, const char *branch, struct error *err)
 {
-    mem_auto struct log_copy *copies = mem_zalloc(d->count * sizeof *copies);
+    mem_auto struct master_log *copies = mem_zalloc(d->count * sizeof *copies);
     mem_auto struct master_dir **owners = mem_zalloc(d->count * sizeof(struct master_dir *));
     size_t count = 0;
     for (struct master_dir *m = d->items; m < d->items + d->count; m++) {

@@ -14,7 +14,7 @@
 
 /* --- Older copies --- */
 
-static struct stale_disk_evidence evidence_of(const struct log_copy *c)
+static struct stale_disk_evidence evidence_of(const struct master_log *c)
 {
     struct stale_disk_evidence evidence = {0};
     (void)store_stale_disk_get(c->store, &evidence, NULL);
@@ -22,7 +22,7 @@ static struct stale_disk_evidence evidence_of(const struct log_copy *c)
 }
 
 /* Returns the random ID of this start of the master, or 0 if its directory does not list it. */
-static uint64_t copy_start_id(const struct log_copy *c, uint64_t start)
+static uint64_t copy_start_id(const struct master_log *c, uint64_t start)
 {
     mem_auto struct store_incarnations *starts = mem_new(struct store_incarnations);
     if (store_incarnations_get(c->store, starts, NULL) || start > starts->incarnation) return 0;
@@ -31,7 +31,7 @@ static uint64_t copy_start_id(const struct log_copy *c, uint64_t start)
 }
 
 /* The masters remember each other's last start, so a directory that lacks that start was copied before it. */
-static void copy_check_starts(struct log_copy *c, const struct log_copy *witness)
+static void copy_check_starts(struct master_log *c, const struct master_log *witness)
 {
     struct store_identity identity;
     const struct stale_disk_evidence own = evidence_of(c), seen = evidence_of(witness);
@@ -51,7 +51,7 @@ static void copy_check_starts(struct log_copy *c, const struct log_copy *witness
     }
 }
 
-static void copy_check_age(struct branches *b, struct log_copy *c)
+static void copy_check_age(struct branches *b, struct master_log *c)
 {
     for (size_t i = 0; i < b->copy_count; i++)
         if (&b->copies[i] != c) copy_check_starts(c, &b->copies[i]);
@@ -62,7 +62,7 @@ static void copy_check_age(struct branches *b, struct log_copy *c)
 /* --- Comparing two logs --- */
 
 /* A follower that was far behind may have received a keyframe but not yet the log before it. */
-static void copy_find_end(struct log_copy *c)
+static void copy_find_end(struct master_log *c)
 {
     const struct log_bounds bounds = store_bounds(c->store);
     const uint64_t hint = store_committed_get(c->store);
@@ -78,7 +78,7 @@ static void copy_find_end(struct log_copy *c)
 
 /* Sets *out to the first entry of `c` that `head` lacks, or to 0 if `head` continues it. Where `head` has dropped the
  * entries that would show it, only the terms can be compared, and they prove nothing for an older copy. */
-static int copy_find_fork(const struct log_copy *c, const struct log_copy *head, uint64_t *out,
+static int copy_find_fork(const struct master_log *c, const struct master_log *head, uint64_t *out,
                           struct error *err)
 {
     struct log_difference d;
@@ -99,7 +99,7 @@ static int copy_find_fork(const struct log_copy *c, const struct log_copy *head,
 
 /* Adds the log to the branches that continue it, or as a new one. Logs come in Raft's order, so none continues an
  * earlier one. */
-static int branches_add(struct branches *b, struct log_copy *c, struct error *err)
+static int branches_add(struct branches *b, struct master_log *c, struct error *err)
 {
     struct branch own = {.head = c};
     size_t continued = 0;
@@ -181,6 +181,7 @@ static int branch_read(struct branch *b, struct error *err)
     if (rc) return rc;
     while (!(rc = store_cursor_next(cursor, &r, err)) || rc == E_CORRUPT) {
         if (rc) store_cursor_skip(cursor);
+        b->has_damage |= rc != 0;
         if ((rc || r.first_revision) && !b->entries++) b->first_change = next;
         next = rc ? next + 1 : r.index + 1;
         if (rc || !r.first_revision) continue;
@@ -201,7 +202,7 @@ static bool branch_may_be_committed(const struct branches *all, const struct bra
     for (const struct store_peer *p = seen.peers; p < seen.peers + seen.count; p++)
         holders += p->term == b->head->end.term && p->index >= b->first_change;
     if (b->entries > 1 || holders * 2 > seen.count + 1) return true;
-    for (const struct log_copy *c = all->copies; c < all->copies + all->copy_count; c++) {
+    for (const struct master_log *c = all->copies; c < all->copies + all->copy_count; c++) {
         const bool is_own = c->branch == b->head->branch;
         if (is_own ? !c->committed || c->committed >= b->first_change : c->older.code != 0)
             return true;
@@ -213,9 +214,9 @@ static enum branch_worth branch_judge(const struct branches *all, const struct b
 {
     const struct log_bounds log = store_bounds(b->head->store);
     const bool has_unread = b->first < log.first_index || b->head->end.index > log.last_index;
-    if (!b->entries && !has_unread) return BRANCH_EMPTY;
-    /* Raft would commit the most up-to-date log as it is. */
-    if (b == all->items) return BRANCH_COMMITTED;
+    /* Raft would commit the most up-to-date log as it is, and a restore's entry without changes counts there too. */
+    if (b == all->items) return b->entries || has_unread ? BRANCH_COMMITTED : BRANCH_EMPTY;
+    if (!b->changes && !b->has_damage && !has_unread) return BRANCH_EMPTY;
     for (const struct branch *newer = all->items; b->last_ms && newer < b; newer++)
         if (!loss_find_restore(newer->head->store, b->last_ms, NULL)) return BRANCH_DISCARDED;
     return has_unread || branch_may_be_committed(all, b) ? BRANCH_COMMITTED : BRANCH_UNCOMMITTED;
@@ -241,15 +242,15 @@ static int branches_weigh(struct branches *all, struct error *err)
 
 static int copy_order(const void *a, const void *b)
 {
-    const struct log_copy *x = *(const struct log_copy *const *)a,
-                          *y = *(const struct log_copy *const *)b;
+    const struct master_log *x = *(const struct master_log *const *)a,
+                            *y = *(const struct master_log *const *)b;
     if (log_position_is_before(x->end, y->end)) return 1;
     return log_position_is_before(y->end, x->end) ? -1 : (x > y) - (x < y);
 }
 
-int branches_find(struct branches *out, struct log_copy *copies, size_t count, struct error *err)
+int branches_find(struct branches *out, struct master_log *copies, size_t count, struct error *err)
 {
-    mem_auto struct log_copy **sorted = mem_alloc((count + 1) * sizeof(struct log_copy *));
+    mem_auto struct master_log **sorted = mem_alloc((count + 1) * sizeof(struct master_log *));
     *out = (struct branches){.copies = copies,
                              .copy_count = count,
                              .items = mem_zalloc((count + 1) * sizeof *out->items)};
@@ -258,7 +259,7 @@ int branches_find(struct branches *out, struct log_copy *copies, size_t count, s
         copy_find_end(&copies[i]);
         copy_check_age(out, &copies[i]);
     }
-    qsort(sorted, count, sizeof(struct log_copy *), copy_order);
+    qsort(sorted, count, sizeof(struct master_log *), copy_order);
     int rc = 0;
     for (size_t i = 0; !rc && i < count; i++) rc = branches_add(out, sorted[i], err);
     return rc || out->count < 2 ? rc : branches_weigh(out, err);
@@ -276,7 +277,7 @@ void branches_free(struct branches *b)
 static int branches_find_named(const struct branches *b, const char *name, size_t *out,
                                struct error *err)
 {
-    for (const struct log_copy *c = b->copies; c < b->copies + b->copy_count; c++) {
+    for (const struct master_log *c = b->copies; c < b->copies + b->copy_count; c++) {
         if (strcmp(c->name, name) != 0) continue;
         *out = c->branch;
         if (!c->is_shared) return 0;
@@ -322,7 +323,7 @@ void branches_put(const struct branches *all, size_t branch, struct buf *out)
     time_format_ms(b->last_ms, time);
     if (b->changes)
         buf_printf(out, "    last change: %s\n    writers: %s\n", time, b->writers.data);
-    for (const struct log_copy *c = all->copies; c < all->copies + all->copy_count; c++) {
+    for (const struct master_log *c = all->copies; c < all->copies + all->copy_count; c++) {
         if (c->branch != branch || c->is_shared) continue;
         buf_printf(out, "    %s has it up to entry %" PRIu64 "%s%s\n", c->name, c->end.index,
                    c->older.code ? ", and is an older copy of its data: " : "", c->older.text);

@@ -6,7 +6,7 @@
 
 #include "store/repair.h"
 
-struct log_copy {
+struct master_log {
     const char *name; /* The name of the directory, such as m1. */
     struct store *store;
     /* The other fields are set by branches_find. */
@@ -27,17 +27,18 @@ enum branch_worth {
 };
 
 struct branch {
-    const struct log_copy *head; /* The longest log of the branch. */
-    uint64_t first;              /* The first entry of that log that another branch lacks. */
+    const struct master_log *head; /* The longest log of the branch. */
+    uint64_t first;                /* The first entry of that log that another branch lacks. */
     enum branch_worth worth;
     uint64_t changes, entries; /* The events from `first` on, and the entries that have any. */
     uint64_t first_change;     /* The first of those entries. */
+    bool has_damage;           /* Some of those entries cannot be read. */
     int64_t last_ms;
     struct buf writers; /* The users with the most changes, as text. */
 };
 
 struct branches {
-    struct log_copy *copies;
+    struct master_log *copies;
     size_t copy_count;
     struct branch *items; /* They are in Raft's order, with the most up-to-date log first. */
     size_t count;
@@ -45,7 +46,7 @@ struct branches {
 };
 
 /* Compares the logs, which must stay open until branches_free. Damaged entries are skipped. */
-MUST_CHECK int branches_find(struct branches *out, struct log_copy *copies, size_t count,
+MUST_CHECK int branches_find(struct branches *out, struct master_log *copies, size_t count,
                              struct error *err);
 void branches_free(struct branches *b);
 #define branches_auto __attribute__((cleanup(branches_free)))

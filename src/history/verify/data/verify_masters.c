@@ -74,7 +74,7 @@ static struct verified *pick_reference(struct comparison *c, size_t *agree)
     return best;
 }
 
-static const struct log_copy *copy_of(const struct comparison *c, const struct verified *v)
+static const struct master_log *copy_of(const struct comparison *c, const struct verified *v)
 {
     return &c->branches.copies[v - c->masters];
 }
@@ -88,7 +88,7 @@ static bool are_branches(const struct comparison *c, const struct verified *v,
     bool has_older = false, has_rival = false;
     for (size_t i = 0; i < all->copy_count; i++) has_older |= all->copies[i].older.code != 0;
     for (size_t i = 1; i < all->count; i++) has_rival |= all->items[i].worth == BRANCH_COMMITTED;
-    const struct log_copy *a = copy_of(c, v), *b = copy_of(c, with);
+    const struct master_log *a = copy_of(c, v), *b = copy_of(c, with);
     return has_rival && a->branch != b->branch && !a->is_shared && !b->is_shared && !d->restored &&
            (!d->first || d->terms_differ || has_older);
 }
@@ -125,11 +125,11 @@ static bool compare_logs(struct comparison *c, struct verified *v, struct verifi
     return false;
 }
 
-static void find_branches(struct comparison *c, struct log_copy *copies)
+static void find_branches(struct comparison *c, struct master_log *copies)
 {
     struct error err = {0};
     for (size_t i = 0; i < c->n; i++)
-        copies[i] = (struct log_copy){.name = c->masters[i].name, .store = c->masters[i].store};
+        copies[i] = (struct master_log){.name = c->masters[i].name, .store = c->masters[i].store};
     int rc = branches_find(&c->branches, copies, c->n, &err);
     if (rc) tell(c, false, "the branches of the logs cannot be found: %s", err.text);
     c->found += rc != 0;
@@ -205,7 +205,7 @@ unsigned verify_masters(struct verified *masters, size_t n, FILE *to)
         if (masters[i].store && masters[i].head.entry && !masters[i].unchecked)
             c.masters[c.n++] = masters[i];
     struct verified *with = c.n > 1 ? pick_reference(&c, &agree) : NULL;
-    mem_auto struct log_copy *copies = mem_alloc((n + 1) * sizeof *copies);
+    mem_auto struct master_log *copies = mem_alloc((n + 1) * sizeof *copies);
     if (with) fprintf(to, "comparison of %zu masters\n", c.n);
     if (with) find_branches(&c, copies);
     for (size_t i = 0; with && i < c.n; i++) {

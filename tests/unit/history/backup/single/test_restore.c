@@ -218,13 +218,16 @@ static void each_slot_has_a_new_master_that_votes(void **state)
     }
 }
 
-static void the_newest_term_wins_over_the_longest_log(void **state)
+static void the_newest_term_does_not_outweigh_committed_entries(void **state)
 {
     struct scratch *t = *state;
     struct restore_result r;
     master_at(t, "old/m1", 1, 12, 0);
     master_at(t, "old/m2", 2, 9, 8);
     master_at(t, "old/m3", 3, 8, 8);
+    assert_fails(t, restore(t, "old", "new", &r), E_CONFLICT, "2 different histories");
+    mem_auto char *longest = mem_printf("%s/old/m1", t->dir);
+    scratch_remove(longest);
     assert_ok(t, restore(t, "old", "new", &r));
     assert_int_equal(r.info.revision, 9);
 }
@@ -347,7 +350,7 @@ int main(void)
         story(a_cluster_with_a_schedule_and_sites_is_restored),
         story(a_client_that_saw_lost_changes_is_told_so),
         story(each_slot_has_a_new_master_that_votes),
-        story(the_newest_term_wins_over_the_longest_log),
+        story(the_newest_term_does_not_outweigh_committed_entries),
         story(a_state_beyond_the_log_is_not_forgotten),
         story(an_empty_master_is_refused),
         story(only_the_last_masters_are_counted),
