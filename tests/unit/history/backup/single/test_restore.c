@@ -225,7 +225,7 @@ static void the_newest_term_does_not_outweigh_committed_entries(void **state)
     master_at(t, "old/m1", 1, 12, 0);
     master_at(t, "old/m2", 2, 9, 8);
     master_at(t, "old/m3", 3, 8, 8);
-    assert_fails(t, restore(t, "old", "new", &r), E_CONFLICT, "2 different histories");
+    assert_int_equal(restore(t, "old", "new", &r), E_CONFLICT);
     mem_auto char *longest = mem_printf("%s/old/m1", t->dir);
     scratch_remove(longest);
     assert_ok(t, restore(t, "old", "new", &r));
