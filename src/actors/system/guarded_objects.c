@@ -110,15 +110,14 @@ istr guard_undo_hint(const struct guard *g)
 struct object *guarded_secret_find(struct world *w, const char *name)
 {
     struct object *o = world_get(w, kind_secret, istr_of(GUARDED_NAMESPACE), str_of(name));
-    /* A recorded Secret configures the recorded cluster, and not this one. */
-    return guard_of_secret(o) && !o->source_version ? o : NULL;
+    return secret_is_own(o) && guard_of_secret(o) ? o : NULL;
 }
 
 /* Returns the guard of the Secret that the command would create, change or delete, or NULL. */
 static const struct guard *guard_of_secret_command(const struct object *old,
                                                    const struct command *c)
 {
-    const struct guard *g = old && !old->source_version ? guard_of_secret(old) : NULL;
+    const struct guard *g = secret_is_own(old) ? guard_of_secret(old) : NULL;
     if (c->op == COMMAND_ERASE) return NULL;
     return g ? g
              : guard_of_secret_named(istr_str(c->ns), str_of(c->name),

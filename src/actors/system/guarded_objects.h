@@ -5,17 +5,14 @@
 #pragma once
 
 #include "actors/objects/command/decision.h"
+#include "actors/objects/world/own_secret.h"
 
-#define GUARDED_NAMESPACE "kube-system"
+#define GUARDED_NAMESPACE OWN_SECRET_NAMESPACE
 
 /* The cluster's sites (history/site_view/site_view.h). */
 #define SITES_NAMESPACE   GUARDED_NAMESPACE
 #define SITES_SECRET      "logship-sites"
 #define SITES_SECRET_TYPE "logship.io/sites"
-/* The cluster's settings (master/settings/rules/stored_settings.h). */
-#define SETTINGS_NAMESPACE   GUARDED_NAMESPACE
-#define SETTINGS_SECRET      "logship-settings"
-#define SETTINGS_SECRET_TYPE "logship.io/settings"
 /* The API address of a site (history/backup/single/site_addresses.h). */
 #define ADDRESS_SECRET      "api-address"
 #define ADDRESS_SECRET_TYPE "logship.io/api-address"
@@ -54,10 +51,6 @@ struct object *guarded_secret_find(struct world *w, const char *name);
 static inline struct object *sites_secret_find(struct world *w)
 {
     return guarded_secret_find(w, SITES_SECRET);
-}
-static inline struct object *settings_secret_find(struct world *w)
-{
-    return guarded_secret_find(w, SETTINGS_SECRET);
 }
 
 /* Returns whether it can matter for writes of this kind in this namespace that the sender is a cluster

@@ -1,5 +1,7 @@
 #include "actors/objects/world/node_revocation.h"
 
+#include "actors/objects/world/own_secret.h"
+
 #include "proto/object/object_fields.h"
 
 /* This runs for every write of a node, so it allocates nothing. */
@@ -18,9 +20,7 @@ struct object *node_revocation_find(struct world *w, struct str node)
 struct str node_revocation_name(const struct object *o)
 {
     const size_t prefix = strlen(REVOCATION_PREFIX);
-    /* A recorded Secret is about the recorded cluster, and not this one. */
-    if (!o || o->id->kind != kind_secret || o->source_version ||
-        !str_starts(object_name(o), REVOCATION_PREFIX) ||
+    if (!secret_is_own(o) || !str_starts(object_name(o), REVOCATION_PREFIX) ||
         !str_is(istr_str(o->id->ns), REVOCATION_NAMESPACE) ||
         !mp_is(doc_path(o->body, "type"), REVOCATION_TYPE))
         return (struct str){0};

@@ -2,10 +2,7 @@
 
 struct object *upgrade_record_find(struct world *w)
 {
-    struct object *o = world_get(w, kind_secret, istr_of(UPGRADE_NAMESPACE), STR(UPGRADE_SECRET));
-    /* A recorded Secret is about the recorded cluster, and not this one. */
-    return o && !o->source_version && mp_is(doc_path(o->body, "type"), UPGRADE_SECRET_TYPE) ? o
-                                                                                            : NULL;
+    return own_secret_find(w, UPGRADE_SECRET, UPGRADE_SECRET_TYPE);
 }
 
 struct str upgrade_record_get(const struct object *record, const char *annotation)

@@ -5,9 +5,9 @@
  * has only annotations. This code does no I/O. */
 #pragma once
 
-#include "actors/objects/world/world.h"
+#include "actors/objects/world/own_secret.h"
 
-#define UPGRADE_NAMESPACE   "kube-system"
+#define UPGRADE_NAMESPACE   OWN_SECRET_NAMESPACE
 #define UPGRADE_SECRET      "logship-upgrade"
 #define UPGRADE_SECRET_TYPE "logship.io/upgrade"
 /* The names of the version before the upgrade, and of the one that was last rolled out. */
