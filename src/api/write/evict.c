@@ -251,7 +251,8 @@ static void evict_with_pod(struct request *r, struct fetch *f)
                             .dry_run = e->options.write.dry_run};
     object_unref(e->pod);
     e->pod = f->count ? object_ref(f->objects[0]) : NULL;
-    /* The leader would refuse the deletion only after the pod's budget has been used. */
+    /* A node may evict only its own pods. The leader checks that for the deletion, but by then the eviction has already
+     * been charged to the pod's disruption budget, so the check also runs here. */
     if (e->pod && !node_restriction_check(r, e->pod, (struct mp){0})) return;
     if (e->tries)
         evict_pod(r);

@@ -157,8 +157,9 @@ static void restrict_references(struct mp spec, struct buf *why)
         references_each_config(spec, put_reference, why);
 }
 
-/* A workload would count the pod as its own if it were an owner, and would adopt it if the Node were not the
- * controller. That there is an owner at all is for node_restriction_allows_owner. */
+/* Returns why a mirror pod must not have these owner references, or NULL. Its only owner must be its Node, as the
+ * controller: a workload would count a pod that names it as an owner, and would adopt one that has no controller. A pod
+ * without owners passes here, because node_restriction_allows_owner decides about it. */
 static const char *owners_objection(const struct node_write *w)
 {
     struct mp owners = mp_get(w->metadata, "ownerReferences"), owner = mp_at(owners, 0);
