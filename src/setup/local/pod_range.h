@@ -3,9 +3,8 @@
  * range. */
 #pragma once
 
+#include "proto/node/local_pod_ranges.h"
 #include "setup/local/cluster_dir.h"
-
-enum { POD_RANGE_FIRST = 112, POD_RANGES = 128 };
 
 /* Returns the N of the cluster's pod network 10.N.0.0/16. */
 unsigned pod_range_of(const struct cluster_settings *s);

@@ -4,6 +4,7 @@
 #include "actors/admission/addresses/service_allocations.h"
 #include "actors/admission/plugins/plugin.h"
 #include "proto/node/join_token.h"
+#include "proto/node/local_pod_ranges.h"
 #include "proto/record/record.h"
 
 static bool refuse(struct admission_request *r, struct str text, const char *why, const char *owner)
@@ -27,16 +28,14 @@ static bool is_inside(struct ip_range outer, struct ip_range range)
     return outer.bits <= range.bits && ip_range_contains(outer, range.first);
 }
 
-/* A cluster on loopback shares its machine with others, so its nodes choose ranges that are free there
- * (setup/local/pod_range.h). */
+/* A cluster on loopback shares its machine with others, so its nodes choose ranges that are free there. */
 static bool is_range_of_local_cluster(const struct admission_request *r, struct ip_range range)
 {
-    static const struct ip_range local[] = {
-        {{4, {10, 112}}, 12}, {{4, {10, 128}}, 9}, {{16, {0xfd, 0, 0, 0x10}}, 32}};
-    bool is_local = r->api_count && ip_is_loopback(master_address(r, 0));
-    for (size_t i = 0; is_local && i < COUNT_OF(local); i++)
-        if (is_inside(local[i], range)) return true;
-    return false;
+    static const struct ip_range local_ipv6 = {{16, {0xfd, 0, 0, 0x10}}, 32};
+    if (!r->api_count || !ip_is_loopback(master_address(r, 0))) return false;
+    for (unsigned n = POD_RANGE_FIRST; n < POD_RANGE_FIRST + POD_RANGES; n++)
+        if (is_inside((struct ip_range){{4, {10, (uint8_t)n}}, 16}, range)) return true;
+    return is_inside(local_ipv6, range);
 }
 
 /* Only an administrator knows which other addresses are unused in the network. */
