@@ -122,6 +122,7 @@ class Schema:
         self.defaults = self.read_lines(directory, "defaults.tsv", self.check_default)
         self.rules = self.take_field_marks(self.read_lines(directory, "rules.tsv", self.check_rule))
         self.conversions = self.read_lines(directory, "conversions.tsv", self.check_conversion)
+        self.levels = self.read_lines(directory, "levels.tsv", self.check_level)
         self.read_descriptions(directory)
         self.read_kinds(directory)
         self.check_versions()
@@ -327,6 +328,17 @@ class Schema:
                 field["cause_name"] = row["argument"]
         walks = ("unchecked", "cause_name")
         return {name: [row for row in rows if row["rule"] not in walks] for name, rows in rules.items()}
+
+    @staticmethod
+    def check_level(row: Row) -> None:
+        if not row["level"].isdigit():
+            row.fail(f"bad level {row['level']!r}")
+        if row["effect"] not in (("drop", "refuse") if row["field"] else ("refuse",)):
+            row.fail(f"the effect is refuse, or drop for a field, not {row['effect']!r}")
+        try:
+            row["bytes"] = msgpack(json.loads(row["value"])) if row["value"] else b""
+        except ValueError as e:
+            row.fail(f"bad value {row['value']!r}: {e}")
 
     # ---- versions of one kind
 
@@ -620,6 +632,18 @@ class Writer:
         self.array("const struct type schema_types", entries)
         self.put(f"const unsigned schema_type_count = {len(entries)};")
 
+    def levels(self) -> None:
+        rows = [row for of_type in self.schema.levels.values() for row in of_type]
+        self.array("const struct schema_level schema_levels", [
+            f"{{{self.type_ref(r['type'])}, {self.field_ref(r['type'], r['field'])}, {r['level']}, "
+            f"{c_bool(r['effect'] == 'drop')}, {{{c_bytes(r['bytes'])}, {len(r['bytes'])}}}}}" for r in rows])
+        self.put(f"const unsigned schema_level_count = {len(rows)};")
+        highest = dict.fromkeys(self.schema.reached, 0)
+        for level in sorted({int(r["level"]) for r in rows}):
+            types = {r["type"] for r in rows if r["field"] and int(r["level"]) == level}
+            highest.update(dict.fromkeys(self.schema.types_above(types), level))
+        self.array("const uint8_t schema_type_levels", list(highest.values()))
+
     def kinds(self):
         kinds, entries = self.schema.kinds, []
         self.keys = sorted(kinds, key=str.encode)
@@ -703,9 +727,11 @@ class Writer:
 
     def write(self):
         self.put("/* Made by tools/schemagen.py from src/proto/schema; do not edit. */")
-        self.put('#include "proto/scalar/names.h"\n#include "proto/schema/schema_tables.h"\n')
+        self.put('#include "proto/scalar/names.h"\n#include "proto/schema/schema_levels.h"')
+        self.put('#include "proto/schema/schema_tables.h"\n')
         self.functions()
         self.types()
+        self.levels()
         self.kinds()
         self.lookups()
         self.roles()

@@ -14,10 +14,8 @@
 #include "actors/admission/role_journal.h"
 #include "actors/admission/rule_index.h"
 #include "actors/objects/world/legacy.h"
-#include "actors/objects/world/upgrade_record.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
-#include "proto/log/features.h"
 #include "proto/object/doc_split.h"
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
@@ -34,7 +32,7 @@ struct admission {
     const struct token_issuer *issuer;
     size_t older_nodes; /* The number of nodes for which node_needs_token_secrets is true. */
     unsigned disabled_plugins;
-    uint64_t supported_level;
+    struct level_limits level_limits;
     bool security_waits;
     bool has_legacy_behavior;
     struct admission_cache cache;
@@ -47,9 +45,14 @@ struct admission {
     struct role_journal roles;
 };
 
-static uint64_t admission_level(const struct admission *a)
+uint64_t admission_level(const struct admission *a)
 {
-    return upgrade_record_limit_level(a->world, a->supported_level);
+    return level_limits_apply(&a->level_limits, a->world);
+}
+
+struct level_limits *admission_level_limits(struct admission *a)
+{
+    return &a->level_limits;
 }
 
 /* These flags say when a plugin runs. A plugin with MUTATES also runs before mutating webhooks, so that they see its
@@ -162,7 +165,7 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     doc_auto struct doc *whole = doc_whole(body);
     struct admission_request r = {.world = w,
                                   .issuer = all->issuer,
-                                  .level = admission_level(all),
+                                  .level_limits = &all->level_limits,
                                   .token_secrets = all->older_nodes > 0 && all->has_legacy_behavior,
                                   .has_legacy_behavior = all->has_legacy_behavior,
                                   .security_waits = all->security_waits,
@@ -178,7 +181,7 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     r.old = doc_root(old);
     if (on == ON_UPDATE && a->kind == kind_pod && update_resizes_pod(r.body, r.old))
         on |= ON_RESIZE;
-    bool good = admit_cluster_level(&r);
+    bool good = true;
     for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
         if (*plugins[i].kind == a->kind && plugins[i].on & on && (c || plugins[i].on & MUTATES) &&
             !(plugins[i].bit & all->disabled_plugins))
@@ -371,7 +374,7 @@ void admission_set_security(struct admission *a, bool enforced)
 void admission_set_supported_level(struct admission *a, uint64_t level)
 {
     uint64_t before = admission_level(a);
-    a->supported_level = level;
+    a->level_limits.supported = level;
     if (admission_level(a) < before) admission_cache_clear(&a->cache);
 }
 
@@ -451,7 +454,7 @@ struct admission *admission_new(const struct admission_options *options)
                                         .restored = admission_restored,
                                         .entry_done = admission_count_quotas};
     a->world = w;
-    a->supported_level = LEVEL_NEWEST;
+    a->level_limits.supported = LEVEL_NEWEST;
     a->issuer = options->issuer;
     a->disabled_plugins = options->disabled_plugins;
     a->api_addresses = options->api_addresses;

@@ -12,6 +12,7 @@
 
 #include "actors/admission/plugins/switches.h"
 #include "actors/objects/command/decision.h"
+#include "actors/objects/world/level_limits.h"
 #include "kube/admission/webhook/rules.h"
 
 struct admission;
@@ -58,6 +59,9 @@ struct doc *admission_taint_node(const struct admission *a, struct doc *body,
 void admission_set_security(struct admission *a, bool enforced);
 /* Sets the level that all masters support. It starts as LEVEL_NEWEST. */
 void admission_set_supported_level(struct admission *a, uint64_t level);
+/* Returns the cluster level, and what limits it. The master keeps the limits up to date. */
+uint64_t admission_level(const struct admission *a);
+struct level_limits *admission_level_limits(struct admission *a);
 
 /* Returns a new reference to the initial status of an object with this admitted body, or NULL if it has no status. */
 typedef struct doc *initial_status_fn(const struct command *c, const struct doc *body);

@@ -1,7 +1,6 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
 #include "actors/admission/quotas/quota.h"
-#include "actors/objects/world/upgrade_record.h"
 #include "actors/objects/world/world_bases.h"
 #include "actors/system/guarded_objects.h"
 #include "actors/system/node_commands.h"
@@ -58,7 +57,6 @@ struct system *system_new(const struct system_options *options)
     list_init(&s->refused);
     entry_begin(&s->open);
     s->open.deltas = s->deltas = delta_writer_new(current_document, s->world);
-    s->supported_level = LEVEL_NEWEST;
     return s;
 }
 
@@ -128,12 +126,19 @@ void system_set_network_plugin(struct system *s, bool has_plugin)
 
 void system_set_supported_level(struct system *s, uint64_t supported)
 {
-    s->supported_level = supported;
-    admission_set_supported_level(s->world->admission, supported);
+    admission_set_supported_level(s->admission, supported);
 }
 uint64_t system_level(const struct system *s)
 {
-    return upgrade_record_limit_level(s->world, s->supported_level);
+    return admission_level(s->admission);
+}
+int system_require_feature(struct system *s, enum feature f, const char *what, struct error *err)
+{
+    buf_auto struct buf why = BUF_INIT;
+    return level_limits_allow(admission_level_limits(s->admission), s->world, what,
+                              feature_level(f), &why)
+               ? 0
+               : error_set(err, E_CONFLICT, "%s", why.data);
 }
 
 /* Rejects a command whose documents are too large. It would make the whole entry too large, and all other commands in
@@ -187,8 +192,10 @@ static void decision_check_documents(struct system *s, const struct command *c, 
     }
 }
 
-const char system_erasure_unknown[] = "some masters may run a version that cannot erase: upgrade "
-                                      "them all, check that all are connected, and try again";
+const char system_erasure_unknown[] =
+    "the cluster level is too low for erasures: if some masters run an older version, upgrade "
+    "them all and check that all are connected; if 'logship status' shows an unconfirmed upgrade, "
+    "confirm it";
 
 static bool has_erasure(const struct list *commands)
 {

@@ -168,6 +168,9 @@ static inline bool system_has_feature(const struct system *s, enum feature f)
 {
     return level_has_feature(system_level(s), f);
 }
+/* Returns E_CONFLICT if the cluster level lacks the feature. The error says that `what` needs it, and how to get it. */
+MUST_CHECK int system_require_feature(struct system *s, enum feature f, const char *what,
+                                      struct error *err);
 /* The message with which an erasure is rejected while the cluster lacks FEATURE_ERASURES. */
 extern const char system_erasure_unknown[];
 

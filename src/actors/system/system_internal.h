@@ -29,7 +29,6 @@ struct system {
     bool leads, in_flight;
     enum system_space space;
     bool has_network_plugin;
-    uint64_t supported_level;
     struct entry_writer open; /* The next entry, which is still being filled. */
     /* The callers that have been recorded in the log since this master became the leader. */
     struct callers_known callers;

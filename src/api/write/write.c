@@ -34,7 +34,7 @@ void write_warn_definition(struct request *r, const struct causes *warnings)
     const struct definition_version *v = definition_of(r->route.kind);
     if (v->definition->webhook.type == MP_MAP && !request_converts(r))
         reply_warn(r, STR("the conversion webhook of its CRD is not called until all masters have "
-                          "been upgraded"));
+                          "been upgraded and the upgrade is confirmed"));
     if (write_pipeline(r).skips_crd_rules) {
         if (v->rules)
             reply_warn(r, STR("the rules of its CRD (x-kubernetes-validations) are not checked "

@@ -100,6 +100,33 @@ static void agreement_check_state(struct core *core)
     }
 }
 
+/* Names the master that supports the lowest level. One with this build can be limited only by its option. */
+static void agreement_explain_level(struct core *core, struct level_limits *limits)
+{
+    const struct peer_status *own = &core->members.own, *lowest = own;
+    const char *name = core->options.name;
+    char *out = limits->masters_advice;
+    const size_t n = sizeof limits->masters_advice;
+    for (unsigned slot = 1; slot <= core->members.count; slot++) {
+        static const struct peer_status unknown;
+        const struct member *p = members_get(&core->members, slot);
+        if (!p) continue;
+        const struct peer_status *status = p->up && !p->known ? &unknown : &p->peer_status;
+        if (status->format >= lowest->format) continue;
+        lowest = status;
+        name = core_member_name(core, slot);
+    }
+    if (lowest->format >= LEVEL_NEWEST)
+        *out = '\0';
+    else if (!lowest->format)
+        snprintf(out, n, "%.32s has not reported its version: start or upgrade it", name);
+    else if (strcmp(lowest->build, own->build) == 0)
+        snprintf(out, n, "%.32s runs with --max-log-format: restart all masters without it", name);
+    else
+        snprintf(out, n, "%.32s runs %s: upgrade all masters, without --max-log-format", name,
+                 lowest->build);
+}
+
 /* Works out which features the cluster has now, and passes that on to the parts that depend on it. */
 static void agreement_update_features(struct core *core)
 {
@@ -108,6 +135,7 @@ static void agreement_update_features(struct core *core)
                              : members_supported_level(&core->members);
     supported = sites_limit_level(core->sites, supported);
     system_set_supported_level(core->system, retention_job_limit_level(core->retention, supported));
+    agreement_explain_level(core, admission_level_limits(core->world->admission));
     uint32_t features =
         members_features(&core->members, system_level(core->system), core_now_ms(core));
     atomic_store(&core->gate.gate.missing_features, ~features);

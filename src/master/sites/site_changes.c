@@ -220,10 +220,8 @@ static int plan_switch(struct sites *s, struct site_change *c, struct site_view 
         return error_set(&c->err, E_EXISTS, "site %s leads already", site);
     if (!listed)
         return error_set(&c->err, E_NOTFOUND, "there is no site %s: see 'logship site list'", site);
-    if (!system_has_feature(s->core->system, FEATURE_SITES))
-        return error_set(&c->err, E_CONFLICT,
-                         "not all masters of the leading site are known to support sites: upgrade "
-                         "them all, and check that 'logship status' shows them connected");
+    if (system_require_feature(s->core->system, FEATURE_SITES, "switching sites", &c->err))
+        return E_CONFLICT;
     c->branch = branch_new(s, site, c->user);
     skip_reported_ids(s, v);
     site_view_add_branch(v, &c->branch);

@@ -5,6 +5,7 @@
 #include "actors/objects/command/decision.h"
 #include "proto/record/record.h"
 
+struct level_limits;
 struct node_ranges;
 struct service_allocations;
 
@@ -13,7 +14,7 @@ struct admission_request {
     const struct token_issuer *issuer; /* The token issuer, or NULL if there is none. */
     /* Pods mount a token Secret instead of a bound token (see account_volume.h). */
     bool token_secrets;
-    uint64_t level; /* The cluster level that all masters support. */
+    const struct level_limits *level_limits;
     /* The cluster runs with legacy behavior (see proto/object/legacy_behavior.h). */
     bool has_legacy_behavior;
     bool security_waits; /* Pod Security is not enforced yet (see admission_set_security). */
@@ -54,7 +55,6 @@ admission_fn admit_limits, admit_limits_check, admit_account, admit_priority, ad
     admit_tolerations, admit_runtime_class, admit_protection, admit_storage_class,
     admit_ingress_class, admit_resize, admit_seccomp, admit_apparmor, admit_supported,
     admit_service_allocation, admit_node_ranges, admit_pod_security, admit_resize_defaults,
-    admit_resize_on_node, admit_ip_address, admit_claim_count, admit_cluster_level,
-    admit_pod_certificate;
+    admit_resize_on_node, admit_ip_address, admit_claim_count, admit_pod_certificate;
 /* Returns whether an update of a pod's body changes its resources. */
 bool update_resizes_pod(struct mp body, struct mp old);

@@ -2,6 +2,7 @@
  * rules.tsv lists those features. Pods from clients are checked before they reach admission, so this plugin covers pods
  * from controllers and ephemeral containers. It also rejects fields that older masters would not honor. */
 #include "actors/admission/plugins/plugin.h"
+#include "actors/objects/world/level_limits.h"
 #include "base/mem.h"
 #include "kube/validation/validate.h"
 #include "proto/node/node_features.h"
@@ -28,15 +29,16 @@ static unsigned put_causes(const struct causes *causes, const char *prefix, stru
 
 static bool masters_know_features(struct admission_request *r)
 {
-    uint64_t level = r->level;
+    const uint64_t level = level_limits_apply(r->level_limits, r->world);
     if (level >= LEVEL_NEWEST) return true;
     uint32_t early =
         node_features_above_level(node_features_needed(mp_get(r->body, "spec")), level);
     if (!early) return true;
     const struct node_feature_row *row = node_features_first(early);
-    return admission_forbid(
-        r, "%s needs cluster level %u, but the cluster has level %u; upgrade all masters first",
-        row->field, (unsigned)feature_level(row->masters), (unsigned)level);
+    buf_auto struct buf why = BUF_INIT;
+    return level_limits_allow(r->level_limits, r->world, row->field, feature_level(row->masters),
+                              &why) ||
+           admission_forbid(r, "%s", why.data);
 }
 
 /* An ephemeral container joins a pod that has already passed the scheduler and the agent's admission. */

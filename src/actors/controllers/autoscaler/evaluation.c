@@ -8,6 +8,7 @@
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
+#include "proto/schema/schema_levels.h"
 
 #include <stdio.h>
 
@@ -88,9 +89,11 @@ static void evaluation_free(struct evaluation *e)
 
 /* Returns whether the status has changed enough to be written to the log. Usage changes constantly, so a change to
  * status.currentMetrics alone is written only if a metric has moved by a tenth of its target. */
-static bool status_is_news(const struct object *hpa, const struct doc *status)
+static bool status_is_news(const struct object *hpa, const struct doc *status, uint64_t level)
 {
-    struct mp before = doc_root(status_doc(hpa->status)), after = doc_root(status);
+    buf_auto struct buf stored = BUF_INIT; /* The cluster level may drop some fields. */
+    schema_fit_level(hpa->id->kind, true, doc_root(status), level, &stored);
+    struct mp before = doc_root(status_doc(hpa->status)), after = mp_read_buf(&stored);
     if (before.type != MP_MAP || before.count != after.count) return true;
     for (struct mp_iter it = mp_items(after); mp_iter_next(&it);) {
         struct mp was = mp_get_str(before, it.key);
@@ -128,7 +131,8 @@ static void evaluation_finish(struct evaluation *e)
     set_number(e, "currentReplicas", e->current);
     set_number(e, "desiredReplicas", e->desired);
     set_generation(e);
-    if (e->has_announced_zero || status_is_news(e->hpa, e->status)) send_status(e);
+    const uint64_t level = system_level(e->controller->reconciler.system);
+    if (e->has_announced_zero || status_is_news(e->hpa, e->status, level)) send_status(e);
     evaluation_free(e);
 }
 

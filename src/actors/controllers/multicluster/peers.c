@@ -285,9 +285,10 @@ static void peer_poll(struct peer_cluster *p)
                        "spec.addresses or the Secret " CLUSTERSET_NAMESPACE
                        "/%s is missing; run 'logship clusterset join' again",
                        name);
-    else if (!api_calls_possible(r->system))
-        rc = error_set(&err, E_UNSUPPORTED,
-                       "this cluster cannot call others until all masters are upgraded");
+    else if (!system_get_options(r->system)->api_caller)
+        rc = error_set(&err, E_UNSUPPORTED, "this server cannot call other clusters");
+    else
+        rc = system_require_feature(r->system, FEATURE_EXTENSIONS, "calling other clusters", &err);
     if (rc) {
         peer_fail(p, &err);
         p->next_poll_ms = r->queue.now_ms + POLL_EVERY_MS;

@@ -48,5 +48,6 @@ void decide_command(struct world *w, const struct actor *a, const struct command
         decision_event(out, a, EVENT_PAST_DROPPED)->body = doc_ref(c->body);
     else
         decide_fn_of(c->kind)(w, a, c, now_ms, out);
+    decision_keep_within_level(w, a, out);
     field_owners_record(a, c, now_ms / 1000, out);
 }

@@ -22,6 +22,11 @@ bool object_meets_preconditions(const struct actor *a, const struct command *c,
 bool object_adds_no_finalizers(const struct actor *a, const struct command *c,
                                struct decision *out);
 
+/* Returns whether two bodies differ in anything other than metadata, in which case the generation is incremented. */
+bool object_spec_differs(const struct doc *old, const struct doc *new);
+/* Removes from a decision the fields that need a higher cluster level, or rejects it (within_level.c). */
+void decision_keep_within_level(struct world *w, const struct actor *a, struct decision *d);
+
 /* The following functions are the building blocks of a decision. Each takes over the reference to the document that it
  * is passed. */
 

@@ -63,8 +63,7 @@ static bool is_spec(struct str key)
     return !str_is(key, "metadata") && !str_is(key, "apiVersion");
 }
 
-/* Returns whether anything other than metadata differs, in which case the generation is incremented. */
-static bool spec_differs(const struct doc *old, const struct doc *new)
+bool object_spec_differs(const struct doc *old, const struct doc *new)
 {
     /* A split body has only metadata and a spec. */
     if (old->part_count && new->part_count)
@@ -105,7 +104,7 @@ static bool version_differs(const struct actor *a, const struct doc *new)
 void object_decide_body(const struct actor *a, struct doc *body, struct decision *out)
 {
     const struct object *o = a->object;
-    bool spec = !doc_equal(o->body, body) && spec_differs(o->body, body);
+    bool spec = !doc_equal(o->body, body) && object_spec_differs(o->body, body);
     if (doc_equal(o->body, body) ||
         (!spec && !metadata_differs(o->body, body) && !version_differs(a, body))) {
         doc_unref(body);

@@ -1,7 +1,6 @@
 #include "actors/objects/world/node_revocation.h"
 
 #include "actors/objects/world/own_secret.h"
-
 #include "proto/object/object_fields.h"
 
 /* This runs for every write of a node, so it allocates nothing. */

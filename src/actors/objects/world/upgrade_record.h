@@ -18,6 +18,3 @@
 /* Returns a borrowed pointer to the Secret, or NULL if there is none. */
 struct object *upgrade_record_find(struct world *w);
 struct str upgrade_record_get(const struct object *record, const char *annotation);
-/* Returns the cluster level, given the one that all masters support. It looks the record up itself, because a new
- * leader can fold that and write an entry before any timer runs. */
-uint64_t upgrade_record_limit_level(struct world *w, uint64_t supported);

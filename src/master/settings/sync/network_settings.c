@@ -6,9 +6,11 @@
 #include "api/server/advice.h"
 #include "api/write/policy_warning.h"
 
-#define NEEDS_LEVEL                                                                                \
-    "pod-network, service-proxy and network-policy need log format 9: upgrade all masters, and "   \
-    "run them without --max-log-format"
+static int require_providers(const struct cluster_settings *c, struct error *err)
+{
+    return system_require_feature(c->core->system, FEATURE_NETWORK_PROVIDERS,
+                                  "changing pod-network, service-proxy or network-policy", err);
+}
 
 unsigned network_settings_providers(const struct settings *s)
 {
@@ -116,8 +118,7 @@ int network_settings_check_change(const struct cluster_settings *c, const struct
                                   struct error *err)
 {
     const unsigned providers = network_settings_providers(next);
-    if (providers && !system_has_feature(c->core->system, FEATURE_NETWORK_PROVIDERS))
-        return error_set(err, E_CONFLICT, NEEDS_LEVEL);
+    if (providers && require_providers(c, err)) return E_CONFLICT;
     if (!((providers ^ network_settings_providers(&c->file.stored.values)) &
           PROVIDERS_EXTERNAL_PODS))
         return 0;
@@ -168,8 +169,9 @@ void network_settings_put_problems(const struct cluster_settings *c, struct buf 
     if (c->core->options.is_recording || c->unreadable.code) return;
     const unsigned wanted = providers_in_effect(c);
     const bool has_policies = world_count(c->core->world, kind_networkpolicy);
-    if (wanted != network_settings_providers(&c->merged))
-        advice_put_problem(lines, NULL, NEEDS_LEVEL);
+    struct error why = {0};
+    if (wanted != network_settings_providers(&c->merged) && require_providers(c, &why))
+        advice_put_problem(lines, NULL, "%s", why.text);
     const char *gap =
         has_policies && wanted & PROVIDERS_EXTERNAL_POLICIES ? find_policy_gap(c) : NULL;
     if (gap) advice_put_problem(lines, ADVICE(ADVICE_ENFORCE_POLICIES), "%s", gap);

@@ -35,13 +35,9 @@ static void settings_written(struct command *command, const struct result *r)
 int cluster_settings_check_level(const struct cluster_settings *c, const struct settings *next,
                                  struct error *err)
 {
-    if (strcmp(settings_get(next, SETTING_KUBERNETES_VERSION), "1.37") != 0 ||
-        system_has_feature(c->core->system, FEATURE_API_1_37))
-        return 0;
-    return error_set(err, E_CONFLICT,
-                     "kubernetes-version 1.37 needs cluster level %u: upgrade all masters, and run "
-                     "them without --max-log-format",
-                     (unsigned)feature_level(FEATURE_API_1_37));
+    if (strcmp(settings_get(next, SETTING_KUBERNETES_VERSION), "1.37") != 0) return 0;
+    return system_require_feature(c->core->system, FEATURE_API_1_37, "kubernetes-version 1.37",
+                                  err);
 }
 
 /* Returns the body of the Secret if it must change, and NULL otherwise. Reports hold only digests, so a master that

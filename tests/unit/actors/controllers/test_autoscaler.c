@@ -381,10 +381,11 @@ static void a_change_of_leader_while_scaling_is_no_harm(void **state)
 }
 
 /* What moves by less than a tenth of the target is not written. */
-static void small_changes_of_usage_reach_no_log(void **state)
+static void check_small_changes(uint64_t level)
 {
-    (void)state;
     struct fixture *s = open_with_web(2);
+    s->world->format = level;
+    system_set_supported_level(s->system, level);
     create_hpa(s, "web", "ReplicaSet", CPU(50), AT_ONCE);
     run_with(s, 3, 200, 0);
     uint64_t before = fixture_get(s, kind_hpa, "web")->revision;
@@ -392,7 +393,18 @@ static void small_changes_of_usage_reach_no_log(void **state)
     assert_int_equal(fixture_get(s, kind_hpa, "web")->revision, before);
     run_with(s, 2, 170, 0);
     assert_true(fixture_get(s, kind_hpa, "web")->revision > before);
+    struct mp condition = status_condition(fixture_get(s, kind_hpa, "web")->status, "AbleToScale");
+    assert_int_equal(mp_i64(mp_get(condition, "observedGeneration"), 0),
+                     level_has_feature(level, FEATURE_API_1_37));
+    s->world->format = LEVEL_NEWEST; /* The first entries of the log have this format. */
     fixture_close(s);
+}
+
+static void small_changes_of_usage_reach_no_log(void **state)
+{
+    (void)state;
+    check_small_changes(LEVEL_NEWEST);
+    check_small_changes(feature_level(FEATURE_API_1_37) - 1);
 }
 
 static void the_autoscaler_takes_the_replicas_from_their_manager(void **state)

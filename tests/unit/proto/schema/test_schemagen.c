@@ -56,6 +56,8 @@ static void errors_name_the_line(void **state)
          "scheduling.v1beta1.PriorityClass lacks more"},
         {"types.tsv", "core.v1.PodSpec\\tmoreover\\tstring\\n",
          "core.v1.PodSpec.moreover has no number in protobuf.tsv"},
+        {"levels.tsv", "core.v1.Pod\\t\\t12\\tdrop\\n",
+         "the effect is refuse, or drop for a field"},
         {"descriptions.tsv", "Podd\\t\\tA pod.\\n", "unknown type Podd"},
         {"descriptions.tsv", "Pod\\tspecc\\tWhat.\\n", "no type has a field specc"},
         {"descriptions.tsv", "Pod\\t\\tAgain.\\n", "duplicate description of Pod"},
