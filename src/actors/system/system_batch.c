@@ -1,5 +1,6 @@
 /* Manages the open batch and the single entry in flight. Commands accumulate while the previous entry is being
  * committed, which results in group commit. */
+#include "actors/objects/world/upgrade_record.h"
 #include "actors/system/system_internal.h"
 
 #include "base/expensive.h"
@@ -50,6 +51,8 @@ void batch_add(struct system *s, struct command *c, const struct decision *d)
     s->open_txn = txn;
     size_t size_before = entry_size(&s->open);
     for (unsigned i = 0; i < d->count; i++) entry_event(&s->open, &d->events[i]);
+    s->open_confirms |= c->kind == kind_secret && d->events[d->count - 1].type == EVENT_REMOVED &&
+                        c->actor->object == upgrade_record_find(s->world);
     list_push(&s->open_commands, &c->link);
     if (request_id_is_given(&c->request)) {
         batch_count_client(s);
@@ -68,7 +71,7 @@ static void batch_reset(struct system *s)
     s->open_time_ms = 0;
     s->open_txn = (struct txn){0};
     s->open_clients = 0;
-    s->open_has_step = false;
+    s->open_has_step = s->open_confirms = false;
     s->held_until_ms = 0;
 }
 
@@ -207,7 +210,9 @@ void batch_propose(struct system *s)
     s->in_flight_events = s->open.event_count;
     buf_clear(&s->entry);
     s->open.known = &s->callers;
-    s->open.format = system_level(s);
+    s->open.format = s->open_confirms
+                         ? level_limits_confirmed(admission_level_limits(s->admission), s->world)
+                         : system_level(s);
     entry_finish(&s->open, batch_time(s), first, &s->entry);
     int64_t time_ms = s->proposed_ms = s->open_time_ms;
     batch_reset(s);

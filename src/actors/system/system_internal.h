@@ -59,6 +59,7 @@ struct system {
     struct rate_limit own_writes;
     /* The next entry has such a write, and it is not just an Event, so a controller or a node may wait for it. */
     bool open_has_step;
+    bool open_confirms; /* The next entry deletes the record of an upgrade. */
     uint32_t backlog_count, uncounted_count, report_count, in_flight_events;
     /* The reviews in progress (struct review_ticket), ordered by deadline. */
     struct list reviewed;

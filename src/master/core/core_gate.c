@@ -3,6 +3,7 @@
  * master/queries. */
 #include "master/core/core_internal.h"
 
+#include "actors/admission/admission.h"
 #include "actors/objects/world/upgrade_record.h"
 #include "actors/remote_nodes/node_problems.h"
 #include "api/server/cluster_health.h"
@@ -242,9 +243,15 @@ static void core_gate_elections(const struct core *core, struct gate_status *out
 static void core_gate_upgrade(const struct core *core, struct gate_status *out)
 {
     const struct object *record = upgrade_record_find(core->world);
-    if (!record) return;
-    out->upgrade_from = gate_status_keep(out, upgrade_record_get(record, UPGRADE_FROM));
-    out->upgrade_to = gate_status_keep(out, upgrade_record_get(record, UPGRADE_TO));
+    if (record) {
+        out->upgrade_from = gate_status_keep(out, upgrade_record_get(record, UPGRADE_FROM));
+        out->upgrade_to = gate_status_keep(out, upgrade_record_get(record, UPGRADE_TO));
+    } else if (core->members.own.format > core->world->format &&
+               level_limits_await_confirmation(admission_level_limits(core->world->admission),
+                                               core->world)) {
+        out->upgrade_from = UPGRADE_FROM_UNKNOWN;
+        out->upgrade_to = gate_status_keep(out, str_of(core->members.own.build));
+    }
 }
 
 /* Initializes the status with what this master knows about its own quorum. */

@@ -3,7 +3,8 @@
  *   upgrade_members.c   asks the masters and nodes for their versions and their health
  *   stored_record.c     reads and writes the record of the upgrade
  *   upgrade_steps.c     restarts them, and waits until the cluster is healthy
- *   upgrade_run.c       checks, prints the plan, and takes the steps in order */
+ *   upgrade_run.c       checks, prints the plan, and takes the steps in order
+ *   upgrade_confirm.c   confirms the upgrade */
 #pragma once
 
 #include "setup/upgrade/upgrade.h"
@@ -28,6 +29,11 @@ struct upgrade {
     struct upgrade_node *nodes;
     size_t node_count, nodes_left_out, foreign_nodes;
 };
+
+/* Prints a line at once, even into a pipe. */
+void upgrade_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Returns the newest log format that all masters support. */
+uint64_t upgrade_supported_format(const struct upgrade *u);
 
 /* Lists the masters and reads the record. upgrade_close must follow, even after an error. */
 MUST_CHECK int upgrade_open(struct upgrade *u, const struct upgrade_options *o, struct error *err);

@@ -1,5 +1,6 @@
 #include "setup/upgrade/upgrade_internal.h"
 
+#include "actors/objects/world/upgrade_record.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
@@ -10,6 +11,15 @@
 #define AGENT_VERSION_MARK "+logship."
 
 enum { RESTART_CALL_MS = 70 * 1000 };
+
+static void record_from_status(struct mp status, struct upgrade_record *out)
+{
+    if (!mp_is(mp_path(status, "upgrade.from"), UPGRADE_FROM_UNKNOWN)) return;
+    *out = (struct upgrade_record){.is_implied = true,
+                                   .from = UPGRADE_FROM_UNKNOWN,
+                                   .log_format = (uint64_t)mp_i64(mp_get(status, "logFormat"), 0)};
+    snprintf(out->to, sizeof out->to, "%.*s", STR_ARGS(mp_str(mp_path(status, "upgrade.to"))));
+}
 
 int upgrade_open(struct upgrade *u, const struct upgrade_options *o, struct error *err)
 {
@@ -23,7 +33,9 @@ int upgrade_open(struct upgrade *u, const struct upgrade_options *o, struct erro
                          "this is a recording. To upgrade a recorder, start the new version");
     u->masters = mem_zalloc((c->master_count + 1) * sizeof *u->masters);
     for (size_t i = 0; i < c->master_count; i++) u->masters[i].process = &c->masters[i];
-    return stored_record_read(c->api, &u->stored, err);
+    rc = stored_record_read(c->api, &u->stored, err);
+    if (!rc && !u->stored.exists) record_from_status(cluster_processes_status(c), &u->stored);
+    return rc;
 }
 
 void upgrade_close(struct upgrade *u)

@@ -1,5 +1,6 @@
 #include "setup/upgrade/upgrade_plan.h"
 
+#include "actors/objects/world/upgrade_record.h"
 #include "base/mem.h"
 
 #include <ctype.h>
@@ -83,11 +84,20 @@ int upgrade_plan_make(const struct upgrade_member *masters, size_t count,
                                  *oldest = &find_running(masters, count, -1)->running;
     p.is_rollback = (stored->exists && is_named(&p.target, stored->from)) ||
                     program_version_compare(p.target.package, newest->package) < 0;
-    p.is_new = has_work && !(stored->exists && is_named(&p.target, stored->to));
-    if (!stored->exists && has_work) {
+    const struct program_version *before = p.is_rollback ? &p.target : oldest;
+    p.is_new =
+        stored->is_implied || (has_work && !(stored->exists && is_named(&p.target, stored->to)));
+    if (stored->is_implied) {
+        p.record.exists = true;
+        p.record.is_implied = false;
+    } else if (!stored->exists && has_work) {
         p.record = (struct upgrade_record){.exists = true, .log_format = log_format};
-        memcpy(p.record.from, (p.is_rollback ? &p.target : oldest)->name, sizeof p.record.from);
+        memcpy(p.record.from, before->name, sizeof p.record.from);
     }
+    /* A version that knows no newer format than the log has is one for which that format is being held. */
+    if (strcmp(p.record.from, UPGRADE_FROM_UNKNOWN) == 0 &&
+        before->log_format <= p.record.log_format)
+        memcpy(p.record.from, before->name, sizeof p.record.from);
     memcpy(p.record.to, p.target.name, sizeof p.record.to);
     *out = p;
     return 0;

@@ -25,6 +25,9 @@ struct upgrade_member {
 /* The record of an upgrade that is not confirmed yet (actors/objects/world/upgrade_record.h). */
 struct upgrade_record {
     bool exists;
+    /* There is no record, but masters have restarted with a new version, and the setting upgrade-confirmation holds the
+     * log format. The other fields then come from the status. */
+    bool is_implied;
     char from[VERSION_TEXT], to[VERSION_TEXT];
     uint64_t log_format;
 };

@@ -18,7 +18,7 @@
 
 enum { NODE_PATIENCE_MS = 60 * 1000, OBSTACLES_SHOWN = 10, BATCH_NAMES_SHOWN = 5 };
 
-static __attribute__((format(printf, 1, 2))) void say(const char *format, ...)
+void upgrade_say(const char *format, ...)
 {
     buf_auto struct buf text = BUF_INIT;
     va_list args;
@@ -42,6 +42,12 @@ static size_t count_pending_masters(const struct upgrade *u)
     return count;
 }
 
+/* If the masters have restarted by themselves, the checks and the backup are still due. */
+static bool has_work(const struct upgrade *u)
+{
+    return count_pending_masters(u) || u->node_count || u->plan.is_new;
+}
+
 /* --- the checks --- */
 
 /* An interrupted run may have left a process restarting, so only then is it worth waiting. */
@@ -51,8 +57,9 @@ static struct polling patience(const struct upgrade *u, uint64_t most_ms)
     return polling_start(u->stored.exists ? ms : 0, UPGRADE_POLL_MS);
 }
 
-static uint64_t supported_log_format(struct mp status)
+uint64_t upgrade_supported_format(const struct upgrade *u)
 {
+    const struct mp status = cluster_processes_status(&u->cluster);
     int64_t least = INT64_MAX;
     for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);) {
         int64_t format = mp_i64(mp_get(it.value, "format"), 0);
@@ -76,8 +83,7 @@ static int look_at_masters(struct upgrade *u, struct error *err)
     int rc = upgrade_read_masters(u, NULL, &unready);
     if (!all_masters_answer(u)) return error_set(err, E_BUSY, "%s", unready.text);
     if (upgrade_plan_make(u->masters, u->cluster.master_count, &u->stored, &own,
-                          supported_log_format(cluster_processes_status(&u->cluster)), &u->plan,
-                          err))
+                          upgrade_supported_format(u), &u->plan, err))
         return E_CONFLICT;
     if (rc && upgrade_read_masters(u, upgrade_find_spared(u), err)) return E_BUSY;
     const struct mp status = cluster_processes_status(&u->cluster);
@@ -94,7 +100,7 @@ static int check_masters(struct upgrade *u, struct error *err)
     int rc = E_BUSY;
     for (struct polling p = patience(u, UINT64_MAX); rc == E_BUSY && polling_next(&p);) {
         if (p.checks == 2)
-            say("Waiting, because the last run may still be taking effect: %s", err->text);
+            upgrade_say("Waiting, because the last run may still be taking effect: %s", err->text);
         rc = look_at_masters(u, err);
     }
     for (size_t i = 0; !rc && i < u->cluster.master_count; i++)
@@ -145,7 +151,7 @@ static int check_objects(struct upgrade *u, struct error *err)
         return error_set(err, E_CONFLICT,
                          "the preflight check has the findings above, which 'logship preflight "
                          "--help' explains. Resolve them, or give --ignore-check preflight");
-    say("The preflight check has no findings.");
+    upgrade_say("The preflight check has no findings.");
     return 0;
 }
 
@@ -179,7 +185,7 @@ static int take_backup(struct upgrade *u, const char *dir, struct error *err)
     if (!rc) rc = dir ? backup_take_verify(dir, err) : backups_await(s, revision, err);
     if (rc)
         return error_wrap(err, rc, "the backup has failed (see --backup-dir and --ignore-check)");
-    say("The backup is complete.");
+    upgrade_say("The backup is complete.");
     return 0;
 }
 
@@ -191,13 +197,14 @@ static void print_masters(const struct upgrade *u)
     mem_auto struct upgrade_member *copy = mem_copy(u->masters, count * sizeof *copy);
     size_t voters = 0;
     for (struct upgrade_member *m; (m = upgrade_next_master(copy, count, &u->plan.target));) {
-        say("  - %s %s%s, which runs %s.", m->is_legacy ? "Wait for you to restart" : "Restart",
-            m->process->label, m->leads ? " (the leader)" : "", m->running.name);
+        upgrade_say("  - %s %s%s, which runs %s.",
+                    m->is_legacy ? "Wait for you to restart" : "Restart", m->process->label,
+                    m->leads ? " (the leader)" : "", m->running.name);
         m->running = u->plan.target;
     }
     for (size_t i = 0; i < count; i++) voters += copy[i].process->role == PROCESS_VOTER;
     if (voters < 3 && count_pending_masters(u))
-        say("    With fewer than three masters, the API is down during each restart.");
+        upgrade_say("    With fewer than three masters, the API is down during each restart.");
 }
 
 static void print_nodes(const struct upgrade *u)
@@ -205,33 +212,35 @@ static void print_nodes(const struct upgrade *u)
     const size_t count = u->node_count;
     size_t legacy = 0;
     for (size_t i = 0; i < count; i++) legacy += u->nodes[i].member.is_legacy;
-    if (count == 1) say("  - Restart the agent of %s.", u->nodes[0].process.label);
+    if (count == 1) upgrade_say("  - Restart the agent of %s.", u->nodes[0].process.label);
     if (count > 1)
-        say("  - Restart the agents of %zu nodes: first %s, and then %zu at a time.", count,
-            u->nodes[0].process.name, upgrade_batch_size(1, count, u->o->batch_size));
-    if (legacy) say("    You must restart %zu of them yourself, when the command says so.", legacy);
+        upgrade_say("  - Restart the agents of %zu nodes: first %s, and then %zu at a time.", count,
+                    u->nodes[0].process.name, upgrade_batch_size(1, count, u->o->batch_size));
+    if (legacy)
+        upgrade_say("    You must restart %zu of them yourself, when the command says so.", legacy);
 }
 
 static void print_plan(const struct upgrade *u, const char *backup_dir)
 {
     const struct upgrade_plan *p = &u->plan;
-    say("%s the %s to %s:", u->stored.exists && !p->is_new ? "Continuing" : "This is the plan for",
+    upgrade_say(
+        "%s the %s to %s:", u->stored.exists && !p->is_new ? "Continuing" : "This is the plan for",
         p->is_rollback ? "rollback" : "upgrade", p->target.name);
-    if (needs_preflight(u)) say("  - Run the preflight check.");
-    if (needs_backup(u) && backup_dir) say("  - Take a backup in %s.", backup_dir);
-    if (needs_backup(u) && !backup_dir) say("  - Take a scheduled backup now.");
+    if (needs_preflight(u)) upgrade_say("  - Run the preflight check.");
+    if (needs_backup(u) && backup_dir) upgrade_say("  - Take a backup in %s.", backup_dir);
+    if (needs_backup(u) && !backup_dir) upgrade_say("  - Take a scheduled backup now.");
     if (p->is_new && !p->is_rollback)
-        say("  - Keep log format %" PRIu64 " until 'logship upgrade confirm'.",
-            p->record.log_format);
+        upgrade_say("  - Keep log format %" PRIu64 " until 'logship upgrade confirm'.",
+                    p->record.log_format);
     if (p->is_rollback) print_nodes(u);
     print_masters(u);
     if (!p->is_rollback) print_nodes(u);
     if (u->foreign_nodes)
-        say("%zu node%s with a kubelet or simulated pods will not be restarted.", u->foreign_nodes,
-            plural(u->foreign_nodes));
+        upgrade_say("%zu node%s with a kubelet or simulated pods will not be restarted.",
+                    u->foreign_nodes, plural(u->foreign_nodes));
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&u->baseline), "concerns"));
          mp_iter_next(&it);)
-        say("This problem is accepted: %.*s", STR_ARGS(mp_str(it.value)));
+        upgrade_say("This problem is accepted: %.*s", STR_ARGS(mp_str(it.value)));
 }
 
 /* --- the steps --- */
@@ -262,7 +271,7 @@ static int check_way_back(struct upgrade *u, struct error *err)
 /* Releases before 0.4.0 do not have this command. */
 static const char *rollback_command(const struct upgrade_record *r)
 {
-    return program_version_compare(r->from, "0.4") < 0
+    return strcmp(r->from, UPGRADE_FROM_UNKNOWN) == 0 || program_version_compare(r->from, "0.4") < 0
                ? "'logship upgrade' from a copy of this program"
                : "'logship upgrade'";
 }
@@ -276,7 +285,7 @@ static int roll_masters(struct upgrade *u, bool only_spared, struct progress *p,
         p->current = m->process->label;
         int rc = check_way_back(u, err);
         if (rc) return rc;
-        say("[%zu/%zu] Restarting %s.", p->done + 1, p->total, p->current);
+        upgrade_say("[%zu/%zu] Restarting %s.", p->done + 1, p->total, p->current);
         rc = upgrade_restart_master(u, m, err);
         if (rc) return rc;
         p->done++;
@@ -293,7 +302,7 @@ static int roll_nodes(struct upgrade *u, struct progress *p, struct error *err)
             buf_printf(&names, "%s%s", i ? ", " : "", u->nodes[done + i].process.name);
         if (size > BATCH_NAMES_SHOWN) buf_printf(&names, " and %zu more", size - BATCH_NAMES_SHOWN);
         p->current = istr_printf("node%s %s", plural(size), names.data);
-        say("[%zu/%zu] Restarting %s.", p->done + size, p->total, p->current);
+        upgrade_say("[%zu/%zu] Restarting %s.", p->done + size, p->total, p->current);
         int rc = upgrade_restart_nodes(u, u->nodes + done, size, err);
         if (rc) return rc;
     }
@@ -312,9 +321,10 @@ static void print_way_back(struct upgrade *u, const struct progress *p, const st
     print_line(stderr, "To continue, fix the cause and run 'logship upgrade' again.");
     if (!r->exists || u->plan.is_rollback) return;
     print_line(stderr,
-               "To go back, install version %s again on every machine, start any service that is "
+               "To go back, install %s%s again on every machine, start any service that is "
                "down, and run %s.",
-               r->from, rollback_command(r));
+               strcmp(r->from, UPGRADE_FROM_UNKNOWN) == 0 ? "" : "version ", r->from,
+               rollback_command(r));
     if (!check_way_back(u, &(struct error){0}))
         print_line(stderr, "The log still has format %" PRIu64 ".", r->log_format);
 }
@@ -340,15 +350,17 @@ static int finish(struct upgrade *u, struct error *err)
     int rc = is_back ? stored_record_delete(u->cluster.api, err) : check_way_back(u, err);
     if (rc) return error_wrap(err, rc, "the restarts are complete");
     if (u->nodes_left_out)
-        say("All masters run %s, but %zu node%s had to be left out.", u->plan.target.name,
-            u->nodes_left_out, plural(u->nodes_left_out));
+        upgrade_say("All masters run %s, but %zu node%s had to be left out.", u->plan.target.name,
+                    u->nodes_left_out, plural(u->nodes_left_out));
     else
-        say("All masters and node agents run %s, the installed version.", u->plan.target.name);
+        upgrade_say("All masters and node agents run %s, the installed version.",
+                    u->plan.target.name);
     if (u->foreign_nodes)
-        say("That does not include %zu node%s with a kubelet or simulated pods.", u->foreign_nodes,
-            plural(u->foreign_nodes));
+        upgrade_say("That does not include %zu node%s with a kubelet or simulated pods.",
+                    u->foreign_nodes, plural(u->foreign_nodes));
     if (r->exists && !is_back)
-        say("When you are satisfied, run 'logship upgrade confirm'. Until then, you can install %s "
+        upgrade_say(
+            "When you are satisfied, run 'logship upgrade confirm'. Until then, you can install %s "
             "again and roll back with %s.",
             r->from, rollback_command(r));
     return 0;
@@ -358,7 +370,7 @@ static int prepare(struct upgrade *u, struct error *err)
 {
     int rc = check_masters(u, err);
     if (!rc) rc = check_nodes(u, err);
-    if (rc || (!count_pending_masters(u) && !u->node_count)) return rc;
+    if (rc || !has_work(u)) return rc;
     const char *backup_dir = choose_backup_dir(u);
     print_plan(u, backup_dir);
     if (needs_preflight(u)) rc = check_objects(u, err);
@@ -373,69 +385,17 @@ int upgrade_run(const struct upgrade_options *o, struct error *err)
     struct upgrade u;
     int rc = upgrade_open(&u, o, err);
     if (!rc) rc = prepare(&u, err);
-    bool has_work = !rc && (count_pending_masters(&u) || u.node_count);
-    if (!rc && !o->is_dry_run && u.plan.record.exists && strcmp(u.stored.to, u.plan.record.to) != 0)
+    if (!rc && !o->is_dry_run && u.plan.record.exists &&
+        (!u.stored.exists || strcmp(u.stored.to, u.plan.record.to) != 0))
         rc = stored_record_write(u.cluster.api, &u.plan.record, u.stored.exists, err);
     if (rc)
         error_wrap(err, rc, "nothing was restarted");
     else if (o->is_dry_run)
-        say(has_work ? "This was a dry run, so nothing was changed." : "Nothing needs a restart.");
+        upgrade_say(has_work(&u) ? "This was a dry run, so nothing was changed."
+                                 : "Nothing needs a restart.");
     else
-        rc = has_work || u.stored.exists ? roll_out(&u, err) : 0;
+        rc = has_work(&u) || u.stored.exists ? roll_out(&u, err) : 0;
     if (!rc && !o->is_dry_run) rc = finish(&u, err);
-    upgrade_close(&u);
-    return rc;
-}
-
-/* --- the confirmation --- */
-
-/* A master that would start the old version, or a standby master that still runs it, could not read the new format. */
-static int confirm_check(struct upgrade *u, struct error *err)
-{
-    int rc = upgrade_read_masters(u, NULL, err);
-    for (size_t i = 0; !rc && i < u->cluster.master_count; i++) {
-        const struct upgrade_member *m = &u->masters[i];
-        if (strcmp(m->running.name, u->stored.to) == 0)
-            rc = upgrade_member_check(m, &m->running, err);
-        else
-            rc = error_set(err, E_CONFLICT,
-                           "%s runs %s, not %s. Finish with 'logship upgrade' first, or give the "
-                           "upgrade up with 'kubectl delete secret -n " UPGRADE_NAMESPACE
-                           " " UPGRADE_SECRET "'",
-                           m->process->label, m->running.name, u->stored.to);
-    }
-    return rc ? error_wrap(err, rc, "nothing was confirmed") : 0;
-}
-
-static int confirm_record(struct upgrade *u, struct error *err)
-{
-    int rc = confirm_check(u, err);
-    if (rc) return rc;
-    const uint64_t format = supported_log_format(cluster_processes_status(&u->cluster));
-    say("All masters run %s.", u->masters[0].running.name);
-    if (format > u->stored.log_format)
-        say("The log moves from format %" PRIu64 " to %" PRIu64
-            ". After that, the only way back to "
-            "%s is a backup, which loses all later changes.",
-            u->stored.log_format, format, u->stored.from);
-    else
-        say("The log keeps format %" PRIu64 ", because the masters allow no newer one.", format);
-    if (u->o->is_dry_run) return 0;
-    if (!u->o->is_confirmed && !confirm("Confirm the upgrade"))
-        return error_set(err, E_DENIED, "nothing was confirmed: answer yes, or give --yes");
-    /* The question may have been open for a long time. */
-    if (!u->o->is_confirmed) rc = confirm_check(u, err);
-    if (!rc) rc = stored_record_delete(u->cluster.api, err);
-    if (!rc) say("The upgrade is confirmed.");
-    return rc;
-}
-
-int upgrade_confirm(const struct upgrade_options *o, struct error *err)
-{
-    struct upgrade u;
-    int rc = upgrade_open(&u, o, err);
-    if (!rc && u.stored.exists) rc = confirm_record(&u, err);
-    if (!rc && !u.stored.exists) say("No upgrade is waiting for a confirmation.");
     upgrade_close(&u);
     return rc;
 }

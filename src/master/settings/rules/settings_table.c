@@ -250,4 +250,11 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
          .shape = SETTING_AS_NUMBER, .parse = setting_parse_number, .valid = {0, UINT32_MAX},
          .safe = {1000, UINT32_MAX},
          .help = "MS  lag above which /readyz fails on a standby master (default: 60000)"},
+    /* A new master does not inherit the option, because a version that lacks it would not start after a rollback. */
+    [SETTING_UPGRADE_CONFIRMATION] =
+        {NAMED("upgrade-confirmation"), .default_text = "optional", .parse = setting_parse_choice,
+         .alternative = "required",
+         .help =
+             "MODE  optional (the default): a restart of all masters with a new version can move "
+             "the log to its format; required: only 'logship upgrade confirm' can"},
 };

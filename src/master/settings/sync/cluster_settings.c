@@ -1,5 +1,6 @@
 #include "master/settings/sync/cluster_settings.h"
 
+#include "actors/admission/admission.h"
 #include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -185,6 +186,16 @@ static void compare_with_masters(struct cluster_settings *c)
     settings_put_differences(&c->file.stored, &c->masters, &c->differences);
 }
 
+/* Raising the level cannot be undone, so an option of one master does not override a stored "required". */
+static void limit_cluster_level(const struct cluster_settings *c)
+{
+    struct level_limits *limits = admission_level_limits(c->core->world->admission);
+    limits->requires_confirmation =
+        !settings_is_default(&c->merged, SETTING_UPGRADE_CONFIRMATION) ||
+        !settings_is_default(&c->file.stored.values, SETTING_UPGRADE_CONFIRMATION);
+    limits->settings_revision = c->file.revision;
+}
+
 static void refresh_settings(struct cluster_settings *c)
 {
     struct error err = {0};
@@ -197,6 +208,7 @@ static void refresh_settings(struct cluster_settings *c)
     if (!c->needs_merge) return;
     c->needs_merge = false;
     use_merged_values(c);
+    limit_cluster_level(c);
     /* A failure is not reported here, because the checks of the disk report it. */
     if (c->is_unsaved)
         c->is_unsaved = settings_copy_write(c->options->dir, c->keys, &c->file, &err);
