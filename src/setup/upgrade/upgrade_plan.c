@@ -73,20 +73,24 @@ int upgrade_plan_make(const struct upgrade_member *masters, size_t count,
 {
     struct upgrade_plan p = {.target = choose_target(masters, count, stored, own),
                              .record = *stored};
-    bool has_work = false;
+    bool has_work = false, has_begun = false;
     for (const struct upgrade_member *m = masters; m < masters + count; m++) {
         if (upgrade_member_check(m, &p.target, err))
             return error_wrap(err, E_CONFLICT,
                               "install the same working version on every master first");
         has_work |= !upgrade_member_runs(m, &p.target);
+        has_begun |= upgrade_member_runs(m, &p.target);
     }
     const struct program_version *newest = &find_running(masters, count, 1)->running,
                                  *oldest = &find_running(masters, count, -1)->running;
     p.is_rollback = (stored->exists && is_named(&p.target, stored->from)) ||
                     program_version_compare(p.target.package, newest->package) < 0;
     const struct program_version *before = p.is_rollback ? &p.target : oldest;
-    p.is_new =
-        stored->is_implied || (has_work && !(stored->exists && is_named(&p.target, stored->to)));
+    /* A restore can bring back the record of an earlier attempt, so a master must show that the upgrade has begun. A
+     * rollback begins with the nodes instead. */
+    const bool continues =
+        stored->exists && is_named(&p.target, stored->to) && (has_begun || p.is_rollback);
+    p.is_new = stored->is_implied || (has_work && !continues);
     if (stored->is_implied) {
         p.record.exists = true;
         p.record.is_implied = false;

@@ -2,6 +2,7 @@
 
 #include "actors/objects/world/upgrade_record.h"
 #include "base/clock.h"
+#include "base/files.h"
 #include "base/intern.h"
 #include "base/mem.h"
 #include "base/progress_line.h"
@@ -171,7 +172,11 @@ static const char *choose_backup_dir(const struct upgrade *u)
         mp_is(mp_path(cluster_processes_status(&u->cluster), "backups.state"), "Scheduled"))
         return u->o->backup_dir;
     strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&(time_t){clock_wall_s()}, &utc));
-    return istr_printf("./logship-backup-%s", stamp);
+    const char *dir = istr_printf("./logship-backup-%s", stamp);
+    /* A run that was interrupted within this second has left its directory. */
+    for (unsigned n = 2; files_exists(dir); n++)
+        dir = istr_printf("./logship-backup-%s-%u", stamp, n);
+    return dir;
 }
 
 static int take_backup(struct upgrade *u, const char *dir, struct error *err)

@@ -1,6 +1,7 @@
 /* What an upgrade rolls out, and in which order. */
 #include "setup/upgrade/upgrade_plan.h"
 
+#include "actors/objects/world/upgrade_record.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
 
@@ -12,11 +13,9 @@
 
 enum { MASTERS = 5, OLD_FORMAT = 9 };
 
-static const struct program_version old = {.name = "old",
-                                           .package = "0.4.0",
-                                           .knows_upgrades = true},
-                                    new = {
-                                        .name = "new", .package = "0.5.0", .knows_upgrades = true};
+static const struct program_version
+    old = {.name = "old", .package = "0.4.0", .log_format = OLD_FORMAT, .knows_upgrades = true},
+    new = {.name = "new", .package = "0.5.0", .log_format = OLD_FORMAT + 1, .knows_upgrades = true};
 static struct cluster_process standby = {.role = PROCESS_STANDBY, .label = "a standby master"},
                               voter = {.role = PROCESS_VOTER, .label = "a voter"};
 
@@ -87,6 +86,54 @@ static void a_master_that_was_left_out_is_named(void **state)
     assert_non_null(strstr(err.text, "a voter has version old installed, not new"));
 }
 
+static struct upgrade_plan plan_for(struct upgrade_member masters[MASTERS],
+                                    const struct upgrade_record *stored,
+                                    const struct program_version *installed)
+{
+    struct upgrade_plan plan;
+    struct error err = {0};
+    for (int i = 0; i < MASTERS; i++) masters[i].installed = *installed;
+    assert_int_equal(upgrade_plan_make(masters, MASTERS, stored, &new, OLD_FORMAT + 1, &plan, &err),
+                     0);
+    assert_true(plan.record.exists);
+    assert_int_equal(plan.record.log_format, OLD_FORMAT);
+    return plan;
+}
+
+static void a_restored_record_does_not_skip_the_checks(void **state)
+{
+    (void)state;
+    struct upgrade_member masters[MASTERS];
+    const struct upgrade_record stored = {
+        .exists = true, .from = "old", .to = "new", .log_format = OLD_FORMAT};
+    start(masters);
+    assert_true(plan_for(masters, &stored, &new).is_new);
+    masters[1].running = new;
+    assert_false(plan_for(masters, &stored, &new).is_new);
+}
+
+static void a_format_that_the_setting_holds_stays_held(void **state)
+{
+    (void)state;
+    struct upgrade_member masters[MASTERS];
+    const struct upgrade_record implied = {
+        .is_implied = true, .from = UPGRADE_FROM_UNKNOWN, .to = "new", .log_format = OLD_FORMAT};
+    struct program_version between = new;
+    strcpy(between.name, "between");
+    strcpy(between.package, "0.4.5");
+    start(masters);
+    for (int i = 0; i < MASTERS; i++) masters[i].running = new;
+    const struct upgrade_plan forward = plan_for(masters, &implied, &new);
+    assert_true(forward.is_new && !forward.is_rollback);
+    /* Only a rollback to a version with the held format may end the hold, which equal names would do. */
+    const struct upgrade_record *records[] = {&implied, &forward.record};
+    for (size_t i = 0; i < COUNT_OF(records); i++) {
+        assert_string_equal(plan_for(masters, records[i], &between).record.from,
+                            UPGRADE_FROM_UNKNOWN);
+        assert_string_equal(plan_for(masters, records[i], &old).record.from, "old");
+    }
+}
+
 static void the_first_node_restarts_alone(void **state)
 {
     (void)state;
@@ -122,6 +169,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_interruption_keeps_the_order_and_the_way_back),
         cmocka_unit_test(a_master_that_was_left_out_is_named),
+        cmocka_unit_test(a_restored_record_does_not_skip_the_checks),
+        cmocka_unit_test(a_format_that_the_setting_holds_stays_held),
         cmocka_unit_test(the_first_node_restarts_alone),
         cmocka_unit_test(only_the_accepted_problems_are_tolerated),
     };
