@@ -7,6 +7,8 @@
 #include "proto/node/program_version.h"
 #include "proto/object/condition.h"
 
+#include <stdio.h>
+
 struct troubled {
     istr name;
     bool ready;
@@ -18,12 +20,19 @@ struct pending_version {
     char name[VERSION_TEXT];
 };
 
+struct agent_version {
+    istr node;
+    char number[VERSION_TEXT];
+};
+
 struct node_problems {
     struct subscriber subscriber;
     struct world *world;
     struct map by_name;
     size_t unready;
     struct map pending; /* Maps the name of a version to its struct pending_version. */
+    struct map
+        agents; /* Maps the name of a node to its struct agent_version, if it has an agent. */
     struct node_networks networks;
 };
 
@@ -99,12 +108,26 @@ static void problems_count_version(struct node_problems *t, const struct object 
     if (!v->nodes) mem_free(map_del(&t->pending, name.p, name.n));
 }
 
+static void problems_note_agent(struct node_problems *t, const struct object *node, bool exists)
+{
+    istr name = istr_get(object_name(node));
+    const struct str number =
+        program_version_of_agent(mp_str(status_path(node->status, "nodeInfo.kubeletVersion")));
+    mem_free(map_del(&t->agents, &name, sizeof name));
+    if (!exists || !number.n) return;
+    struct agent_version *v = mem_new(struct agent_version);
+    v->node = name;
+    snprintf(v->number, sizeof v->number, "%.*s", STR_ARGS(number));
+    map_put(&t->agents, &v->node, sizeof v->node, v);
+}
+
 static void problems_changed(struct subscriber *s, const struct change *c)
 {
     struct node_problems *t = container_of(s, struct node_problems, subscriber);
     const struct object *node = c->after ? c->after : c->before;
     if (node->id->kind != kind_node) return;
     node_networks_change(&t->networks, c->before, c->after);
+    problems_note_agent(t, node, c->after != NULL);
     if (c->after) problems_count_version(t, c->after, 1);
     if (c->before) problems_count_version(t, c->before, -1);
     if (c->after)
@@ -124,6 +147,10 @@ static void problems_clear(struct node_problems *t)
     for (size_t i = 0; (v = map_next(&t->pending, &i));) mem_free(v);
     map_free(&t->pending);
     t->pending = (struct map){0};
+    struct agent_version *agent;
+    for (size_t i = 0; (agent = map_next(&t->agents, &i));) mem_free(agent);
+    map_free(&t->agents);
+    t->agents = (struct map){0};
     node_networks_clear(&t->networks);
 }
 
@@ -134,6 +161,7 @@ static void problems_restored(struct subscriber *s)
     for (struct actor *a = world_first(t->world, kind_node, NULL); a; a = world_next(a, NULL)) {
         problems_check(t, a->object);
         problems_count_version(t, a->object, 1);
+        problems_note_agent(t, a->object, true);
         node_networks_change(&t->networks, NULL, a->object);
     }
 }
@@ -204,6 +232,35 @@ static void problems_report_versions(const struct node_problems *t, struct gate_
     }
 }
 
+/* Maps are unordered, so this selects the alphabetically first names by insertion sort. */
+static void keep_first(istr first[GATE_NODES_MAX], size_t *kept, istr name)
+{
+    size_t at = *kept;
+    while (at && strcmp(name, first[at - 1]) < 0) at--;
+    if (at == GATE_NODES_MAX) return;
+    *kept += *kept < GATE_NODES_MAX;
+    memmove(first + at + 1, first + at, (*kept - at - 1) * sizeof *first);
+    first[at] = name;
+}
+
+void node_problems_report_older(const struct node_problems *t, const char *version,
+                                struct gate_status *status)
+{
+    const struct agent_version *v;
+    istr first[GATE_NODES_MAX];
+    size_t kept = 0;
+    for (size_t i = 0; (v = map_next(&t->agents, &i));) {
+        if (!program_version_precedes(str_of(v->number), version)) continue;
+        status->nodes.older++;
+        keep_first(first, &kept, v->node);
+    }
+    for (size_t i = 0; i < kept; i++) {
+        v = map_get(&t->agents, &first[i], sizeof first[i]);
+        status->nodes.first_older[i] =
+            (struct gate_older){v->node, gate_status_keep(status, str_of(v->number))};
+    }
+}
+
 void node_problems_report(const struct node_problems *t, struct gate_status *status)
 {
     struct gate_nodes *out = &status->nodes;
@@ -212,15 +269,7 @@ void node_problems_report(const struct node_problems *t, struct gate_status *sta
     size_t kept = 0, all = world_count(t->world, kind_node);
     *out =
         (struct gate_nodes){.count = all, .ready = all - t->unready, .troubled = t->by_name.count};
-    for (size_t i = 0; (one = map_next(&t->by_name, &i));) {
-        /* The map is unordered, so select the alphabetically first names by insertion sort. */
-        size_t at = kept;
-        while (at && strcmp(one->name, first[at - 1]) < 0) at--;
-        if (at == GATE_NODES_MAX) continue;
-        kept += kept < GATE_NODES_MAX;
-        memmove(first + at + 1, first + at, (kept - at - 1) * sizeof *first);
-        first[at] = one->name;
-    }
+    for (size_t i = 0; (one = map_next(&t->by_name, &i));) keep_first(first, &kept, one->name);
     for (size_t i = 0; i < kept; i++) problems_describe(t, first[i], status, &out->first[i]);
     problems_report_versions(t, status);
 }

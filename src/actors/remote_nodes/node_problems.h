@@ -16,5 +16,8 @@ void node_problems_free(struct node_problems *t);
 /* Fills in status->nodes with the numbers of all nodes, ready nodes and nodes with a problem, and with the conditions
  * of the alphabetically first GATE_NODES_MAX nodes that have a problem. */
 void node_problems_report(const struct node_problems *t, struct gate_status *status);
+/* Then adds the nodes whose agents are older than the version with this name. */
+void node_problems_report_older(const struct node_problems *t, const char *version,
+                                struct gate_status *status);
 /* Returns the groups of node_networks.h, which this subscriber also maintains. */
 const struct node_networks *node_problems_networks(const struct node_problems *t);

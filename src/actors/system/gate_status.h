@@ -93,6 +93,11 @@ struct gate_nodes {
         const char *version;
         size_t nodes;
     } installed[GATE_NODES_MAX];
+    /* The number of nodes whose agent has a lower version number than this master, and the first few of them. */
+    size_t older;
+    struct gate_older {
+        const char *name, *version;
+    } first_older[GATE_NODES_MAX];
 };
 
 struct gate_status {

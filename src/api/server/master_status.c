@@ -63,12 +63,18 @@ static void write_backups(const struct gate_status *s, struct buf *out)
 
 static void write_nodes(const struct gate_nodes *nodes, struct buf *out)
 {
-    record_list_auto struct record_list installed = {0};
+    record_list_auto struct record_list installed = {0}, older = {0};
     for (unsigned i = 0; i < GATE_NODES_MAX && nodes->installed[i].nodes; i++)
         record_list_add(&installed, RECORD(FIELD_TEXT("version", nodes->installed[i].version),
                                            FIELD_UINT("count", nodes->installed[i].nodes)));
-    record_write(out, RECORD(FIELD_UINT("count", nodes->count), FIELD_UINT("ready", nodes->ready),
-                             OMIT_EMPTY(FIELD_LIST("installed", &installed))));
+    for (unsigned i = 0; i < GATE_NODES_MAX && i < nodes->older; i++)
+        record_list_add(&older, RECORD(FIELD_TEXT("name", nodes->first_older[i].name),
+                                       FIELD_TEXT("version", nodes->first_older[i].version)));
+    record_write(out,
+                 RECORD(FIELD_UINT("count", nodes->count), FIELD_UINT("ready", nodes->ready),
+                        OMIT_EMPTY(FIELD_LIST("installed", &installed)),
+                        FIELD_IF(nodes->older, FIELD_MAP("older", FIELD_UINT("count", nodes->older),
+                                                         FIELD_LIST("first", &older)))));
 }
 
 static void add_open_gaps(const struct coverage *c, struct record_list *problems)

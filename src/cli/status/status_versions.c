@@ -42,6 +42,24 @@ static void put_version(struct mp pending, uint32_t first, struct buf *out)
     buf_putc(out, '\n');
 }
 
+static void put_older_nodes(struct mp older, struct buf *out)
+{
+    const long long count = mp_i64(mp_get(older, "count"), 0);
+    long long named = 0;
+    size_t start = out->len;
+    if (!count) return;
+    buf_printf(out, "%lld node%s an older version than this master: ", count,
+               count == 1 ? " still runs" : "s still run");
+    for (struct mp_iter it = mp_items(mp_get(older, "first")); mp_iter_next(&it);)
+        buf_printf(out, "%s%.*s (%.*s)", named++ ? ", " : "",
+                   STR_ARGS(mp_str(mp_get(it.value, "name"))),
+                   STR_ARGS(mp_str(mp_get(it.value, "version"))));
+    if (count > named) buf_printf(out, " and %lld more", count - named);
+    buf_putc(out, '.');
+    printable_escape(out, start, PRINTABLE_LINE);
+    buf_putc(out, '\n');
+}
+
 static void put_upgrade(struct mp status, struct buf *out)
 {
     const struct mp from = mp_path(status, "upgrade.from"), to = mp_path(status, "upgrade.to");
@@ -70,5 +88,6 @@ void status_put_versions(struct mp status, struct buf *out)
         record_list_add(&list, FIELD_VALUE(NULL, it.value));
     const struct mp pending = record_list_end(&list);
     for (uint32_t i = 0; i < pending.count; i++) put_version(pending, i, out);
+    put_older_nodes(mp_path(status, "nodes.older"), out);
     put_upgrade(status, out);
 }

@@ -203,6 +203,7 @@ static void core_gate_nodes(struct core *core, struct gate_status *out)
         leading ? leading->awaited_nodes
                 : members_awaited_nodes(&core->members, quorum_status(core->quorum).leader_id);
     node_problems_report(core->node_problems, out);
+    node_problems_report_older(core->node_problems, core->members.own.build, out);
     out->nodes.ready -= awaited < out->nodes.ready ? awaited : out->nodes.ready;
 }
 

@@ -18,6 +18,24 @@ int program_version_parse(struct str text, struct program_version *out, struct e
     return 0;
 }
 
+struct str program_version_of_agent(struct str kubelet_version)
+{
+    static const char mark[] = "+logship.";
+    const struct str text = kubelet_version;
+    const char *at = text.n ? memmem(text.p, text.n, mark, strlen(mark)) : NULL;
+    if (!at) return (struct str){0};
+    at += strlen(mark);
+    return (struct str){at, text.n - (size_t)(at - text.p)};
+}
+
+bool program_version_precedes(struct str number, const char *name)
+{
+    char a[VERSION_TEXT], b[VERSION_TEXT];
+    snprintf(a, sizeof a, "%.*s", STR_ARGS(number));
+    snprintf(b, sizeof b, "%.*s", (int)strcspn(name, " "), name);
+    return strverscmp(a, b) < 0;
+}
+
 int program_version_compare(const char *a, const char *b)
 {
     size_t a_n = strcspn(a, "~"), b_n = strcspn(b, "~");

@@ -30,6 +30,10 @@ struct program_version {
 /* Parses the output of `logship --version`. It sets only the two texts. */
 MUST_CHECK int program_version_parse(struct str text, struct program_version *out,
                                      struct error *err);
+/* Returns the number, such as "0.4.0", of the agent with this kubeletVersion, or a NULL slice for a kubelet. */
+struct str program_version_of_agent(struct str kubelet_version);
+/* Returns whether such a number is lower than that of the version with this name. */
+bool program_version_precedes(struct str number, const char *name);
 /* Compares two package versions in the manner of strcmp. A development version comes before its release, and an empty
  * one before all others. */
 int program_version_compare(const char *a, const char *b);

@@ -41,10 +41,16 @@ static int end_hold(struct upgrade *u, struct error *err)
 
 static int confirm_record(struct upgrade *u, struct error *err)
 {
+    buf_auto struct buf older = BUF_INIT;
     int rc = confirm_check(u, err);
     if (rc) return rc;
+    rc = upgrade_list_older_nodes(u, u->stored.to, &older, err);
+    if (rc) return error_wrap(err, rc, "nothing was confirmed");
     const uint64_t format = upgrade_supported_format(u);
     upgrade_say("All masters run %s.", u->masters[0].running.name);
+    upgrade_warn(buf_str(&older));
+    if (older.len)
+        upgrade_say("These nodes keep working, but lack the new features until you upgrade them.");
     if (format > u->stored.log_format)
         upgrade_say("The log moves from format %" PRIu64 " to %" PRIu64
                     ". After that, the only way back to "

@@ -32,6 +32,8 @@ struct upgrade {
 
 /* Prints a line at once, even into a pipe. */
 void upgrade_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Prints the first few lines as warnings, and the number of the others. */
+void upgrade_warn(struct str lines);
 /* Returns the newest log format that all masters support. */
 uint64_t upgrade_supported_format(const struct upgrade *u);
 
@@ -46,6 +48,9 @@ void upgrade_read_node(struct upgrade *u, struct upgrade_member *m);
 /* Fills in u->nodes. Each node that cannot run the target is described in `obstacles` with one line. Returns E_BUSY if
  * one of them is probably just restarting. */
 MUST_CHECK int upgrade_list_nodes(struct upgrade *u, struct buf *obstacles, struct error *err);
+/* Appends a line for each node whose agent is known not to run the version with this name yet. */
+MUST_CHECK int upgrade_list_older_nodes(struct upgrade *u, const char *version, struct buf *lines,
+                                        struct error *err);
 /* Asks the process to restart with the target. Returns E_CONFLICT for a refusal that will last, and otherwise 0 or
  * E_BUSY. */
 MUST_CHECK int upgrade_ask_restart(struct upgrade *u, struct upgrade_member *m, bool is_dry_run,

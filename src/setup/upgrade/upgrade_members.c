@@ -8,8 +8,6 @@
 
 #include <stdio.h>
 
-#define AGENT_VERSION_MARK "+logship."
-
 enum { RESTART_CALL_MS = 70 * 1000 };
 
 static void record_from_status(struct mp status, struct upgrade_record *out)
@@ -154,13 +152,9 @@ int upgrade_read_masters(struct upgrade *u, const struct upgrade_member *spared,
 
 /* --- nodes --- */
 
-/* Returns the number of the agent's version, or a NULL slice for a kubelet. */
 static struct str node_agent_version(struct mp node)
 {
-    const struct str text = mp_str(mp_path(node, "status.nodeInfo.kubeletVersion"));
-    const size_t n = strlen(AGENT_VERSION_MARK);
-    const char *mark = text.n ? memmem(text.p, text.n, AGENT_VERSION_MARK, n) : NULL;
-    return mark ? (struct str){mark + n, text.n - (size_t)(mark + n - text.p)} : (struct str){0};
+    return program_version_of_agent(mp_str(mp_path(node, "status.nodeInfo.kubeletVersion")));
 }
 
 static bool node_is_marked_ready(struct mp node)
@@ -197,11 +191,39 @@ static int keep_node(void *list, struct mp node, struct error *err)
     return 0;
 }
 
+static int fetch_nodes(struct upgrade *u, struct record_list *list, struct error *err)
+{
+    return session_list(u->cluster.api, SESSION_CALL(.path = "/api/v1/nodes"),
+                        &(struct session_listing){.item = keep_node, .ctx = list}, NULL, err);
+}
+
+/* A Node has only the number of its version, so an agent with the masters' number is asked for its build. */
+int upgrade_list_older_nodes(struct upgrade *u, const char *version, struct buf *lines,
+                             struct error *err)
+{
+    record_list_auto struct record_list list = {0};
+    int rc = fetch_nodes(u, &list, err);
+    if (rc) return rc;
+    for (struct mp_iter it = mp_items(record_list_end(&list)); mp_iter_next(&it);) {
+        struct cluster_process process = cluster_process_of_node(it.value);
+        struct upgrade_member m = {.process = &process};
+        struct str runs = node_agent_version(it.value);
+        if (!runs.p) continue;
+        if (!program_version_precedes(runs, version)) {
+            if (cluster_node_has_server(it.value) && node_is_marked_ready(it.value))
+                member_read(u, &m);
+            runs = str_of(m.running.name);
+        }
+        if (runs.n && !str_is(runs, version))
+            buf_printf(lines, "node %s still runs %.*s\n", process.name, STR_ARGS(runs));
+    }
+    return 0;
+}
+
 int upgrade_list_nodes(struct upgrade *u, struct buf *obstacles, struct error *err)
 {
     record_list_auto struct record_list list = {0};
-    int rc = session_list(u->cluster.api, SESSION_CALL(.path = "/api/v1/nodes"),
-                          &(struct session_listing){.item = keep_node, .ctx = &list}, NULL, err);
+    int rc = fetch_nodes(u, &list, err);
     if (rc) return rc;
     const struct mp nodes = record_list_end(&list);
     u->nodes = mem_resize(u->nodes, (nodes.count + 1) * sizeof *u->nodes);

@@ -17,7 +17,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { NODE_PATIENCE_MS = 60 * 1000, OBSTACLES_SHOWN = 10, BATCH_NAMES_SHOWN = 5 };
+enum { NODE_PATIENCE_MS = 60 * 1000, WARNINGS_SHOWN = 10, BATCH_NAMES_SHOWN = 5 };
 
 void upgrade_say(const char *format, ...)
 {
@@ -28,6 +28,14 @@ void upgrade_say(const char *format, ...)
     va_end(args);
     print_line(stdout, "%s", text.data);
     fflush(stdout);
+}
+
+void upgrade_warn(struct str lines)
+{
+    size_t count = 0;
+    for (struct str line; lines.n && str_split(&lines, '\n', &line);)
+        if (++count <= WARNINGS_SHOWN) print_line(stderr, "Warning: %.*s", STR_ARGS(line));
+    if (count > WARNINGS_SHOWN) print_line(stderr, "Warning: and %zu more", count - WARNINGS_SHOWN);
 }
 
 static const char *plural(size_t count)
@@ -121,9 +129,7 @@ static int check_nodes(struct upgrade *u, struct error *err)
     }
     progress_line_end(&step);
     if (rc && rc != E_BUSY) return rc;
-    struct str rest = buf_str(&obstacles), line;
-    for (unsigned i = 0; i < OBSTACLES_SHOWN && rest.n && str_split(&rest, '\n', &line); i++)
-        print_line(stderr, "Warning: %.*s", STR_ARGS(line));
+    upgrade_warn(buf_str(&obstacles));
     if (!u->nodes_left_out || u->o->ignores[UPGRADE_CHECK_NODES]) return 0;
     return error_set(err, E_CONFLICT,
                      "%zu node%s cannot run version %s. Fix that, or leave them out with "
