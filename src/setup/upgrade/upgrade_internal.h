@@ -28,6 +28,8 @@ struct upgrade {
     /* The nodes that must restart, the numbers of those that cannot, and of those that run no agent of Logship. */
     struct upgrade_node *nodes;
     size_t node_count, nodes_left_out, foreign_nodes;
+    /* With --ignore-check nodes, the names of the nodes that are down and will not be restarted, as a msgpack list. */
+    struct buf down_nodes;
 };
 
 /* Prints a line at once, even into a pipe. */

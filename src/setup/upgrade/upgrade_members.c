@@ -42,6 +42,7 @@ void upgrade_close(struct upgrade *u)
     mem_free(u->masters);
     mem_free(u->nodes);
     buf_free(&u->baseline);
+    buf_free(&u->down_nodes);
 }
 
 static struct program_version version_of(struct mp map)
@@ -222,7 +223,7 @@ int upgrade_list_older_nodes(struct upgrade *u, const char *version, struct buf 
 
 int upgrade_list_nodes(struct upgrade *u, struct buf *obstacles, struct error *err)
 {
-    record_list_auto struct record_list list = {0};
+    record_list_auto struct record_list list = {0}, down = {0};
     int rc = fetch_nodes(u, &list, err);
     if (rc) return rc;
     const struct mp nodes = record_list_end(&list);
@@ -233,6 +234,8 @@ int upgrade_list_nodes(struct upgrade *u, struct buf *obstacles, struct error *e
         struct error why = {0};
         if (!node_agent_version(it.value).p || !cluster_node_has_server(it.value)) {
             u->foreign_nodes++;
+            if (!node_is_marked_ready(it.value))
+                record_list_add(&down, FIELD_VALUE(NULL, mp_path(it.value, "metadata.name")));
             continue;
         }
         *n = (struct upgrade_node){.process = cluster_process_of_node(it.value),
@@ -245,10 +248,13 @@ int upgrade_list_nodes(struct upgrade *u, struct buf *obstacles, struct error *e
             (!runs && upgrade_ask_restart(u, &n->member, true, &why))) {
             buf_printf(obstacles, "%s\n", why.text);
             u->nodes_left_out++;
+            if (!n->member.is_ready) record_list_add(&down, FIELD_TEXT(NULL, n->process.name));
         } else {
             u->node_count += !runs;
         }
     }
+    buf_clear(&u->down_nodes);
+    if (u->o->ignores[UPGRADE_CHECK_NODES]) mp_put(&u->down_nodes, record_list_end(&down));
     return rc;
 }
 

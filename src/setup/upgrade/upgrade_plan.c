@@ -141,7 +141,20 @@ static struct str next_lasting_word(struct str *rest)
     return (struct str){0};
 }
 
-static size_t count_like(struct mp problems, struct str text)
+/* Masters of all versions describe problems only as text, as in "node NAME is not ready". After the first few nodes,
+ * they give just a number, which the caller checks against that of the ready nodes. */
+static bool is_about_down_node(struct str problem, struct mp down_nodes)
+{
+    struct str first, second;
+    if (!down_nodes.count || !str_split(&problem, ' ', &first) ||
+        !str_split(&problem, ' ', &second))
+        return false;
+    return str_is(first, "node")
+               ? mp_list_has(down_nodes, second)
+               : str_is(second, "more") && str_starts(problem, "nodes are not ready");
+}
+
+static size_t count_like(struct mp problems, struct str text, struct mp down_nodes)
 {
     size_t count = 0;
     for (struct mp_iter it = mp_items(problems); mp_iter_next(&it);) {
@@ -149,7 +162,7 @@ static size_t count_like(struct mp problems, struct str text)
         bool is_same = true;
         do is_same = str_eq(word = next_lasting_word(&a), next_lasting_word(&b));
         while (is_same && word.n);
-        count += is_same;
+        count += is_same && !is_about_down_node(mp_str(it.value), down_nodes);
     }
     return count;
 }
@@ -159,13 +172,16 @@ static int64_t unready_nodes(struct mp status)
     return mp_i64(mp_path(status, "nodes.count"), 0) - mp_i64(mp_path(status, "nodes.ready"), 0);
 }
 
-int upgrade_check_problems(struct mp status, struct mp baseline, struct error *err)
+int upgrade_check_problems(struct mp status, struct mp baseline, struct mp down_nodes,
+                           struct error *err)
 {
     const struct mp now = mp_get(status, "concerns"), before = mp_get(baseline, "concerns");
     if (now.type != MP_ARRAY) return error_set(err, E_BUSY, "the status has no list of problems");
     for (struct mp_iter it = mp_items(now); mp_iter_next(&it);)
-        if (count_like(now, mp_str(it.value)) > count_like(before, mp_str(it.value)))
+        if (!is_about_down_node(mp_str(it.value), down_nodes) &&
+            count_like(now, mp_str(it.value), down_nodes) >
+                count_like(before, mp_str(it.value), down_nodes))
             return error_set(err, E_BUSY, "%.*s", STR_ARGS(mp_str(it.value)));
-    if (unready_nodes(status) <= unready_nodes(baseline)) return 0;
+    if (unready_nodes(status) <= unready_nodes(baseline) + down_nodes.count) return 0;
     return error_set(err, E_BUSY, "%lld nodes are not ready", (long long)unready_nodes(status));
 }

@@ -58,5 +58,6 @@ struct upgrade_member *upgrade_next_master(struct upgrade_member *masters, size_
 size_t upgrade_batch_size(size_t done, size_t total, unsigned wanted);
 
 /* Returns E_BUSY if the status has a problem that `baseline`, an earlier status, lacks. The type of `baseline` is
- * MP_END if no problem is acceptable. */
-MUST_CHECK int upgrade_check_problems(struct mp status, struct mp baseline, struct error *err);
+ * MP_END if no problem is acceptable. The problems of `down_nodes`, a list of names, do not count. */
+MUST_CHECK int upgrade_check_problems(struct mp status, struct mp baseline, struct mp down_nodes,
+                                      struct error *err);

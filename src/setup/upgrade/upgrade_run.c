@@ -84,7 +84,6 @@ static bool all_masters_answer(const struct upgrade *u)
     return true;
 }
 
-/* A rollback is needed precisely when the new version has problems, so it accepts those that exist. */
 static int look_at_masters(struct upgrade *u, struct error *err)
 {
     const struct program_version own = own_version();
@@ -94,22 +93,44 @@ static int look_at_masters(struct upgrade *u, struct error *err)
     if (upgrade_plan_make(u->masters, u->cluster.master_count, &u->stored, &own,
                           upgrade_supported_format(u), &u->plan, err))
         return E_CONFLICT;
-    if (rc && upgrade_read_masters(u, upgrade_find_spared(u), err)) return E_BUSY;
+    return rc && upgrade_read_masters(u, upgrade_find_spared(u), err) ? E_BUSY : 0;
+}
+
+/* A rollback is needed precisely when the new version has problems, so it accepts those that exist. */
+static int look_at_health(struct upgrade *u, struct error *err)
+{
     const struct mp status = cluster_processes_status(&u->cluster);
     if (u->plan.is_rollback || u->o->ignores[UPGRADE_CHECK_HEALTH]) {
         mp_put(&u->baseline, status);
         return 0;
     }
-    if (!upgrade_check_problems(status, (struct mp){0}, err)) return 0;
+    if (!upgrade_check_problems(status, (struct mp){0}, mp_read_buf(&u->down_nodes), err)) return 0;
     return error_wrap(err, E_BUSY, "fix this problem, or accept it with --ignore-check health");
+}
+
+static void explain_wait(const struct polling *p, const struct error *why)
+{
+    if (p->checks == 2)
+        upgrade_say("Waiting, because the last run may still be taking effect: %s", why->text);
+}
+
+/* This check follows that of the nodes, which decides whose problems do not count. */
+static int check_health(struct upgrade *u, struct error *err)
+{
+    int rc = E_BUSY;
+    for (struct polling p = patience(u, UINT64_MAX); rc == E_BUSY && polling_next(&p);) {
+        explain_wait(&p, err);
+        if (p.checks == 1 || !cluster_processes_refresh(&u->cluster, err))
+            rc = look_at_health(u, err);
+    }
+    return rc;
 }
 
 static int check_masters(struct upgrade *u, struct error *err)
 {
     int rc = E_BUSY;
     for (struct polling p = patience(u, UINT64_MAX); rc == E_BUSY && polling_next(&p);) {
-        if (p.checks == 2)
-            upgrade_say("Waiting, because the last run may still be taking effect: %s", err->text);
+        explain_wait(&p, err);
         rc = look_at_masters(u, err);
     }
     for (size_t i = 0; !rc && i < u->cluster.master_count; i++)
@@ -381,6 +402,7 @@ static int prepare(struct upgrade *u, struct error *err)
 {
     int rc = check_masters(u, err);
     if (!rc) rc = check_nodes(u, err);
+    if (!rc) rc = check_health(u, err);
     if (rc || !has_work(u)) return rc;
     const char *backup_dir = choose_backup_dir(u);
     print_plan(u, backup_dir);

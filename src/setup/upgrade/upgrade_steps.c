@@ -118,7 +118,7 @@ static int step_look(struct step *s, struct error *err)
     }
     if (rc) return rc;
     return upgrade_check_problems(cluster_processes_status(&u->cluster), mp_read_buf(&u->baseline),
-                                  err);
+                                  mp_read_buf(&u->down_nodes), err);
 }
 
 /* The time limit does not run while the step waits for the operator. */

@@ -142,13 +142,33 @@ static void the_first_node_restarts_alone(void **state)
     assert_int_equal(upgrade_batch_size(51, 95, 50), 44);
 }
 
-static int compare(const char *now, const char *before)
+static int compare_without(const char *down_nodes, const char *now, const char *before)
 {
-    buf_auto struct buf a = BUF_INIT, b = BUF_INIT;
+    buf_auto struct buf a = BUF_INIT, b = BUF_INIT, c = BUF_INIT;
     struct error err = {0};
     assert_int_equal(json_parse(now, strlen(now), &a, &err), 0);
     assert_int_equal(json_parse(before, strlen(before), &b, &err), 0);
-    return upgrade_check_problems(mp_read_buf(&a), mp_read_buf(&b), &err);
+    assert_int_equal(json_parse(down_nodes, strlen(down_nodes), &c, &err), 0);
+    return upgrade_check_problems(mp_read_buf(&a), mp_read_buf(&b), mp_read_buf(&c), &err);
+}
+
+static int compare(const char *now, const char *before)
+{
+    return compare_without("[]", now, before);
+}
+
+static void a_node_that_is_left_out_excuses_only_itself(void **state)
+{
+    (void)state;
+    const char *one =
+        "{\"concerns\":[\"node n1 is not ready\"],\"nodes\":{\"count\":3,\"ready\":2}}";
+    const char *more = "{\"concerns\":[\"2 more nodes are not ready\"],\"nodes\":{\"count\":2}}";
+    assert_int_equal(compare_without("[\"n1\"]", one, "{}"), 0);
+    assert_int_equal(compare_without("[\"n2\"]", one, "{}"), E_BUSY);
+    assert_int_equal(compare_without("[\"n1\"]", "{\"concerns\":[\"node n2 is not ready\"]}", one),
+                     E_BUSY);
+    assert_int_equal(compare_without("[\"n1\",\"n2\"]", more, "{}"), 0);
+    assert_int_equal(compare_without("[\"n1\"]", more, "{}"), E_BUSY);
 }
 
 static void only_the_accepted_problems_are_tolerated(void **state)
@@ -172,6 +192,7 @@ int main(void)
         cmocka_unit_test(a_restored_record_does_not_skip_the_checks),
         cmocka_unit_test(a_format_that_the_setting_holds_stays_held),
         cmocka_unit_test(the_first_node_restarts_alone),
+        cmocka_unit_test(a_node_that_is_left_out_excuses_only_itself),
         cmocka_unit_test(only_the_accepted_problems_are_tolerated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
