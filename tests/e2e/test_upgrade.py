@@ -218,6 +218,75 @@ def workload(kind, name, **pod_spec):
     return made
 
 
+def create_every_kind(c):
+    c.create_namespace("kinds")
+    for version, kind, _, body, _ in KINDS:
+        base = f"/api{'s' if '/' in version else ''}/{version}"
+        status, discovery = c.call("GET", base)
+        served = [r for r in discovery["resources"] if r["kind"] == kind] if status == 200 else []
+        if served and kind != "APIService":  # That one has no server, which is a finding.
+            path = f"{base}{'/namespaces/kinds' * served[0]['namespaced']}/{served[0]['name'].partition('/')[0]}"
+            status, said = c.call("POST", path, named(version, kind, body.get("metadata", {}).get("name", "x"),
+                                                      **body))
+            assert status == 201, said
+
+
+def every_object(c):
+    """Yields the path and the content of each object that can be applied."""
+    versions = [g["preferredVersion"]["groupVersion"] for g in c.get("/apis")["groups"]]
+    for version in "v1", *versions:
+        base = f"/api{'s' if '/' in version else ''}/{version}"
+        for resource in c.get(base)["resources"]:
+            if not {"list", "patch"} <= set(resource["verbs"]):
+                continue
+            for item in c.get(f"{base}/{resource['name']}")["items"]:
+                place = f"/namespaces/{item['metadata']['namespace']}" if resource["namespaced"] else ""
+                yield (f"{base}{place}/{resource['name']}/{item['metadata']['name']}",
+                       {**item, "apiVersion": version, "kind": resource["kind"]})
+
+
+def check_objects_after_rollback(test, old):
+    """This version creates every kind, and its controllers work on them, while an upgrade from `old` is unconfirmed."""
+    c = Cluster("--nodes", "0", "--sim-nodes", "1", "--runtime", "sim", masters=1, program=old)
+    test.addCleanup(c.close)
+
+    def restart(program):
+        c.kill("m1", signal.SIGTERM)
+        c.program = program
+        c.up()
+    c.create(named("v1", "Secret", "logship-upgrade", type="logship.io/upgrade", metadata={
+        "annotations": {"logship.io/log-format": str(supported_format(c))}}), "kube-system")
+    restart(cluster.LOGSHIP)
+    c.wait_for_nodes(1)
+    create_every_kind(c)
+    autoscaler = "/apis/autoscaling/v2/namespaces/kinds/horizontalpodautoscalers/x"
+    eventually(lambda: c.get(autoscaler)["status"]["conditions"])
+    eventually(lambda: c.get("/apis/apps/v1/namespaces/kinds/deployments/x")["status"]["readyReplicas"])
+
+    # The API adds the default of a new field to each of these writes, which must not make them changes.
+    driver = c.get(path := "/apis/storage.k8s.io/v1/csidrivers/x")
+    for manager in "one", "other":
+        test.assertEqual(c.call("PUT", f"{path}?fieldManager={manager}", driver), (200, driver))
+
+    restart(old)
+    kinds = set()
+    for path, item in every_object(c):
+        if item.get("type") == "logship.io/settings":  # Only the masters may write this Secret.
+            continue
+        item["metadata"] = {k: v for k, v in item["metadata"].items() if k not in ("managedFields", "resourceVersion")}
+        status, said = c.call("PATCH", f"{path}?fieldManager=test&force=true&fieldValidation=Strict&dryRun=All", item,
+                              headers={"Content-Type": "application/apply-patch+yaml"})
+        with test.subTest(path):
+            test.assertEqual(status, 200, said)
+        kinds.add(item["kind"])
+    test.assertLessEqual({"CSIDriver", "HorizontalPodAutoscaler", "Node", "Pod"}, kinds)
+
+
+class Rollback(unittest.TestCase):
+    def test_the_earlier_release_applies_every_object_again(self):
+        check_objects_after_rollback(self, packages.earlier_program())
+
+
 def findings(output):
     return set(re.findall(r"(?m)^(Cannot [a-z ]+|Invalid status): (\S+) (\S+): ", output))
 
@@ -275,19 +344,6 @@ class Preflight(unittest.TestCase):
         eventually(lambda: c.get("/api/v1/namespaces/default/endpoints/agent")["subsets"])
         eventually(lambda: c.get(PODS + "/db-0"))
 
-    def create_every_kind(self):
-        c = self.cluster
-        c.create_namespace("kinds")
-        for version, kind, _, body, _ in KINDS:
-            base = f"/api{'s' if '/' in version else ''}/{version}"
-            status, discovery = c.call("GET", base)
-            served = [r for r in discovery["resources"] if r["kind"] == kind] if status == 200 else []
-            if served and kind != "APIService":  # That one has no server, which is a finding.
-                path = f"{base}{'/namespaces/kinds' * served[0]['namespaced']}/{served[0]['name'].partition('/')[0]}"
-                status, said = c.call("POST", path, named(version, kind, body.get("metadata", {}).get("name", "x"),
-                                                          **body))
-                self.assertEqual(status, 201, said)
-
     def create_object_with_transition_rule(self):
         """The rule fails for an update that changes nothing, although the object is valid."""
         c, rule = self.cluster, {"rule": "self > oldSelf"}
@@ -319,7 +375,7 @@ class Preflight(unittest.TestCase):
         c.program = cluster.LOGSHIP
         c.wait_for_nodes(2)
         self.fill()
-        self.create_every_kind()
+        create_every_kind(c)
         self.create_object_with_transition_rule()
         self.check_removed_version()
 

@@ -17,7 +17,7 @@ from advice import run, until_well
 from cluster import LOGSHIP, alive, config_map, eventually
 from machines import Machine, Machines, join_lines, tls_of
 from site_machines import CONFIG_MAPS, SiteWriters, add_site, create_leading_site
-from test_upgrade import format_of
+from test_upgrade import check_objects_after_rollback, format_of
 from upgrading import asked_master, drive, quick_options
 
 RECORD = "/api/v1/namespaces/kube-system/secrets/logship-upgrade"
@@ -45,7 +45,7 @@ class OnLoopback(unittest.TestCase):
             machine.program = self.dir / f"logship-{machine.name}"
             packages.link(machine.program, program)
             self.restart(machine)
-        until_well(self.first)
+        self.await_health()
         self.old = packages.version_name(program)
         self.writers = SiteWriters(self.voters)
         self.addCleanup(self.writers.stop)
@@ -56,6 +56,11 @@ class OnLoopback(unittest.TestCase):
             eventually(lambda: not alive(pid), every=0.01)
         machine.start("master", prefix)
         eventually(lambda: machine.get("/logship/digest"))
+
+    def await_health(self) -> None:
+        """The command may ask any voter, and each hears of a restarted master at its own time."""
+        for machine in self.voters:
+            until_well(machine)
 
     def install(self, program: object, *machines: Machine) -> None:
         for machine in machines or self.all:
@@ -184,10 +189,10 @@ class OnLoopback(unittest.TestCase):
             self.assertIn("only 1 of 3 would serve", third.call("POST", path)[1]["message"])
         self.restart(second, ["unshare", "--mount", "sh", "-ec", 'mount -n --bind "$0" "$0"; shift; exec "$0" "$@"',
                               str(later)])
-        until_well(self.first)
+        self.await_health()
         self.assertIn("is mounted into the sandbox", self.upgrade(later)[1])
         self.restart(second)
-        until_well(self.first)
+        self.await_health()
 
         def delete_record(line: str) -> None:
             if line.startswith("[1/"):
@@ -248,6 +253,83 @@ class OnLoopback(unittest.TestCase):
         self.install(earlier)
         self.assertRegex(self.upgrade(LOGSHIP)[1], "nothing was restarted: .* log format")
         self.assert_nothing_lost()
+
+
+class SingleMaster(unittest.TestCase):
+    """The earlier release here is 0.3.0, because its log format is not the newest."""
+
+    def test_the_earlier_release_applies_every_object_again(self) -> None:
+        check_objects_after_rollback(self, packages.format_9_program())
+
+    def restart(self, program: object, options: str | None = None) -> None:
+        """The machine reboots after the program was installed."""
+        m = self.master
+        m.kill("master")
+        packages.link(m.program, program)
+        if options:
+            (m.config / "master").write_text(options)
+        m.start("master")
+        eventually(lambda: m.call("POST", CONFIG_MAPS, {"metadata": {"generateName": "a"}})[0], equals=201)
+
+    def upgrade(self, *options: str) -> tuple[int, str]:
+        return drive([LOGSHIP, "upgrade", "--kubeconfig", self.master.kubeconfig, *quick_options(), *options],
+                     cwd=self.master.scratch)
+
+    def create_new_kind(self) -> tuple[int, dict]:
+        return self.master.call("POST", "/apis/resource.k8s.io/v1/devicetaintrules", {
+            "metadata": {"name": "a"}, "spec": {"taint": {"key": "a", "effect": "NoSchedule"}}})
+
+    def test_the_setting_makes_a_reboot_wait_for_the_confirmation(self) -> None:
+        machines, earlier = Machines(), packages.format_9_program()
+        self.addCleanup(machines.close)
+        m = self.master = machines.add("a")
+        m.program = earlier
+        m.set_up("init")
+        m.program = machines.dir / "logship"
+        options = (m.config / "master").read_text()
+        self.restart(LOGSHIP, options.replace("--id 1", "--id 1 --max-log-format 9"))
+        self.assertIn("m1 runs with --max-log-format", self.create_new_kind()[1]["message"])
+        m.admin("settings", "apply", "-f", "-", stdin="upgrade-confirmation: required")
+
+        # Without its copy of the settings, as after a restore, the master has to find the setting in the log.
+        m.kill("master")
+        (m.data / "m1/settings").unlink()
+        self.restart(LOGSHIP, options)
+        self.assertRegex(until_well(m), r"1 node still runs an older version .*: a \(0.3.0\).\n"
+                                        r".* from an earlier version .* keeps format 9 until 'logship upgrade confirm'")
+        self.assertIn("the upgrade is not confirmed", self.create_new_kind()[1]["message"])
+
+        packages.link(m.program, earlier)
+        status, output = self.upgrade()
+        self.assertEqual((status, "rollback to 0.3.0" in output, m.call("GET", RECORD)[0]), (0, True, 404))
+        self.restart(LOGSHIP)
+        status, output = self.upgrade()
+        self.assertEqual((status, "The backup is complete" in output, m.call("GET", RECORD)[0]), (0, True, 200))
+        self.assertEqual(m.get("/logship/status")["logFormat"], 9)
+
+        packages.link(m.program, earlier)
+        self.assertEqual((self.upgrade()[0], m.call("GET", RECORD)[0]), (0, 404))
+        self.restart(LOGSHIP)
+        confirmed = run(m, ["logship", "upgrade", "confirm", "--yes"])
+        self.assertIn("node a still runs 0.3.0", confirmed.stderr)
+        self.assertIn("The log moves from format 9", confirmed.stdout)
+        self.assertEqual(self.create_new_kind()[0], 201)
+        self.assertNotIn("confirm", until_well(m))
+
+    def test_a_node_that_is_down_is_left_out(self) -> None:
+        machines = Machines()
+        self.addCleanup(machines.close)
+        m = self.master = machines.add("a")
+        m.set_up("init", "--no-node")
+        m.program = machines.dir / "logship"
+        self.restart(LOGSHIP)
+        m.call("POST", "/api/v1/nodes", {"metadata": {"name": "down"}, "status": {
+            "nodeInfo": {"kubeletVersion": "v1.36.0+logship.0.4.0"},
+            "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}})
+        packages.link(m.program, packages.other_version(machines.dir / "later"))
+        self.assertIn("leave them out with --ignore-check nodes", self.upgrade()[1])
+        status, output = self.upgrade("--ignore-check=nodes,preflight")
+        self.assertEqual((status, "1 node had to be left out" in output), (0, True))
 
 
 class WithSystemd(test_machines.HostsTest):

@@ -396,7 +396,6 @@ static void check_small_changes(uint64_t level)
     struct mp condition = status_condition(fixture_get(s, kind_hpa, "web")->status, "AbleToScale");
     assert_int_equal(mp_i64(mp_get(condition, "observedGeneration"), 0),
                      level_has_feature(level, FEATURE_API_1_37));
-    s->world->format = LEVEL_NEWEST; /* The first entries of the log have this format. */
     fixture_close(s);
 }
 

@@ -79,11 +79,41 @@ static void the_first_names_are_shown(void **state)
     fixture_close(s);
 }
 
+static void report_version(struct fixture *s, const char *node, const char *version)
+{
+    mem_auto char *status = mem_printf("{'nodeInfo':{'kubeletVersion':'%s'}}", version);
+    if (!fixture_has(s, kind_node, node)) fixture_create_node(s, node);
+    fixture_set_status(s, kind_node, node, status);
+}
+
+static void only_older_agents_are_named(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    report_version(s, "old", "v1.36.0+logship.0.9.0");
+    report_version(s, "upgraded", "v1.36.0+logship.0.9.0");
+    struct node_problems *t = node_problems_new(s->world);
+    report_version(s, "upgraded", "v1.36.0+logship.0.10.0");
+    report_version(s, "newer", "v1.36.0+logship.0.11.0");
+    report_version(s, "kubelet", "v0.1.0");
+    report_version(s, "deleted", "v1.36.0+logship.0.9.0");
+    fixture_delete(s, kind_node, "deleted");
+    struct gate_status status = {0};
+    node_problems_report_older(t, "0.10.0 (commit 1a2b3c4d)", &status);
+    assert_int_equal(status.nodes.older, 1);
+    assert_string_equal(status.nodes.first_older[0].name, "old");
+    assert_string_equal(status.nodes.first_older[0].version, "0.9.0");
+    gate_status_free(&status);
+    node_problems_free(t);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nodes_are_listed_while_they_have_a_problem),
         cmocka_unit_test(the_first_names_are_shown),
+        cmocka_unit_test(only_older_agents_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
