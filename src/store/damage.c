@@ -165,6 +165,16 @@ uint64_t store_lost_until(struct store *s)
     return holes.count ? holes.items[holes.count - 1].entries.last : 0;
 }
 
+uint64_t store_lost_end(struct store *s, uint64_t index)
+{
+    struct log_holes holes;
+    store_holes_get(s, &holes);
+    for (const struct log_hole *h = holes.items; h < holes.items + holes.count; h++)
+        if (h->is_final && h->entries.first <= index && index <= h->entries.last)
+            return h->entries.last;
+    return 0;
+}
+
 const char *store_dir(const struct store *s)
 {
     return s->dir;

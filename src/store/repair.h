@@ -64,6 +64,15 @@ void store_holes_get(struct store *s, struct log_holes *out);
 bool log_holes_has_final(const struct log_holes *holes, struct log_range range);
 /* Returns the last entry of the last final hole, or 0 if there is none. */
 uint64_t store_lost_until(struct store *s);
+/* Returns the last entry of the final hole that contains this entry, or 0 if there is none. */
+uint64_t store_lost_end(struct store *s, uint64_t index);
+/* Makes the cursor skip final holes. Any other damage remains an error. */
+void store_cursor_pass_losses(struct store_cursor *c);
+/* After E_CORRUPT, returns the final hole that the cursor has met. Its last entry is 0 for any other damage. */
+struct log_range store_cursor_loss(const struct store_cursor *c);
+/* Works like store_verify, but the final holes in `accepted` are no damage. */
+int store_verify_except(struct store *s, const struct log_holes *accepted, store_report_fn *report,
+                        void *ctx, struct error *err);
 /* Replaces the holes within `scope` with these ranges, which must ascend. One that was final stays so. */
 int store_holes_set(struct store *s, struct log_range scope, const struct log_range *ranges,
                     size_t count, bool is_final, struct error *err);

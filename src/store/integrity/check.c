@@ -62,8 +62,8 @@ static void check_chain(const struct reader *r, const struct batch *b, bool know
 }
 
 /* The check can continue after a damaged entry, because each record stores the chain value that it continues. */
-static int check_records(struct reader *r, uint64_t index, struct check_result *out,
-                         struct error *err)
+static int check_records(struct reader *r, uint64_t index, const struct log_holes *accepted,
+                         struct check_result *out, struct error *err)
 {
     struct batch b = {0};
     int rc = 0;
@@ -74,7 +74,10 @@ static int check_records(struct reader *r, uint64_t index, struct check_result *
         rc = batch_read(&b, r, index, BATCH_BYTES, &why);
         check_chain(r, &b, known, out, err);
         index += b.count;
-        if (rc == E_CORRUPT) {
+        if (rc == E_CORRUPT && accepted &&
+            log_holes_has_final(accepted, (struct log_range){index, index})) {
+            index++;
+        } else if (rc == E_CORRUPT) {
             check_found(out, index, &why, err);
             index = reader_damage_end(r, index) + 1;
         }
@@ -131,7 +134,7 @@ static int check_opened(const struct check_job *job, struct segment *seg, struct
     out->base = r.base;
     uint64_t from = rc ? 0 : tail_start(&r, job->tail_bytes);
     if (from >= job->good_first && from <= job->good_last) from = job->good_last + 1;
-    if (!rc) rc = check_records(&r, from, out, err);
+    if (!rc) rc = check_records(&r, from, job->accepted, out, err);
     reader_detach(&r);
     return rc;
 }

@@ -20,6 +20,7 @@ struct check_job {
     uint64_t good_first, good_last;
     /* About how many bytes to read at the end of the segment. 0 means only the last record. */
     uint64_t tail_bytes;
+    const struct log_holes *accepted; /* The final holes that are no damage, or NULL. */
     bool at_rest; /* The segment is not being written, so its pages can be checked too. */
 };
 

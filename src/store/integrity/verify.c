@@ -40,6 +40,10 @@ static void verify_segment(struct store *s, const struct check_job *job, bool *k
     struct error joint = {0};
     bool whole = !rc || result.damaged;
     store_findings_add(f, rc, err.text);
+    const struct log_range between = {end->index + 1, result.base.index};
+    if (job->accepted && between.first <= between.last &&
+        log_holes_has_final(job->accepted, between))
+        *known = false;
     if (whole && *known && check_segment_boundary(seg, end, &result.base, &joint)) {
         store_findings_add(f, E_CORRUPT, joint.text);
         rc = E_CORRUPT;
@@ -53,7 +57,8 @@ static void verify_segment(struct store *s, const struct check_job *job, bool *k
     *known = whole && result.whole_end;
 }
 
-int check_log(struct store *s, struct store_findings *f)
+static int check_log_except(struct store *s, const struct log_holes *accepted,
+                            struct store_findings *f)
 {
     size_t n;
     struct verify_name *names = verify_names(s, &n);
@@ -63,13 +68,20 @@ int check_log(struct store *s, struct store_findings *f)
     for (size_t i = 0; i < n; i++) {
         struct segment seg = {.first = names[i].first, .path = names[i].path};
         memcpy(seg.name, names[i].name, sizeof seg.name);
-        const struct check_job job = {
-            .segment = &seg, .tail_bytes = UINT64_MAX, .at_rest = i + 1 < n || store_is_stopped(s)};
+        const struct check_job job = {.segment = &seg,
+                                      .tail_bytes = UINT64_MAX,
+                                      .accepted = accepted,
+                                      .at_rest = i + 1 < n || store_is_stopped(s)};
         verify_segment(s, &job, &known, &end, f);
         mem_free(names[i].path);
     }
     mem_free(names);
     return f->count > before ? f->worst.code : 0;
+}
+
+int check_log(struct store *s, struct store_findings *f)
+{
+    return check_log_except(s, NULL, f);
 }
 
 static void verify_identity(struct store *s, struct store_findings *f)
@@ -93,6 +105,12 @@ static void verify_agreement(struct store *s, uint64_t committed, struct store_f
 
 int store_verify(struct store *s, store_report_fn *report, void *ctx, struct error *err)
 {
+    return store_verify_except(s, NULL, report, ctx, err);
+}
+
+int store_verify_except(struct store *s, const struct log_holes *accepted, store_report_fn *report,
+                        void *ctx, struct error *err)
+{
     struct store_findings f = {.report = report, .ctx = ctx};
     uint64_t committed = store_committed_get(s), term;
     if (s->read_only) {
@@ -100,7 +118,7 @@ int store_verify(struct store *s, store_report_fn *report, void *ctx, struct err
         if (rc) return rc;
     }
     verify_identity(s, &f);
-    int log = check_log(s, &f);
+    int log = check_log_except(s, accepted, &f);
     /* A damaged log is not read in this process, because LMDB might crash. */
     if (log)
         hard_state_check(s, &term, &f);

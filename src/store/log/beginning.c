@@ -216,12 +216,24 @@ static bool tail_fits(const struct reader *r, struct store_usage disk, uint64_t 
     return disk.low && (!r->compressed || copy_bytes <= freed_bytes + original);
 }
 
+/* Adds the space that the entry takes, which is none if it is lost for good. */
+static int add_entry_bytes(struct reader *r, const struct log_holes *holes, uint64_t index,
+                           uint64_t *bytes, struct error *err)
+{
+    struct record record;
+    if (log_holes_has_final(holes, (struct log_range){index, index})) return 0;
+    int rc = reader_get(r, index, &record, NULL, err);
+    if (!rc) *bytes += record_disk_size(&record);
+    return rc;
+}
+
 int store_check_drop_room(struct store *s, uint64_t index, uint64_t written_bytes,
                           uint64_t freed_bytes, struct error *err)
 {
     struct reader r;
-    struct record record;
+    struct log_holes holes;
     struct store_usage disk = store_usage(s);
+    store_holes_get(s, &holes);
     if (disk.disk_bytes && written_bytes > disk.disk_free_bytes)
         return error_set(err, E_FULL,
                          "not enough disk space to write the oldest state, which needs %llu MiB",
@@ -232,7 +244,7 @@ int store_check_drop_room(struct store *s, uint64_t index, uint64_t written_byte
     uint64_t freed = freed_bytes + bytes_before(s, r.seg), rest = 0;
     bool is_tight = disk.disk_bytes && index > r.seg->first && !tail_fits(&r, disk, freed, r.limit);
     for (uint64_t i = index; is_tight && !rc && i <= r.last; i++)
-        if (!(rc = reader_get(&r, i, &record, NULL, err))) rest += record_disk_size(&record);
+        rc = add_entry_bytes(&r, &holes, i, &rest, err);
     if (!rc && is_tight && !tail_fits(&r, disk, freed, rest))
         rc = error_set(err, E_FULL, "not enough disk space to copy the remaining entries of %s",
                        r.seg->name);
@@ -255,15 +267,15 @@ static int find_in_segment(struct store *s, uint64_t first, double share, uint64
                            struct error *err)
 {
     struct reader r;
-    struct record record;
-    double all = 0, gone = 0;
+    struct log_holes holes;
+    uint64_t all = 0, gone = 0;
+    store_holes_get(s, &holes);
     int rc = reader_begin(s, first, &r, err);
     if (rc) return rc;
-    for (uint64_t i = first; i <= r.last && !(rc = reader_get(&r, i, &record, NULL, err)); i++)
-        all += (double)record_disk_size(&record);
-    for (*out = first - 1; !rc && *out < r.last && gone < all * (1 - share);)
-        if (!(rc = reader_get(&r, ++*out, &record, NULL, err)))
-            gone += (double)record_disk_size(&record);
+    for (uint64_t i = first; !rc && i <= r.last; i++)
+        rc = add_entry_bytes(&r, &holes, i, &all, err);
+    for (*out = first - 1; !rc && *out < r.last && (double)gone < (double)all * (1 - share);)
+        rc = add_entry_bytes(&r, &holes, ++*out, &gone, err);
     reader_end(&r);
     return rc;
 }

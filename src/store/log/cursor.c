@@ -18,7 +18,9 @@ struct store_cursor {
     struct digest chain; /* The hash chain value after entry next - 1. */
     bool chain_known;
     uint64_t
-        damage_end; /* The last entry that is lost together with the one that could not be read. */
+        damage_end;  /* The last entry that is lost together with the one that could not be read. */
+    bool is_at_loss; /* The entries up to `damage_end` are a final hole. */
+    bool passes_losses;
     /* Set when cursor_fill finds a gap between two segments. The gap may come from a race with the writer, so it counts
      * as damage only if the next cursor_fill finds it too. */
     bool hole;
@@ -64,6 +66,16 @@ void store_cursor_trust_chain(struct store_cursor *c)
 void store_cursor_read_few(struct store_cursor *c)
 {
     c->singles = 2;
+}
+
+void store_cursor_pass_losses(struct store_cursor *c)
+{
+    c->passes_losses = true;
+}
+
+struct log_range store_cursor_loss(const struct store_cursor *c)
+{
+    return (struct log_range){c->next, c->is_at_loss ? c->damage_end : 0};
 }
 
 /* Hashes a single record before its batch is replaced. */
@@ -194,11 +206,26 @@ static int cursor_fill_again(struct store_cursor *c, int rc, struct error *err)
     return rc;
 }
 
+static int cursor_fill_to_loss(struct store_cursor *c, struct error *err)
+{
+    int rc = cursor_fill(c, err);
+    if (rc || c->batch.count == 0) rc = cursor_fill_again(c, rc, err);
+    const uint64_t lost_end = rc == E_CORRUPT ? store_lost_end(c->s, c->next) : 0;
+    c->is_at_loss = lost_end != 0;
+    if (!c->is_at_loss) return rc;
+    c->damage_end = lost_end;
+    if (lost_end == c->next)
+        return error_set(err, rc, "no copy is left of log entry %" PRIu64, lost_end);
+    return error_set(err, rc, "no copy is left of log entries %" PRIu64 " to %" PRIu64, c->next,
+                     lost_end);
+}
+
 int store_cursor_next(struct store_cursor *c, struct record *out, struct error *err)
 {
     if (c->at == c->batch.count) {
-        int rc = cursor_fill(c, err);
-        if (rc || c->batch.count == 0) rc = cursor_fill_again(c, rc, err);
+        int rc;
+        while ((rc = cursor_fill_to_loss(c, err)) && c->is_at_loss && c->passes_losses)
+            store_cursor_skip(c);
         if (rc == E_NOTFOUND)
             return error_set(err, rc, "the log ends before entry %" PRIu64, c->next);
         if (rc) return rc;

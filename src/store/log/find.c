@@ -34,7 +34,9 @@ static int find_command(struct store *s, uint64_t *from, uint64_t low, uint64_t 
             rc = reader_get(&r, index, out, NULL, err);
         if (rc == E_CORRUPT) index = reader_damage_end(&r, index);
         reader_end(&r);
-        if (rc == E_CORRUPT && damaged++ < DAMAGED_MAX) continue;
+        const uint64_t lost_end = rc == E_CORRUPT ? store_lost_end(s, index) : 0;
+        if (lost_end) index = lost_end;
+        if (lost_end || (rc == E_CORRUPT && damaged++ < DAMAGED_MAX)) continue;
         if (rc || out->first_revision) return rc;
     }
     out->index = index;
