@@ -69,14 +69,22 @@ struct history_query {
     struct inbox_task task;
     struct inbox *home;
     const struct kind *kind; /* The kind to read, or NULL for all kinds. */
-    uint64_t from, to;       /* The range to read, which is from < revision <= to. */
+    /* The namespace and name that matter to the client, or empty ones for all. It also gets the other changes. */
+    struct str ns, name;
+    uint64_t from, to; /* The range to read, which is from < revision <= to. */
     /* Any thread may set this flag to cancel the query, as with past_query.left. */
     atomic_bool left;
     /* Called on the home thread for each batch. A nonzero result stops the query, and `done` is then called. The first
      * batch may start before `from`. */
     int (*batch)(struct history_query *h, struct feed_batch *b);
-    /* Called with 0 on success, E_GONE if the range is older than the log, or E_CORRUPT or E_CLOSED. */
+    /* Called with 0 on success, E_GONE if the range is older than the log or lacks a change that may matter, or
+     * E_CORRUPT or E_CLOSED. */
     void (*done)(struct history_query *h, int status);
+};
+
+/* A warning that an earlier state may lack changes of which no copy is left, or "". */
+struct loss_warning {
+    char text[256];
 };
 
 /* A query that reads the objects of one kind, in order, as they were at an earlier revision. */
@@ -91,6 +99,7 @@ struct snapshot_query {
     /* The resulting objects. The caller releases each one with object_unref and frees the array with mem_free. */
     struct object **objects;
     size_t count;
+    struct loss_warning loss;
     void (*done)(struct snapshot_query *p, int status);
 };
 
@@ -108,6 +117,7 @@ struct past_query {
     uint64_t state; /* A number that is unique among all states that have ever been opened. */
     uint64_t revision;
     int64_t time_ms; /* The point in time, from which the ages of objects are computed. */
+    struct loss_warning loss;
     /* Called on the home thread. `status` is E_INVALID if `moment` does not name an earlier point in time, E_GONE if no
      * state from that time is kept, or E_BUSY if too many earlier states are being read. `err` has the details. */
     void (*done)(struct past_query *q, int status);

@@ -223,6 +223,7 @@ static void past_opened(struct past_query *q, int status)
         r->api->readers++;
         r->now_s = q->time_ms / 1000;
         r->moment_ms = q->time_ms;
+        if (*q->loss.text) reply_warn(r, str_of(q->loss.text));
         if ((r->impersonates || past_is_review(r)) && !r->api->past_authorizer) {
             r->api->past_authorizer = authorizer_new(r->api);
             authorizer_load(r->api->past_authorizer);

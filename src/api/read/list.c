@@ -334,6 +334,10 @@ static void list_past_done(struct snapshot_query *p, int status)
     struct snapshot *s = snapshot_new(p->kind, p->ns, p->revision, p->objects, p->count);
     request_set_cancel_flag(r, NULL);
     s->from_log = true;
+    s->is_doubtful = *p->loss.text;
+    /* The earlier pages may show a change that this state lacks. */
+    if (!status && s->is_doubtful && l->token.revision) status = E_GONE;
+    if (r->x && !status && s->is_doubtful) reply_warn(r, str_of(p->loss.text));
     p->objects = NULL;
     if (!r->x || status) snapshot_unref(s);
     if (!r->x) {

@@ -79,6 +79,7 @@ void snapshots_free(struct snapshots *all)
 
 void snapshots_keep(struct snapshots *all, struct snapshot *s, uint64_t now_ms)
 {
+    if (s->is_doubtful) return;
     bool known = !list_empty(&s->link);
     list_remove(&s->link);
     list_push(&all->kept, &s->link);

@@ -22,6 +22,7 @@ struct snapshot {
      * between. */
     uint64_t revision, until;
     bool from_log;
+    bool is_doubtful; /* It may lack a change of which no copy is left, so it is never cached. */
     struct object **objects; /* The objects, sorted by namespace and then by name. */
     size_t count;
 };

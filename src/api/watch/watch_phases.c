@@ -111,6 +111,8 @@ static bool pump_history(struct watch *w)
     request_ref(w->request);
     w->history = (struct history_query){.home = w->hub->api->options.home,
                                         .kind = kind_identity(w->encoder.version->kind),
+                                        .ns = str_of(str_not_null(w->ns)),
+                                        .name = str_of(str_not_null(w->name)),
                                         .from = w->at,
                                         .to = w->hub->last,
                                         .batch = history_batch,

@@ -8,6 +8,7 @@
 #include "history/replay/undamaged.h"
 #include "store/keyframe/keyframe.h"
 #include "store/lookup.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 #include <raft.h>
@@ -19,6 +20,7 @@ static void tell_left_out(void *ctx, const struct error *why)
     struct past_log *log = ctx;
     size_t n = strlen(why->text);
     log->left_out_count++;
+    log->damaged_count += why->code != E_GONE;
     bool told =
         n && log->left_out.len && memmem(log->left_out.data, log->left_out.len, why->text, n);
     if (!told && log->left_out.len < LEFT_OUT_BYTES) buf_printf(&log->left_out, "%s\n", why->text);
@@ -300,6 +302,7 @@ uint64_t past_log_block_after(struct past_log *log, uint64_t block)
     if (wanted > log->last_revision || store_find_revision(log->store, wanted, &index, NULL) ||
         store_cursor_open(log->store, index, &cursor, NULL))
         return NO_BLOCK;
+    store_cursor_pass_losses(cursor);
     while (found == NO_BLOCK && !store_cursor_next(cursor, &record, NULL)) {
         if (record.type != RAFT_COMMAND || entry_peek(record.payload, &head, NULL)) continue;
         if (head.first_revision >= wanted)

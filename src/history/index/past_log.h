@@ -35,7 +35,9 @@ struct past_log {
     /* The last revision and the Raft index of the last committed entry. */
     uint64_t last_revision, last_index;
     int64_t first_ms, last_ms;
-    struct buf left_out;     /* The reasons why damaged entries were skipped, one per line. */
+    struct buf left_out; /* The reasons why damaged entries were skipped, one per line. */
+    /* How often something was skipped that may still be repaired, or that another master may have. */
+    uint64_t damaged_count;
     uint64_t left_out_count; /* How often something was skipped. It is never reset. */
     /* The clock_now_ms deadline after which reads fail with E_TOOBIG, or 0 for no deadline. */
     uint64_t end_ms;

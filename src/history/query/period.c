@@ -95,13 +95,40 @@ int period_find(struct period *p, struct store *s, const char *since, const char
     return rc ? rc : period_find_begin(p, since, now_ms, err);
 }
 
+static int period_refuse_loss(const struct period *p, uint64_t lost, struct error *err)
+{
+    struct keyframe *k;
+    if (keyframe_find_from(p->log.store, lost, &k, NULL))
+        return error_set(err, E_GONE,
+                         "no copy is left of log entry %" PRIu64 ", so the states after "
+                         "it are unknown until the next snapshot; try again in a minute",
+                         lost);
+    error_set(err, E_GONE,
+              "no copy is left of log entry %" PRIu64 ", so the states after it are unknown up to "
+              "revision %" PRIu64
+              "; choose a period that ends before the loss or begins after that revision",
+              lost, keyframe_meta(k)->revision);
+    keyframe_close(k);
+    return E_GONE;
+}
+
 int period_state(const struct period *p, struct world **out, struct error *err)
+{
+    return period_state_across_loss(p, out, NULL, err);
+}
+
+int period_state_across_loss(const struct period *p, struct world **out, bool *is_doubtful,
+                             struct error *err)
 {
     struct replay *r;
     int rc = replay_open_for(&r, p->log.store, p->before, p->log.left, err);
     if (rc) return rc;
     replay_trust(r, p->log.last_index);
+    replay_accept_loss(r);
     rc = replay_to(r, p->before, err);
+    const uint64_t lost = replay_lost(r).last;
+    if (!rc && lost && !is_doubtful) rc = period_refuse_loss(p, lost, err);
+    if (is_doubtful) *is_doubtful = lost != 0;
     if (rc)
         replay_close(r);
     else
@@ -146,6 +173,8 @@ int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *f
     struct past_log log = p->log;
     struct period_reader r = {log.left, {.store = log.store}, wants, fn, ctx};
     int rc = past_log_read(&log, p->before + 1, p->last, period_wants, period_event, &r, err);
+    if (!rc && log.left_out.len && log.damaged_count == p->log.damaged_count)
+        rc = period_refuse_loss(p, store_lost_until(log.store), err);
     if (!rc && log.left_out.len)
         rc = error_set(
             err, E_CORRUPT,

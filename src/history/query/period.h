@@ -21,9 +21,13 @@ int period_find(struct period *p, struct store *s, const char *since, const char
                 int64_t now_ms, const atomic_bool *left, struct error *err);
 /* Returns the Unix time of a revision or a point in time, or `otherwise` if it is NULL or cannot be resolved. */
 int64_t period_moment_ms(struct store *s, const char *moment, int64_t now_ms, int64_t otherwise);
-/* Rebuilds the state at the start of the period. The caller owns the returned world. */
+/* Rebuilds the state at the start of the period. The caller owns the returned world. Returns E_GONE if
+ * the state depends on entries of which no copy is left. */
 int period_state(const struct period *p, struct world **out, struct error *err);
+/* Works like period_state, but computes such a state without those entries, and then sets *is_doubtful. */
+int period_state_across_loss(const struct period *p, struct world **out, bool *is_doubtful,
+                             struct error *err);
 /* Reads the period's events with the callbacks of entry_find. Every transaction passed to `fn` includes its caller
- * document. Returns E_CORRUPT if an entry is damaged. */
+ * document. Returns E_CORRUPT if an entry is damaged, and E_GONE if one is lost. */
 MUST_CHECK int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *fn,
                            void *ctx, struct error *err);

@@ -90,17 +90,30 @@ static void put_some_objects(struct str lines, size_t count, size_t room, struct
     if (shown < count) buf_printf(out, " and %zu more", count - shown);
 }
 
-void loss_put_summary(struct store *s, const struct log_range *holes, size_t count, struct buf *out)
+uint64_t loss_count_revisions(struct store *s, struct log_range hole)
 {
-    enum { HOLES_SHOWN = 2, OBJECTS_ROOM = 120 };
-    struct lost_objects known;
-    buf_auto struct buf lines = BUF_INIT;
+    const uint64_t before = loss_revision_before(s, hole.first), last = last_revision_of(s, hole);
+    return !last ? UINT64_MAX : last > before ? last - before : 0;
+}
+
+void loss_put_revisions(struct store *s, const struct log_range *holes, size_t count,
+                        struct buf *out)
+{
+    enum { HOLES_SHOWN = 2 };
     buf_puts(out, "no copy is left of ");
     for (size_t i = 0; i < count && i < HOLES_SHOWN; i++) {
         if (i) buf_puts(out, " and ");
         put_hole(s, holes[i], out);
     }
     if (count > HOLES_SHOWN) buf_printf(out, " and %zu more ranges", count - HOLES_SHOWN);
+}
+
+void loss_put_summary(struct store *s, const struct log_range *holes, size_t count, struct buf *out)
+{
+    enum { OBJECTS_ROOM = 120 };
+    struct lost_objects known;
+    buf_auto struct buf lines = BUF_INIT;
+    loss_put_revisions(s, holes, count, out);
     lost_objects_load(&known, s);
     size_t objects = lost_objects_list(&known, holes, count, &lines);
     lost_objects_close(&known, s);

@@ -19,7 +19,11 @@ void loss_name_damaged(struct store *s, struct log_range entries, char out[LOSS_
 /* Saves the objects in which the next keyframe differs from a replay without these entries. Returns false if there is
  * no such keyframe yet. */
 bool loss_investigate(struct store *s, const struct log_range *holes, size_t count);
-/* Appends a short text that says which revisions and objects are lost. */
+/* Returns how many revisions the hole had, or UINT64_MAX if nothing after it shows that. */
+uint64_t loss_count_revisions(struct store *s, struct log_range hole);
+/* These two functions append a short text that says which revisions are lost. The summary also names objects. */
+void loss_put_revisions(struct store *s, const struct log_range *holes, size_t count,
+                        struct buf *out);
 void loss_put_summary(struct store *s, const struct log_range *holes, size_t count,
                       struct buf *out);
 void loss_put_end(const struct lost_end *lost, struct buf *out);

@@ -70,9 +70,9 @@ static int lossy_fold_to(struct lossy_fold *f, uint64_t last, struct error *err)
         if (r.index > next) f->lost_index = r.index - 1;
         next = r.index + 1;
         rc = r.type != RAFT_COMMAND ? keyframe_masters_note(&f->masters, &r, err)
-             : f->lost_index
-                 ? world_fold_after_loss(f->world, r.index, r.payload, note_misfit, f, err)
-                 : world_fold(f->world, r.index, r.payload, err);
+             : f->lost_index ? world_fold_after_loss(f->world, r.index, r.payload, UINT64_MAX,
+                                                     note_misfit, f, err)
+                             : world_fold(f->world, r.index, r.payload, err);
     }
     store_cursor_close(c);
     return rc;

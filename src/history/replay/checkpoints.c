@@ -54,22 +54,25 @@ static int begin(struct checkpoints *c, const struct checkpoint_replay *wanted, 
 }
 
 int checkpoints_replay(struct checkpoints *c, const struct checkpoint_replay *wanted,
-                       struct world **out, struct error *err)
+                       struct world **out, struct log_range *lost, struct error *err)
 {
     struct replay *r = NULL;
     int rc = begin(c, wanted, &r, err);
     if (rc) return rc;
     struct world *w = replay_world(r);
     replay_trust(r, wanted->trusted);
+    replay_accept_loss(r);
     for (size_t i = 0; !rc && i < COUNT_OF(distances); i++) {
         if (w->revision + 2 * distances[i] > wanted->revision) continue;
         rc = replay_towards(r, wanted->revision - distances[i], wanted->revision, err);
-        /* No checkpoint is saved at the target itself, because the target may be in the middle of an entry. */
-        if (rc || w->revision == wanted->revision) break;
+        /* No checkpoint is saved at the target itself, because the target may be in the middle of an entry. Nor
+         * is one saved after a loss, because a replay from it would not know of that. */
+        if (rc || w->revision == wanted->revision || replay_lost(r).last) break;
         world_share_statuses(w);
         add(c, w);
     }
     if (!rc) rc = replay_to(r, wanted->revision, err);
+    *lost = replay_lost(r);
     if (rc)
         replay_close(r);
     else

@@ -21,8 +21,8 @@ struct checkpoint_replay {
     uint64_t trusted;        /* An index that is known to be committed (see replay_trust). */
     const atomic_bool *left; /* The cancellation flag, or NULL (see replay_open_for). */
 };
-/* Sets *out to the world at the wanted revision. The caller owns that world but must not modify it. The errors are
- * those of replay_open and replay_to. */
+/* Sets *out to the world at the wanted revision, and *lost as replay_lost does. The caller owns that world but must not
+ * modify it. The errors are those of replay_open and replay_to. */
 int checkpoints_replay(struct checkpoints *c, const struct checkpoint_replay *wanted,
-                       struct world **out, struct error *err);
+                       struct world **out, struct log_range *lost, struct error *err);
 void checkpoints_clear(struct checkpoints *c);

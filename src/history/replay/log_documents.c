@@ -7,6 +7,7 @@
 #include "proto/log/delta.h"
 #include "store/keyframe/keyframe.h"
 #include "store/lookup.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 
@@ -40,6 +41,9 @@ struct document_cache {
     } whole, deltas;
     struct world *base_state; /* The state before the log, or NULL until it is needed. */
     bool must_not_wait, reads_all;
+    uint64_t lost_end; /* The end of the final hole at which the last chain has broken, or 0. */
+    /* A second cache, whose base state is that of the first keyframe after a final hole, or NULL. */
+    struct document_cache *after_loss;
 };
 
 /* --- the cache --- */
@@ -114,19 +118,33 @@ static void cache_put_entry(struct document_cache *c, const struct record *r)
     }
 }
 
+static struct document_cache *cache_new(void)
+{
+    struct document_cache *c = mem_new(struct document_cache);
+    list_init(&c->whole.by_use);
+    list_init(&c->deltas.by_use);
+    return c;
+}
+
+static void cache_free(struct document_cache *c)
+{
+    if (!c) return;
+    cache_trim(c, 0);
+    map_free(&c->by_place);
+    world_free(c->base_state);
+    mem_free(c);
+}
+
 void log_documents_clear(struct log_documents *d)
 {
-    if (!d->cache) return;
-    cache_trim(d->cache, 0);
-    map_free(&d->cache->by_place);
-    world_free(d->cache->base_state);
-    mem_free(d->cache);
+    if (d->cache) cache_free(d->cache->after_loss);
+    cache_free(d->cache);
     d->cache = NULL;
 }
 
 bool log_documents_hold_state(const struct log_documents *d)
 {
-    return d->cache && d->cache->base_state;
+    return d->cache && (d->cache->base_state || d->cache->after_loss);
 }
 
 /* --- following a chain --- */
@@ -149,6 +167,7 @@ static int load_from_log(struct document_cache *c, struct store *s, struct docum
     store_cursor_trust_chain(cursor);
     store_cursor_read_few(cursor);
     rc = store_cursor_next(cursor, &r, err);
+    if (rc == E_CORRUPT) c->lost_end = store_cursor_loss(cursor).last;
     struct listed_docs it = listed_docs_of(r.payload);
     while (it.next <= place.number && listed_docs_next(&it)) continue;
     if (rc == E_NOTFOUND || (!rc && it.next <= place.number)) rc = wrong_base(place.index, err);
@@ -267,15 +286,33 @@ static int build_again(struct document_cache *c, struct store *s, struct documen
 
 static struct document_cache *cache_of(struct log_documents *d)
 {
-    if (!d->cache) {
-        d->cache = mem_new(struct document_cache);
-        list_init(&d->cache->whole.by_use);
-        list_init(&d->cache->deltas.by_use);
-    }
+    if (!d->cache) d->cache = cache_new();
     cache_trim(d->cache, CACHED_BYTES);
+    d->cache->lost_end = 0;
     d->cache->must_not_wait = d->must_not_wait;
     d->cache->reads_all = d->reads_all;
     return d->cache;
+}
+
+/* A keyframe after a loss still has the documents that were current then, and later deltas can build on those. Returns
+ * the cache that takes its bases from there, or NULL if the last chain has not broken at a loss. */
+static struct document_cache *cache_after_loss(struct document_cache *c, struct store *s)
+{
+    struct keyframe *k;
+    struct replay *r;
+    if (!c->lost_end) return NULL;
+    if (!c->after_loss || c->after_loss->lost_end != c->lost_end) {
+        if (keyframe_find_from(s, c->lost_end, &k, NULL)) return NULL;
+        const uint64_t revision = keyframe_meta(k)->revision;
+        keyframe_close(k);
+        if (replay_open(&r, s, revision, NULL)) return NULL;
+        cache_free(c->after_loss);
+        c->after_loss = cache_new();
+        c->after_loss->base_state = replay_finish(r);
+        c->after_loss->lost_end = c->lost_end;
+    }
+    cache_trim(c->after_loss, CACHED_BYTES);
+    return c->after_loss;
 }
 
 static int build_result(struct log_documents *d, struct store *s, struct document_place place,
@@ -290,6 +327,10 @@ static int build_result(struct log_documents *d, struct store *s, struct documen
     if (rc != E_GONE && rc != E_CORRUPT) return rc;
     if (d->must_not_wait) return E_BUSY;
     rc = build_again(c, s, place, rc, out, err);
+    struct document_cache *later = rc == E_CORRUPT ? cache_after_loss(c, s) : NULL;
+    if (later && later->base_state->index < place.index &&
+        !build_document(later, s, cache_put(later, place, delta), out, NULL))
+        rc = 0;
     if (rc || listed_delta_checksum(doc_bytes(*out)) == delta->checksum) return rc;
     return error_set(err, E_CONFLICT, "old values were erased during the query; try again");
 }
@@ -322,7 +363,9 @@ int log_documents_base(struct log_documents *d, struct store *s, const struct de
     if (rc != E_GONE && rc != E_CORRUPT) return rc;
     cache_trim(c, 0);
     rc = rc == E_GONE ? load_base_state(c, s, err) : 0;
-    return rc ? rc : build_base(c, s, base, out, err);
+    if (!rc) rc = build_base(c, s, base, out, err);
+    struct document_cache *later = rc == E_CORRUPT ? cache_after_loss(c, s) : NULL;
+    return later && !build_base(later, s, base, out, NULL) ? 0 : rc;
 }
 
 /* --- reading entries --- */
@@ -343,7 +386,9 @@ static int resolve_in_log(struct delta_resolver *self, uint32_t number,
     int rc = log_documents_resolve(d, r->store, r->index, number, delta, out, &why);
     if (!rc) return 0;
     if (rc != E_CORRUPT || !d->left_out) return error_set(err, rc, "%s", why.text);
-    error_wrap(&why, rc, "changes that are stored as differences from a damaged entry");
+    error_wrap(&why, d->cache->lost_end ? E_GONE : rc,
+               "changes that are stored as differences from a damaged entry");
+    d->left_out_deltas++;
     d->left_out(d->ctx, &why);
     return DELTA_LEFT_OUT;
 }

@@ -17,6 +17,7 @@ struct log_documents { /* A zeroed struct is ready for use. */
     /* If this is set, an event whose base is damaged is reported here and skipped. Otherwise the read fails. */
     left_out_fn *left_out;
     void *ctx;
+    uint64_t left_out_deltas; /* How often that has happened. */
     /* Makes a read fail with E_BUSY if it needs a base that is not cached. See log_documents_preload. */
     bool must_not_wait;
     /* The reader wants nearly every event, so all likely bases of an entry are cached while it is at hand. */

@@ -133,7 +133,15 @@ int log_source_replay(struct replay **out, struct store *s, const char *until, s
     if (rc) return source_check(s, 1, 0, rc, err);
     const struct world *w = replay_world(*out);
     uint64_t first = w->index + 1;
+    replay_accept_loss(*out);
     rc = replay_to(*out, revision, err);
+    const struct log_range lost = replay_lost(*out);
+    if (lost.last) progress_line_erase();
+    if (lost.last)
+        fprintf(stderr,
+                "warning: this state may lack changes, because no copy is left of log "
+                "entry %" PRIu64 "; 'logship verify' lists their objects\n",
+                lost.last);
     rc = source_check(s, first, w->index, rc, err);
     if (rc != E_NOTFOUND) return rc;
     if (!until) return 0;

@@ -1,5 +1,6 @@
 #include "history/replay/replay_internal.h"
 
+#include "actors/objects/world/world_after_loss.h"
 #include "base/mem.h"
 #include "base/progress_line.h"
 #include "history/replay/kept_past.h"
@@ -87,6 +88,16 @@ void replay_trust(struct replay *r, uint64_t index)
     if (index > r->committed) r->committed = index;
 }
 
+void replay_accept_loss(struct replay *r)
+{
+    r->accepts_loss = true;
+}
+
+struct log_range replay_lost(const struct replay *r)
+{
+    return r->lost;
+}
+
 void replay_close(struct replay *r)
 {
     if (!r) return;
@@ -109,11 +120,15 @@ struct world *replay_world(struct replay *r)
     return r->world;
 }
 
+/* replay_next returns this at a loss that the replay accepts. */
+enum { AT_LOSS = E_EXISTS };
+
 int replay_next(void *ctx, struct record *out, struct error *err)
 {
     struct replay *r = ctx;
     for (;;) {
         int rc = store_cursor_next(r->cursor, out, err);
+        if (rc == E_CORRUPT && r->accepts_loss && store_cursor_loss(r->cursor).last) return AT_LOSS;
         if (rc) return rc;
         if (out->index > r->committed) replay_trust(r, store_committed_get(r->store));
         if (out->index > r->committed) return E_NOTFOUND;
@@ -127,14 +142,28 @@ int replay_reopen_cursor(struct replay *r, struct error *err)
     return r->cursor ? 0 : store_cursor_open(r->store, r->world->index + 1, &r->cursor, err);
 }
 
+/* Folds the next entry up to the revision `until`, and passes a loss before it. */
+static int replay_fold_next(struct replay *r, uint64_t until, struct record *out, struct error *err)
+{
+    int rc = replay_check_canceled(r->left, err);
+    if (!rc) rc = replay_reopen_cursor(r, err);
+    while (!rc && (rc = replay_next(r, out, err)) == AT_LOSS) {
+        const struct log_range hole = store_cursor_loss(r->cursor);
+        r->lost = (struct log_range){r->lost.last ? r->lost.first : hole.first, hole.last};
+        store_cursor_skip(r->cursor);
+        rc = 0;
+    }
+    if (rc) return rc;
+    return r->lost.last
+               ? world_fold_after_loss(r->world, out->index, out->payload, until, NULL, NULL, err)
+               : world_fold_until(r->world, out->index, out->payload, until, err);
+}
+
 int replay_step(struct replay *r, uint64_t seen, struct error *err)
 {
     struct record record;
     uint64_t before = r->world->revision;
-    int rc = replay_check_canceled(r->left, err);
-    if (!rc) rc = replay_reopen_cursor(r, err);
-    if (!rc) rc = replay_next(r, &record, err);
-    if (!rc) rc = world_fold(r->world, record.index, record.payload, err);
+    int rc = replay_fold_next(r, UINT64_MAX, &record, err);
     bool empty = !rc && r->world->revision < record.first_revision;
     if (!empty || seen <= before || seen >= r->world->revision) return rc;
     return error_set(err, E_GONE, "revision %llu was lost when the cluster was restored",
@@ -162,7 +191,8 @@ int replay_to(struct replay *r, uint64_t revision, struct error *err)
     return replay_towards(r, revision, revision, err);
 }
 
-int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct error *err)
+static int replay_read_ahead(struct replay *r, uint64_t revision, uint64_t at_most,
+                             struct error *err)
 {
     int rc = r->world->revision < revision ? replay_reopen_cursor(r, err) : 0;
     if (rc || r->world->revision >= revision) return rc;
@@ -182,5 +212,16 @@ int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct
     read_ahead_stop(ahead);
     store_cursor_close(r->cursor); /* The cursor has read ahead of the world. */
     r->cursor = NULL;
+    return rc;
+}
+
+/* Entries after a loss are not read ahead, because each delta in them may have lost its base. */
+int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct error *err)
+{
+    struct record record;
+    int rc = r->lost.last ? AT_LOSS : replay_read_ahead(r, revision, at_most, err);
+    if (rc != AT_LOSS) return rc;
+    for (rc = 0; !rc && r->world->revision < revision;)
+        rc = replay_fold_next(r, at_most, &record, err);
     return rc;
 }

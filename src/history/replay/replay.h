@@ -6,6 +6,7 @@
 
 #include "actors/objects/world/world.h"
 #include "history/replay/keyframe_masters.h"
+#include "store/repair.h"
 
 #include <stdatomic.h>
 
@@ -41,6 +42,11 @@ void replay_follow_masters(struct replay *r, struct keyframe_masters *m);
 /* Declares that the entries up to this index are committed. The commit index in the store lags behind what a master has
  * folded, and far behind after a crash. */
 void replay_trust(struct replay *r, uint64_t index);
+/* Lets replay_to, replay_towards and replay_step continue across entries of which no copy is left, instead of returning
+ * E_CORRUPT. The state may then lack changes, so the caller must look at replay_lost and say so. */
+void replay_accept_loss(struct replay *r);
+/* Returns the range from the first to the last lost entry that the replay has passed. `last` is 0 if there is none. */
+struct log_range replay_lost(const struct replay *r);
 /* Folds the log up to exactly this revision, which may be in the middle of an entry. Returns E_NOTFOUND if the log ends
  * earlier, and the world is then at the end of the log. Returns E_GONE if the log skips this revision. */
 int replay_to(struct replay *r, uint64_t revision, struct error *err);

@@ -8,6 +8,8 @@ struct replay {
     struct world *world;
     struct store_cursor *cursor;
     uint64_t committed;
+    bool accepts_loss;
+    struct log_range lost;            /* See replay_lost. */
     const atomic_bool *left;          /* The cancellation flag, or NULL. */
     struct keyframe_masters *masters; /* The tracker of the Raft configuration, or NULL. */
 };

@@ -12,6 +12,7 @@
 #include "history/replay/moment_fields.h"
 #include "history/replay/replay.h"
 #include "proto/scalar/timefmt.h"
+#include "store/repair.h"
 #include "store/store.h"
 
 #include <raft.h>
@@ -48,6 +49,7 @@ static int timeline_entry(struct store *s, uint64_t index, struct timeline_point
     struct record record = {0};
     int rc = store_cursor_open(s, index, &cursor, err);
     if (rc) return rc;
+    store_cursor_pass_losses(cursor);
     while ((rc = store_cursor_next(cursor, &record, err)) == 0 && record.type != RAFT_COMMAND) {
     }
     *out = (struct timeline_point){record.first_revision, record.time_ms};

@@ -22,3 +22,7 @@ void past_query_start(struct gate *gate, struct past_query *q);
 /* Releases the state `past` that a past_query returned. Any thread may call it. */
 void replayed_state_release(struct gate *gate, struct gate *past);
 void replayed_states_tick(struct core *core, uint64_t now_ms);
+struct loss_effect;
+/* Returns the warning for a client that reads this scope of a state with that loss. */
+struct loss_warning history_loss_warning(const struct loss_effect *effect,
+                                         const struct state_scope *scope);

@@ -11,8 +11,11 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
+#include "history/repair/loss_effect.h"
 #include "history/replay/replay.h"
 #include "proto/schema/kind_holds.h"
+
+#include <stdio.h>
 
 enum {
     ROUND_BATCHES = 64,
@@ -42,6 +45,8 @@ struct history_job {
     bool over;
     /* The replay has folded past the query's `to`, so no later query can continue it. */
     bool beyond;
+    /* The last lost entry that the replay has passed, which was found harmless for this query only. */
+    uint64_t lost;
     int status;
     bool running; /* This job is counted in core->running_replay_count. */
     /* Links the job into waiting_replays, or into idle_replays while it keeps batches that its client did not take. */
@@ -86,6 +91,7 @@ static int history_open(struct history_job *job, struct error *err)
     int rc =
         replay_open_for(&job->replay, job->core->store, job->query->from, &job->query->left, err);
     if (rc) return rc;
+    replay_accept_loss(job->replay);
     job->subscriber.changed = history_changed;
     world_subscribe(replay_world(job->replay), &job->subscriber);
     return 0;
@@ -94,6 +100,31 @@ static int history_open(struct history_job *job, struct error *err)
 void history_report_error(int rc, const struct error *why)
 {
     if (rc != E_NOTFOUND && rc != E_GONE && rc != E_CLOSED) trace_error("history", "%s", why->text);
+}
+
+struct loss_warning history_loss_warning(const struct loss_effect *effect,
+                                         const struct state_scope *scope)
+{
+    struct loss_warning warning;
+    buf_auto struct buf text = BUF_INIT;
+    loss_effect_put_warning(effect, scope, &text);
+    snprintf(warning.text, sizeof warning.text, "%s", str_not_null(text.data));
+    return warning;
+}
+
+/* A client that may have missed a change must list again, because its cache would otherwise stay wrong. */
+static int history_check_loss(struct history_job *job)
+{
+    const struct history_query *h = job->query;
+    const struct log_range lost = replay_lost(job->replay);
+    struct loss_effect effect;
+    if (lost.last == job->lost) return 0;
+    job->lost = lost.last;
+    const struct state_scope scope = state_scope_of(h->kind ? h->kind->key : "", h->ns, h->name);
+    loss_effect_find(&effect, job->core->store, lost);
+    const bool is_harmless = effect.is_complete && !loss_effect_touches(&effect, &scope);
+    loss_effect_free(&effect);
+    return is_harmless ? 0 : E_GONE;
 }
 
 static int history_round(struct history_job *job)
@@ -108,7 +139,12 @@ static int history_round(struct history_job *job)
         /* Stop if the client has gone. The batches that it did not take can serve the next client. */
         if (job->batch_count && atomic_load(&job->query->left)) return 0;
         rc = replay_step(job->replay, job->query->from, &err);
+        if (!rc) rc = history_check_loss(job);
         if (!rc) history_add_batch(job, replay_world(job->replay)->time_ms);
+    }
+    while (job->count) {
+        object_unref(job->pending[--job->count].before);
+        object_unref(job->pending[job->count].after);
     }
     job->over = true;
     if (rc) history_report_error(rc, &err);
@@ -217,7 +253,7 @@ static void history_deliver(struct inbox_task *n)
     struct history_job *job = container_of(n, struct history_job, task);
     struct history_query *query = job->query;
     bool enough = history_offer(job), done = enough || job->over;
-    bool keep = enough && !job->beyond && !job->status;
+    bool keep = enough && !job->beyond && !job->status && !job->lost;
     int status = enough ? E_CLOSED : job->status;
     if (done) job->query = NULL;
     job->task.run = keep ? history_keep_replay : history_continue;

@@ -13,6 +13,7 @@
 #include "master/queries/history.h"
 #include "master/queries/replayed_states.h"
 #include "proto/scalar/timefmt.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 #include <raft.h>
@@ -51,6 +52,7 @@ struct past_replay {
     struct error err;
     struct world *world;
     struct gate *gate;
+    struct loss_effect loss;
 };
 
 /* --- responses --- */
@@ -124,8 +126,12 @@ static void replay_work(struct bulk_job *bulk)
     const struct checkpoint_replay wanted = {r->core->store, r->revision, r->folded, &r->left};
     r->world = partial_state_world(&wanted, &r->scope);
     r->is_whole = !r->world;
-    if (r->is_whole) r->status = checkpoints_replay(&r->checkpoints, &wanted, &r->world, &r->err);
-    if (!r->status) r->gate = replay_gate_new(r->world, NULL);
+    struct log_range lost = {0};
+    if (r->is_whole)
+        r->status = checkpoints_replay(&r->checkpoints, &wanted, &r->world, &lost, &r->err);
+    if (r->status) return;
+    r->gate = replay_gate_new(r->world, NULL);
+    loss_effect_find(&r->loss, wanted.store, lost);
 }
 
 static void replay_next(struct core *core);
@@ -138,7 +144,7 @@ static void replay_done(struct bulk_job *bulk, int ran)
     replayed_states_return_checkpoints(core, r->checkpoints, r->log.erased);
     if (ran) r->status = error_set(&r->err, ran, "this master is stopping");
     if (r->is_whole) r->scope = (struct state_scope){0};
-    if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->log, &r->scope);
+    if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->loss, r->log, &r->scope);
     list_each_safe(it, &r->waiting)
     {
         struct past_job *job = container_of(it, struct past_job, link);
@@ -227,6 +233,7 @@ static void log_begin(struct store *s, char out[TIME_TEXT])
     struct record record;
     out[0] = '\0';
     if (store_cursor_open(s, store_bounds(s).first_index, &cursor, NULL)) return;
+    store_cursor_pass_losses(cursor);
     while (!out[0] && !store_cursor_next(cursor, &record, NULL))
         if (record.type == RAFT_COMMAND) time_format_ms(record.time_ms, out);
     store_cursor_close(cursor);

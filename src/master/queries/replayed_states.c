@@ -20,6 +20,7 @@ struct replayed_state {
     struct gate *gate;
     struct world *world;
     struct state_scope scope;
+    struct loss_effect loss;
     uint64_t number;
     unsigned readers;
     struct replayed_log log;
@@ -42,6 +43,7 @@ static void state_destroy(struct bulk_job *bulk)
     struct replayed_state *s = container_of(bulk, struct replayed_state, bulk);
     replay_gate_free(s->gate);
     world_free(s->world);
+    loss_effect_free(&s->loss);
 }
 
 static void state_destroyed(struct bulk_job *bulk, int ran)
@@ -166,7 +168,8 @@ bool replayed_states_make_room(struct core *core, uint64_t revision)
 }
 
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
-                                          struct replayed_log log, const struct state_scope *scope)
+                                          struct loss_effect loss, struct replayed_log log,
+                                          const struct state_scope *scope)
 {
     struct replayed_states *all = core->replayed_states;
     struct replayed_state *s = mem_new(struct replayed_state);
@@ -174,6 +177,7 @@ struct replayed_state *replayed_state_new(struct core *core, struct world *w, st
                                  .gate = gate,
                                  .world = w,
                                  .scope = *scope,
+                                 .loss = loss,
                                  .number = ++all->opened,
                                  .log = log,
                                  .idle_since_ms = core_now_ms(core)};
@@ -200,6 +204,7 @@ void replayed_state_add_reader(struct replayed_state *s, struct past_query *q)
     s->readers++;
     q->gate = s->gate;
     q->state = s->number;
+    q->loss = history_loss_warning(&s->loss, &q->scope);
     if (!q->time_ms) q->time_ms = s->world->time_ms;
 }
 

@@ -9,6 +9,7 @@
  * thread, except for the jobs on bulk threads. */
 #pragma once
 
+#include "history/repair/loss_effect.h"
 #include "history/replay/checkpoints.h"
 #include "master/core.h"
 
@@ -46,10 +47,11 @@ struct replayed_state *replayed_state_find(struct core *core, uint64_t revision,
                                            const struct state_scope *scope);
 /* Returns whether another state can be cached. If necessary, it evicts a state that has no readers. */
 bool replayed_states_make_room(struct core *core, uint64_t revision);
-/* Adds a state to the cache. It takes ownership of `w` and `gate`. `log` is the value that replayed_log_of returned
+/* Adds a state to the cache. It takes ownership of `w`, `gate` and `loss`. `log` is the value that replayed_log_of returned
  * before the replay. */
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
-                                          struct replayed_log log, const struct state_scope *scope);
+                                          struct loss_effect loss, struct replayed_log log,
+                                          const struct state_scope *scope);
 /* Hands the state to the query, and counts its client as a reader until replayed_state_release. */
 void replayed_state_add_reader(struct replayed_state *s, struct past_query *q);
 

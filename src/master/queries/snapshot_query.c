@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "history/query/states/partial_state.h"
+#include "history/repair/loss_effect.h"
 #include "history/replay/replay_gate.h"
 
 struct snapshot_job {
@@ -28,7 +29,12 @@ static void snapshot_work(struct bulk_job *bulk)
     if (!partial &&
         !(job->status = replay_open_for(&r, wanted.store, p->revision, &p->left, &err))) {
         replay_trust(r, job->folded);
+        replay_accept_loss(r);
         job->status = replay_to(r, p->revision, &err);
+        struct loss_effect effect;
+        loss_effect_find(&effect, wanted.store, replay_lost(r));
+        p->loss = history_loss_warning(&effect, &scope);
+        loss_effect_free(&effect);
     }
     if (job->status)
         history_report_error(job->status, &err);

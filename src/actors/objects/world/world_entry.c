@@ -188,10 +188,10 @@ static bool lossy_announce(void *ctx, const struct txn *txn, uint64_t revision,
                            const struct event *head)
 {
     struct lossy_entry *l = ctx;
-    (void)txn, (void)revision;
-    if (l->is_pending) l->misfit(l->ctx, &l->head);
+    (void)txn;
+    if (l->is_pending && l->misfit) l->misfit(l->ctx, &l->head);
     l->head = *head;
-    return l->is_pending = true;
+    return l->is_pending = revision <= l->run.last;
 }
 
 /* The creation of an existing object shows that its removal is lost, so the old object is removed first. */
@@ -213,7 +213,7 @@ static int lossy_fold_event(void *ctx, const struct entry_head *head, const stru
 }
 
 /* The deltas are resolved first, because the events change their bases. */
-int world_fold_after_loss(struct world *w, uint64_t index, struct str entry,
+int world_fold_after_loss(struct world *w, uint64_t index, struct str entry, uint64_t until,
                           world_misfit_fn *misfit, void *ctx, struct error *err)
 {
     struct entry_head head;
@@ -226,9 +226,15 @@ int world_fold_after_loss(struct world *w, uint64_t index, struct str entry,
         rc = entry_check_place(&(struct entry_head){.first_revision = head.first_revision}, index,
                                w->revision, err);
     if (rc) return rc;
+    if (!head.event_count && until < head.first_revision - 1)
+        return world_skip(w, index, &head, until, err);
+    if (until < head.first_revision - 1) {
+        w->revision = until; /* That revision is among the lost ones. */
+        return 0;
+    }
     mem_auto struct doc **results = mem_zalloc(((size_t)count + 1) * sizeof(struct doc *));
     struct lossy_entry l = {.resolver = {lossy_resolve},
-                            .run = {.w = w, .last = UINT64_MAX},
+                            .run = {.w = w, .last = until},
                             .results = results,
                             .misfit = misfit,
                             .ctx = ctx};
@@ -237,10 +243,11 @@ int world_fold_after_loss(struct world *w, uint64_t index, struct str entry,
             (void)bases.resolver.resolve(&bases.resolver, it.next - 1, &it.doc,
                                          &results[it.next - 1], NULL);
     rc = entry_find_with(entry, &l.resolver, lossy_announce, lossy_fold_event, &l, err);
-    if (l.is_pending) misfit(ctx, &l.head);
+    if (l.is_pending && misfit) misfit(ctx, &l.head);
     for (uint32_t i = 0; i < count; i++) doc_unref(results[i]);
     if (rc) return rc;
     w->revision = head.first_revision + head.event_count - 1;
+    if (w->revision > until) w->revision = until;
     world_entry_done(w, index, &head);
     return 0;
 }

@@ -31,7 +31,7 @@ struct device_query {
     struct holds *holds;
     struct permission_cache permissions;
     struct sift sift; /* It follows the pods in `holds`. */
-    bool has_erased;
+    bool has_erased, is_after_loss;
 };
 
 static int read_selection(struct device_query *d)
@@ -99,7 +99,8 @@ static int read_first_state(struct device_query *d)
     for (size_t i = 0; !rc && start.before && i < HOLDER_KINDS; i++) {
         const struct state_scope scope = state_scope_of(d->kinds[i]->key, d->ns, STR(""));
         struct world *part = whole ? NULL : partial_state_world(&wanted, &scope);
-        if (!part && !whole) rc = period_state(&start, &whole, &d->q->err);
+        if (!part && !whole)
+            rc = period_state_across_loss(&start, &whole, &d->is_after_loss, &d->q->err);
         if (part || whole) apply_first_holders(d, part ? part : whole, d->kinds[i]);
         world_free(part);
     }
@@ -280,6 +281,7 @@ static void put_device_answer(struct device_query *d)
         if (!may_list_all(d, d->kinds[i], d->ns))
             add_gap_note(&notes, "you may not list all ", d->kinds[i]->resource);
     if (d->has_erased) add_gap_note(&notes, "versions of pods or claims were erased", "");
+    if (d->is_after_loss) add_gap_note(&notes, "no copy is left of some earlier changes", "");
     if (d->log->left_out.len)
         add_gap_note(&notes, "this server's log is damaged: ask another server, if there is one",
                      "");
