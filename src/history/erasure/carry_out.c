@@ -127,9 +127,10 @@ static int entry_is_done(struct store *s, const struct erased_changes *all, size
     int rc = store_cursor_open(s, all->items[i].entry.index, &c, err);
     if (rc) return rc;
     rc = store_cursor_next(c, &r, err);
-    if (!rc) *done = changes_had(all, i, end, r.payload) == end - i;
+    const bool is_lost = rc == E_CORRUPT && store_cursor_loss(c).last;
+    if (!rc || is_lost) *done = is_lost || changes_had(all, i, end, r.payload) == end - i;
     store_cursor_close(c);
-    return rc;
+    return is_lost ? 0 : rc;
 }
 
 /* Adds to *growth what the changes from `from` up to `end` add to the log, by applying them in memory. */
@@ -137,14 +138,19 @@ static int measure_growth(struct erased_changes *all, size_t from, size_t end, u
                           struct error *err)
 {
     struct store_cursor *c;
+    struct log_holes holes;
+    store_holes_get(all->store, &holes);
     int rc = store_cursor_open(all->store, all->items[from].entry.index, &c, err);
     if (rc) return rc;
+    store_cursor_pass_losses(c);
     all->next = from;
     for (size_t i = from; !rc && i < end; i = changes_end(all, i)) {
         buf_auto struct buf payload = BUF_INIT;
         struct record r = {0};
         struct digest chain;
-        while (!rc && r.index < all->items[i].entry.index) rc = store_cursor_next(c, &r, err);
+        const uint64_t index = all->items[i].entry.index;
+        if (log_holes_has_final(&holes, (struct log_range){index, index})) continue;
+        while (!rc && r.index < index) rc = store_cursor_next(c, &r, err);
         if (!rc) rc = store_chain_at(all->store, r.index, &chain, err);
         if (!rc) rc = rewrite_entry(all, &r, &chain, &payload, err);
         if (!rc) *growth += erasure_growth(r.payload.n, payload.len);

@@ -4,6 +4,7 @@
 #include "base/search.h"
 #include "history/erasure/recorded.h"
 #include "proto/scalar/timefmt.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -69,6 +70,7 @@ static int check_read_log(struct erasure_check *c, struct store *s)
     struct record r;
     int rc = store_cursor_open(s, store_bounds(s).first_index, &cursor, c->err);
     if (rc) return rc;
+    store_cursor_pass_losses(cursor);
     while (!rc && !(rc = store_cursor_next(cursor, &r, c->err)))
         if (r.first_revision) rc = check_read_record(c, &r);
     store_cursor_close(cursor);

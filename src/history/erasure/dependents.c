@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "proto/log/delta.h"
 #include "proto/log/entry_bases.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 
@@ -23,7 +24,8 @@ int dependents_find(struct store *s, const struct erased_object *o, uint64_t fro
     if (!rc) rc = store_find_revision(s, to, &last, err);
     if (!rc) rc = store_cursor_open(s, index, &cursor, err);
     if (rc) return rc;
-    for (; index <= last && !(rc = store_cursor_next(cursor, &r, err)); index++)
+    store_cursor_pass_losses(cursor);
+    for (; index <= last && !(rc = store_cursor_next(cursor, &r, err)); index = r.index + 1)
         if (r.first_revision && entry_depends_on(r.payload, o))
             buf_append(revisions, &r.first_revision, sizeof r.first_revision);
     store_cursor_close(cursor);

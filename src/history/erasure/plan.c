@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "history/erasure/old_documents.h"
 #include "history/erasure/plan_entries.h"
+#include "history/erasure/plan_losses.h"
 #include "history/erasure/present.h"
 #include "history/query/states/object_states.h"
 #include "history/replay/kept_past.h"
@@ -31,6 +32,7 @@ struct erasure_walk {
     /* The object's version at the start of the log, if the log starts with a keyframe. */
     struct object *first;
     struct object *now, *then;
+    struct plan_losses losses;
     struct old_documents old;
     struct plan_entries entries;
     /* The encoded digests of erased documents that exist only in keyframes. */
@@ -93,8 +95,13 @@ static int note_event(struct erasure_walk *w, const struct past_event *e, struct
 {
     const struct event *event = &e->event;
     const bool given[PARTS] = {event->body || event->type == EVENT_CREATED, event->status != NULL};
-    struct object *now = past_fold(w->now, w->log->cluster, e);
+    struct object *now = plan_losses_fold(&w->losses, w->now, w->log->cluster, e);
+    const struct plan_loss *loss = plan_losses_at(&w->losses, e->revision);
     (void)err;
+    /* A version that this event has replaced may be lost here, and yet be in an earlier keyframe of another master. */
+    const bool has_known_base =
+        w->now ? loss && w->now->revision > loss->before : event->type == EVENT_CREATED;
+    if (loss && now != w->now && !has_known_base) w->plan->doubt_until = loss->keyframe;
     if (now != w->now) note_version(w, now, given, e->revision > w->until);
     w->existed |= now != NULL;
     object_unref(w->now);
@@ -151,8 +158,8 @@ static int search_siblings(struct erasure_walk *w, struct error *err)
 
 static int plan_event(struct erasure_walk *w, const struct past_event *e, struct error *err)
 {
-    struct object *now = past_fold(w->now, w->log->cluster, e),
-                  *then = past_fold(w->then, w->log->cluster, e);
+    struct object *now = plan_losses_fold(&w->losses, w->now, w->log->cluster, e),
+                  *then = plan_losses_fold(&w->losses, w->then, w->log->cluster, e);
     size_t start = w->entries.versions.len;
     uint64_t documents = w->plan->documents;
     bool fits = true;
@@ -193,15 +200,32 @@ static int plan_event(struct erasure_walk *w, const struct past_event *e, struct
 
 typedef int event_fn(struct erasure_walk *w, const struct past_event *e, struct error *err);
 
-static int each_event(struct erasure_walk *w, event_fn *fn, struct error *err)
+/* Continues the walk from a version that a keyframe has. */
+typedef void resume_fn(struct erasure_walk *w, struct object *version);
+
+static bool is_same_version(const struct object *a, const struct object *b)
 {
+    if (!a || !b || a->revision != b->revision) return a == b;
+    const struct doc *x = status_doc(a->status), *y = status_doc(b->status);
+    return digest_equal(doc_digest(a->body), doc_digest(b->body)) &&
+           (x && y ? digest_equal(doc_digest(x), doc_digest(y)) : x == y);
+}
+
+static int each_event(struct erasure_walk *w, event_fn *fn, resume_fn *resume, struct error *err)
+{
+    uint64_t at = w->log->first_revision;
     int rc = 0;
-    for (uint64_t at = w->log->first_revision; !rc && at <= w->log->last_revision;) {
-        struct past_events events = {0};
-        rc = past_events_of(w->log, w->plan->kind, w->plan->ns, w->plan->name, &at,
-                            w->log->last_revision, &events, err);
-        for (size_t i = 0; !rc && i < events.count; i++) rc = fn(w, &events.items[i], err);
-        past_events_clear(&events);
+    for (size_t k = 0; !rc && k <= w->losses.count; k++) {
+        const struct plan_loss *loss = k < w->losses.count ? &w->losses.items[k] : NULL;
+        const uint64_t to = loss ? loss->keyframe : w->log->last_revision;
+        while (!rc && at <= to) {
+            struct past_events events = {0};
+            rc = past_events_of(w->log, w->plan->kind, w->plan->ns, w->plan->name, &at, to, &events,
+                                err);
+            for (size_t i = 0; !rc && i < events.count; i++) rc = fn(w, &events.items[i], err);
+            past_events_clear(&events);
+        }
+        if (!rc && loss && !is_same_version(w->now, loss->version)) resume(w, loss->version);
     }
     return rc;
 }
@@ -245,21 +269,23 @@ static void note_kept_version(struct erasure_walk *w, const struct object *o)
     w->existed = true;
 }
 
+static void note_keyframe_version(struct erasure_walk *w, struct object *o)
+{
+    object_unref(w->now);
+    w->now = object_ref(o);
+    w->existed |= o != NULL;
+    note_version(w, o, (bool[PARTS]){true, true}, o && o->revision > w->until);
+}
+
 /* Loads the object's initial version, because a log that starts with a keyframe may lack its creation. */
 static int find_beginning(struct erasure_walk *w, struct error *err)
 {
-    struct replay *r;
+    /* A log that begins with a loss has no keyframe before that. */
+    const bool is_whole = !w->log->base_revision && w->log->first_index == 1;
     uint64_t before = w->log->base_revision ? w->log->base_revision : w->log->first_revision - 1;
-    if (!before) return 0;
-    int rc = replay_open(&r, w->log->store, before, err);
-    if (rc) return rc;
-    istr ns = w->plan->ns.n ? istr_get(w->plan->ns) : NULL;
-    w->first = object_whole(world_get(replay_world(r), w->plan->kind, ns, w->plan->name));
-    replay_close(r);
-    w->now = object_ref(w->first);
-    w->existed |= w->now != NULL;
-    if (w->now) note_version(w, w->now, (bool[PARTS]){true, true}, w->now->revision > w->until);
-    return 0;
+    int rc = is_whole || !before ? 0 : plan_replay_version(w->plan, w->log, before, &w->first, err);
+    if (w->first) note_keyframe_version(w, w->first);
+    return rc;
 }
 
 static struct doc *plan_first(struct erasure_walk *w, struct doc *d, int part)
@@ -283,21 +309,27 @@ static void plan_kept_version(struct erasure_walk *w, const struct object *o)
     if (documents < w->plan->documents) buf_append(&w->plan->versions, &v, sizeof v);
 }
 
+static void plan_keyframe_version(struct erasure_walk *w, struct object *o)
+{
+    object_unref(w->now);
+    object_unref(w->then);
+    w->now = object_ref(o);
+    w->then = o ? object_new(ident_ref(o->id), plan_first(w, o->body, PART_BODY),
+                             plan_first(w, status_doc(o->status), PART_STATUS))
+                : NULL;
+}
+
 static int plan_events(struct erasure_walk *w, struct error *err)
 {
     int rc = each_kept_version(w, note_kept_version, err);
     if (!rc) rc = find_beginning(w, err);
-    if (!rc) rc = each_event(w, note_event, err);
+    if (!rc) rc = each_event(w, note_event, note_keyframe_version, err);
     if (rc) return rc;
     old_documents_decide(&w->old, w->present);
     if ((rc = each_kept_version(w, plan_kept_version, err))) return rc;
-    object_unref(w->now);
-    w->now = object_ref(w->first);
-    if (w->first)
-        w->then = object_new(ident_ref(w->first->id), plan_first(w, w->first->body, PART_BODY),
-                             plan_first(w, status_doc(w->first->status), PART_STATUS));
+    plan_keyframe_version(w, w->first);
     rc = search_siblings(w, err);
-    return rc ? rc : each_event(w, plan_event, err);
+    return rc ? rc : each_event(w, plan_event, plan_keyframe_version, err);
 }
 
 /* Besides copying its files, a master writes a new keyframe, which releases the old entries from Raft's memory. */
@@ -385,23 +417,39 @@ static int plan_nothing(const struct erasure_walk *w, struct error *err)
                      p->kind->key, n, p->name.p, p->until || p->fields.count ? " there" : "");
 }
 
+/* After a loss, the object's events alone may lead to an earlier version, and the current one would pass for old. */
+static int find_present(struct erasure_walk *w, struct error *err)
+{
+    const struct erasure_plan *p = w->plan;
+    const uint64_t head = w->log->last_revision;
+    if (w->losses.count) return plan_replay_version(p, w->log, head, &w->present, err);
+    struct object_states states = {.log = w->log};
+    int rc = object_states_at(&states, p->kind, p->ns, p->name, head, &w->present, err);
+    object_states_free(&states);
+    return rc;
+}
+
 static int plan_run(struct erasure_walk *w, struct error *err)
 {
     struct erasure_plan *p = w->plan;
-    struct object_states states = {.log = w->log};
+    const uint64_t damaged = w->log->damaged_count, deltas = w->log->documents.left_out_deltas;
     int rc = wait_for(w->log, p->at_least, err);
-    if (!rc)
-        rc = object_states_at(&states, p->kind, p->ns, p->name, w->log->last_revision, &w->present,
-                              err);
-    object_states_free(&states);
+    if (!rc) rc = plan_losses_find(&w->losses, p, w->log, err);
+    if (!rc) rc = find_present(w, err);
     w->erasure.head = w->log->last_revision;
     if (!rc) rc = plan_until(w, err);
     if (!rc) rc = plan_events(w, err);
     /* A skipped version could be a delta from an erased one, and no master could fold it afterwards. */
-    if (!rc && w->log->left_out.len)
+    if (!rc && w->log->damaged_count != damaged)
         rc = error_set(err, E_CORRUPT,
                        "this server's log is damaged: %.*s; use another server, if there is one",
                        (int)strcspn(w->log->left_out.data, "\n"), w->log->left_out.data);
+    if (!rc && w->log->documents.left_out_deltas != deltas)
+        rc =
+            error_set(err, E_CONFLICT,
+                      "versions of this object are stored as differences from one that is lost, so "
+                      "they can be neither read nor erased. Lower the setting keep-past until they "
+                      "are dropped, and erase the rest then");
     /* The erasure would not list the entries of a gap, so their values would stay on the other masters. */
     struct error gap;
     if (!rc && store_check_gap(w->log->store, &gap))
@@ -428,7 +476,7 @@ static int plan_attempt(struct erasure_plan *p, struct past_log *log)
                                       .erasure = &w.erasure,
                                       .object = {p->kind, p->ns, p->name},
                                       .keeps_shared = p->keeps_shared};
-    p->documents = 0;
+    p->documents = p->doubt_until = 0;
     doc_unref(p->body);
     p->body = NULL;
     buf_clear(&p->versions);
@@ -438,6 +486,7 @@ static int plan_attempt(struct erasure_plan *p, struct past_log *log)
     object_unref(w.first);
     object_unref(w.now);
     object_unref(w.then);
+    plan_losses_free(&w.losses);
     old_documents_free(&w.old);
     plan_entries_free(&w.entries);
     buf_free(&w.others);

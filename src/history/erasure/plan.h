@@ -33,6 +33,8 @@ struct erasure_plan {
     /* The most that the log grows before compression, and the room (store/room.h) that a master with files like this
      * one's needs for that, a new keyframe and the copy of one file. */
     uint64_t growth_bytes, needed_bytes;
+    /* If this is not 0, a lost entry may have had a version of the object that keyframes up to this revision keep. */
+    uint64_t doubt_until;
     struct error err;
 };
 struct plan_version {

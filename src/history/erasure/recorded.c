@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/schema/kind_holds.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 
@@ -63,6 +64,7 @@ int recorded_load(struct recorded_erasure *out, struct store *s, uint64_t revisi
     int rc = store_find_revision(s, revision, &index, err);
     if (!rc) rc = store_cursor_open(s, index, &c, err);
     if (rc) return rc;
+    store_cursor_pass_losses(c);
     while (!(rc = store_cursor_next(c, &r, err))) {
         if (r.first_revision) rc = recorded_find(out, r.payload, revision, err);
         if (r.first_revision && (rc != E_NOTFOUND || r.first_revision >= revision)) break;

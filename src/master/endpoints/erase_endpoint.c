@@ -110,6 +110,12 @@ static void erasing_planned(struct inbox_task *n)
 {
     struct erasing *e = container_of(n, struct erasing, back);
     struct request *r = e->request;
+    mem_auto char *doubt =
+        mem_printf("some log entries are lost. If they changed this object, the snapshots of other "
+                   "masters may "
+                   "keep that version until revision %llu is dropped (keep-past)",
+                   (unsigned long long)e->plan.doubt_until);
+    if (r->x && !e->status && e->plan.doubt_until) reply_warn(r, str_of(doubt));
     if (r->x && e->status)
         reply_error(r, refusal_code(e->status), NULL, "%s", e->plan.err.text);
     else if (r->x && e->plan.needed_bytes > e->room)
