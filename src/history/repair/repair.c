@@ -280,6 +280,8 @@ enum repair_step repair_run(struct repair *r)
     do step = r->next(r);
     while (step == REPAIR_CONTINUE || (step == REPAIR_LOCK && r->is_locked));
     r->is_locked = step == REPAIR_LOCK;
-    if (step == REPAIR_DONE) task_reset(r);
+    if (step != REPAIR_DONE) return step;
+    task_reset(r);
+    store_holes_get(r->store, &r->outcome.holes);
     return step;
 }

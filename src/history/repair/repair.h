@@ -79,6 +79,7 @@ void repair_roll(struct repair *r);
 /* The results so far. They may be read only between two calls of repair_run. */
 struct repair_outcome {
     struct repair_record record;
+    struct log_holes holes;
     bool has_changed_files;   /* Since repair_begin, a file was written or deleted. */
     bool has_moved_beginning; /* The log may begin before the last drop now. */
     bool

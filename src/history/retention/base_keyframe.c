@@ -3,23 +3,64 @@
 #include "base/expensive.h"
 #include "history/replay/replay.h"
 #include "history/retention/kept_writer.h"
+#include "store/repair.h"
 #include "store/room.h"
 
 #include <inttypes.h>
 #include <raft.h>
 
-static int fold_and_keep(struct kept_writer *k, struct world *w, uint64_t last)
+/* Finds the first keyframe after a loss, from which the state is known again. */
+static int find_keyframe_after(struct kept_writer *k, uint64_t lost, struct keyframe_place *out)
+{
+    struct keyframe *found;
+    int rc = keyframe_find_from(k->store, lost, &found, k->err);
+    if (!rc)
+        *out = (struct keyframe_place){.revision = keyframe_meta(found)->revision,
+                                       .index = keyframe_meta(found)->index};
+    if (!rc) keyframe_close(found);
+    if (rc == E_NOTFOUND || (!rc && out->revision > k->drop.revision))
+        return error_set(k->err, E_CORRUPT,
+                         "the state at revision %" PRIu64
+                         " is unknown, because no copy is left of log entry %" PRIu64,
+                         k->drop.revision, lost);
+    return rc;
+}
+
+/* Folds the entries up to `last`. After a loss, it stops at the next keyframe, and stores that in *resume. */
+static int fold_and_keep_part(struct kept_writer *k, struct world *w, uint64_t last,
+                              struct keyframe_place *resume)
 {
     struct store_cursor *c;
-    struct record r;
-    uint64_t next = w->index + 1;
-    int rc = store_cursor_open(k->store, next, &c, k->err);
+    struct record r = {.index = w->index};
+    *resume = (struct keyframe_place){0};
+    kept_writer_follow(k, w);
+    int rc = store_cursor_open(k->store, w->index + 1, &c, k->err);
     if (rc) return rc;
-    for (; !rc && next <= last; next++)
-        if (!(rc = store_cursor_next(c, &r, k->err)) && r.type == RAFT_COMMAND)
-            rc = kept_writer_fold(k, w, &r);
+    store_cursor_pass_losses(c);
+    for (uint64_t next = r.index + 1; !rc && next <= last; next = r.index + 1) {
+        rc = store_cursor_next(c, &r, k->err);
+        if (!rc && r.index > next && !resume->index)
+            rc = find_keyframe_after(k, r.index - 1, resume);
+        if (resume->index && resume->index < last) last = resume->index;
+        if (!rc && r.index <= last && r.type == RAFT_COMMAND)
+            rc = kept_writer_fold(k, w, &r, resume->index != 0);
+    }
     store_cursor_close(c);
     assert_expensive(rc || w->index <= last);
+    return rc;
+}
+
+static int fold_and_keep(struct kept_writer *k, struct replay **r, uint64_t last)
+{
+    struct keyframe_place resume;
+    int rc;
+    while (!(rc = fold_and_keep_part(k, replay_world(*r), last, &resume)) && resume.index) {
+        replay_close(*r);
+        *r = NULL;
+        if ((rc = replay_open(r, k->store, resume.revision, k->err))) break;
+        if (replay_world(*r)->revision != resume.revision)
+            return error_set(k->err, E_BUSY, "a snapshot was deleted meanwhile");
+    }
     return rc;
 }
 
@@ -64,8 +105,7 @@ static int put_changes(struct kept_writer *k, uint64_t last, struct replay **out
     if (!rc) rc = replay_open(out, k->store, keeps ? old.revision : k->drop.revision, k->err);
     if (rc) return rc;
     replay_trust(*out, last);
-    return keeps ? fold_and_keep(k, replay_world(*out), last)
-                 : replay_to(*out, k->drop.revision, k->err);
+    return keeps ? fold_and_keep(k, out, last) : replay_to(*out, k->drop.revision, k->err);
 }
 
 /* Shortens the rules to exclude the oldest changes until the rest fits. Returns the size of the rest in bytes,

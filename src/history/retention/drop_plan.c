@@ -5,6 +5,7 @@
 #include "history/verify/head.h"
 #include "proto/log/event.h"
 #include "store/keyframe/keyframe.h"
+#include "store/repair.h"
 
 #include <stdio.h>
 
@@ -26,6 +27,7 @@ static int find_oldest_change(const struct retention_input *l, struct record *ou
     int rc = l->stuck ? store_find_revision(l->store, l->stuck + 1, &first, err) : 0;
     if (!rc) rc = store_cursor_open(l->store, first, &c, err);
     if (rc) return rc;
+    store_cursor_pass_losses(c);
     while (!rc && !found && !(rc = store_cursor_next(c, out, err)))
         if (out->first_revision) rc = entry_find(out->payload, note_change, NULL, &found, err);
     store_cursor_close(c);
@@ -113,6 +115,44 @@ static int plan_up_to(const struct retention_input *l, uint64_t last, uint64_t m
     return 0;
 }
 
+/* Returns the range of entries at which no drop can end because of this hole. The state is unknown from the hole up to
+ * the next keyframe, and one entry with events must stay before the hole, because a log cannot begin with a hole. */
+static struct log_range range_around_hole(struct store *s, struct log_range hole)
+{
+    struct log_range around = {0, UINT64_MAX};
+    struct chain_head before;
+    struct keyframe *k;
+    uint64_t index;
+    if (!head_at(s, hole.first - 1, &before, NULL) &&
+        !store_find_revision(s, before.revision, &index, NULL) && index < hole.first)
+        around.first = index;
+    if (keyframe_find_from(s, hole.last, &k, NULL)) return around;
+    const bool has_entry = !store_find_revision(s, keyframe_meta(k)->revision, &index, NULL);
+    around.last = has_entry && index > hole.last ? index - 1 : keyframe_meta(k)->index;
+    keyframe_close(k);
+    return around;
+}
+
+/* Returns the nearest entry at which a drop can end: a later one if `drops_more` is set and that is committed, and
+ * otherwise an earlier one or 0. */
+static uint64_t avoid_holes(const struct retention_input *l, uint64_t last, bool drops_more)
+{
+    struct log_holes holes;
+    store_holes_get(l->store, &holes);
+    for (bool has_moved = true; last && has_moved;) {
+        has_moved = false;
+        for (const struct log_hole *h = holes.items; h < holes.items + holes.count; h++) {
+            if (!h->is_final) continue;
+            const struct log_range around = range_around_hole(l->store, h->entries);
+            if (last < around.first || last > around.last) continue;
+            drops_more &= around.last < l->committed;
+            last = drops_more ? around.last + 1 : around.first ? around.first - 1 : 0;
+            has_moved = true;
+        }
+    }
+    return last;
+}
+
 static int plan_oldest(const struct retention_input *l, const struct record *oldest,
                        struct doc **out, struct error *err)
 {
@@ -120,8 +160,10 @@ static int plan_oldest(const struct retention_input *l, const struct record *old
     uint64_t by_age = 0, by_size = 0;
     int rc = p->age_ms == KEEP_FOREVER ? 0 : find_by_age(l, oldest, &by_age, err);
     if (!rc && p->bytes) rc = find_by_size(l->store, p->bytes, &by_size, err);
-    uint64_t last = by_age > by_size ? by_age : by_size;
-    if (last > l->committed) last = l->committed;
+    /* History is kept for at least its age, whereas the size is an upper limit. */
+    by_age = avoid_holes(l, by_age < l->committed ? by_age : l->committed, false);
+    by_size = avoid_holes(l, by_size < l->committed ? by_size : l->committed, true);
+    const uint64_t last = by_age > by_size ? by_age : by_size;
     return rc || last < oldest->index ? rc : plan_up_to(l, last, 0, out, err);
 }
 
@@ -131,7 +173,8 @@ static int plan_all(const struct retention_input *l, struct doc **out, struct er
     if (!l->low_disk_free_bytes || !l->policy->bytes) return 0;
     int rc = find_base_bytes(l->store, &base, err);
     uint64_t taken = base + store_log_bytes(l->store);
-    if (rc || taken <= l->policy->bytes) return rc;
+    if (rc || taken <= l->policy->bytes || avoid_holes(l, l->committed, false) < l->committed)
+        return rc;
     return plan_up_to(l, l->committed,
                       taken / 2 < l->low_disk_free_bytes ? taken / 2 : l->low_disk_free_bytes, out,
                       err);
@@ -142,7 +185,8 @@ static int plan_again(const struct retention_input *l, struct doc **out, struct 
 {
     uint64_t last;
     int rc = store_find_revision(l->store, l->stuck, &last, err);
-    return rc ? rc : plan_up_to(l, last, 0, out, err);
+    if (!rc) last = avoid_holes(l, last, true);
+    return rc || !last ? rc : plan_up_to(l, last, 0, out, err);
 }
 
 int drop_plan(const struct retention_input *l, struct doc **out, struct error *err)

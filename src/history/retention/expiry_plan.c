@@ -2,6 +2,7 @@
 
 #include "proto/log/erasure.h"
 #include "proto/record/record.h"
+#include "store/repair.h"
 
 enum {
     LIST_BYTES_MAX = 1 << 20, /* The limit for one erasure, which is about 20,000 entries. */
@@ -106,8 +107,11 @@ static int look_at_log(struct expiry_plan *p, struct expiring *x, struct store *
     size_t bytes = 0;
     int rc = store_cursor_open(s, p->next, &c, err);
     if (rc) return rc;
+    store_cursor_pass_losses(c);
     for (; !rc && p->next <= last && !p->more; p->next++) {
         rc = store_cursor_next(c, &r, err);
+        if (!rc) p->next = r.index;
+        if (p->next > last) break;
         if (!rc && r.first_revision) rc = look_at_entry(x, s, &r, err);
         if (!rc) bytes += r.payload.n;
         p->more =

@@ -1,6 +1,8 @@
 #include "history/retention/kept_writer.h"
 
+#include "actors/objects/world/world_after_loss.h"
 #include "history/index/past_index.h"
+#include "store/repair.h"
 
 static int put_record(struct kept_writer *k)
 {
@@ -136,6 +138,7 @@ static int put_callers_of_log(struct kept_writer *k, uint64_t after)
     int rc = store_find_revision(k->store, first_caller(k), &index, k->err);
     if (!rc) rc = store_cursor_open(k->store, index, &c, k->err);
     if (rc) return rc;
+    store_cursor_pass_losses(c);
     while (!rc && !(rc = store_cursor_next(c, &r, k->err)) &&
            r.first_revision <= k->drop.revision) {
         if (r.first_revision) rc = entry_find(r.payload, note_caller, NULL, &search, k->err);
@@ -225,12 +228,25 @@ static void changed(struct subscriber *s, const struct change *c)
     put_events(container_of(s, struct kept_writer, subscriber), c);
 }
 
-int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record *r)
+/* A change whose base is lost for good cannot be retained, but other damage may still be repaired. */
+static void note_left_out(void *ctx, const struct error *why)
 {
-    if (!k->subscriber.changed) {
-        k->subscriber = (struct subscriber){.name = "kept changes", .changed = changed};
-        world_subscribe(w, &k->subscriber);
-    }
+    struct kept_writer *k = ctx;
+    if (why->code != E_GONE && !k->status)
+        k->status = error_set(k->err, why->code, "%s", why->text);
+}
+
+void kept_writer_follow(struct kept_writer *k, struct world *w)
+{
+    k->subscriber = (struct subscriber){.name = "kept changes", .changed = changed};
+    world_subscribe(w, &k->subscriber);
+    k->documents.left_out = note_left_out;
+    k->documents.ctx = k;
+}
+
+int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record *r,
+                     bool is_after_loss)
+{
     buf_clear(&k->entries);
     k->time_ms = r->time_ms;
     int rc = attributions_read_entry(&k->attributions, &k->documents, k->store, r, is_kept,
@@ -242,7 +258,10 @@ int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record
     k->next = (struct mp_cursor){0};
     if (k->entries.len)
         k->next = (struct mp_cursor){k->entries.data, k->entries.data + k->entries.len};
-    if (!rc) rc = world_fold(w, r->index, r->payload, k->err);
+    if (!rc)
+        rc = is_after_loss
+                 ? world_fold_after_loss(w, r->index, r->payload, UINT64_MAX, NULL, NULL, k->err)
+                 : world_fold(w, r->index, r->payload, k->err);
     if (!rc) put_events(k, NULL);
     return rc ? rc : k->status;
 }

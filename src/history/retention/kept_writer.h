@@ -41,6 +41,9 @@ struct kept_writer {
 
 /* Writes all records except the changes in the entries being dropped. */
 int kept_writer_begin(struct kept_writer *k);
+/* Subscribes to the world into which the next entries are folded. Any previous one must have been freed. */
+void kept_writer_follow(struct kept_writer *k, struct world *w);
 /* Folds a command entry, and writes those of its changes that are retained. */
-int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record *r);
+int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record *r,
+                     bool is_after_loss);
 void kept_writer_free(struct kept_writer *k);

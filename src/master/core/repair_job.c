@@ -310,6 +310,7 @@ int repair_job_start(struct repair_job *job, struct error *err)
     if (rc) return rc;
     describe_situation(job);
     repair_record_load(core->store, &job->outcome.record);
+    store_holes_get(core->store, &job->outcome.holes);
     rc = repair_check_start(core->store, job->situation.voters, job->situation.source_count, &why);
     if (rc != E_CORRUPT) return rc ? error_set(err, rc, "%s", why.text) : 0;
     world_free(core->options.folded);
@@ -328,6 +329,21 @@ int repair_job_start(struct repair_job *job, struct error *err)
     error_set(&job->outcome.obstacle, E_BUSY, "%s", why.text);
     repair_health_update(job);
     return core->follows ? 0 : quorum_recover(core->quorum, err);
+}
+
+bool repair_job_retry_losses(struct repair_job *job, bool is_due)
+{
+    size_t count;
+    bool has_loss = false;
+    mem_auto struct store_damage *notes = store_list_damage(job->core->store, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (notes[i].place != DAMAGE_SEGMENT || !notes[i].is_lost) continue;
+        has_loss = true;
+        notes[i].retry_ms = 0;
+        /* A running repair owns the notes. */
+        if (is_due && job->state == JOB_IDLE) store_update_damage(job->core->store, &notes[i]);
+    }
+    return has_loss;
 }
 
 bool repair_job_holds_history(const struct repair_job *job)

@@ -14,6 +14,9 @@ void repair_job_receive(struct repair_job *job, uint64_t from, struct str messag
  * while the first function returns true, and also if it finds a gap although the second one returns false. */
 bool repair_job_holds_history(const struct repair_job *job);
 bool repair_job_knows_gap(const struct repair_job *job);
+/* Returns whether some entries are lost for good. With `is_due`, the sources are asked again at once, and if they have
+ * dropped those entries, this master copies their base keyframe. */
+bool repair_job_retry_losses(struct repair_job *job, bool is_due);
 
 /* --- A log that has lost its end (repair_votes.c) --- */
 struct peer_log repair_job_describe_log(struct repair_job *job);

@@ -45,6 +45,9 @@ struct retention_job {
     uint64_t free_then; /* The free disk space in bytes before the last attempt. */
     /* When to retry after a full disk, even if no space has been freed. */
     uint64_t full_due_ms;
+    /* How many attempts in a row have failed in a log with a final loss, and whether the last one was such. */
+    unsigned loss_failures;
+    bool lacked_state;
 
     /* --- Planning a drop on the leader --- */
     struct retention_input input;
@@ -174,6 +177,19 @@ static void drop_work(struct bulk_job *bulk)
                              job->erasures.len / sizeof(uint64_t), &job->err);
 }
 
+/* After a final loss, a master knows its states only from its own next keyframe on, which may be later than the
+ * leader's. It then needs the base keyframe of another master, which takes a while to write. The requests get rarer,
+ * because each may download a backup. */
+static void drop_note_loss(struct retention_job *job)
+{
+    enum { QUIET_FAILURES = 8 };
+    const unsigned failures = job->loss_failures + 1;
+    job->lacked_state = job->status == E_CORRUPT &&
+                        repair_job_retry_losses(job->core->repair, !(failures & (failures - 1)));
+    job->loss_failures = job->lacked_state ? failures : 0;
+    if (job->lacked_state && failures <= QUIET_FAILURES) job->status = E_BUSY;
+}
+
 static void drop_done(struct bulk_job *bulk, int ran)
 {
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
@@ -183,6 +199,7 @@ static void drop_done(struct bulk_job *bulk, int ran)
     /* The repair reports that and fetches the base. The drop counts as done, so that later ones can proceed. */
     if (job->status == DROP_BASE_LOST) job->status = 0;
     if (!job->status) job->done = job->drop.decided;
+    drop_note_loss(job);
     job->lacked_room = job->status == E_FULL;
     job->full_due_ms = job->lacked_room ? core_now_ms(job->core) + FULL_RETRY_MS : 0;
     job_end(job);
@@ -458,7 +475,7 @@ static void plan_begin(struct retention_job *job)
     job->input.ages = &job->ages;
     job->input.last = &job->drop;
     job->input.pauses = job->input.stuck && job->began_ms < job->overtake_due_ms;
-    job->lacked_room = false;
+    job->lacked_room = job->lacked_state = false;
     if (core->disk_check.level >= DISK_LOW && job->began_ms >= job->low_due_ms) {
         struct store_usage disk = store_usage(core->store);
         job->input.low_disk_free_bytes = disk.low ? disk.disk_free_bytes : 0;
@@ -491,7 +508,8 @@ void retention_job_tick(struct retention_job *job)
     bool doubted = core->health_problems.of[HEALTH_CLOCK].effects ||
                    core->health_problems.of[HEALTH_STATE].effects;
     bool plans = agreed && !doubted && system_leads(core->system);
-    bool overtakes = plans && job->lacked_room && job->drop.decided == w->drop.revision;
+    bool overtakes =
+        plans && (job->lacked_room || job->lacked_state) && job->drop.decided == w->drop.revision;
     if (retention_job_is_behind(job, w->drop.revision) && !overtakes)
         drop_begin(job);
     else if (plans)
