@@ -20,6 +20,9 @@
 #define SCHEDULE_NAMESPACE   GUARDED_NAMESPACE
 #define SCHEDULE_SECRET      "logship-backups"
 #define SCHEDULE_SECRET_TYPE "logship.io/backup-schedule"
+/* The operator's acceptance of a final loss, whose ID follows the prefix (history/repair/accepted_loss.h). */
+#define ACCEPTED_LOSS_PREFIX "logship-accepted-"
+#define ACCEPTED_LOSS_TYPE   "logship.io/accepted-loss"
 /* An operator sets this annotation on a Node to let it trust masters that are behind the revision that the node has
  * already seen. It applies only if the node has seen no revision above the annotation's value
  * (node/link/masters_seen.h). */

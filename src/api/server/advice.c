@@ -129,6 +129,8 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_repair.Lost.test_an_entry_that_is_lost_on_every_master */
     [ADVICE_CHECK_LOST] =
         "All other history is served. Check the objects that 'logship verify' lists",
+    /* test_final_loss.Loss.test_everything_works_across_a_loss_that_a_start_finds */
+    [ADVICE_ACCEPT_LOSS] = "To end this report, run 'logship repair accept-loss {}'",
     /* test_repair.Repair.test_a_disk_that_needs_repairs_repeatedly */
     [ADVICE_REPLACE_DISK] =
         "Check the disk of {} and the machine's memory, and move the data to another disk",

@@ -7,7 +7,7 @@
 /* Runs the command line, and returns the exit status. */
 int commands_run(int argc, char **argv);
 
-extern const char about_token[], about_settings[], about_keys[], about_bench[];
+extern const char about_token[], about_settings[], about_keys[], about_bench[], about_repair[];
 
 cli_run_fn cmd_capsule, cmd_down, cmd_import, cmd_init, cmd_join, cmd_kubeconfig, cmd_log, cmd_mcp,
     cmd_configure, cmd_connect, cmd_move, cmd_preflight, cmd_record, cmd_replay, cmd_reset,
@@ -30,5 +30,6 @@ cli_run_fn cmd_node, cmd_node_dns, cmd_node_explain, cmd_node_revoke;
 cli_run_fn cmd_settings_apply, cmd_settings_show;
 cli_run_fn cmd_site_follow, cmd_site_list, cmd_site_promote, cmd_site_remove, cmd_site_switch,
     cmd_site_yield;
+cli_run_fn cmd_repair_accept_loss;
 cli_run_fn cmd_token_create, cmd_token_list, cmd_token_revoke;
 cli_run_fn cmd_upgrade, cmd_upgrade_confirm;

@@ -1,7 +1,9 @@
 /* The part of `logship verify` that checks a single directory. */
+#include "base/files.h"
 #include "base/mem.h"
 #include "history/backup/single/rehearsal.h"
 #include "history/erasure/check.h"
+#include "history/repair/accepted_loss.h"
 #include "history/repair/loss.h"
 #include "history/replay/replay.h"
 #include "history/retention/drop.h"
@@ -30,7 +32,9 @@ int verify_fold(struct store *s, uint64_t from, uint64_t to, struct digest *out,
     struct replay *r;
     int rc = replay_open(&r, s, from, err);
     if (rc) return rc;
+    replay_accept_loss(r);
     rc = replay_to(r, to, err);
+    if (replay_lost(r).last) rc = error_set(err, E_GONE, "that state depends on lost entries");
     *out = replay_world(r)->digest;
     *out_revision = replay_world(r)->revision;
     replay_close(r);
@@ -51,7 +55,7 @@ static int verify_keyframe(struct store *s, uint64_t at_most, uint64_t *out_revi
 }
 
 /* Checks each keyframe, newest first: folding the log from the previous keyframe must produce the digest that the
- * keyframe records. The oldest keyframe is not checked if the log starts after it. */
+ * keyframe records. A keyframe is not checked if the entries before it are dropped or lost. */
 static int verify_keyframes(struct store *s, struct error *err)
 {
     uint64_t revision, folded;
@@ -64,7 +68,7 @@ static int verify_keyframes(struct store *s, struct error *err)
                              "snapshot of revision %" PRIu64
                              ": replaying the log before it produces a different state",
                              revision);
-        if (!rc) rc = verify_keyframe(s, revision - 1, &revision, &stated, err);
+        if (!rc || rc == E_GONE) rc = verify_keyframe(s, revision - 1, &revision, &stated, err);
     }
     return rc == E_NOTFOUND || rc == E_GONE ? 0 : rc;
 }
@@ -152,7 +156,34 @@ static int verify_erasures(const struct verified *v, FILE *to, struct error *err
     return erasures_check(v->store, is_copy, verify_report, to, err);
 }
 
-static void verify_losses(const struct verified *v, FILE *to)
+/* Lists the final holes that the operator has accepted, according to the newest state that this directory has. */
+static void verify_find_accepted(const char *dir, struct log_holes *out)
+{
+    struct store *s;
+    struct replay *r = NULL;
+    struct log_holes holes = {0};
+    mem_auto char *file = mem_printf("%s/holes", dir);
+    out->count = 0;
+    if (!files_exists(file) ||
+        store_open(&s, &(struct store_options){.dir = dir, .read_only = true}, NULL))
+        return;
+    if (!replay_open(&r, s, UINT64_MAX, NULL) && replay_to(r, UINT64_MAX, NULL) == E_NOTFOUND)
+        store_holes_get(s, &holes);
+    for (const struct log_hole *h = holes.items; h < holes.items + holes.count; h++)
+        if (h->is_final &&
+            loss_is_accepted(replay_world(r), loss_id_of(LOSS_OF_ENTRIES, h->entries)))
+            out->items[out->count++] = *h;
+    replay_close(r);
+    store_close(s);
+}
+
+static void verify_report_accepted(void *ctx, bool damage, const char *line)
+{
+    (void)damage;
+    fprintf(ctx, "  accepted loss: %s\n", line);
+}
+
+static void verify_losses(const struct verified *v, const struct log_holes *accepted, FILE *to)
 {
     struct log_holes holes;
     struct repair_record record;
@@ -163,7 +194,10 @@ static void verify_losses(const struct verified *v, FILE *to)
     if (line.len) verify_report(to, false, line.data);
     store_holes_get(v->store, &holes);
     for (size_t i = 0; i < holes.count; i++)
-        loss_report(v->store, holes.items[i].entries, verify_report, to);
+        loss_report(v->store, holes.items[i].entries,
+                    log_holes_has_final(accepted, holes.items[i].entries) ? verify_report_accepted
+                                                                          : verify_report,
+                    to);
 }
 
 /* A backup may have been taken without its older history on purpose, which drop_check has said already. */
@@ -181,15 +215,17 @@ static int verify_open(struct verified *v, FILE *to, struct error *err)
     struct store *s;
     struct store_options options = {.dir = v->dir, .read_only = true, .check_only = true};
     struct error later = {0};
+    struct log_holes accepted;
+    verify_find_accepted(v->dir, &accepted);
     int rc = store_open(&s, &options, err);
     if (rc) return rc;
-    rc = store_verify(s, verify_report, to, err);
+    rc = store_verify_except(s, &accepted, verify_report, to, err);
     store_close(s);
     verify_set_result(v, rc);
     options.check_only = false;
     int opened = store_open(&v->store, &options, &later);
     if (opened) v->store = NULL;
-    if (!opened) verify_losses(v, to);
+    if (!opened) verify_losses(v, &accepted, to);
     if (!opened) opened = verify_head(v, to, &later);
     if (!opened) opened = verify_replay(v, to, &later);
     if (!opened && !rc) opened = drop_check(v->store, verify_report, to, &later);

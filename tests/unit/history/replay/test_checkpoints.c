@@ -93,7 +93,7 @@ static void states_are_those_of_a_replay_from_the_beginning(void **state)
             t->store, 3000 + (unsigned)rand_r(&seed) % (REVISIONS - 3000), 0, NULL};
         struct replay *r;
         check_and_free(s);
-        assert_ok(t, checkpoints_replay(&c, &wanted, &s->world, &t->err));
+        assert_ok(t, checkpoints_replay(&c, &wanted, &s->world, &(struct log_range){0}, &t->err));
         borrowed += s->world->borrowed != 0;
         assert_ok(t, replay_open(&r, t->store, wanted.revision, &t->err));
         assert_ok(t, replay_to(r, wanted.revision, &t->err));
