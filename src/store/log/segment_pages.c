@@ -185,7 +185,8 @@ static int walk_page(struct page_walk *w, uint64_t number, unsigned depth)
     if (rc) return rc;
     bool leaf = p.flags == PAGE_LEAF;
     if (leaf) walk_ask_ahead(w, number);
-    if (leaf != (depth == 1)) return walk_damage(w, number, "is at the wrong depth of the tree");
+    if (!depth || leaf != (depth == 1))
+        return walk_damage(w, number, "is at the wrong depth of the tree");
     if (p.count < (leaf || w->free_list ? 1u : 2u)) return walk_damage(w, number, "is empty");
     w->count.leaves += leaf;
     w->count.branches += !leaf;
@@ -228,7 +229,7 @@ static bool tree_head_is_valid(const struct tree *t)
 
 /* Unless the file was just created, the two meta pages must belong to consecutive transactions. LMDB uses the newer
  * one. */
-static int walk_metas(struct page_walk *w, struct meta *newest)
+static int walk_metas(struct page_walk *w, struct meta *newest, struct meta *older)
 {
     struct meta m[2];
     unsigned char bytes[META_BYTES];
@@ -251,12 +252,47 @@ static int walk_metas(struct page_walk *w, struct meta *newest)
     if (!made && (m[newer].txn - m[1 - newer].txn != 1 || m[newer].txn % 2 != newer))
         return walk_damage(w, newer, "the two meta pages are inconsistent");
     *newest = m[made ? 0 : newer];
+    *older = m[made ? 1 : 1 - newer];
     if (!tree_head_is_valid(&newest->main) || !tree_head_is_valid(&newest->free))
         return walk_damage(w, 0, "a tree header is damaged");
     return 0;
 }
 
-static int walk_trees(struct page_walk *w, const struct meta *meta)
+/* Gets the last key in a tree of free pages, or 0 if the tree is empty. It reads only the pages that lead there, which
+ * may lie beyond the last page of the other tree. */
+static int walk_last_free_key(struct page_walk *w, const struct tree *t, uint64_t *out)
+{
+    struct page p;
+    struct node n = {.child = t->root};
+    for (unsigned depth = 0; t->root != UINT64_MAX && depth < t->depth; depth++) {
+        const uint64_t number = n.child;
+        int rc = number <= UINT32_MAX && depth < DEPTH_MAX
+                     ? walk_read(w, number, w->level[0], w->page_size)
+                     : walk_damage(w, number, "does not exist");
+        if (!rc) rc = page_open(w, number, w->level[0], &p);
+        if (!rc && !p.count) rc = walk_damage(w, number, "is empty");
+        if (!rc) rc = node_open(w, number, &p, p.count - 1, &n);
+        if (rc) return rc;
+    }
+    *out = n.key;
+    return 0;
+}
+
+/* Meta pages have no checksum. One flipped bit can move a transaction number by two, which swaps the roles of the two
+ * pages, and LMDB then opens the intact tree from before the last commit. The trees of free pages tell the true order,
+ * because each commit lists the pages that it has replaced under its own number, even if it truncates the log.
+ *
+ * Call it after the walk of the newest tree of free pages. Damage to the older tree alone is harmless. */
+static int walk_order(struct page_walk *w, const struct meta *older)
+{
+    uint64_t older_key = 0;
+    int rc = walk_last_free_key(w, &older->free, &older_key);
+    if (rc) return rc == E_CORRUPT ? 0 : rc;
+    if (!older_key || older_key < w->next_key) return 0;
+    return walk_damage(w, older->txn % 2, "the meta page has a later commit than its number says");
+}
+
+static int walk_trees(struct page_walk *w, const struct meta *meta, const struct meta *older)
 {
     size_t levels = 1 + (meta->main.depth > meta->free.depth ? meta->main.depth : meta->free.depth);
     mem_auto unsigned char *buffers = mem_alloc(levels * w->page_size);
@@ -267,6 +303,7 @@ static int walk_trees(struct page_walk *w, const struct meta *meta)
     for (unsigned i = 0; i < levels; i++) w->level[i] = buffers + i * w->page_size;
     int rc = walk_tree(w, &meta->main, false);
     if (!rc) rc = walk_tree(w, &meta->free, true);
+    if (!rc) rc = walk_order(w, older);
     mem_free(w->seen);
     mem_free(w->asked);
     return rc;
@@ -274,16 +311,16 @@ static int walk_trees(struct page_walk *w, const struct meta *meta)
 
 static int walk_file(struct page_walk *w, bool trees)
 {
-    struct meta meta;
+    struct meta meta, older;
     struct stat st;
     if (fstat(w->fd, &st)) return files_errno(w->err, "read the size of", w->name);
     int rc = w->only_end && !st.st_nlink
                  ? error_set(w->err, E_CORRUPT, "%s: the file was deleted", w->name)
-             : st.st_size ? walk_metas(w, &meta)
+             : st.st_size ? walk_metas(w, &meta, &older)
                           : error_set(w->err, E_CORRUPT, "%s: the file is empty", w->name);
     if (!rc && (meta.last_page < 1 || meta.last_page >= (uint64_t)st.st_size / w->page_size))
         rc = error_set(w->err, E_CORRUPT, "%s: the file is shorter than its pages", w->name);
-    if (!rc && trees) rc = walk_trees(w, &meta);
+    if (!rc && trees) rc = walk_trees(w, &meta, &older);
     if (rc == E_CORRUPT) store_mark(STORE_MARK_pages_damaged);
     return rc;
 }

@@ -1,6 +1,8 @@
 /* A store that repairs opens a log whose end is lost, and remembers how far that log can have reached. */
 #include "store/small_log.h"
 
+#include "store/log/lmdb_format.h"
+
 static void expect_floor(struct scratch *t, uint64_t term, uint64_t index)
 {
     struct log_position floor;
@@ -101,6 +103,42 @@ static void damaged_pages_leave_the_end_unknown(void **state)
     expect_end(t, true, 30, 20);
     expect_floor(t, 1, UINT64_MAX);
     end_and_refill(t, 30);
+}
+
+/* Flips one bit of a meta page in a directory whose file `committed` lags, and puts the directory back afterwards. */
+static void expect_end_despite_flip(struct scratch *t, uint64_t offset, unsigned bit, uint64_t last)
+{
+    buf_auto struct buf good = file_bytes(segment_file(t, 1));
+    scratch_flip(segment_file(t, 1), offset, (uint8_t)(1u << bit));
+    scratch_open(t);
+    if (store_bounds(t->store).last_index < last)
+        fail_msg("bit %u of byte %" PRIu64 " undoes a commit", bit, offset);
+    scratch_expect(t, 1, last, 1);
+    small_close(t);
+    file_put(segment_file(t, 1), good.data, good.len);
+    unlink(path_of(t, "floor"));
+}
+
+/* Which bit swaps the pages depends on the number of commits, and only the first commits use new pages. */
+static void no_bit_of_a_meta_page_undoes_a_commit(void **state)
+{
+    struct scratch *t = *state;
+    const uint64_t page_size = (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t at_number = PAGE_HEAD + offsetof(struct meta, txn);
+    t->options.no_fork = t->options.no_sync = true;
+    empty_log(t);
+    for (uint64_t last = 1; last <= 12; last++) {
+        scratch_append(t, last, last, 1, 1);
+        small_close(t);
+        for (uint64_t at = last < 12 ? at_number : 0; at < (last < 12 ? at_number + 1 : META_BYTES);
+             at++)
+            for (unsigned i = 0; i < 2 * 8; i++)
+                expect_end_despite_flip(t, i / 8 * page_size + at, i % 8, last);
+        scratch_open(t);
+    }
+    assert_ok(t, store_truncate(t->store, 3, &t->err));
+    small_reopen(t);
+    expect_end(t, false, 2, 0);
 }
 
 static void a_deleted_newest_segment_is_noticed(void **state)
@@ -326,6 +364,7 @@ int main(void)
         repair_story(a_fault_that_does_not_recur_is_still_suspected),
         repair_story(a_damaged_last_entry_gives_an_exact_floor),
         repair_story(damaged_pages_leave_the_end_unknown),
+        repair_story(no_bit_of_a_meta_page_undoes_a_commit),
         repair_story(a_deleted_newest_segment_is_noticed),
         small_story(the_first_start_with_repairs_notes_the_newest_segment),
         repair_story(a_log_must_reach_its_committed_index),

@@ -28,6 +28,7 @@ static const struct image_change at_end[] = {
     {1, AT_META(last_page), 8, 1, "page 2: does not exist"},
     {1, AT_META(main.root), 8, 1, "page 1: does not exist"},
     {1, AT_META(main.root), 8, IMAGE_PAGES, "page 12: does not exist"},
+    {1, AT_META(main.depth), 2, 0, "page 2: is at the wrong depth"},
     {1, AT_META(main.depth), 2, 1, "page 2: is at the wrong depth"},
     {1, AT_META(free.depth), 2, 3, "page 5: is at the wrong depth"},
     {1, AT_META(free.entries), 8, 3, "page 5: the tree's page or entry count"},
