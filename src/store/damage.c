@@ -84,6 +84,7 @@ int store_struct_get(struct store *s, const char *name, void *out, size_t size, 
     if (memcmp(&check, bytes + size, sizeof check) != 0)
         return error_set(err, E_CORRUPT, "%s is damaged", path);
     memcpy(out, bytes, size);
+    small_file_note(s, name, NULL, (struct str){bytes, n});
     return 0;
 }
 
@@ -97,14 +98,6 @@ int store_struct_set(struct store *s, const char *name, const void *value, size_
     return store_replace_file(s, name, bytes.data, bytes.len, err);
 }
 
-static int struct_remove(struct store *s, const char *name, struct error *err)
-{
-    mem_auto char *path = mem_printf("%s/%s", s->dir, name);
-    if (!files_exists(path) && errno == ENOENT) return 0;
-    int rc = files_remove(path, err);
-    return rc || s->no_sync ? rc : files_sync_dir(s->dir, err);
-}
-
 int store_text_get(struct store *s, const char *name, struct buf *out, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%s", s->dir, name);
@@ -113,7 +106,8 @@ int store_text_get(struct store *s, const char *name, struct buf *out, struct er
 
 int store_text_set(struct store *s, const char *name, struct str text, struct error *err)
 {
-    return text.n ? store_replace_file(s, name, text.p, text.n, err) : struct_remove(s, name, err);
+    return text.n ? store_replace_file(s, name, text.p, text.n, err)
+                  : store_remove_file(s, name, err);
 }
 
 /* If there are too many holes, the last one grows to cover the others, because no hole may be forgotten. */
@@ -192,7 +186,7 @@ int store_holes_set(struct store *s, struct log_range scope, const struct log_ra
                                             is_final || log_holes_has_final(&before, ranges[i])});
     if (scope.last < UINT64_MAX)
         holes_add_within(&after, &before, (struct log_range){scope.last + 1, UINT64_MAX});
-    if (!after.count) return struct_remove(s, "holes", err);
+    if (!after.count) return store_remove_file(s, "holes", err);
     if (memcmp(&before, &after, sizeof after) == 0) return 0;
     return store_struct_set(s, "holes", &after, sizeof after, err);
 }
@@ -208,6 +202,6 @@ int store_floor_get(struct store *s, struct log_position *out, struct error *err
 
 int store_floor_set(struct store *s, struct log_position floor, struct error *err)
 {
-    if (!floor.term && !floor.index) return struct_remove(s, "floor", err);
+    if (!floor.term && !floor.index) return store_remove_file(s, "floor", err);
     return store_struct_set(s, "floor", &floor, sizeof floor, err);
 }

@@ -1,6 +1,6 @@
-/* Helpers for the files of a data directory: testing the lock, replacing a small file atomically, and removing the
- * files that a crash left behind. */
+/* Helpers for the files of a data directory: testing the lock, and removing the files that a crash left behind. */
 #include "store/marks.h"
+#include "store/repair.h"
 #include "store/store_internal.h"
 
 #include <dirent.h>
@@ -25,11 +25,10 @@ bool store_is_stopped(const struct store *s)
     return !store_is_in_use(s->dir);
 }
 
-int store_replace_file(struct store *s, const char *name, const void *bytes, size_t n,
-                       struct error *err)
+bool store_has_its_dir(const struct store *s)
 {
-    mem_auto char *path = mem_printf("%s/%s", s->dir, name);
-    return files_replace(path, bytes, n, 0600, !s->no_sync, err);
+    struct stat st;
+    return !stat(s->dir, &st) && st.st_dev == s->device && st.st_ino == s->inode;
 }
 
 bool store_file_is_at(int fd, const char *path)

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "store/discard.h"
 #include "store/store.h"
+#include "store/sync_times.h"
 
 #include <lmdb.h>
 #include <pthread.h>
@@ -26,6 +27,7 @@
 
 struct block_file;
 struct salvage;
+struct small_file;
 struct store_damage;
 
 struct segment {
@@ -134,13 +136,21 @@ struct store {
     /* Counts appends, to check for dead LMDB readers periodically. Only the writer uses it. */
     unsigned appends;
     struct histogram commit_times, append_times;
+    _Atomic uint32_t sync_ms[SYNC_SAMPLES]; /* A ring of the last measurements (sync_times.h). */
+    _Atomic uint64_t sync_count;
+
+    /* Guards the list of small files (small_files.h). No other lock is taken while it is held. */
+    pthread_mutex_t small_files_lock;
+    struct small_file *small_files;
 };
+
+/* --- sync_times.c --- */
+/* Records that a write which began at this time of clock_now_us, and which needed this many syncs, has ended. */
+void sync_times_add(struct store *s, uint64_t began_us, uint64_t syncs);
 
 /* --- directory.c --- */
 /* Returns whether no process has the directory open for writing. */
 bool store_is_stopped(const struct store *s);
-int store_replace_file(struct store *s, const char *name, const void *bytes, size_t n,
-                       struct error *err);
 /* Deletes all files in `dir` whose names end in `suffix`, to clean up after a crash. */
 int store_remove_leftovers(const char *dir, const char *suffix, struct error *err);
 
@@ -159,6 +169,23 @@ enum wipe_rule { WIPE_UNLESS_READ, WIPE_IF_UNREAD };
 void store_wipe_later(struct store *s, int fd, enum wipe_rule rule);
 void store_wipe_waiting(struct store *s);
 
+/* --- small_files.c --- */
+/* These two functions durably replace or delete a small file. Deleting a missing file succeeds. */
+int store_replace_file(struct store *s, const char *name, const void *bytes, size_t n,
+                       struct error *err);
+int store_remove_file(struct store *s, const char *name, struct error *err);
+/* The files `slots` and `past` consist of two identical copies of one sector, which are written in place so that a full
+ * disk does not prevent it. */
+enum { SMALL_FILE_COPY = 512 };
+/* Writes such a file. Unless `fd` is NULL, it points to a descriptor of the file, as for small_file_note. */
+int small_file_write_copies(struct store *s, const char *name, int *fd,
+                            const unsigned char copy[SMALL_FILE_COPY], struct error *err);
+/* Remembers the bytes that a reader has accepted, unless the file is known already. Unless `fd` is NULL, it points to
+ * a descriptor that store_restore_files keeps on the current file. */
+void small_file_note(struct store *s, const char *name, int *fd, struct str bytes);
+void small_files_free(struct store *s);
+
+/* --- space.c --- */
 /* Creates the ballast file if it is missing and the disk has enough free space. The ballast is reserved space that is
  * released when the disk is full (space.c). */
 void space_ballast_fill(struct store *s);
@@ -172,7 +199,3 @@ bool space_is_exhausted(const char *dir);
 uint64_t space_free_bytes(const struct store *s);
 /* Returns the part of the reserve that currently counts as free (store_lend_reserve). */
 uint64_t space_loan(const struct store *s, uint64_t disk_bytes);
-
-/* The advice that error messages give for a master whose data cannot be trusted. */
-#define STORE_REPLACE_ADVICE                                                                       \
-    "`logship master replace` replaces it with an empty master that has a new ID"

@@ -145,8 +145,9 @@ static int check_through_lmdb(const struct check_job *job, bool lock, struct che
     const char *path = job->segment->path, *name = job->segment->name;
     struct segment seg = {0};
     *out = (struct check_result){0};
-    int rc =
-        segment_env_open(path, MDB_RDONLY | (lock ? 0 : MDB_NOLOCK), SEGMENT_ROOM, &seg.env, err);
+    /* Without a writer the file does not grow, and LMDB enlarges a map that is too small for it. */
+    int rc = segment_env_open(path, MDB_RDONLY | (lock ? 0 : MDB_NOLOCK),
+                              lock ? SEGMENT_ROOM : 1 << 20, &seg.env, err);
     if (rc == E_NOTFOUND && files_exists(path))
         return error_set(err, E_CORRUPT, "%s: the file is empty", name);
     if (rc == E_IO && !job->at_rest) return check_pages_after_error(job, err);

@@ -92,12 +92,6 @@ static bool store_has(const struct store *s, const char *name)
     return files_exists(path) || errno != ENOENT;
 }
 
-bool store_has_its_dir(const struct store *s)
-{
-    struct stat st;
-    return !stat(s->dir, &st) && st.st_dev == s->device && st.st_ino == s->inode;
-}
-
 bool store_is_in_place(struct store *s)
 {
     if (!store_has_its_dir(s)) return false;
@@ -296,14 +290,14 @@ static int store_load_log_only(struct store *s, struct error *err)
     return rc ? rc : store_load_bounds(s, err);
 }
 
-/* Appends advice for the operator. After an I/O error the data may still be intact, so replacing the master is not
- * suggested in that case. */
-static void store_add_advice(int rc, struct error *err)
+/* Appends advice for the operator. After an I/O error the data may still be intact, and the disk is not to blame if
+ * the address space is exhausted. */
+static void store_add_advice(const struct store *s, int rc, struct error *err)
 {
     size_t n = strlen(err->text);
     const char *advice = "";
-    if (rc == E_CORRUPT) advice = " (`logship verify` shows all damage; " STORE_REPLACE_ADVICE ")";
-    if (rc == E_IO)
+    if (rc == E_CORRUPT) advice = " (`logship verify` shows all damage)";
+    if (rc == E_IO && segment_map_fits(s->segment_bytes + SEGMENT_ROOM))
         advice = " (keep the directory, in which nothing was changed, and restart this master once "
                  "the cause is gone; the kernel's log shows whether the disk is failing)";
     snprintf(err->text + n, sizeof err->text - n, "%s", advice);
@@ -321,7 +315,7 @@ static int store_load(struct store *s, const struct store_options *options, stru
     /* A read-only store retries once, because a running master may have truncated the log in the meantime. */
     if ((rc == E_CORRUPT || rc == E_NOTFOUND) && s->read_only) rc = store_load_log(s, err);
     if (!rc && !s->read_only && !s->no_sync) space_ballast_fill(s);
-    if (!s->read_only && err) store_add_advice(rc, err);
+    if (!s->read_only && err) store_add_advice(s, rc, err);
     return rc;
 }
 
@@ -336,6 +330,7 @@ int store_open(struct store **out, const struct store_options *options, struct e
     pthread_mutex_init(&s->identity_lock, NULL);
     pthread_mutex_init(&s->damage_lock, NULL);
     pthread_mutex_init(&s->unwiped_lock, NULL);
+    pthread_mutex_init(&s->small_files_lock, NULL);
     list_init(&s->link);
     s->commit_times.scale = s->append_times.scale = &histogram_disk;
     s->dir = mem_strdup(options->dir);
@@ -382,6 +377,8 @@ void store_close(struct store *s)
     pthread_mutex_destroy(&s->damage_lock);
     mem_free(s->damage);
     pthread_mutex_destroy(&s->unwiped_lock);
+    small_files_free(s);
+    pthread_mutex_destroy(&s->small_files_lock);
     mem_free(s->dir);
     mem_free(s->log_dir);
     mem_free(s->keyframe_dir);

@@ -5,7 +5,6 @@
 #include "store/store_internal.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <inttypes.h>
 
 static const char backfill_name[] = "backfill";
@@ -20,11 +19,7 @@ int store_backfill_begin(struct store *s, uint64_t last, struct error *err)
 
 int store_backfill_end(struct store *s, struct error *err)
 {
-    mem_auto char *path = mem_printf("%s/%s", s->dir, backfill_name);
-    if (!files_exists(path) && errno == ENOENT) return 0;
-    int rc = files_remove(path, err);
-    if (!rc && !s->no_sync) rc = files_sync_dir(s->dir, err);
-    return rc;
+    return store_remove_file(s, backfill_name, err);
 }
 
 int store_backfill_get(struct store *s, uint64_t *out_last, struct error *err)
@@ -38,6 +33,7 @@ int store_backfill_get(struct store *s, uint64_t *out_last, struct error *err)
     if (rc) return rc;
     if (n != sizeof pair || pair[0] != ~pair[1])
         return error_set(err, E_CORRUPT, "%s is damaged", path);
+    small_file_note(s, backfill_name, NULL, (struct str){(const char *)pair, n});
     *out_last = pair[0];
     return 0;
 }

@@ -3,6 +3,7 @@
  * of the newest segment. */
 #include "store/log/log_internal.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 
 #include <errno.h>
@@ -46,14 +47,24 @@ uint64_t store_committed_get(struct store *s)
     return s->committed;
 }
 
-int committed_note_newest(struct store *s, uint64_t first, struct error *err)
+static int committed_write_newest(struct store *s, uint64_t first, struct error *err)
 {
-    const uint64_t pair[2] = {first, ~first};
-    if (!s->repairs && first >= s->noted_newest) return 0;
+    const uint64_t pair[2] = {first, ~first}, began_us = clock_now_us();
     int rc = files_write_at(s->committed_fd, pair, sizeof pair, sizeof pair);
     if (rc) errno = -rc;
     if (rc || (!s->no_sync && fdatasync(s->committed_fd)))
         return files_errno(err, "write", "committed");
+    sync_times_add(s, began_us, 1);
     s->noted_newest = first;
     return 0;
+}
+
+int committed_note_newest(struct store *s, uint64_t first, struct error *err)
+{
+    return !s->repairs && first >= s->noted_newest ? 0 : committed_write_newest(s, first, err);
+}
+
+int store_measure_sync(struct store *s, struct error *err)
+{
+    return committed_write_newest(s, s->noted_newest, err);
 }

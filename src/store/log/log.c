@@ -183,7 +183,7 @@ static int append_put(MDB_txn *txn, const struct record *records, size_t n, stru
 }
 
 static int append_commit(struct store *s, struct segment *seg, const struct record *records,
-                         size_t n, struct error *err)
+                         size_t n, size_t bytes, struct error *err)
 {
     assert(n > 0 && !s->failed);
     assert(records[0].index == s->bounds.last_index + 1 && records[0].term >= s->bounds.last_term);
@@ -201,6 +201,8 @@ static int append_commit(struct store *s, struct segment *seg, const struct reco
     rc = mdb_txn_commit(txn);
     histogram_add(&s->commit_times, clock_now_us() - began_us);
     if (rc) return log_failed(s, rc, err, seg, "cannot commit");
+    /* LMDB syncs twice. Each MiB counts as another sync, so that a large commit does not look like a slow disk. */
+    sync_times_add(s, began_us, 2 + (bytes >> 20));
     const struct record_base last = {
         .index = records[n - 1].index, .term = records[n - 1].term, .chain = chain};
     store_set_bounds(s, &last);
@@ -226,7 +228,7 @@ int store_append(struct store *s, const struct record *records, size_t n, struct
     if (!rc) rc = space_reserve(s, seg, bytes, err);
     if (rc == E_FULL) store_mark(STORE_MARK_append_full);
     if (!rc) clock_steps_note(s, records, n);
-    if (!rc) rc = append_commit(s, seg, records, n, err);
+    if (!rc) rc = append_commit(s, seg, records, n, bytes, err);
     if (rc) s->last_time_known = false;
     if (!rc) s->appended_bytes += bytes;
     if (!rc) append_clear_dead_readers(s, seg);

@@ -25,6 +25,8 @@ enum {
 int segment_reserve_lock_file(const char *segment, struct error *err);
 int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out,
                      struct error *err);
+/* Returns whether the address space of this process has room for a map of this size. */
+bool segment_map_fits(size_t map);
 /* Use this instead of mdb_env_close. `env` may be NULL. */
 void segment_env_close(MDB_env *env);
 int segment_create(struct store *s, const struct record_base *base, const char *suffix,

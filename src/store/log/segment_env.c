@@ -8,7 +8,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/fsuid.h>
+#include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -165,15 +167,36 @@ static bool env_opens_without_lock(const char *path, size_t map)
     return lmdb_code(rc) != E_CORRUPT;
 }
 
+static bool address_space_limit(uint64_t *out)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_AS, &limit) || limit.rlim_cur == RLIM_INFINITY) return false;
+    *out = limit.rlim_cur;
+    return true;
+}
+
+bool segment_map_fits(size_t map)
+{
+    void *trial = mmap(NULL, map, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    return trial != MAP_FAILED && !munmap(trial, map);
+}
+
 int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out, struct error *err)
 {
     bool locks = !(flags & MDB_NOLOCK);
     int rc = locks ? env_prepare_lock(path, flags, err) : 0;
     if (rc || !(rc = env_open(path, flags, map, out))) return rc;
     int code = lmdb_code(rc);
+    uint64_t limit;
     if (code == E_CORRUPT && locks && env_opens_without_lock(path, map))
         code = error_set(err, E_IO, "cannot open %s: another process holds an unusable lock file",
                          path);
+    else if (rc == ENOMEM && address_space_limit(&limit))
+        error_set(err, code,
+                  "cannot map %zu MiB, because the address space of this process is limited to "
+                  "%" PRIu64 " MiB. The map takes no memory, so remove that limit ('ulimit -v "
+                  "unlimited', or LimitAS in a systemd unit)",
+                  map >> 20, limit >> 20);
     else
         error_set(err, code, "cannot open %s: %s", path, mdb_strerror(rc));
     errno = rc; /* This lets a caller recognize a map that is too large. */

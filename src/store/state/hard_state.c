@@ -13,7 +13,6 @@
 #include "base/trace.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -53,16 +52,17 @@ int hard_state_decode(const unsigned char *bytes, struct hard_state_value *out)
     return 0;
 }
 
-static void hard_state_encode_file(uint64_t term, unsigned char out[2 * HARD_STATE_SIZE])
+static void hard_state_encode_file(const struct hard_state_value *v,
+                                   unsigned char out[2 * HARD_STATE_SIZE])
 {
-    hard_state_encode(&(struct hard_state_value){.sequence = 1, .term = term}, out);
+    hard_state_encode(v, out);
     memcpy(out + HARD_STATE_SIZE, out, HARD_STATE_SIZE);
 }
 
 int hard_state_create(struct store *s, struct error *err)
 {
     unsigned char bytes[2 * HARD_STATE_SIZE];
-    hard_state_encode_file(0, bytes);
+    hard_state_encode_file(&(struct hard_state_value){.sequence = 1}, bytes);
     return store_replace_file(s, "slots", bytes, sizeof bytes, err);
 }
 
@@ -70,7 +70,7 @@ int store_forget_votes(const char *dir, uint64_t term, struct error *err)
 {
     unsigned char bytes[2 * HARD_STATE_SIZE];
     mem_auto char *path = mem_printf("%s/slots", dir);
-    hard_state_encode_file(term, bytes);
+    hard_state_encode_file(&(struct hard_state_value){.sequence = 1, .term = term}, bytes);
     return files_replace(path, bytes, sizeof bytes, 0600, false, err);
 }
 
@@ -81,15 +81,7 @@ static int hard_state_write(struct store *s, const struct hard_state_value *v, s
     assert(!s->read_only && v->term >= s->hard_state.term);
     unsigned char bytes[HARD_STATE_SIZE];
     hard_state_encode(v, bytes);
-    for (int i = 0; i < 2; i++) {
-        int rc =
-            files_write_at(s->hard_state.fd, bytes, sizeof bytes, (uint64_t)i * HARD_STATE_SIZE);
-        if (!rc && !s->no_sync && fdatasync(s->hard_state.fd)) rc = -errno;
-        if (!rc) continue;
-        errno = -rc;
-        return files_errno(err, "write", "slots");
-    }
-    return 0;
+    return small_file_write_copies(s, "slots", &s->hard_state.fd, bytes, err);
 }
 
 /* Reads both copies, and reports which of them are intact, whether they are equal, and the newest value. */
@@ -132,6 +124,9 @@ int hard_state_open(struct store *s, struct error *err)
     s->hard_state.sequence = newest.sequence;
     s->hard_state.term = newest.term;
     s->hard_state.vote = newest.vote;
+    unsigned char bytes[2 * HARD_STATE_SIZE];
+    hard_state_encode_file(&newest, bytes);
+    small_file_note(s, "slots", &s->hard_state.fd, (struct str){(const char *)bytes, sizeof bytes});
     if (equal || s->read_only) return 0;
     store_mark(whole[0] && whole[1] ? STORE_MARK_slot_write_finished : STORE_MARK_slot_replaced);
     for (int i = 0; i < 2; i++)

@@ -12,7 +12,7 @@ int store_horizon_get(struct store *s, struct store_horizon *out, struct error *
     if (rc == E_CORRUPT)
         trace_warn("store",
                    "%s/%s is damaged and is ignored. If this master was catching up after an "
-                   "erasure, replace it with 'logship master replace'",
+                   "erasure, replace it",
                    s->dir, horizon_name);
     return rc == E_NOTFOUND || rc == E_CORRUPT ? 0 : rc;
 }

@@ -35,8 +35,9 @@ static uint32_t identity_crc(const struct store_identity *i)
     return crc32c(crc32c(0, i->cluster, strlen(i->cluster)), &i->server_id, sizeof i->server_id);
 }
 
-static int identity_read_format(const char *dir, struct store_identity *out, uint64_t *format,
-                                struct error *err)
+/* Unless `s` is NULL, that store remembers the file (store/small_files.h). */
+static int identity_read_format(const char *dir, struct store *s, struct store_identity *out,
+                                uint64_t *format, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/identity", dir);
     char bytes[IDENTITY_MAX];
@@ -57,6 +58,7 @@ static int identity_read_format(const char *dir, struct store_identity *out, uin
             "%s was written by a version of logship with another format, and nothing was changed: "
             "start the newer version again, or see \"Roll back\" in docs/run/upgrade.md",
             dir);
+    if (s) small_file_note(s, "identity", NULL, (struct str){bytes, n});
     *out = file.identity;
     return 0;
 }
@@ -64,7 +66,7 @@ static int identity_read_format(const char *dir, struct store_identity *out, uin
 int identity_read(const char *dir, struct store_identity *out, struct error *err)
 {
     uint64_t format;
-    return identity_read_format(dir, out, &format, err);
+    return identity_read_format(dir, NULL, out, &format, err);
 }
 
 static int identity_write(struct store *s, const struct store_identity *identity, uint64_t format,
@@ -83,7 +85,7 @@ static int identity_change_format(struct store *s, uint64_t least, uint64_t set,
     struct store_identity now;
     uint64_t format = 0;
     pthread_mutex_lock(&s->identity_lock);
-    int rc = identity_read_format(s->dir, &now, &format, err);
+    int rc = identity_read_format(s->dir, s, &now, &format, err);
     uint64_t bits = format & FORMAT_COMPRESSED, level = format - bits;
     uint64_t wanted = ((level > least ? level : least) | bits | set) & ~clear;
     if (!rc && wanted != format) rc = identity_write(s, &now, wanted, err);
@@ -101,7 +103,7 @@ int store_identity_renumber(struct store *s, uint64_t server_id, struct error *e
     struct store_identity now;
     uint64_t format = 0;
     pthread_mutex_lock(&s->identity_lock);
-    int rc = identity_read_format(s->dir, &now, &format, err);
+    int rc = identity_read_format(s->dir, s, &now, &format, err);
     now.server_id = server_id;
     if (!rc) rc = identity_write(s, &now, format, err);
     pthread_mutex_unlock(&s->identity_lock);
@@ -120,19 +122,20 @@ bool identity_is_compressed(const struct store *s)
 {
     struct store_identity now;
     uint64_t format = 0;
-    return identity_read_format(s->dir, &now, &format, NULL) || (format & FORMAT_COMPRESSED);
+    return identity_read_format(s->dir, NULL, &now, &format, NULL) || (format & FORMAT_COMPRESSED);
 }
 
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err)
 {
-    return identity_read(s->dir, out, err);
+    uint64_t format;
+    return identity_read_format(s->dir, s, out, &format, err);
 }
 
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err)
 {
     assert(!s->read_only);
     struct store_identity now = {0};
-    int rc = identity_read(s->dir, &now, err);
+    int rc = store_identity_get(s, &now, err);
     if (rc == 0) {
         if (now.server_id == identity->server_id && strcmp(now.cluster, identity->cluster) == 0)
             return 0;

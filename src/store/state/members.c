@@ -24,6 +24,7 @@ int store_members_get(struct store *s, struct buf *out, struct error *err)
     memcpy(&crc, bytes.data, sizeof crc);
     if (crc != crc32c(0, bytes.data + sizeof crc, bytes.len - sizeof crc))
         return error_set(err, E_CORRUPT, "%s is damaged", path);
+    small_file_note(s, members_name, NULL, buf_str(&bytes));
     buf_append(out, bytes.data + sizeof crc, bytes.len - sizeof crc);
     return 0;
 }

@@ -6,10 +6,7 @@
 #include "base/trace.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <unistd.h>
 
 static const char evidence_name[] = "past", evidence_magic[8] = "past 01\n";
 
@@ -86,28 +83,6 @@ int store_stale_disk_get(struct store *s, struct stale_disk_evidence *out, struc
                : rc;
 }
 
-static int evidence_write(struct store *s, const unsigned char bytes[STALE_DISK_SIZE],
-                          struct error *err)
-{
-    mem_auto char *path = mem_printf("%s/%s", s->dir, evidence_name);
-    int fd = open(path, O_WRONLY | O_CLOEXEC), rc = 0;
-    if (fd < 0 && errno == ENOENT) {
-        unsigned char both[2 * STALE_DISK_SIZE];
-        memcpy(both, bytes, STALE_DISK_SIZE);
-        memcpy(both + STALE_DISK_SIZE, bytes, STALE_DISK_SIZE);
-        return store_replace_file(s, evidence_name, both, sizeof both, err);
-    }
-    if (fd < 0) return files_errno(err, "open", path);
-    for (unsigned i = 0; !rc && i < 2; i++) {
-        rc = files_write_at(fd, bytes, STALE_DISK_SIZE, (uint64_t)i * STALE_DISK_SIZE);
-        if (!rc && !s->no_sync && fdatasync(fd)) rc = -errno;
-    }
-    close(fd);
-    if (!rc) return 0;
-    errno = -rc;
-    return files_errno(err, "write", path);
-}
-
 int store_stale_disk_set(struct store *s, const struct stale_disk_evidence *evidence,
                          uint64_t version, struct error *err)
 {
@@ -118,7 +93,7 @@ int store_stale_disk_set(struct store *s, const struct stale_disk_evidence *evid
     if (version > s->evidence_version) {
         struct evidence_bytes value = {.sequence = s->evidence_sequence + 1, .evidence = *evidence};
         evidence_encode(&value, bytes);
-        rc = evidence_write(s, bytes, err);
+        rc = small_file_write_copies(s, evidence_name, NULL, bytes, err);
         if (!rc) {
             s->evidence_sequence++;
             s->evidence_version = version;

@@ -7,7 +7,7 @@
 
 /* --- hard_state.c --- */
 /* The size of each of the two copies of term and vote in the file `slots`. */
-enum { HARD_STATE_SIZE = 512 };
+enum { HARD_STATE_SIZE = SMALL_FILE_COPY };
 struct hard_state_value {
     uint64_t sequence, term, vote;
 };
@@ -19,7 +19,7 @@ MUST_CHECK int hard_state_decode(const unsigned char *bytes, struct hard_state_v
 
 /* --- stale_disk.c --- */
 /* The size of each of the two copies of the stale-disk evidence in the file `past`. */
-enum { STALE_DISK_SIZE = 512 };
+enum { STALE_DISK_SIZE = SMALL_FILE_COPY };
 bool stale_disk_copy_is_intact(const unsigned char *copy);
 
 /* --- identity.c --- */

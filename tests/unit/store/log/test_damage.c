@@ -71,7 +71,7 @@ static void damage_in_the_newest_segment_is_an_error_at_open(void **state)
     assert_int_equal(store_open(&t->store, &t->options, &t->err), E_CORRUPT);
     assert_says(t, "log/000000000000");
     assert_says(t, ".mdb: entry 1500: checksum mismatch");
-    assert_says(t, "that has a new ID");
+    assert_says(t, "`logship verify` shows all damage");
     struct findings found = {0};
     t->options.check_only = true;
     scratch_open(t);

@@ -73,7 +73,7 @@ static void expect_io(struct scratch *t, const char *name)
     assert_says(t, name);
     assert_says(t, "Input/output error");
     assert_says(t, "keep the directory");
-    assert_null(strstr(t->err.text, "new ID"));
+    assert_null(strstr(t->err.text, "shows all damage"));
 }
 
 static void an_old_segment_that_cannot_be_read_at_open_is_not_called_damaged(void **state)

@@ -2,6 +2,7 @@
 #include "store/sweep.h"
 
 #include "proto/log/features.h"
+#include "store/small_files.h"
 #include "store/state/ages.h"
 #include "store/state/horizon.h"
 #include "store/state/state_internal.h"
@@ -216,6 +217,59 @@ static void the_later_copy_wins_wherever_it_is(void **state)
     assert_marks(slot_replaced, 1, small_reopen(t));
 }
 
+static int restore_files(struct scratch *t)
+{
+    return store_restore_files(t->store, &t->err);
+}
+
+/* After the reopening, the store knows the files only from reading them. */
+static void lost_and_changed_files_are_written_again(void **state)
+{
+    struct scratch *t = *state;
+    const char *const names[] = {"slots",    "past",  "identity", "members",
+                                 "backfill", "floor", "horizon"};
+    all_files(t);
+    small_reopen(t);
+    assert_ok(t, read_all(t));
+    assert_ok(t, store_identity_get(t->store, &(struct store_identity){0}, &t->err));
+    assert_ok(t, store_stale_disk_set(t->store, &(struct stale_disk_evidence){0}, 1, &t->err));
+    record_calls("@(pwrite|rename) *");
+    assert_ok(t, restore_files(t));
+    assert_int_equal(recorded_calls(), 0);
+    for (size_t i = 0; i < 4 * COUNT_OF(names); i++) {
+        const char *path = path_of(t, names[i / 4]);
+        buf_auto struct buf good = file_bytes(path);
+        if (i % 4 == 0) unlink(path);
+        if (i % 4 == 1) file_put(path, good.data, good.len - 1);
+        if (i % 4 == 2) file_put(path, good.data, good.len + 1);
+        if (i % 4 == 3) scratch_flip(path, good.len / 2, 1);
+        fail_once("rename *", EROFS);
+        assert_fails(t, restore_files(t), E_DENIED, names[i / 4]);
+        failing_calls_end();
+        assert_ok(t, restore_files(t));
+        buf_auto struct buf now = file_bytes(path);
+        assert_true(str_eq(buf_str(&now), buf_str(&good)));
+    }
+    assert_ok(t, remove_some(t));
+    assert_ok(t, restore_files(t));
+    assert_false(files_exists(path_of(t, "floor")) || files_exists(path_of(t, "backfill")));
+}
+
+static void later_votes_reach_the_file_that_a_start_reads(void **state)
+{
+    struct scratch *t = *state;
+    empty_log(t);
+    for (int is_copied = 0; is_copied < 2; is_copied++) {
+        buf_auto struct buf copy = file_bytes(path_of(t, "slots"));
+        unlink(path_of(t, "slots"));
+        if (is_copied) file_put(path_of(t, "slots"), copy.data, copy.len);
+        assert_ok(t, restore_files(t));
+        assert_ok(t, vote(t));
+        small_reopen(t);
+        check_vote(t, true);
+    }
+}
+
 static int begin_evidence(struct scratch *t)
 {
     return store_stale_disk_begin(t->store, 17, &t->err);
@@ -300,6 +354,8 @@ int main(void)
         small_story(a_damaged_floor_is_replaced_once_by_the_current_term),
         small_story(each_copy_of_the_vote_is_synced_before_the_next_is_written),
         small_story(the_later_copy_wins_wherever_it_is),
+        small_story(lost_and_changed_files_are_written_again),
+        small_story(later_votes_reach_the_file_that_a_start_reads),
         small_story(new_evidence_keeps_only_the_count_of_starts),
         small_story(changes_of_the_identity_keep_its_other_parts),
         small_story(an_identity_must_be_complete_and_intact),
