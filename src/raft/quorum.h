@@ -108,6 +108,9 @@ struct quorum_options {
     /* The master follows another site, so quorum_start is never called. The quorum ignores the data directory, and
      * describes this master as its only member. */
     bool is_idle;
+    /* The sentence that tells the operator how to replace this master, for the log line with which it exits if its disk
+     * is stale. It may be NULL, and must outlive the quorum. */
+    const char *replace_advice;
 };
 
 /* Returns the member slot of master `id` according to the member list in its data directory. Returns 0 if it does not

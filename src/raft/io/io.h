@@ -8,6 +8,9 @@
 #include "raft/state/quorum_state.h"
 
 void io_fill(struct quorum *q);
+/* Stores a new term that no vote has followed. It must be called before libraft sends or writes anything, and when a
+ * call into libraft ends. */
+void io_store_term(struct quorum *q);
 /* Returns a record in the form in which libraft holds it. The caller frees the payload with raft_free. */
 struct raft_entry io_entry_of(const struct record *r);
 

@@ -116,6 +116,7 @@ int io_append(struct raft_io *io, struct raft_io_append *req, const struct raft_
               unsigned n, raft_io_append_cb cb)
 {
     struct quorum *q = io_quorum(io);
+    io_store_term(q);
     if (guard_s8_foreign_change(q, q->log_last + 1, entries, n))
         trace_fatal("quorum",
                     "libraft tried to write a membership change, but the membership is fixed");
@@ -148,6 +149,7 @@ int io_truncate(struct raft_io *io, raft_index index)
     struct quorum *q = io_quorum(io);
     /* libraft itself stops if a leader contradicts a committed entry. */
     assert(index > libraft_commit_index(q->raft) && !is_leader(q));
+    io_store_term(q);
     if (index > q->log_last) return 0;
     q->log_last = index - 1;
     roster_cut(q, index);

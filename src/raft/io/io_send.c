@@ -245,6 +245,7 @@ int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_mess
             raft_io_send_cb cb)
 {
     struct quorum *q = io_quorum(io);
+    io_store_term(q);
     struct peer *to = q->closing ? NULL : peer_find(q, m->server_id);
     /* The server ID is 0 for a reply while no leader is known. A master whose addition is not committed yet has no
      * connection. */

@@ -186,6 +186,7 @@ int io_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_snapsh
                     const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
 {
     struct quorum *q = io_quorum(io);
+    io_store_term(q);
     if (trailing == 0)
         io_install(q, req, snapshot, cb);
     else

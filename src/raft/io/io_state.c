@@ -23,25 +23,34 @@ static void io_set_hard_state(struct quorum *q, uint64_t term, uint64_t vote)
     if (store_hard_state_set(q->options.disk->store, term, vote, &err))
         trace_fatal("quorum", "cannot store term %llu and vote: %s", (unsigned long long)term,
                     err.text);
+    q->unstored_term = 0;
+    q->waits.stored_ms = now_ms(q);
 }
 
+/* libraft sets a new term and the vote in it one after the other. Storing them together halves the time for which
+ * each candidate and each voter waits for its disk. */
 static int io_set_term(struct raft_io *io, raft_term term)
 {
-    io_set_hard_state(io_quorum(io), term, 0);
+    io_quorum(io)->unstored_term = term;
     return 0;
+}
+
+void io_store_term(struct quorum *q)
+{
+    if (q->unstored_term) io_set_hard_state(q, q->unstored_term, 0);
 }
 
 static int io_set_vote(struct raft_io *io, raft_id id)
 {
     struct quorum *q = io_quorum(io);
-    if (guard_s5_second_vote(q, id))
+    if (!q->unstored_term && guard_s5_second_vote(q, id))
         trace_fatal("quorum", "libraft tried to vote twice in one term, for server %llu",
                     (unsigned long long)id);
     if (id && membership_is_catching_up(q))
         trace_fatal("quorum", "libraft tried to vote before this master has caught up");
     uint64_t term, vote;
     store_hard_state_get(q->options.disk->store, &term, &vote);
-    io_set_hard_state(q, term, id);
+    io_set_hard_state(q, q->unstored_term ? q->unstored_term : term, id);
     return 0;
 }
 

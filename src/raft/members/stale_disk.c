@@ -4,6 +4,7 @@
 #include "raft/members/member_count.h"
 #include "raft/members/membership.h"
 #include "raft/members/roster.h"
+#include "raft/state/disk_delay.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 
@@ -54,9 +55,7 @@ int stale_disk_start(struct quorum *q, struct error *err)
     if (old.refused)
         return error_set(
             err, E_CORRUPT,
-            "this is an older copy of the master's data, and other masters have refused it: "
-            "'logship master replace' replaces m%llu with an empty master that has a new ID",
-            (unsigned long long)q->member);
+            "this is an older copy of the master's data, and other masters have refused it");
     rc = member_count_check(q, &old, err);
     if (rc) return rc;
     *known = (struct stale_disk_evidence){.incarnation = old.incarnation + 1};
@@ -120,9 +119,9 @@ static void stale_disk_die(struct quorum *q, uint64_t from, const struct error *
     if (stale_disk_save(q, &err)) trace_error("quorum", "%s", err.text);
     trace_fatal("quorum",
                 "server %llu was restored from an older copy of its data, or lost it: server %llu "
-                "says %s. If its disk is not mounted, mount it; otherwise 'logship master replace' "
-                "replaces it with an empty master",
-                (unsigned long long)q->member, (unsigned long long)from, why->text);
+                "says %s. If its disk is not mounted, mount it. %s",
+                (unsigned long long)q->member, (unsigned long long)from, why->text,
+                str_not_null(q->options.replace_advice));
 }
 
 /* Returns E_DENIED if a peer has seen more from this master than its disk holds, or has seen a start that this disk did
@@ -164,7 +163,7 @@ static int stale_disk_check_peer(struct quorum *q, uint64_t from, const uint64_t
         return error_set(
             err, E_DENIED,
             "server %llu was restored from an older copy of its data, or lost it: %s; 'logship "
-            "master replace' replaces it with an empty master that has a new ID",
+            "status' says how to replace it",
             (unsigned long long)id, why.text);
     }
     struct peer *p = peer_find(q, from);
@@ -224,23 +223,23 @@ struct saving {
     struct quorum *q;
     struct stale_disk_evidence evidence;
     uint64_t version;
+    struct error err;
 };
 
 static int stale_disk_save_run(struct disk_job *job, struct store *s)
 {
     struct saving *n = container_of(job, struct saving, job);
-    struct error err;
-    int rc = store_stale_disk_set(s, &n->evidence, n->version, &err);
-    if (rc)
-        trace_warn("quorum", "cannot store the last known state of the other masters: %s",
-                   err.text);
-    return rc;
+    return store_stale_disk_set(s, &n->evidence, n->version, &n->err);
 }
 
 static void stale_disk_save_done(struct disk_job *job, int status)
 {
     struct saving *n = container_of(job, struct saving, job);
     struct quorum *q = n->q;
+    if (status && n->err.code && !q->stale_disk.has_failed)
+        trace_warn("quorum", "cannot store the last known state of the other masters: %s",
+                   n->err.text);
+    q->stale_disk.has_failed = status != 0;
     /* After a failure, nothing counts as saved, so the save is repeated even if nothing new is observed. */
     if (status) q->stale_disk.saved = (struct stale_disk_evidence){0};
     dispatch_begin(q);
@@ -250,10 +249,18 @@ static void stale_disk_save_done(struct disk_job *job, int status)
     dispatch_end(q);
 }
 
-static bool stale_disk_is_save_due(const struct quorum *q)
+/* Entries wait while the evidence is saved. On a slow disk, saves therefore take at most a tenth of the time, and do
+ * not begin together with the entries that change the evidence. */
+static bool stale_disk_is_save_due(struct quorum *q)
 {
-    if (q->stale_disk.saving || now_ms(q) - q->stale_disk.saved_ms < SAVE_MS) return false;
-    return memcmp(&q->stale_disk.known, &q->stale_disk.saved, sizeof q->stale_disk.known) != 0;
+    enum { WAIT_WRITES = 10 };
+    struct stale_disk *d = &q->stale_disk;
+    const uint64_t now = now_ms(q);
+    if (d->saving || memcmp(&d->known, &d->saved, sizeof d->known) == 0) {
+        d->unchanged_ms = now;
+        return false;
+    }
+    return now - d->saved_ms >= SAVE_MS && now - d->unchanged_ms >= WAIT_WRITES * disk_delay_ms(q);
 }
 
 void stale_disk_tick(struct quorum *q)

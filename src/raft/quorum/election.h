@@ -1,5 +1,5 @@
-/* Starts elections early to shorten the time without a leader, where libraft alone would wait for its election timers.
- * None of this is needed for safety. */
+/* Starts elections early to shorten the time without a leader, where libraft alone would wait for its election timers,
+ * and postpones them where those timers are too short for slow disks. None of this is needed for safety. */
 #pragma once
 
 #include "raft/state/quorum_state.h"
@@ -13,4 +13,9 @@ void election_peer_found(struct quorum *q);
 /* Called when all masters are empty and may elect their first leader. */
 void election_start_founding(struct quorum *q);
 void election_vote_refused(struct quorum *q, uint64_t term);
+void election_vote_granted(struct quorum *q, uint64_t term);
 void election_tick(struct quorum *q);
+/* Returns whether this follower or candidate must not campaign yet, whatever libraft's timer says. */
+bool election_waits_for_disks(struct quorum *q);
+/* Keeps a leader from stepping down because of slow disks. Call it before each tick of libraft. */
+void election_keep_followers(struct quorum *q);

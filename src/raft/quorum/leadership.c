@@ -122,6 +122,7 @@ static void leadership_check_invariants(struct quorum *q)
 
 void leadership_observe(struct quorum *q)
 {
+    io_store_term(q);
     if (q->closing || !q->started || q->in_raft > 0) return;
     roster_sync(q);
     unsigned short state = libraft_state(q->raft);

@@ -1,4 +1,5 @@
 /* Implements quorum_propose, which allows one application entry in flight at a time. */
+#include "raft/state/disk_delay.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/proposal.h"
 
@@ -13,8 +14,7 @@ int quorum_propose(struct quorum *q, struct str payload, uint64_t first_revision
     if (first_revision == REPLACEMENT_REVISION || first_revision == MEMBERS_REVISION)
         return E_INVALID;
     if (payload.n > WIRE_ENTRY_MAX - ENTRY_HEADER) return E_TOOBIG;
-    struct disk *disk = q->options.disk;
-    if (disk->stuck_ms && disk->stuck_ms(disk) > election_ms(q)) return E_BUSY;
+    if (disk_delay_is_excessive(q)) return E_BUSY;
     dispatch_begin(q);
     uint64_t header[2] = {htole64(first_revision), htole64((uint64_t)time_ms)};
     size_t n = ENTRY_HEADER + payload.n;

@@ -209,8 +209,7 @@ static int quorum_bootstrap(struct quorum *q, struct error *err)
      * backfill. So is a master with a floor, which knows what it has lost. */
     if (term > 1 && !membership_is_catching_up(q) && !floor_is_set(q))
         return error_set(err, E_CORRUPT,
-                         "the log is gone, but this master was a member up to term %llu: 'logship "
-                         "master replace' replaces it with an empty master that has a new ID",
+                         "the log is gone, but this master was a member up to term %llu",
                          (unsigned long long)term);
     if (q->lists_members) return 0; /* Even the first entry comes from the leader. */
     struct raft_configuration conf;

@@ -16,6 +16,7 @@
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
 #include "raft/state/calls.h"
+#include "raft/state/disk_delay.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 
@@ -34,8 +35,7 @@ static bool quorum_skips_tick(struct quorum *q)
  * would replace it, because its followers still respond to it. */
 static bool quorum_leads_without_disk(struct quorum *q)
 {
-    struct disk *d = q->options.disk;
-    if (!is_leader(q) || !d->stuck_ms || d->stuck_ms(d) <= election_ms(q)) return false;
+    if (!is_leader(q) || !disk_delay_is_excessive(q)) return false;
     mark(q, MARK_leader_disk_stuck);
     return true;
 }
@@ -64,11 +64,13 @@ void quorum_tick(struct quorum *q)
     bool stalled = quorum_skips_tick(q);
     receive_retry_held(q);
     if (!stalled) election_tick(q);
+    election_keep_followers(q);
     q->leads_without_disk = quorum_leads_without_disk(q);
     stalls_publish_role(q);
     if (!stalled && !q->leads_without_disk && !guard_s4_withholds_tick(q) &&
         !membership_is_catching_up(q) && roster_may_campaign(q) && !founding_waits(q) &&
-        (!floor_is_set(q) || is_leader(q)) && !stand_back_withholds_tick(q))
+        (!floor_is_set(q) || is_leader(q)) && !stand_back_withholds_tick(q) &&
+        !election_waits_for_disks(q))
         quorum_tick_libraft(q);
     io_expire_sends(q);
     keyframes_replace_unreadable(q);

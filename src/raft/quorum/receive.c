@@ -234,6 +234,7 @@ static void receive_vote_or_result(struct quorum *q, struct peer *from, const st
     struct raft_message m = {.server_id = from->id, .server_address = from->address};
     if (w->type == WIRE_APPENDED) {
         from->abstains = w->appended.abstains;
+        if (w->term == libraft_current_term(q->raft)) from->responded_ms = now_ms(q);
         m.type = RAFT_APPEND_ENTRIES_RESULT;
         m.append_entries_result =
             (struct raft_append_entries_result){.term = w->term,
@@ -254,6 +255,8 @@ static void receive_vote_or_result(struct quorum *q, struct peer *from, const st
     if (w->type == WIRE_APPENDED) install_source_check_done(q, from);
     if (w->type == WIRE_VOTED && !w->voted.pre && !w->voted.granted)
         election_vote_refused(q, w->term);
+    if (w->type == WIRE_VOTED && !w->voted.pre && w->voted.granted)
+        election_vote_granted(q, w->term);
 }
 
 static void receive_warn(struct quorum *q, struct peer *from, const char *what)

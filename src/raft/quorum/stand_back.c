@@ -2,12 +2,18 @@
 
 #include "raft/members/membership.h"
 #include "raft/state/calls.h"
+#include "raft/state/disk_delay.h"
 
 enum {
     /* The other masters get this many election timeouts to elect one of them. */
     OTHERS_TRY_ELECTIONS = 5,
     RETRY_MS = 60 * 1000,
 };
+
+static uint64_t stand_back_others_time_ms(const struct quorum *q)
+{
+    return OTHERS_TRY_ELECTIONS * (election_ms(q) + disk_delay_ms(q));
+}
 
 void quorum_stand_back(struct quorum *q, enum stand_back how)
 {
@@ -46,14 +52,13 @@ static bool stand_back_is_due(struct quorum *q)
     }
     if (!stand_back_others_make_a_majority(q)) return false;
     if (now - q->no_other_leads_since_ms > RETRY_MS) q->no_other_leads_since_ms = now;
-    if (now - q->no_other_leads_since_ms > (uint64_t)OTHERS_TRY_ELECTIONS * election_ms(q))
-        return false;
+    if (now - q->no_other_leads_since_ms > stand_back_others_time_ms(q)) return false;
     return true;
 }
 
 void quorum_resign(struct quorum *q)
 {
-    q->resigns_until_ms = now_ms(q) + (uint64_t)OTHERS_TRY_ELECTIONS * election_ms(q);
+    q->resigns_until_ms = now_ms(q) + stand_back_others_time_ms(q);
 }
 
 bool stand_back_withholds_tick(struct quorum *q)

@@ -250,7 +250,7 @@ static int keyframes_check_whole_log(struct quorum *q, struct error *err)
     return error_set(
         err, E_CORRUPT,
         "the log begins at entry %llu, and the snapshot with the state before it is missing: put "
-        "the files of keyframes/ back, or replace this master ('logship master replace')",
+        "the files of keyframes/ back, or replace this master",
         (unsigned long long)first);
 }
 

@@ -63,7 +63,8 @@ struct peer {
     struct store_peer hello;
     /* `up` means that the peer is connected, and `lost` that it was connected and no longer is. */
     bool up, lost;
-    uint64_t heard_ms; /* When the peer last sent AppendEntries or a keyframe offer. */
+    uint64_t heard_ms;     /* When the peer last sent AppendEntries or a keyframe offer. */
+    uint64_t responded_ms; /* When the peer last responded to AppendEntries in the current term. */
     /* The start of the peer's silence as a leader, which its stall notices and this master's own stalls postpone. */
     uint64_t silent_since_ms;
     struct stall_notice stall; /* The peer's last stall notice, which arrived at stall_ms. */
@@ -129,11 +130,22 @@ struct stale_disk { /* The state of stale-disk detection (stale_disk.h). */
     /* The term and last index on the disk when this process started. */
     struct store_peer at_start;
     uint64_t version, saved_ms;
+    uint64_t unchanged_ms; /* The last tick at which there was nothing to save. */
     /* The value of libraft's last_stored before an install, during which libraft sets it to 0. */
     uint64_t stored_before_install;
-    bool saving;
+    bool saving, has_failed;
     /* The IDs of this master's recent starts (incarnations.h). */
     struct store_incarnations incarnations;
+};
+
+/* What has happened since this master last knew a leader, and makes it wait for slow disks (quorum/election.c). The
+ * times are 0 if it has not happened. */
+struct election_waits {
+    uint64_t hastened_ms;   /* When the campaign was brought forward. */
+    unsigned hastened_rank; /* How many masters were to campaign before this one then. */
+    uint64_t stored_ms;     /* When a term or a vote was stored. */
+    /* When a vote arrived for a term that this candidate had given up, and how much longer it waits since. */
+    uint64_t late_vote_ms, late_vote_wait_ms;
 };
 
 struct verifier { /* The state of the verification of large keyframes (verifier.h). */
@@ -183,6 +195,8 @@ struct quorum {
     enum stand_back stands_back; /* Whether this master avoids the leadership (stand_back.h). */
     uint64_t no_other_leads_since_ms;
     uint64_t resigned_term;
+    struct election_waits waits;
+    uint64_t unstored_term;  /* The term that io_store_term has yet to store, or 0. */
     bool leads_without_disk; /* The last tick found that this leader's disk is stuck. */
     /* Twice the current term, plus 1 if this master is a working leader. The watchdog thread reads it. */
     _Atomic uint64_t published_role;

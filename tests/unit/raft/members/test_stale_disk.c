@@ -79,7 +79,7 @@ static void a_master_that_lost_its_disk_is_refused_and_ends(void **state)
                      0); /* it cannot see by itself that its disk is stale */
     assert_int_equal(hello_exchange(m, other, &err), E_DENIED);
     assert_non_null(strstr(err.text, "older copy"));
-    assert_non_null(strstr(err.text, "that has a new ID"));
+    assert_non_null(strstr(err.text, "how to replace it"));
     assert_int_equal(cluster_mark(&c, MARK_past_refused), 1);
     assert_true(hello_ends_receiver(other, m));
     cluster_close(&c);

@@ -4,6 +4,7 @@
 #include "raft/quorum/election.h"
 #include "raft/quorum/stalls.h"
 #include "raft/quorum/stand_back.h"
+#include "store/store_internal.h"
 
 /* Returns the milliseconds until a follower's election timer expires. */
 static uint64_t election_wait(void)
@@ -136,6 +137,21 @@ static void only_a_refused_real_vote_hastens_the_next_campaign(void **state)
     assert_sent(VOTE, "");
     tick_after(1);
     assert_int_equal(last_sent(WIRE_VOTE).term, 3);
+}
+
+static void a_term_and_its_vote_are_stored_together(void **state)
+{
+    (void)state;
+    start();
+    expire_election_timer();
+    const uint64_t before = m.store->hard_state.sequence;
+    grant_votes();
+    assert_hard_state(2, 1);
+    deliver(3, VOTE, .term = 3, .vote = {1, 1, false});
+    assert_hard_state(3, 3);
+    deliver(3, VOTE, .term = 4);
+    assert_hard_state(4, 0);
+    assert_int_equal(m.store->hard_state.sequence - before, 3);
 }
 
 static void the_watchdog_reports_a_long_turn_once_per_heartbeat(void **state)
@@ -366,6 +382,7 @@ int main(void)
         scripted_test(empty_masters_wait_until_they_may_found_the_cluster),
         scripted_test(a_silent_leader_is_forgotten_sooner_if_it_is_disconnected),
         scripted_test(only_a_refused_real_vote_hastens_the_next_campaign),
+        scripted_test(a_term_and_its_vote_are_stored_together),
         scripted_test(the_watchdog_reports_a_long_turn_once_per_heartbeat),
         scripted_test(a_leader_with_a_stuck_disk_falls_silent),
         scripted_test(only_the_busy_leader_of_this_term_postpones_an_election),
