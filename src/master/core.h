@@ -19,6 +19,7 @@
 #include "master/members/key_check.h"
 #include "master/members/lag_check.h"
 #include "master/members/state_check.h"
+#include "master/members/sync_check.h"
 #include "proto/log/age_record.h"
 #include "proto/scalar/address.h"
 #include "raft/quorum.h"
@@ -87,6 +88,7 @@ struct core_options {
     const char *data_dir;
     /* Whether the cluster was set up by `logship init`, which has its own commands for repairs. */
     bool manages_keys;
+    const char *replace_advice; /* See struct quorum_options. */
     /* Whether the master holds a recording of another cluster. It then runs no actors, and clients cannot write. */
     bool is_recording;
     /* The master's ID. core_open replaces it with the number of the member slot, which peers use. */
@@ -226,6 +228,8 @@ struct core {
     struct core_counts counts;
     struct election_watch elections;
     struct disk_check disk_check;
+    struct sync_check sync_check;
+    struct disk_job sync_measurement; /* It is running while its `call` is set. */
     struct lag_check lag_check;
     uint64_t behind_ms;     /* The last result of that check. */
     uint64_t files_seen_ms; /* When the master's files were last confirmed to be in place. */

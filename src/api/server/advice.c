@@ -40,8 +40,8 @@ static const char *const texts[ADVICE_COUNT] = {
         "In a cluster that 'logship init' has not set up, stop it and run 'logship restore --from "
         "{} --dir DIR'",
     /* test_mistakes.Keys.test_a_single_master */
-    [ADVICE_AWAIT_ELECTION] = "The masters elect a leader within seconds, unless another problem "
-                              "in this list prevents that: solve it first",
+    [ADVICE_AWAIT_ELECTION] = "The masters are electing a leader. If another problem in this list "
+                              "delays or prevents that, solve it first",
     /* test_stalls.Stalls.test_leaders_that_hang_are_replaced_and_reported */
     [ADVICE_READ_LEADER_LOGS] = "Look for stalls and exits in the process logs of those masters, "
                                 "and check their CPU, memory, disk and network",
@@ -106,6 +106,14 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_status.SingleMaster.test_its_disk_will_be_full_soon */
     [ADVICE_SLOW_GROWTH] =
         "Enlarge the disk, remove other files from it, or keep less history with --keep-past",
+    /* test_disks.SlowDisks.test_a_slow_leader_hands_over_and_slow_masters_elect_one */
+    [ADVICE_SPEED_UP_DISK] =
+        "Stop other programs that keep that disk busy, or move the data to a faster disk",
+    /* test_disks.Files.test_a_network_filesystem */
+    [ADVICE_USE_LOCAL_DISK] = "Stop it, and move the directory to a local disk or a block volume",
+    /* test_disks.Files.test_a_disk_that_becomes_read_only */
+    [ADVICE_MAKE_WRITABLE] = "Do not restart it yet. Make its data directory writable, and look "
+                             "for disk errors in the kernel's log",
     /* test_status.SingleMaster.test_its_files_are_gone */
     [ADVICE_PUT_FILES_BACK] = "Put the files back",
     /* test_keep_past.KeepPast.test_a_follower_whose_disk_is_full_serves_nobody_until_it_has_room */

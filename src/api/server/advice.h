@@ -32,6 +32,9 @@ enum advice_id {
     ADVICE_CHECK_DATE,
     ADVICE_FREE_DISK,
     ADVICE_SLOW_GROWTH,
+    ADVICE_SPEED_UP_DISK,
+    ADVICE_USE_LOCAL_DISK,
+    ADVICE_MAKE_WRITABLE,
     ADVICE_PUT_FILES_BACK,
     ADVICE_ROOM_TO_CATCH_UP,
     ADVICE_CHECK_SLOW_MASTER,
@@ -101,6 +104,18 @@ struct advice {
 /* Builds a struct advice that lives until the end of the enclosing block, as in ADVICE(ADVICE_START_AGENT, .subject =
  * name). */
 #define ADVICE(...) (&(const struct advice){.id = __VA_ARGS__})
+
+/* Returns the advice on how to replace the master with this name. `manages_keys` says that `logship init` has set up
+ * the cluster. */
+static inline struct advice advice_to_replace(const char *name, bool manages_keys)
+{
+    return (struct advice){.id = manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER,
+                           .subject = name};
+}
+
+/* Every problem that would keep a master from starting again contains these words. Other masters look for them to count
+ * the failures that the quorum tolerates, also in the problems of other versions, so they must not change. */
+#define PROBLEM_NO_RESTART "the master would fail to restart"
 
 /* Appends the text of the advice and of any that is chained to it, without a final period. */
 void advice_put(const struct advice *a, struct buf *out);

@@ -301,6 +301,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
         .server_count = options->server_count,
         .joins = options->joins,
         .is_idle = core->follows,
+        .replace_advice = options->replace_advice,
         .host = options->host,
         .disk = options->disk,
         .net = options->net,

@@ -170,7 +170,6 @@ static inline struct advice core_advice_for_lost_data(const struct core *core)
     static const struct advice promote = {.id = ADVICE_PROMOTE_OTHER};
     if (core->members.voters <= 2 && sites_view(core->sites)->origin)
         return (struct advice){.id = ADVICE_RESTORE_BACKUP, .then = &promote};
-    enum advice_id replace = core->options.manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER;
-    return (struct advice){.id = core->members.voters > 2 ? replace : ADVICE_RESTORE_BACKUP,
-                           .subject = core->options.name};
+    if (core->members.voters <= 2) return (struct advice){.id = ADVICE_RESTORE_BACKUP};
+    return advice_to_replace(core->options.name, core->options.manages_keys);
 }

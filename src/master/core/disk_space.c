@@ -1,5 +1,6 @@
 /* Reserves the last free disk space for the cluster's own writes, and warns the operator long before the disk is full.
- * It also reports when the data directory has disappeared, and when this master falls behind the others. */
+ * It also reports when the disk is slow, when the data directory has disappeared, and when this master falls behind the
+ * others. */
 #include "master/core/core_internal.h"
 
 enum { REPORT_DELAY_MS = 200 }; /* A peer status that arrives now may be up to this old. */
@@ -45,8 +46,8 @@ static void disk_files_tick(struct core *core)
         health_problem_set(
             &core->health_problems, HEALTH_FILES_GONE, HEALTH_AVOID_LEADING,
             ADVICE(ADVICE_PUT_FILES_BACK, .then = &lost),
-            "its data directory, or the log in it, was removed or moved: it will have no "
-            "data after a restart. Until then kubectl can still read what it holds");
+            "its data directory, or the log in it, was removed or moved, so " PROBLEM_NO_RESTART
+            ". Until then kubectl can still read what it holds");
 }
 
 /* Reports when this master lags behind the others. A follower that cannot store entries because its disk is full stops
@@ -71,12 +72,60 @@ static void disk_lag_tick(struct core *core, bool is_low)
         health_problem_clear(&core->health_problems, HEALTH_BEHIND);
 }
 
-static bool others_have_room(struct core *core, uint64_t since_ms)
+static uint32_t voter_slots(struct core *core)
 {
     uint32_t voters = 0;
     for (unsigned i = 0; i < core->members.count; i++)
         voters |= (uint32_t)quorum_seat(core->quorum, i + 1).votes << i;
-    return disk_check_others_have_room(&core->members, voters, since_ms);
+    return voters;
+}
+
+static bool others_have_room(struct core *core, uint64_t since_ms)
+{
+    return disk_check_others_have_room(&core->members, voter_slots(core), since_ms);
+}
+
+static int disk_measure(struct disk_job *job, struct store *s)
+{
+    (void)job;
+    return store_measure_sync(s, NULL);
+}
+
+/* A measurement that fails leaves the figures as they are, so it is repeated. */
+static void disk_measured(struct disk_job *job, int status)
+{
+    (void)status;
+    job->call = NULL;
+}
+
+static void disk_speed_tick(struct core *core)
+{
+    struct sync_check *c = &core->sync_check;
+    const struct sync_check_input in = {.times = store_sync_times(core->store),
+                                        .members = &core->members,
+                                        .voters = voter_slots(core),
+                                        .leader_slot = quorum_status(core->quorum).leader_id,
+                                        .now_ms = core_now_ms(core)};
+    core->members.own.sync_ms = sync_check_figure(&in.times);
+    sync_check_update(c, &in);
+    if (c->wants_measurement && !core->sync_measurement.call && !core->stopping &&
+        !core->recovers) {
+        core->sync_measurement =
+            (struct disk_job){.type = DISK_CALL, .call = disk_measure, .done = disk_measured};
+        core->options.disk->submit(core->options.disk, &core->sync_measurement);
+    }
+    if (!c->slow_ms)
+        health_problem_clear(&core->health_problems, HEALTH_SLOW_DISK);
+    else
+        health_problem_set(&core->health_problems, HEALTH_SLOW_DISK,
+                           c->stands_back ? HEALTH_AVOID_LEADING : HEALTH_NOTICE,
+                           ADVICE(ADVICE_SPEED_UP_DISK),
+                           "its disk is slow: a sync takes about %u ms, and should take less than "
+                           "%d ms. %s",
+                           c->slow_ms, SYNC_SLOW_MS,
+                           c->stands_back ? "It leaves the leadership to masters with faster disks"
+                                          : "A write that needs this disk waits for two syncs, and "
+                                            "an election for about six");
 }
 
 /* A master whose disk is low hands leadership over if a majority of the masters has enough space. It first waits for
@@ -86,6 +135,7 @@ void disk_space_tick(struct core *core)
 {
     disk_growth_tick(core);
     disk_files_tick(core);
+    disk_speed_tick(core);
     struct store_usage usage = store_usage(core->store);
     enum disk_level level = disk_check_update(&core->disk_check, &usage, core_now_ms(core));
     disk_lag_tick(core, usage.low);

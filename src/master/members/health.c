@@ -116,6 +116,10 @@ static const struct {
                             .consequence = "damage to its data stays as it is",
                             .suspect = "its disk or the backup location",
                             .limit_s = 900},
+    [HEALTH_WORK_RESTART] = {.name = "the check of its small files",
+                             .consequence = "it is unknown whether it could restart",
+                             .suspect = "its disk",
+                             .limit_s = 300},
 };
 
 void health_work_begin(struct health_problems *c, enum health_work which, uint64_t due_ms)

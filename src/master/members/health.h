@@ -20,7 +20,10 @@ enum health_problem {
     HEALTH_FOUNDING,     /* The data directory is empty. */
     HEALTH_DISK,         /* At most a fifth of the disk is free. */
     HEALTH_DISK_GROWTH,  /* The disk is predicted to be full soon. */
+    HEALTH_SLOW_DISK,    /* The disk takes long to sync. */
+    HEALTH_FILESYSTEM,   /* The data directory is on a network filesystem. */
     HEALTH_FILES_GONE,   /* The data directory was removed or moved. */
+    HEALTH_DATA_FILES,   /* The next start could not use the data directory. */
     HEALTH_BEHIND,       /* This master lacks changes that the others have had for a while. */
     HEALTH_RECOVERY,     /* This master cannot start until its log is repaired. */
     HEALTH_DAMAGE,       /* Files on the disk are damaged. */
@@ -31,7 +34,7 @@ enum health_problem {
     HEALTH_CA,
     HEALTH_CERTIFICATE_FILES, /* The certificate files have changed and cannot be used. */
     HEALTH_RENEWAL,           /* This master cannot renew its certificates. */
-    HEALTH_KEY_FILES,         /* A key file is missing. */
+    HEALTH_KEY_FILES, /* The next start could not use a key file or another file that an option names. */
     HEALTH_AUDIT_POLICY,      /* The audit policy has changed and cannot be used. */
     HEALTH_AUDIT_EVENTS,      /* Audit events are delayed or lost. */
     HEALTH_ERASURE,           /* An erasure cannot be applied to this master's files. */
@@ -84,6 +87,7 @@ enum health_work {
     HEALTH_WORK_RETENTION,
     HEALTH_WORK_LOG_COPY,
     HEALTH_WORK_REPAIR,
+    HEALTH_WORK_RESTART,
     HEALTH_WORK_COUNT
 };
 

@@ -42,6 +42,7 @@ struct peer_status {
     bool is_stopping; /* The sender is finishing its requests before it exits. */
     /* The free and total size of the disk that holds the sender's data. */
     uint64_t disk_free_bytes, disk_bytes;
+    uint64_t sync_ms; /* How long a sync of that disk typically takes, or 0 if that is unknown. */
     uint64_t data_bytes; /* The size of the sender's data. */
     /* The predicted seconds until the disk is full (disk_forecast.h), or 0 if it is not expected to fill up. */
     uint64_t disk_full_s;
