@@ -85,6 +85,8 @@ struct sim {
     bool clocks_jump;                 /* faults/clock_jumps.c */
     unsigned heartbeat_ms, election_ms;
     uint64_t step_us; /* The virtual time that each step of a core takes, which is usually 0. */
+    /* How long the current event has waited for syncs so far. Its clocks, and all that it causes, are that much later. */
+    uint64_t synced_us;
     uint32_t guards_off;
     enum lie lie;
     unsigned lie_asked;

@@ -129,6 +129,7 @@ ssize_t pwrite(int fd, const void *bytes, size_t n, off_t offset)
         size_t fits = take_space(o->medium, fd, (uint64_t)offset, n);
         if (n && !fits) return fail_with(ENOSPC);
         medium_note(o->file, (uint64_t)offset, n = fits, o->durable, bytes);
+        if (o->durable) o->medium->sim->synced_us += o->medium->sync_us;
     }
     return syscall(SYS_pwrite64, fd, bytes, n, offset);
 }
@@ -183,6 +184,7 @@ int fdatasync(int fd)
     struct opened *o = opened_of(fd);
     if (!o) return (int)syscall(SYS_fdatasync, fd);
     if (medium_before(o->medium, MEDIUM_SYNCS)) return fail_with(EIO);
+    o->medium->sim->synced_us += o->medium->sync_us;
     if (o->file)
         medium_synced(o->file);
     else

@@ -238,6 +238,7 @@ void medium_fail(struct medium *md, unsigned calls, uint64_t in, unsigned times)
 void medium_heal(struct medium *md)
 {
     md->fail_calls = 0;
+    md->sync_us = 0;
     md->free_bytes = MEDIUM_FREE_BYTES;
 }
 

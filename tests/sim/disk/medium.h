@@ -11,7 +11,8 @@
  *     directory loses its last changes;
  *   - either of them in the middle of an event (medium_freeze): from the chosen call on,
  *     nothing that the process still does has any effect;
- *   - calls that fail (EIO), and a full disk (ENOSPC from the writes that need space).
+ *   - calls that fail (EIO), and a full disk (ENOSPC from the writes that need space);
+ *   - slow syncs, for which the calling thread waits.
  *
  * The medium guarantees what POSIX does, and no more: a synced page stays, a synced write
  * (O_DSYNC) is durable at once, an entry of a directory is durable after an fsync of the
@@ -67,7 +68,8 @@ struct medium {
     uint64_t fail_in;
     uint64_t failed_us; /* time of the last failed call */
     uint64_t free_bytes;
-    unsigned saved; /* number of hard links made so far */
+    uint64_t sync_us; /* How long each sync takes, which is usually 0. */
+    unsigned saved;   /* number of hard links made so far */
 };
 
 #define MEDIUM_FREE_BYTES (1ull << 40)

@@ -41,7 +41,8 @@ static struct sim_event heap_pop(struct sim *s)
 void sim_after(struct sim *s, struct master_process *process, uint64_t delay_us,
                void (*run)(void *), void *arg)
 {
-    heap_push(s, (struct sim_event){s->now_us + delay_us, s->order++, run, arg, process});
+    heap_push(
+        s, (struct sim_event){s->now_us + s->synced_us + delay_us, s->order++, run, arg, process});
 }
 
 /* Events for a paused process are postponed to the end of the pause. */
@@ -64,11 +65,14 @@ void sim_exit_event(struct sim *s)
 static void event_run(struct sim *s, const struct sim_event *e)
 {
     s->running = e->process;
+    s->synced_us = 0;
     if (setjmp(s->event_exit) == 0)
         e->run(e->arg);
     else
         master_exited(s);
+    if (e->process && s->synced_us) process_pause(e->process, s->synced_us);
     s->running = NULL;
+    s->synced_us = 0;
 }
 
 bool sim_step(struct sim *s, uint64_t until_us)

@@ -22,7 +22,7 @@ void __wrap_trace_fatal(const char *module, const char *format, ...) __attribute
 int __wrap_clock_gettime(clockid_t id, struct timespec *out)
 {
     (void)id;
-    uint64_t us = sim_current ? sim_current->now_us : 0;
+    uint64_t us = sim_current ? sim_current->now_us + sim_current->synced_us : 0;
     *out = (struct timespec){.tv_sec = (time_t)(us / US), .tv_nsec = (long)(us % US) * 1000};
     return 0;
 }

@@ -41,7 +41,7 @@ static const char *profile_mixed(uint64_t seed)
     static const char *const others[] = {"swarm", "swarm", "swarm", "harass",    "harass",
                                          "disk",  "disk",  "disk",  "keyframes", "keyframes"};
     /* The scenarios that came later are left out, so that each seed keeps its profile. */
-    enum { OTHERS = sizeof others / sizeof *others, LATER = 8 };
+    enum { OTHERS = sizeof others / sizeof *others, LATER = 9 };
     uint64_t at = seed % (OTHERS + scenario_count - LATER);
     return at < OTHERS ? others[at] : scenarios[at - OTHERS].name;
 }

@@ -96,6 +96,7 @@ struct scenario {
 /* --- slow_scenarios.c --- */
 void slow_steps_play(struct sim *s);
 void stalls_play(struct sim *s);
+void slow_disks_play(struct sim *s);
 
 /* --- erasure_scenario.c --- */
 void erased_base_play(struct sim *s);

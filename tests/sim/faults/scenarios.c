@@ -368,6 +368,7 @@ const struct scenario scenarios[] = {
      .seconds = 1,
      .keyframe_entries = 200,
      .play = devices_play},
+    {.name = "slow-disks", .masters = 3, .clients = 2, .seconds = 1, .play = slow_disks_play},
 };
 const unsigned scenario_count = sizeof scenarios / sizeof *scenarios;
 

@@ -1,5 +1,6 @@
 /* Checks the two defenses against slow work: turns are limited by their cost, and the masters wait for a leader that is
- * busy, but not for one that hangs. The outcomes must hold for every seed. */
+ * busy, but not for one that hangs. It also checks the leadership on slow disks. The outcomes must hold for every seed. */
+#include "disk/medium.h"
 #include "faults/scenario.h"
 
 enum {
@@ -158,4 +159,87 @@ void slow_steps_play(struct sim *s)
     sim_run(s, SILENT_FAILOVER_US);
     check_short_turns(s, reign_settle(s));
     s->step_us = 0;
+}
+
+static void slow_down_disks(struct sim *s, uint64_t sync_us)
+{
+    sim_log(s, "--- a sync takes %.3f s on all masters", (double)sync_us / US);
+    for (unsigned i = 0; i < s->master_count; i++) s->masters[i].medium->sync_us = sync_us;
+}
+
+static void expect_slow_disk(struct sim *s, const struct sim_master *m, bool is_slow)
+{
+    if (is_slow != (m->process->core.health_problems.of[HEALTH_SLOW_DISK].text != NULL))
+        sim_fail(s, "%s is wrong about the speed of its disk", m->name);
+}
+
+static struct reign reign_await(struct sim *s, const struct sim_master *former, uint64_t us)
+{
+    for (uint64_t until = s->now_us + us; s->now_us < until; sim_run(s, 10 * MS)) {
+        struct sim_master *m = sim_leader(s);
+        if (m && m != former) return (struct reign){m, term_of(m)};
+    }
+    sim_fail(s, "there is no new leader after %.1f s", (double)us / US);
+}
+
+static struct reign reign_on_fast_disks(struct sim *s)
+{
+    slow_down_disks(s, 0);
+    sim_run(s, 15 * US);
+    const struct reign r = reign_settle(s);
+    for (unsigned i = 0; i < s->master_count; i++) expect_slow_disk(s, &s->masters[i], false);
+    return r;
+}
+
+/* Either the disks become slow together with the crash, so that no master has measured them, or long before it. */
+static void slow_masters_elect_a_leader(struct sim *s, uint64_t sync_us, bool is_sudden)
+{
+    struct reign r = reign_on_fast_disks(s);
+    slow_down_disks(s, sync_us);
+    if (!is_sudden) {
+        sim_run(s, 10 * US);
+        r = reign_await(s, NULL, 10 * US);
+        reign_must_last(s, r, 25 * US, "all disks were slow");
+        for (unsigned i = 0; i < s->master_count; i++) expect_slow_disk(s, &s->masters[i], true);
+    }
+    master_crash(r.m, "killed");
+    break_links_to(s, r.m);
+    r = reign_await(s, r.m, SILENT_FAILOVER_US + 14 * sync_us);
+    reign_must_last(s, r, 20 * US, "it and its follower had slow disks");
+}
+
+static void a_fast_candidate_waits_for_a_slow_voter(struct sim *s)
+{
+    struct reign r = reign_on_fast_disks(s);
+    const unsigned voter = r.m->position + 1 + (unsigned)random_below(s, 2);
+    s->masters[voter % s->master_count].medium->sync_us = random_between(s, 500 * MS, 1500 * MS);
+    master_crash(r.m, "killed");
+    break_links_to(s, r.m);
+    reign_await(s, r.m, 30 * US);
+}
+
+static void only_a_lastingly_slow_leader_hands_over(struct sim *s)
+{
+    struct reign r = reign_on_fast_disks(s);
+    r.m->medium->sync_us = 300 * MS;
+    reign_must_last(s, r, 3 * US, "its disk was slow for a moment");
+    r.m->medium->sync_us = 0;
+    reign_must_last(s, r, 15 * US, "its disk had been slow for a moment");
+    expect_slow_disk(s, r.m, false);
+    r.m->medium->sync_us = random_between(s, 150 * MS, 400 * MS);
+    const struct reign next = reign_await(s, r.m, 20 * US);
+    reign_must_last(s, next, 20 * US, "a follower had a slow disk");
+    expect_slow_disk(s, r.m, true);
+    expect_slow_disk(s, next.m, false);
+}
+
+void slow_disks_play(struct sim *s)
+{
+    static const uint64_t sync_us[] = {US, 500 * MS, 200 * MS, 300 * MS};
+    s->profile.think_us = 300 * MS;
+    s->power_loss = 500;
+    slow_masters_elect_a_leader(s, sync_us[s->seed % COUNT_OF(sync_us)], true);
+    slow_masters_elect_a_leader(s, sync_us[s->seed % COUNT_OF(sync_us)], false);
+    a_fast_candidate_waits_for_a_slow_voter(s);
+    only_a_lastingly_slow_leader_hands_over(s);
 }

@@ -60,9 +60,17 @@ static void committer_answered(void *arg)
     process_wake(proc);
 }
 
-static void committer_done(void *arg)
+static void committer_resume(void *arg)
 {
     struct sim_committer *d = arg;
+    d->busy = false;
+    committer_next(d);
+}
+
+static void committer_done(void *arg);
+
+static void committer_run(struct sim_committer *d)
+{
     struct sim *s = d->process->m->sim;
     if (d->stuck_until > s->now_us) {
         sim_after(s, d->process, d->stuck_until - s->now_us, committer_done, d);
@@ -82,8 +90,17 @@ static void committer_done(void *arg)
     if (d->disk.store->ballast_spent && d->process->m->medium->free_bytes > MEDIUM_FREE_BYTES / 2)
         space_ballast_fill(d->disk.store);
     sim_after(s, d->process, 1 + random_below(s, 50), committer_answered, a);
-    d->busy = false;
-    committer_next(d);
+    if (s->synced_us)
+        sim_after(s, d->process, 0, committer_resume, d);
+    else
+        committer_resume(d);
+}
+
+static void committer_done(void *arg)
+{
+    struct sim_committer *d = arg;
+    committer_run(d);
+    d->process->m->sim->synced_us = 0; /* The core thread has not waited. */
 }
 
 static void committer_next(struct sim_committer *d)

@@ -75,8 +75,9 @@ static void net_put(struct sim *s, unsigned from, unsigned to, const void *bytes
 {
     struct peer_link *link = &s->links[from][to];
     const struct profile *p = &s->profile;
-    uint64_t at = s->now_us + (s->faults_over ? random_between(s, 50, 300)
-                                              : random_between(s, p->delay_min, p->delay_max));
+    const uint64_t now_us = s->now_us + s->synced_us;
+    uint64_t at = now_us + (s->faults_over ? random_between(s, 50, 300)
+                                           : random_between(s, p->delay_min, p->delay_max));
     if (at < link->stalled_until) at = link->stalled_until;
     bool reorder = p->reorder && !s->faults_over;
     if (!reorder && at < link->last_at) at = link->last_at;
@@ -85,7 +86,7 @@ static void net_put(struct sim *s, unsigned from, unsigned to, const void *bytes
     struct frame *f = mem_alloc(sizeof *f + n);
     *f = (struct frame){s, from, to, link->epoch, s->masters[to].process, n};
     memcpy(f->bytes, bytes, n);
-    sim_after(s, s->masters[to].process, at - s->now_us, frame_arrives, f);
+    sim_after(s, s->masters[to].process, at - now_us, frame_arrives, f);
 }
 
 static void net_send(struct quorum_net *net, uint64_t to_id, const void *bytes, size_t n,

@@ -4,7 +4,8 @@
 
 uint64_t process_now_us(struct master_process *proc)
 {
-    uint64_t age = proc->m->sim->now_us - proc->born_us;
+    const struct sim *s = proc->m->sim;
+    uint64_t age = s->now_us + (s->running == proc ? s->synced_us : 0) - proc->born_us;
     uint64_t drift = age / 1000000 * (uint64_t)(proc->m->clock_ppm + 1000000) +
                      age % 1000000 * (uint64_t)(proc->m->clock_ppm + 1000000) / 1000000;
     return proc->clock_base_us + proc->clock_jump_us + drift;
@@ -116,6 +117,7 @@ static void bulk_work(void *arg)
     b->job->work(b->job);
     sim_after(b->process->m->sim, b->process, random_between(b->process->m->sim, 10, 2 * MS),
               bulk_done, b);
+    b->process->m->sim->synced_us = 0; /* The core thread has not waited. */
 }
 
 static void process_bulk(struct bulk *bulk, struct bulk_job *job)
