@@ -8,6 +8,24 @@ bool master_is_responsive(const struct gate_member *m)
     return m->up && m->silent_ms < MASTER_SILENT_MS;
 }
 
+static bool master_could_restart(const struct gate_member *m)
+{
+    const struct str words = STR(PROBLEM_NO_RESTART), problems = m->health_problems;
+    return !problems.n || !memmem(problems.p, problems.n, words.p, words.n);
+}
+
+struct quorum_margin cluster_health_margin(const struct gate_status *s)
+{
+    struct quorum_margin q = {0};
+    for (const struct gate_member *m = s->members; m < s->members + s->member_count; m++) {
+        if (m->is_learner) continue;
+        q.voters++;
+        q.available += master_is_responsive(m) && master_could_restart(m);
+    }
+    q.needed = q.voters / 2 + 1;
+    return q;
+}
+
 /* Returns whether the master is responsive and lists `text` among the health problems that it sends to its peers. */
 static bool master_says(const struct gate_member *m, struct str text)
 {
@@ -57,8 +75,7 @@ static void put_down(const struct gate_status *s, const struct gate_member *m, b
                      struct buf *lines)
 {
     buf_auto struct buf problem = BUF_INIT;
-    const struct advice replace = {
-        .id = s->manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER, .subject = m->name};
+    const struct advice replace = advice_to_replace(m->name, s->manages_keys);
     struct advice advice = {.id = ADVICE_REACH_MASTER, .subject = m->address};
     buf_printf(&problem, "%s is down: it has not answered for ", m->name);
     time_put_age((int64_t)(m->silent_ms / 1000), &problem);

@@ -98,6 +98,7 @@ static void master_status_answer(struct request *r, struct fetch *f)
     for (unsigned i = 0; i < s->scrub.damaged && i < GATE_SCRUB_FINDINGS; i++)
         record_list_add(&findings, FIELD_TEXT(NULL, s->scrub.text[i]));
     for (unsigned i = 0; i < s->member_count; i++) add_member(&masters, &s->members[i]);
+    const struct quorum_margin margin = cluster_health_margin(s);
     write_backups(s, &backups);
     write_nodes(&s->nodes, &nodes);
     unsigned count = cluster_health_put(s, &lines);
@@ -126,6 +127,9 @@ static void master_status_answer(struct request *r, struct fetch *f)
                          FIELD_UINT("compressedFiles", s->history.compressed_files),
                          FIELD_BOOL("compressed", s->history.compressed)),
                FIELD_VALUE("backups", &backups), FIELD_LIST("masters", &masters),
+               FIELD_IF(margin.voters, FIELD_MAP("quorum", FIELD_UINT("voters", margin.voters),
+                                                 FIELD_UINT("needed", margin.needed),
+                                                 FIELD_UINT("available", margin.available))),
                FIELD_IF(s->cluster_address,
                         FIELD_MAP("api", FIELD_TEXT("address", s->cluster_address),
                                   FIELD_BOOL("floating", s->address_floats),

@@ -283,6 +283,22 @@ static void put_api_address(struct mp api, struct buf *out)
     buf_putc(out, '\n');
 }
 
+/* Nobody expects a single master to tolerate a failure. */
+static void put_margin(struct mp quorum, struct buf *out)
+{
+    const long long voters = mp_i64(mp_get(quorum, "voters"), 0),
+                    needed = mp_i64(mp_get(quorum, "needed"), 0),
+                    available = mp_i64(mp_get(quorum, "available"), 0);
+    if (voters < 2 || available > needed) return;
+    buf_printf(out, "The quorum tolerates no further failure: it needs %lld of %lld masters",
+               needed, voters);
+    if (available < voters)
+        buf_printf(out, ", and %lld %s up and could restart.\n", available,
+                   available == 1 ? "is" : "are");
+    else
+        buf_puts(out, ". With a third master, it would tolerate one.\n");
+}
+
 static void put_elections(struct str elections, struct buf *out)
 {
     if (!elections.n) return;
@@ -324,6 +340,7 @@ void status_put_screen(struct mp status, bool is_detour, const struct time_zone 
     else
         buf_printf(out, "%s%s%lld of %lld nodes are ready.\n", sites.type == MP_MAP ? "" : "\n",
                    is_stale ? "Last known state: " : "", (long long)ready, (long long)nodes);
+    put_margin(mp_get(status, "quorum"), out);
     status_put_versions(status, out);
     put_api_address(mp_get(status, "api"), out);
     put_elections(mp_str(mp_get(status, "elections")), out);
