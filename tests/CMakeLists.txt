@@ -197,7 +197,8 @@ endforeach()
 set_target_properties(logship-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # Scripts compile these files. This target is never built, and only gives them entries in compile_commands.json.
-file(GLOB_RECURSE standalone CONFIGURE_DEPENDS ../packaging/*.c ../tools/*.c release/*.c support/fast_keys.c)
+file(GLOB_RECURSE standalone CONFIGURE_DEPENDS ../packaging/*.c ../tools/*.c release/*.c support/fast_keys.c
+     support/odd_disk.c)
 add_library(standalone_sources OBJECT EXCLUDE_FROM_ALL ${standalone})
 
 include(cmake/other_libraries.cmake)

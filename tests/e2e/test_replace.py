@@ -96,7 +96,7 @@ class Replace(unittest.TestCase):
         shutil.rmtree(self.cluster.dir / lost)
         shutil.copytree(copy, self.cluster.dir / lost)
         self.cluster.up()
-        eventually(lambda: "'logship master replace'" in self.cluster.process_log(lost))
+        eventually(lambda: f"'logship master replace --dir DIR {lost}'" in self.cluster.process_log(lost))
         eventually(lambda: not self.cluster.running(lost))
         self.replace(lost)
         # A follower learns of the change with the next message from the leader.

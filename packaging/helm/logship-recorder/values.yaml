@@ -11,6 +11,8 @@ retention: ""
 
 persistence:
   size: 20Gi
+  # The volume must be a block volume or a local disk. On a network filesystem, such as NFS, SMB or CephFS, writes can be
+  # lost and files damaged.
   storageClass: ""
   existingClaim: ""
 

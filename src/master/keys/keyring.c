@@ -1,8 +1,6 @@
 #include "master/keys/keyring.h"
 
 #include "api/server/advice.h"
-#include "base/broker_protocol.h"
-#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "master/keys/renewal.h"
@@ -15,7 +13,7 @@
 
 #define ADDRESSES_FILE "addresses"
 
-enum { RENEWAL_LOOK_MS = 60 * 1000, FILES_LOOK_MS = 2000, KEY_LOOK_MS = 200 };
+enum { RENEWAL_LOOK_MS = 60 * 1000, KEY_LOOK_MS = 200 };
 static_assert((int)PEER_KEYS_MAX == (int)SEAL_KEYS_MAX && (int)PEER_KEYS_MAX == (int)KEY_LIST_KEYS,
               "the peer status lists every key");
 
@@ -154,26 +152,25 @@ static void keyring_announce(struct keyring *k)
     controllers_resync(k->core->controllers);
 }
 
-static void keyring_check_files(struct keyring *k)
+/* A key with a flipped bit may still load, so the keys are compared too. */
+int keyring_check_files(const struct master_options *o, const struct peer_status *own,
+                        struct error *err)
 {
-    const struct master_options *o = k->options;
-    if (core_now_ms(k->core) < k->files_due_ms) return;
-    k->files_due_ms = core_now_ms(k->core) + FILES_LOOK_MS;
-    const char *const files[] = {o->seal_key_file, o->account_key_file, o->ca_key_file, o->ca_file};
-    for (size_t i = 0; i < COUNT_OF(files); i++) {
-        if (!files[i] || !file_stat(files[i], &(struct stat){0})) continue;
-        if (errno == BROKER_UNREACHABLE)
-            health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
-                               ADVICE(ADVICE_RESTART_BROKER),
-                               "its file broker (the privileged helper process) does not respond, "
-                               "so it cannot use the files outside its data directory");
-        else
-            health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
-                               ADVICE(ADVICE_PUT_KEY_BACK),
-                               "%s is missing, so the master would fail to restart", files[i]);
-        return;
-    }
-    health_problem_clear(&k->core->health_problems, HEALTH_KEY_FILES);
+    const char *const files[KEY_KINDS] = {[KEYS_SEAL] = o->seal_key_file,
+                                          [KEYS_ACCOUNT] = o->account_key_file,
+                                          [KEYS_AUTHORITY] = o->ca_key_file};
+    mem_auto struct keyring *next = mem_new(struct keyring);
+    mem_auto struct peer_status *found = mem_new(struct peer_status);
+    next->options = o;
+    int rc = keyring_read(next, true, err);
+    if (!rc) keyring_put_status(next, found);
+    for (enum key_kind kind = 0; !rc && kind < KEY_KINDS; kind++)
+        if (fingerprint_is_set(&own->keys[kind][0]) &&
+            peer_status_find_key(found, kind, &own->keys[kind][0]) < 0)
+            rc = error_set(err, E_CORRUPT, "%s lacks the key that is in use", files[kind]);
+    jwt_key_free(next->account);
+    authority_free(&next->authority);
+    return rc;
 }
 
 static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
@@ -281,7 +278,6 @@ void keyring_tick(struct keyring *k)
     moved = moved || k->sites_revision != sites_view(k->core->sites)->revision;
     k->sites_revision = sites_view(k->core->sites)->revision;
     keyring_note_signers(k);
-    keyring_check_files(k);
     if (!(moved && keyring_publish(k)) && core_now_ms(k->core) < k->due_ms) return;
     if (keyring_awaits_key(k)) {
         k->due_ms = core_now_ms(k->core) + KEY_LOOK_MS;

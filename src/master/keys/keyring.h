@@ -38,8 +38,7 @@ struct keyring {
     struct buf saved_places;
     /* The fingerprint of the CA key with which each other master signs. */
     struct fingerprint signers[GATE_MEMBERS_MAX];
-    uint64_t due_ms;       /* When to check next whether certificates need renewal. */
-    uint64_t files_due_ms; /* When to check next whether the key files still exist. */
+    uint64_t due_ms; /* When to check next whether certificates need renewal. */
     /* The API address of each master that is serving, by slot, and "" for the others. core_options points to them. */
     char serving_texts[GATE_MEMBERS_MAX][PEER_ADDRESS_MAX];
     const char *serving[GATE_MEMBERS_MAX];
@@ -54,7 +53,10 @@ struct keyring {
 /* Loads the keys and, with --manage-keys, renews the certificates that are due. */
 int keyring_open(struct keyring *k, const struct master_options *options, struct error *err);
 void keyring_put_status(const struct keyring *k, struct peer_status *f);
-/* Refreshes the masters' addresses, reports missing key files and renews certificates. It does nothing without
+/* Returns an error unless a start could load the key files, and would find the active keys of `own` in them. */
+int keyring_check_files(const struct master_options *options, const struct peer_status *own,
+                        struct error *err);
+/* Refreshes the masters' addresses and renews certificates. It does nothing without
  * --manage-keys. Call it on every heartbeat once `core` is set. */
 void keyring_tick(struct keyring *k);
 /* Reloads the keys after one of their files has changed. It also renews the certificates that need it, calls `changed`,

@@ -94,6 +94,11 @@ int seal_key_read(const char *file, bool in_use, struct seal_file *out, struct e
         rc = seal_list_parse(buf_str(&text), out, err);
         return rc ? error_wrap(err, rc, "--seal-key %s", file) : 0;
     }
+    /* A new key would not decrypt the Secrets of a cluster that has run. */
+    if (n < SEAL_KEY_BYTES && in_use)
+        return error_set(err, E_INVALID,
+                         "--seal-key %s has %zu bytes, but the cluster's key has %d", file, n,
+                         SEAL_KEY_BYTES);
     if (n < SEAL_KEY_BYTES)
         return error_set(err, E_INVALID,
                          "--seal-key %s has %zu bytes, but a key has exactly %d; create one with "

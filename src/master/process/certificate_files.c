@@ -16,7 +16,7 @@ void certificate_files_tick(struct certificate_files *f, struct core *core)
         health_problem_set(&core->health_problems, HEALTH_CERTIFICATE_FILES, HEALTH_NOTICE,
                            ADVICE(ADVICE_CORRECT_CERTIFICATE),
                            "its certificate files have changed and cannot be used, so it keeps the "
-                           "previous certificates: %s",
+                           "previous certificates: %s. As it is, " PROBLEM_NO_RESTART,
                            err.text);
     else
         health_problem_clear(&core->health_problems, HEALTH_CERTIFICATE_FILES);

@@ -3,7 +3,6 @@
  * In each loop iteration, the core first handles its input (the inbox, peers and timers). It then proposes the new
  * events and runs its subscribers. The loop sleeps only when an iteration has left no work. */
 #include "base/activity.h"
-#include "history/replay/catch_up.h"
 #include "master/process/master_internal.h"
 
 #include "actors/system/api_call.h"
@@ -37,8 +36,6 @@
 
 enum {
     SCRUB_BYTES_S = 8 << 20,
-    /* A whole segment is resident while it is compressed, and a recorder must fit into a small pod. */
-    RECORDING_SEGMENT_BYTES = 32 << 20,
     /* How long a stopping master waits for running requests, which may spend 30 s in a webhook. The systemd unit and
      * service_stop wait longer than this. */
     STOP_PATIENCE_MS = 35 * 1000,
@@ -101,6 +98,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     data_size_tick(&m->data_size, &m->pool.bulk);
     if (!m->options.core.is_recording) program_watch_tick(&m->program, &m->pool.bulk);
     room_job_tick(&m->room, &m->pool.bulk);
+    restart_watch_tick(&m->restart_watch, &m->pool.bulk);
     backup_job_tick(&m->backups, &m->core);
     backup_watch_tick(&m->backup_watch, &m->backups, &m->core);
     spare_memory_sweep(&m->spare_memory, m->core.world, m->host.monotonic_ms(&m->host));
@@ -192,23 +190,6 @@ static int loop_open_settings(struct master *m, struct error *err)
     m->settings.put_into_effect = loop_use_settings;
     cluster_settings_open(&m->settings);
     return settings_effects_start(m, &m->settings.started, err);
-}
-
-static int loop_open_store(struct master *m, struct error *err)
-{
-    struct store_options options = {
-        .dir = m->options.dir, .create = true, .repairs = true, .no_sync = m->options.no_sync};
-    if (m->options.core.is_recording) options.segment_bytes = RECORDING_SEGMENT_BYTES;
-    int rc = store_open(&m->store, &options, err);
-    if (!rc) rc = site_role_open(m, err);
-    if (rc) return rc;
-    if (!m->site.start.file.follows &&
-        keyframe_catch_up(m->store, CATCH_UP_EVENTS, &m->options.core.folded, err))
-        trace_warn("keyframe", "cannot write snapshots during startup, which will take longer: %s",
-                   err->text);
-    *err = (struct error){0};
-    m->disk = committer_start(m->store, &m->inbox);
-    return 0;
 }
 
 static int loop_open_mint(struct master *m, struct error *err)
@@ -354,6 +335,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.host = &m->host;
     core.data_dir = realpath(o->dir, NULL);
     core.manages_keys = o->manages_keys;
+    core.replace_advice = data_directory_advice(m);
     core.node_listen_address = o->node_address;
     core.token_issuer = m->keys.account ? &m->token_issuer.base : NULL;
     core.default_class = true;
@@ -416,7 +398,7 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_tls(m, err);
     if (!rc) rc = loop_open_extensions(m, err);
     if (!rc) rc = loop_open_settings(m, err);
-    if (!rc) rc = loop_open_store(m, err);
+    if (!rc) rc = data_directory_open(m, err);
     if (rc) return rc;
     rc = loop_open_core(m, err);
     if (!rc && m->settings.wants_restart) {
@@ -427,6 +409,8 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_edges(m, err);
     if (rc) return rc;
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
+    m->restart_watch = (struct restart_watch){.core = &m->core, .options = &m->options};
+    data_directory_check_filesystem(m);
     m->reach.loop = m->loop;
     m->room.core = m->program.core = &m->core;
     m->backups.keys = &m->keys;
@@ -434,13 +418,6 @@ static int loop_open(struct master *m, struct error *err)
     unsigned beat = m->options.core.heartbeat_ms;
     uv_timer_start(&m->heartbeat, loop_heartbeat, beat, beat);
     return 0;
-}
-
-static bool master_was_removed(const struct master *m)
-{
-    struct stale_disk_evidence evidence;
-    return m->store && !store_stale_disk_get(m->store, &evidence, NULL) &&
-           evidence.refused == STALE_DISK_REMOVED;
 }
 
 int master_run(const struct master_options *options, struct error *err)
@@ -455,8 +432,7 @@ int master_run(const struct master_options *options, struct error *err)
     open_files_raise(); /* Each node and client connection needs a file descriptor. */
     int rc = loop_open(m, err);
     if (rc) spare_key_free(&m->keys.spare); /* Its thread must not use OpenSSL during exit(). */
-    if (rc && master_was_removed(m)) return MASTER_REMOVED;
-    if (rc) return rc;
+    if (rc) return data_directory_explain(m, rc);
     trace_info("core", "%s serves the API at https://%s", m->options.core.name,
                options->api.address);
     if (options->started)

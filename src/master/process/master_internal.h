@@ -18,6 +18,7 @@
 #include "master/process/option_files.h"
 #include "master/process/program_watch.h"
 #include "master/process/reach_watch.h"
+#include "master/process/restart_watch.h"
 #include "master/process/room_job.h"
 #include "master/process/settings_effects.h"
 #include "master/process/site_client.h"
@@ -50,6 +51,7 @@ struct master {
     struct spare_memory spare_memory;
     struct data_size data_size;
     struct room_job room;
+    struct restart_watch restart_watch;
     struct backup_job backups;
     struct backup_watch backup_watch;
     struct extension_watch extensions;
@@ -86,8 +88,9 @@ struct master {
     /* The storage for the options that site_role_open replaces. */
     struct quorum_server own_server;
     char name[24];
-    bool changes_role; /* The master stops in order to start again in another role. */
-    bool restarts;     /* The master stops in order to start again with the installed program. */
+    struct buf replace_advice; /* See struct quorum_options. */
+    bool changes_role;         /* The master stops in order to start again in another role. */
+    bool restarts; /* The master stops in order to start again with the installed program. */
 };
 
 /* Lets running requests finish for at most `patience_ms`, and then ends the master's loop. Returns false if the master
@@ -98,6 +101,15 @@ void master_begin_restart(struct master *m);
 request_handler process_endpoint_serve;
 /* Prepares the open store for the master's role, and adjusts m->options to that role (site_role.c). */
 int site_role_open(struct master *m, struct error *err);
+
+/* Opens the store, and prepares it for the master's role (data_directory.c). */
+int data_directory_open(struct master *m, struct error *err);
+/* Reports a problem if the directory is on a network filesystem. */
+void data_directory_check_filesystem(struct master *m);
+/* Returns the sentence on how to replace this master, which `logship status` has too, or "" for a recorder. */
+const char *data_directory_advice(struct master *m);
+/* Returns the result of master_run for a start that has failed with `rc`, and logs advice for damaged data. */
+int data_directory_explain(struct master *m, int rc);
 
 /* Starts an edge thread (edge.c) and waits until it is listening. Returns NULL and sets `err` if that fails. */
 struct edge *edge_start(struct master *m, unsigned number, struct error *err);

@@ -24,6 +24,26 @@ int option_files_open(struct option_files *f, struct master_options *options, st
     return rc;
 }
 
+bool option_files_reloads(enum setting which)
+{
+    return which == SETTING_AUTHENTICATION_CONFIG || which == SETTING_AUDIT_POLICY;
+}
+
+/* The audit webhook's file is a kubeconfig, for which a master has no reader. */
+int option_files_check(const struct master_options *o, struct error *err)
+{
+    int rc = 0;
+    for (enum setting which = 0; !rc && which < SETTING_COUNT; which++) {
+        buf_auto struct buf text = BUF_INIT;
+        settings_auto struct settings parsed = {0};
+        const char *path = o->setting_files[which];
+        if (!path || option_files_reloads(which) || which == SETTING_AUDIT_WEBHOOK_CONFIG) continue;
+        rc = text_file_read(path, &text, err);
+        if (!rc) rc = settings_parse(&parsed, which, buf_str(&text), path, err);
+    }
+    return rc;
+}
+
 /* Returns whether the file has new, valid contents. `wrong` holds an error while it is unreadable or invalid. */
 static bool reload_option_file(struct master_options *o, enum setting which, struct error *wrong)
 {
@@ -52,13 +72,13 @@ bool option_files_tick(struct option_files *f, struct core *core)
     if (f->wrong_authentication.code)
         advice_put_problem(&logins, ADVICE(ADVICE_CORRECT_FILE),
                            "its authentication configuration has changed and cannot be used, so it "
-                           "keeps the previous one: %s",
+                           "keeps the previous one: %s. As it is, " PROBLEM_NO_RESTART,
                            f->wrong_authentication.text);
     if (f->wrong_policy.code)
-        advice_put_problem(
-            &policy, ADVICE(ADVICE_CORRECT_FILE),
-            "its audit policy has changed and cannot be used, so it keeps the previous one: %s",
-            f->wrong_policy.text);
+        advice_put_problem(&policy, ADVICE(ADVICE_CORRECT_FILE),
+                           "its audit policy has changed and cannot be used, so it keeps the "
+                           "previous one: %s. As it is, " PROBLEM_NO_RESTART,
+                           f->wrong_policy.text);
     oidc_shared_put_problems(f->options->api.oidc, &issuers);
     health_problem_set_lines(&core->health_problems, HEALTH_ISSUERS, HEALTH_NOTICE,
                              buf_str(&issuers));

@@ -16,3 +16,7 @@ int option_files_open(struct option_files *f, struct master_options *options, st
 /* Reloads the AuthenticationConfiguration and the audit policy, and returns whether one of them has changed. After an
  * invalid edit, the last valid value stays. */
 bool option_files_tick(struct option_files *f, struct core *core);
+/* Returns whether option_files_tick watches the file of this setting. */
+bool option_files_reloads(enum setting which);
+/* Returns an error unless a start could use the files of the other settings. */
+int option_files_check(const struct master_options *options, struct error *err);

@@ -17,6 +17,7 @@ static const struct {
     const char *obstacle;
 } obstacles[] = {
     {.problem = HEALTH_FILES_GONE, .obstacle = "its data directory is gone"},
+    {.problem = HEALTH_DATA_FILES, .obstacle = "it cannot write to its data directory"},
     {.problem = HEALTH_DAMAGE, .obstacle = "its data is damaged"},
     {.problem = HEALTH_COPY, .obstacle = "it has stopped copying the log"},
     {.problem = HEALTH_KEY_FILES, .obstacle = "it lacks a key file"},

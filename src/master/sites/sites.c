@@ -24,6 +24,17 @@ void sites_save(struct sites *s)
     s->is_unsaved = failed;
 }
 
+int sites_restore_file(struct sites *s, struct error *err)
+{
+    if (!s || (!s->file.follows && !s->file.id && !s->file.view.origin)) return 0;
+    mem_auto struct site_file *found = mem_new(struct site_file);
+    struct error why = {0};
+    if (!site_file_load(s->options->dir, found, &why)) return 0;
+    int rc = site_file_save(s->options->dir, &s->file, err);
+    if (!rc) trace_warn("sites", "rewrote a file from memory: %s", why.text);
+    return rc;
+}
+
 /* --- Changing the role --- */
 
 static void leave_role(struct sites *s, uint64_t stay_ms)

@@ -76,6 +76,8 @@ void sites_prepare_start(struct sites *s);
 /* Loads a standby master's state from its log. */
 int sites_start(struct sites *s, struct error *err);
 void sites_tick(struct sites *s);
+/* Writes the site file again if the next start could not load it. Returns an error if that fails. */
+int sites_restore_file(struct sites *s, struct error *err);
 void sites_turn(struct sites *s);
 /* Returns the time at which sites_turn must run next, or 0 if it can wait for a tick. */
 uint64_t sites_due_ms(const struct sites *s);

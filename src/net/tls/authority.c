@@ -269,6 +269,27 @@ int authority_change_names(const struct authority *a, struct key_list *holder,
     return rc;
 }
 
+bool authority_has_signed(const struct key_list *trusted, const struct key_list *holder)
+{
+    X509_STORE *store = X509_STORE_new();
+    X509_STORE_CTX *chain = X509_STORE_CTX_new();
+    STACK_OF(X509) *others = sk_X509_new_null();
+    bool is_signed = store && chain && others && holder->certificate_count;
+    for (unsigned i = 0; is_signed && i < trusted->certificate_count; i++)
+        X509_STORE_add_cert(store, trusted->certificates[i]);
+    for (unsigned i = 1; is_signed && i < holder->certificate_count; i++)
+        sk_X509_push(others, holder->certificates[i]);
+    is_signed = is_signed && X509_STORE_CTX_init(chain, store, holder->certificates[0], others);
+    if (is_signed)
+        X509_STORE_CTX_set_flags(chain, X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
+    is_signed = is_signed && X509_verify_cert(chain) == 1;
+    X509_STORE_CTX_free(chain);
+    sk_X509_free(others);
+    X509_STORE_free(store);
+    ERR_clear_error();
+    return is_signed;
+}
+
 bool authority_needs_reissue(const struct key_list *trusted, const struct key_list *holder,
                              int64_t now_s)
 {

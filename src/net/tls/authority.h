@@ -57,6 +57,8 @@ int authority_issue_again(const struct authority *a, struct key_list *holder, co
 int authority_change_names(const struct authority *a, struct key_list *holder,
                            const char *const *removed, const char *const *added, bool *changed,
                            struct error *err);
+/* Returns whether a chain of signatures leads from the holder's certificate to a trusted one, whatever their dates. */
+bool authority_has_signed(const struct key_list *trusted, const struct key_list *holder);
 /* Returns whether `holder` needs a new certificate, which is the case if any of the following is true:
  *
  *   - It has no certificate for its key.

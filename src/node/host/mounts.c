@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include <sys/mount.h>
+#include <sys/sysmacros.h>
 
 /* Decodes a path from mountinfo, in which the kernel escapes spaces, tabs, newlines and backslashes in octal. */
 static char *unescape(struct str text)
@@ -91,6 +92,18 @@ static struct str mount_type(struct str line)
     struct str field = {0};
     while (str_split(&line, ' ', &field))
         if (str_is(field, "-")) return str_split(&line, ' ', &field) ? field : (struct str){0};
+    return (struct str){0};
+}
+
+struct str mount_type_of_device(struct str mountinfo, dev_t device)
+{
+    mem_auto char *wanted = mem_printf("%u:%u", major(device), minor(device));
+    for (struct str line; str_split(&mountinfo, '\n', &line);) {
+        struct str field = {0};
+        int left = 3; /* The device is the third field. */
+        while (left && str_split(&line, ' ', &field)) left--;
+        if (!left && str_is(field, wanted)) return mount_type(line);
+    }
     return (struct str){0};
 }
 

@@ -4,6 +4,8 @@
 #include "base/error.h"
 #include "base/str.h"
 
+#include <sys/types.h>
+
 struct mount_points {
     char **items;
     size_t count, cap;
@@ -20,6 +22,8 @@ bool mount_points_any(const char *path);
 int mount_points_unmount(const char *path, struct error *err);
 /* Returns whether an NFS file system is mounted at the path. Any access to such a mount may block forever. */
 bool mount_is_remote(const char *path);
+/* Returns the type of the file system on this device, or "" if the given contents of /proc/self/mountinfo lack it. */
+struct str mount_type_of_device(struct str mountinfo, dev_t device);
 /* Works like mount_is_remote, but on the given contents of /proc/self/mountinfo. */
 bool mount_is_remote_in(struct str mountinfo, const char *path);
 /* Returns whether mounts that are created under the path propagate to other mount namespaces. */

@@ -31,6 +31,7 @@ static void a_key_has_exactly_32_bytes(void **state)
     assert_int_equal(key_read(31, false, key, &err), E_INVALID);
     assert_non_null(strstr(err.text, "has 31 bytes"));
     assert_int_equal(key_read(31, true, key, &err), E_INVALID);
+    assert_null(strstr(err.text, "create"));
     assert_int_equal(key_read(33, false, key, &err), E_INVALID);
     assert_int_equal(key_read(49, false, key, &err), E_INVALID);
     assert_non_null(strstr(err.text, "head -c 32"));
