@@ -62,6 +62,7 @@ const struct plain_path plain_paths[] = {
     {.path = "/logship/status", .serve = serve_status},
     {.path = PROCESS_PATH, .by_master = MASTER_PROCESS},
     {.path = PROCESS_LOG_PATH, .by_master = MASTER_PROCESS},
+    {.path = PROCESS_MACHINE_PATH, .by_master = MASTER_PROCESS},
     {.path = PROCESS_RESTART_PATH, .by_master = MASTER_PROCESS, .needs_cluster = true},
     {.path = "/logship/log", .by_master = MASTER_LOG, .reads_past = true},
     {.path = "/logship/backup",

@@ -2,6 +2,7 @@
  * stay in their volume; and mount points are found without reading beyond their lines. */
 #include "base/mem.h"
 #include "node/host/inside.h"
+#include "node/host/machine_report.h"
 #include "node/host/mounts.h"
 #include "node/volumes/volume_files.h"
 
@@ -34,5 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(str_starts(str_of(mounts.items[i]), dir) && (!end || end == '/'));
     }
     mount_points_free(&mounts);
+    buf_auto struct buf report = BUF_INIT;
+    machine_report_put_mounts(text, &report);
     return 0;
 }

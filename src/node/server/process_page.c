@@ -3,6 +3,8 @@
 #include "base/mem.h"
 #include "base/redact.h"
 #include "base/trace.h"
+#include "node/host/machine_report.h"
+#include "node/host/paths.h"
 #include "node/host/service_manager.h"
 
 #include <stdio.h>
@@ -44,7 +46,7 @@ void process_call_finish(struct process_call *c)
         process_refuse(c->x, 409, c->err.code == E_BUSY ? "Busy" : "Conflict", c->err.text);
     else if (c->x && c->err.code)
         process_refuse(c->x, 500, "InternalError", c->err.text);
-    else if (c->x && c->verb == PROCESS_JOURNAL)
+    else if (c->x && (c->verb == PROCESS_JOURNAL || c->verb == PROCESS_MACHINE))
         process_reply_text(c->x, &c->text);
     else if (c->x)
         process_reply_description(c);
@@ -61,11 +63,31 @@ static void process_check_restart(struct process_call *c)
         error_wrap(&c->err, E_CONFLICT, "the installed program would not start");
 }
 
+/* Only a master's directory has an identity. That of a node is not listed, because it holds the volumes of pods. */
+static void process_put_machine(struct buf *out)
+{
+    buf_auto struct buf own = BUF_INIT, text = BUF_INIT;
+    own_process_describe(&own);
+    const struct str given = mp_str(mp_path(mp_read_buf(&own), "options.dir"));
+    mem_auto char *dir = mem_printf("%.*s", STR_ARGS(given)),
+                  *identity = mem_printf("%s/identity", dir);
+    machine_report_put_system(&text);
+    if (given.n && path_exists(identity)) {
+        buf_puts(&text, "\nFiles:\n");
+        machine_report_put_files(dir, &text);
+    }
+    redact_put(buf_str(&text), out);
+}
+
 static void process_work(uv_work_t *work)
 {
     struct process_call *c = container_of(work, struct process_call, work);
     if (c->verb == PROCESS_JOURNAL) {
         c->err.code = service_manager_put_journal(&c->text, &c->err);
+        return;
+    }
+    if (c->verb == PROCESS_MACHINE) {
+        process_put_machine(&c->text);
         return;
     }
     installed_program_find(&c->installed);
@@ -126,6 +148,7 @@ void process_page_serve(struct http_exchange *x, struct str path, const struct p
     struct process_call asked = {.host = *host, .x = x};
     bool is_log = str_is(path, PROCESS_LOG_PATH);
     if (str_is(path, PROCESS_JOURNAL_PATH) && host->reads_journal) asked.verb = PROCESS_JOURNAL;
+    if (str_is(path, PROCESS_MACHINE_PATH)) asked.verb = PROCESS_MACHINE;
     if (str_is(path, PROCESS_RESTART_PATH) && host->restart) asked.verb = PROCESS_RESTART;
     if (asked.verb == PROCESS_DESCRIBE && !is_log && !str_is(path, PROCESS_PATH)) {
         process_refuse(x, 404, "NotFound", "this process does not serve that path");

@@ -4,6 +4,7 @@
  *   GET  /logship/process           The running version, the installed one, and the options.
  *   GET  /logship/process/log       The newest log lines of this run.
  *   GET  /logship/process/journal   The newest lines of Logship's systemd units on a node's machine.
+ *   GET  /logship/process/machine   The machine's size and mounts, and the names and sizes of a master's files.
  *   POST /logship/process/restart?instance=ID&version=NAME[&dryRun=All]
  *
  * The last one restarts the process with the installed program, after that program has accepted the process's options.
@@ -22,7 +23,7 @@ struct process_host {
     uv_loop_t *loop;
     const char *name;
     bool is_ready, reads_journal;
-    /* The client is in the group system:masters, without impersonation. The journal and restarts require that. */
+    /* The client is in the group system:masters, without impersonation. All but the first two paths need that. */
     bool serves_administrator;
     /* Makes the host's own checks, and begins the restart unless call->is_dry_run. It then calls process_call_finish
      * on the thread of `loop`, at once or later. If it is NULL, the process cannot be restarted. */
@@ -39,7 +40,7 @@ struct process_call {
     /* Only process_page.c uses the remaining fields. */
     uv_work_t work;
     struct http_exchange *x; /* This is NULL once the client has disconnected. */
-    enum { PROCESS_DESCRIBE, PROCESS_JOURNAL, PROCESS_RESTART } verb;
+    enum { PROCESS_DESCRIBE, PROCESS_JOURNAL, PROCESS_MACHINE, PROCESS_RESTART } verb;
     char version[VERSION_TEXT];
     struct buf text;
 };

@@ -15,6 +15,7 @@
 #define PROCESS_PATH         "/logship/process"
 #define PROCESS_LOG_PATH     PROCESS_PATH "/log"
 #define PROCESS_JOURNAL_PATH PROCESS_PATH "/journal"
+#define PROCESS_MACHINE_PATH PROCESS_PATH "/machine"
 #define PROCESS_RESTART_PATH PROCESS_PATH "/restart"
 
 enum { VERSION_TEXT = 64 };

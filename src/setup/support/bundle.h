@@ -37,5 +37,5 @@ void support_add_cluster(struct support_bundle *b, struct cluster_processes *c,
                          const struct option_list *only_nodes);
 /* Adds the options and logs of the services of this machine, if it has any. The directories may be NULL. */
 void support_add_machine(struct support_bundle *b, const char *config_dir, const char *data_dir);
-/* Adds the logs of a local cluster. */
+/* Adds the logs of a local cluster, and the result of verifying its data. */
 void support_add_local_cluster(struct support_bundle *b, const char *dir);

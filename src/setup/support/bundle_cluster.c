@@ -22,6 +22,7 @@ static const struct source master_sources[] = {
     {.path = PROCESS_LOG_PATH, .file = "log.txt"},
     {.path = "/readyz?verbose", .file = "checks.txt"},
     {.path = "/metrics", .file = "metrics.txt"},
+    {.path = PROCESS_MACHINE_PATH, .file = "machine.txt"},
     {.path = "/logship/recording", .file = "recording.json", .is_optional = true},
     {0},
 };

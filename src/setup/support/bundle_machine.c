@@ -4,7 +4,10 @@
 #include "base/file_glob.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/progress_line.h"
 #include "base/redact.h"
+#include "node/host/exec.h"
+#include "node/host/machine_report.h"
 #include "node/host/service_manager.h"
 #include "setup/machine/machine.h"
 #include "setup/machine/reset/reset_files.h"
@@ -12,13 +15,11 @@
 #include "setup/node/node_args.h"
 
 #include <fcntl.h>
-#include <fts.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #define MACHINE_GROUP "this-machine"
 
-enum { LOG_TAIL_BYTES = 2 << 20, LISTED_FILES_MAX = 10000 };
+enum { LOG_TAIL_BYTES = 2 << 20, VERIFY_MS = 2 * 60 * 1000 };
 
 static int read_tail(const char *path, struct buf *out, struct error *err)
 {
@@ -51,12 +52,6 @@ static void add_log_files(struct support_bundle *b, const char *dir)
     globfree(&found);
 }
 
-void support_add_local_cluster(struct support_bundle *b, const char *dir)
-{
-    mem_auto char *logs = mem_printf("%s/logs", dir);
-    add_log_files(b, logs);
-}
-
 /* Only the values of known options are shown, because a misspelled one may have a token too. */
 static void put_words(const struct option_list *words, struct option_rows rows, struct buf *out)
 {
@@ -84,31 +79,43 @@ static void add_options(struct support_bundle *b, const struct service *s, struc
     support_add(b, MACHINE_GROUP, NULL, name, buf_str(&text));
 }
 
-static void add_listing(struct support_bundle *b, const char *dir)
+/* Another process does the work, because a damaged file can crash its reader, and a long log takes minutes. */
+static void add_verification(struct support_bundle *b, const char *dir)
 {
     buf_auto struct buf text = BUF_INIT;
-    char *const roots[] = {(char *)dir, NULL};
-    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
-    size_t count = 0;
-    for (FTSENT *e; tree && count++ < LISTED_FILES_MAX && (e = fts_read(tree));)
-        if (e->fts_info == FTS_F)
-            buf_printf(&text, "%12lld %s\n", (long long)e->fts_statp->st_size, e->fts_path);
-        else if (e->fts_errno)
-            buf_printf(&text, "%s: %s\n", e->fts_path, strerror(e->fts_errno));
-    if (tree) fts_close(tree);
-    if (count > LISTED_FILES_MAX) buf_puts(&text, "(the other files are left out)\n");
+    struct error why = {0};
+    PROGRESS_LINE(step, "Verifying the master's data");
+    int rc = exec_run(EXEC("/proc/self/exe", "verify", "--dir", dir),
+                      &(struct exec_options){.timeout_ms = VERIFY_MS}, &text, &why);
+    if (rc == E_TIMEOUT) {
+        error_set(&why, rc, "it takes more than %d s. Run 'logship verify --dir %s' yourself",
+                  VERIFY_MS / 1000, dir);
+        support_note(&b->missing, "the end of verify.txt", &why);
+    }
+    if (rc) buf_printf(&text, "\nThe verification has not passed: %s\n", why.text);
+    support_add(b, MACHINE_GROUP, NULL, "verify.txt", buf_str(&text));
+}
+
+static void add_master_data(struct support_bundle *b, const char *dir)
+{
+    buf_auto struct buf text = BUF_INIT;
+    machine_report_put_files(dir, &text);
     support_add(b, MACHINE_GROUP, NULL, "master-files.txt", buf_str(&text));
+    add_verification(b, dir);
+}
+
+void support_add_local_cluster(struct support_bundle *b, const char *dir)
+{
+    mem_auto char *logs = mem_printf("%s/logs", dir);
+    add_log_files(b, logs);
+    add_verification(b, dir);
 }
 
 static void add_system(struct support_bundle *b, const struct machine *m)
 {
     buf_auto struct buf text = BUF_INIT, journal = BUF_INIT;
     struct error why = {0};
-    struct utsname u;
-    if (!uname(&u))
-        buf_printf(&text, "%s %s %s %s %s\n", u.sysname, u.nodename, u.release, u.version,
-                   u.machine);
-    if (files_read_all("/etc/os-release", &text, &why)) buf_printf(&text, "%s\n", why.text);
+    machine_report_put_system(&text);
     support_add(b, MACHINE_GROUP, NULL, "system.txt", buf_str(&text));
     if (strcmp(m->config_dir, MACHINE_CONFIG_DIR) != 0 || !files_exists("/run/systemd/system"))
         return;
@@ -136,5 +143,5 @@ void support_add_machine(struct support_bundle *b, const char *config_dir, const
     const char *configured = reset_files_data_dir(&m),
                *master_dir = options_file_get(&m.master.options, "--dir");
     add_log_files(b, !data_dir && configured ? configured : m.data_dir);
-    if (master_dir) add_listing(b, master_dir);
+    if (master_dir) add_master_data(b, master_dir);
 }

@@ -2,6 +2,7 @@
 #include "node/stats/kernel_text.h"
 
 #include "base/mem.h"
+#include "node/host/machine_report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -105,9 +106,23 @@ static void disks_count_sectors_of_512_bytes(void **state)
     assert_false(kernel_next_disk(&rest, &name, &disk));
 }
 
+static void a_report_of_mounts_has_no_options_of_file_systems(void **state)
+{
+    (void)state;
+    buf_auto struct buf text = BUF_INIT;
+    machine_report_put_mounts(
+        STR("30 1 0:5 / /data rw,noatime shared:1 master:2 - cifs //host/share ro,user=ann\n"
+            "31 1 8:1 / / rw - ext4 /dev/sda1 rw\n32 1 8:1 / /cut rw -\n"),
+        &text);
+    assert_string_equal(text.data,
+                        "//host/share on /data type cifs (rw,noatime), a read-only file system\n"
+                        "/dev/sda1 on / type ext4 (rw)\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_report_of_mounts_has_no_options_of_file_systems),
         cmocka_unit_test(interfaces_but_loopback_and_veths_count),
         cmocka_unit_test(other_texts_are_none),
         cmocka_unit_test(numbers_are_found_by_key_and_column),
