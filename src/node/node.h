@@ -14,6 +14,8 @@
 /* If this file is in the node's directory when the agent gets SIGTERM, the agent terminates its pods as it does when
  * the machine shuts down. */
 #define NODE_LEAVE_FILE "leaving"
+/* The agent locks this file in the node's directory, and writes its PID into it. */
+#define NODE_LOCK_FILE "agent.lock"
 
 /* The range of --mtu. IPv4 requires every link to carry 576 bytes. */
 enum { NODE_MTU_MIN = 576, NODE_MTU_MAX = 65535 };
@@ -72,6 +74,12 @@ struct node_options {
 };
 /* Finds the mistakes in the options that show without changing or contacting anything. */
 MUST_CHECK int node_options_check(const struct node_options *options, struct error *err);
+/* Takes the steps of node_run that find mistakes, and changes nothing. The node may be running. */
+MUST_CHECK int node_check_start(const struct node_options *options, struct error *err);
+/* Takes only those of the steps that concern the node's paths and container runtime, which need no credentials. */
+MUST_CHECK int node_check_host(const struct node_options *options, struct error *err);
+/* Returns whether the node in this directory has pods, or may have some because they cannot be listed. */
+bool node_has_pods(const char *dir);
 int node_run(const struct node_options *options, struct error *err);
 
 /* Removes what a stopped node left on this machine: its containers with their mounts, cgroups, iptables rules,

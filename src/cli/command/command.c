@@ -80,7 +80,9 @@ static void add_shared_options(struct invocation *c, const char **output, const 
         {.name = "config",
          OPTION_IN(*config),
          .help = "FILE  this machine's configuration file in YAML; the command line wins over it"},
-        {.name = "check", OPTION_IN(c->checks_only), .help = "only check the options, and exit"},
+        {.name = "check",
+         OPTION_IN(c->checks_only),
+         .help = "only check that it would start, and exit"},
     };
     unsigned uses = c->command->uses;
     const bool is_used[] = {c->command->outputs, uses & USES_CONFIRMATION, uses & USES_LOCAL_DIR,

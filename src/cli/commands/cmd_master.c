@@ -4,6 +4,7 @@
 #include "master/master.h"
 #include "setup/confinement/confinement.h"
 #include "setup/master/master_args.h"
+#include "setup/master/master_check.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -88,7 +89,11 @@ int cmd_master(struct invocation *c, struct error *err)
     if (!rc) rc = confinement_set_data_dir(master_args()->dir, err);
     if (rc) return rc;
     if (!master_args_complete(c->config)) return EXIT_USAGE;
-    if (c->checks_only) return 0;
+    if (c->checks_only) {
+        rc = master_check_start(master_args(), err);
+        if (rc) config_locate_error(c->config, "master", err);
+        return rc;
+    }
     rc = master_run(master_args(), err);
     if (rc == MASTER_CHANGES_ROLE) start_again(c->argc, words);
     int status = rc ? cli_fail("master", err) : 0;

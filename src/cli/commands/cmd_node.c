@@ -25,7 +25,10 @@ int cmd_node(struct invocation *c, struct error *err)
     if (!node_args_name_masters()) return cli_usage(c, "option --master is required");
     const struct node_options *node = node_args_complete(c->config);
     if (!node) return 1;
-    return c->checks_only ? 0 : node_run(node, err);
+    if (!c->checks_only) return node_run(node, err);
+    rc = node_check_start(node, err);
+    if (rc) config_locate_error(c->config, "node", err);
+    return rc;
 }
 
 static const char about_node_revoke[] =

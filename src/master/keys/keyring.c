@@ -122,13 +122,12 @@ void keyring_put_api_addresses(struct keyring *k, struct buf *packed)
     pthread_mutex_unlock(&k->lock);
 }
 
-int keyring_open(struct keyring *k, const struct master_options *o, struct error *err)
+int keyring_load(struct keyring *k, const struct master_options *o, struct error *err)
 {
     /* A master whose ID is beyond the configured server list replaces another master, so it joins an existing
      * cluster. */
     mem_auto char *identity = mem_printf("%s/identity", o->dir);
     bool in_use = files_exists(identity) || o->core.id > o->core.server_count || o->core.joins;
-    bool renewed;
     k->options = o;
     pthread_mutex_init(&k->lock, NULL);
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) k->serving[i] = k->serving_texts[i];
@@ -136,7 +135,13 @@ int keyring_open(struct keyring *k, const struct master_options *o, struct error
     /* The file is only a cache, which a new master does not have. */
     if (o->manages_keys && files_read_all(addresses, &k->saved_places, NULL))
         buf_clear(&k->saved_places);
-    int rc = keyring_read(k, in_use, err);
+    return keyring_read(k, in_use, err);
+}
+
+int keyring_open(struct keyring *k, const struct master_options *o, struct error *err)
+{
+    bool renewed;
+    int rc = keyring_load(k, o, err);
     if (rc || !o->manages_keys) return rc;
     rc = renewal_renew_master(o, &k->authority, &renewed, err);
     /* Waiting for a new key costs nothing before Raft runs. The first tick repeats this step and reports a failure. */

@@ -50,6 +50,9 @@ struct keyring {
     atomic_uint generation;
 };
 
+/* Loads the keys, and writes nothing. */
+MUST_CHECK int keyring_load(struct keyring *k, const struct master_options *options,
+                            struct error *err);
 /* Loads the keys and, with --manage-keys, renews the certificates that are due. */
 int keyring_open(struct keyring *k, const struct master_options *options, struct error *err);
 void keyring_put_status(const struct keyring *k, struct peer_status *f);

@@ -17,8 +17,10 @@
 #include "node/csi/csi.h"
 #include "node/host/own_process.h"
 #include "node/host/paths.h"
+#include "node/host/resolv_conf.h"
 #include "node/host/service_manager.h"
 #include "node/link/flags_check.h"
+#include "node/runtime/node_files.h"
 #include "proto/record/record.h"
 
 #include <signal.h>
@@ -248,47 +250,67 @@ static int agent_parse_limits(struct agent *a, struct error *err)
                                   o->certificate_file != NULL, &a->shutdown.periods, err);
 }
 
+static int agent_check_paths(const struct node_options *o, struct error *err)
+{
+    buf_auto struct buf resolver = BUF_INIT;
+    int rc = path_check_dir(o->dir, err);
+    if (rc < 0) return error_wrap(err, rc, "--dir");
+    rc = resolv_conf_for_pods(o->resolv_conf, true, &resolver, err);
+    if (rc == 0) rc = node_files_check_logs_dir(o->pod_logs_dir, err);
+    return rc < 0 ? rc : csi_root_check(o->dir, o->kubelet_dir, err);
+}
+
+static int agent_open_masters(struct agent *a, uv_loop_t *loop, struct error *err)
+{
+    const struct node_options *o = &a->options;
+    const struct masters_access masters = {o->masters,     o->token, o->token_file,
+                                           o->ca_file,     o->name,  o->certificate_file,
+                                           o->masters_file};
+    return masters_init(&a->masters, loop, &masters, err);
+}
+
+static struct runtime_options agent_runtime_options(const struct node_options *o)
+{
+    return (struct runtime_options){.dir = o->dir,
+                                    .node = o->name,
+                                    .installed = o->certificate_file != NULL,
+                                    .cri = o->cri,
+                                    .cgroup_driver = o->cgroup_driver,
+                                    .images = o->images,
+                                    .cni_conf = o->cni_conf,
+                                    .cni_bin = o->cni_bin,
+                                    .resolv_conf = o->resolv_conf,
+                                    .runtime = o->runtime};
+}
+
 static int agent_prepare(struct agent *a, struct error *err)
 {
     struct node_options *o = &a->options;
     agent_counts_open(a);
     a->dir = mem_strdup(o->dir);
-    a->pods_dir = mem_printf("%s/state", o->dir);
+    a->pods_dir = mem_printf("%s/" AGENT_PODS_DIR, o->dir);
     a->logs_dir = mem_printf("%s/logs", o->dir);
-    const struct masters_access masters = {o->masters,     o->token, o->token_file,
-                                           o->ca_file,     o->name,  o->certificate_file,
-                                           o->masters_file};
     int rc = agent_parse_limits(a, err);
+    if (rc == 0) rc = agent_check_paths(o, err);
     if (rc == 0) rc = agent_dir_open(a, err);
     if (rc == 0) rc = agent_info_resources(a, err);
     if (rc == 0) rc = agent_masters_load(a, err);
     if (rc == 0) rc = path_make_dir(a->pods_dir, 0700, err);
     if (rc == 0) rc = path_make_dir(a->logs_dir, 0755, err);
-    if (rc == 0) rc = masters_init(&a->masters, &a->loop, &masters, err);
+    if (rc == 0) rc = agent_open_masters(a, &a->loop, err);
     if (rc < 0) return rc;
     rc = agent_network_open(a, err);
     if (rc < 0) return rc;
     a->api = node_api_new(a->masters.tls);
-    const struct runtime_options runtime = {
-        .dir = o->dir,
-        .node = o->name,
-        .installed = o->certificate_file != NULL,
-        .address = a->network.address,
-        .cri = o->cri,
-        .cgroup_driver = o->cgroup_driver,
-        .images = o->images,
-        .network = a->network.pods,
-        .cni_conf = o->cni_conf,
-        .cni_bin = o->cni_bin,
-        .resolv_conf = o->resolv_conf,
-        .runtime = o->runtime,
-        .cpu = node_allocatable(&a->info, RESERVED_CPU),
-        .memory = node_allocatable(&a->info, RESERVED_MEMORY),
-        .storage = node_allocatable(&a->info, RESERVED_STORAGE),
-        .pods_memory = a->info.reserved.pods_memory,
-        .pids = a->pids,
-        .api = a->api,
-    };
+    struct runtime_options runtime = agent_runtime_options(o);
+    runtime.address = a->network.address;
+    runtime.network = a->network.pods;
+    runtime.cpu = node_allocatable(&a->info, RESERVED_CPU);
+    runtime.memory = node_allocatable(&a->info, RESERVED_MEMORY);
+    runtime.storage = node_allocatable(&a->info, RESERVED_STORAGE);
+    runtime.pods_memory = a->info.reserved.pods_memory;
+    runtime.pids = a->pids;
+    runtime.api = a->api;
     rc = runtime_open(&a->runtime, &runtime, err);
     if (rc < 0) return rc;
     agent_info(a);
@@ -364,10 +386,15 @@ static void agent_avoid_oom_killer(void)
     if (now > -999) (void)path_write(path, STR("-999"), 0644, NULL);
 }
 
+static bool node_is_simulated(const struct node_options *o)
+{
+    return str_is(str_of(o->driver), "sim");
+}
+
 int node_options_check(const struct node_options *options, struct error *err)
 {
     int rc = node_flags_check(options, err);
-    if (rc || str_is(str_of(options->driver), "sim")) return rc;
+    if (rc || node_is_simulated(options)) return rc;
     if (options->driver && strcmp(options->driver, "oci") != 0)
         return error_set(err, E_INVALID, "--driver: there is no driver \"%s\"; use oci or sim",
                          options->driver);
@@ -379,11 +406,36 @@ int node_options_check(const struct node_options *options, struct error *err)
     return rc;
 }
 
+/* A simulated node needs no runtime, but one that its options name is still checked. */
+int node_check_host(const struct node_options *o, struct error *err)
+{
+    const struct runtime_options runtime = agent_runtime_options(o);
+    const bool has_runtime =
+        !node_is_simulated(o) || o->cri || o->runtime || o->cni_conf || o->cni_bin;
+    int rc = agent_check_paths(o, err);
+    return rc || !has_runtime ? rc : runtime_try(&runtime, err);
+}
+
+int node_check_start(const struct node_options *options, struct error *err)
+{
+    mem_auto struct agent *a = mem_new(struct agent);
+    a->options = *options;
+    a->dir = mem_strdup(options->dir);
+    int rc = node_check_host(options, err);
+    if (!rc) rc = agent_masters_load(a, err);
+    if (!rc) rc = agent_open_masters(a, NULL, err);
+    if (!rc && (!node_is_simulated(options) || options->port))
+        rc = agent_network_try_address(a, err);
+    masters_free(&a->masters);
+    mem_free(a->dir), mem_free(a->seen_file);
+    return rc;
+}
+
 int node_run(const struct node_options *options, struct error *err)
 {
     int checked = node_options_check(options, err);
     if (checked) return checked;
-    if (str_is(str_of(options->driver), "sim")) return node_run_sim(options, err);
+    if (node_is_simulated(options)) return node_run_sim(options, err);
     (void)signal(SIGPIPE, SIG_IGN);
     service_manager_open();
     agent_avoid_oom_killer();

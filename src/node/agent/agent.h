@@ -89,6 +89,8 @@ struct agent_network {
     bool repairing;
 };
 
+#define AGENT_PODS_DIR "state"
+
 struct agent {
     struct node_options options;
     uv_loop_t loop;

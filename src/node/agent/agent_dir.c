@@ -29,7 +29,7 @@ static int dir_in_use(const struct agent *a, struct error *err)
 
 static int dir_lock(struct agent *a, struct error *err)
 {
-    mem_auto char *file = mem_printf("%s/agent.lock", a->dir);
+    mem_auto char *file = mem_printf("%s/" NODE_LOCK_FILE, a->dir);
     a->lock = open(file, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (a->lock < 0) return error_set(err, E_IO, "%s: %s", file, strerror(errno));
     for (int waited = 0; flock(a->lock, LOCK_EX | LOCK_NB) != 0; waited += STEP_MS) {

@@ -10,13 +10,15 @@
 #include "base/trace.h"
 #include "node/agent/agent_pod.h"
 #include "node/host/interface.h"
+#include "node/host/listeners.h"
 #include "node/host/paths.h"
 #include "node/host/pod_network/network_wipe.h"
 #include "node/host/pod_network/standard_cni.h"
-#include "node/host/resolv_conf.h"
 #include "node/network/view/own_file.h"
 
+#include "proto/node/join_token.h"
 #include <assert.h>
+
 #include <stdio.h>
 
 /* The default pod range for a node whose masters are an older version that does not assign ranges. */
@@ -210,11 +212,34 @@ static int device_make_first(struct agent *a, struct error *err)
     return 0;
 }
 
+int agent_network_try_address(struct agent *a, struct error *err)
+{
+    const struct node_options *o = &a->options;
+    mem_auto char *dir = mem_printf("%s/network", o->dir),
+                  *lock = mem_printf("%s/" NODE_LOCK_FILE, o->dir);
+    struct ip_range ranges[2];
+    unsigned count = 0;
+    struct own_file own;
+    own_file_read(dir, &own);
+    if (!o->pod_cidr || !ip_ranges_parse(str_of(o->pod_cidr), ranges, &count)) count = 0;
+    /* An address in the node's pod range exists only once the agent has created its device. */
+    const struct ip given = ip_if_known(o->address);
+    if (given.size && ((own.range_count && ip_range_contains(own.ranges[0], given)) ||
+                       (count && ip_range_contains(ranges[0], given))))
+        return 0;
+    a->network.dir = dir;
+    address_recall(a);
+    a->network.dir = NULL;
+    mem_auto char *address = address_join(str_of(a->network.address), o->port);
+    int rc = listeners_try(address, lock, err);
+    return rc ? error_wrap(err, rc, "%s", rc == E_EXISTS || !o->address ? "--port" : "--address")
+              : 0;
+}
+
 int agent_network_open(struct agent *a, struct error *err)
 {
     struct agent_network *n = &a->network;
     const char *wanted = a->options.pod_cidr;
-    struct buf buf_auto resolver = BUF_INIT;
     pthread_rwlockattr_t attributes;
     pthread_rwlockattr_init(&attributes);
     pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
@@ -225,7 +250,6 @@ int agent_network_open(struct agent *a, struct error *err)
     if (!wanted || !ip_ranges_parse(str_of(wanted), n->wanted, &n->wanted_count))
         n->wanted_count = 0;
     int rc = path_make_dir(n->dir, 0755, err);
-    if (rc == 0) rc = resolv_conf_for_pods(a->options.resolv_conf, true, &resolver, err);
     if (takes_part(a)) own_recall(a);
     if (rc == 0) rc = device_make_first(a, err);
     address_recall(a);

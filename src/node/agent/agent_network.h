@@ -6,6 +6,8 @@
 
 struct agent_pod;
 
+/* Checks that the node's server could listen at the address that agent_network_open would choose. */
+MUST_CHECK int agent_network_try_address(struct agent *a, struct error *err);
 /* Restores the node's address and pod ranges (agent_network.c). Call it before the runtime is opened. */
 int agent_network_open(struct agent *a, struct error *err);
 /* Starts the network thread if the pod ranges are known. Call it when the rest of the agent is ready. */

@@ -13,6 +13,7 @@
 #include "proto/record/layout.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 
 static const struct record_layout end_layout = LAYOUT_MAP(
@@ -181,12 +182,28 @@ static void load_pod(struct agent *a, struct mp m)
     if (stopping) pod_worker_stop(&p->worker, p->worker.grace_ms, agent_now_ms(a));
 }
 
+static bool names_pod(const struct dirent *entry)
+{
+    return strlen(entry->d_name) == UID_TEXT - 1;
+}
+
+bool node_has_pods(const char *dir)
+{
+    mem_auto char *path = mem_printf("%s/" AGENT_PODS_DIR, dir);
+    DIR *pods = opendir(path);
+    if (!pods) return errno != ENOENT;
+    bool any = false;
+    for (struct dirent *entry; !any && (entry = readdir(pods));) any = names_pod(entry);
+    closedir(pods);
+    return any;
+}
+
 void agent_load(struct agent *a)
 {
     DIR *dir = opendir(a->pods_dir);
     struct dirent *entry;
     while (dir && (entry = readdir(dir))) {
-        if (strlen(entry->d_name) != UID_TEXT - 1) continue;
+        if (!names_pod(entry)) continue;
         struct buf buf_auto bytes = BUF_INIT;
         struct error err = {0};
         mem_auto char *file = mem_printf("%s/%s", a->pods_dir, entry->d_name);

@@ -28,6 +28,8 @@ struct containerd_options {
 };
 /* Returns the directory of the CNI plugins, given the value of --cni-bin or NULL. */
 const char *containerd_cni_bin(const char *given);
+/* Takes the steps of containerd_ensure that find mistakes, without touching the node's files or its containerd. */
+MUST_CHECK int containerd_check(const struct containerd_options *options, struct error *err);
 /* Starts containerd unless it is running, waits until it responds, and imports the pause image. A running containerd is
  * restarted if it hangs, if its configuration has changed, if the machine's CAs have changed, or if its proxy or CA
  * variables differ from those of this process. The agent calls this again when the runtime has disappeared.

@@ -221,10 +221,10 @@ static int plugins_check(const char *cni_bin, const struct buf *json, struct err
 
 /* Appends the default CNI configuration. While the node's pod ranges are unknown, it uses an example range, so that the
  * caller can already check for the required plugins. */
-static int default_network(const struct containerd *c, const struct pod_network *network,
+static int default_network(const char *node_dir, const struct pod_network *network,
                            struct buf *json, struct error *err)
 {
-    mem_auto char *addresses = mem_printf("%s/cni", c->node), *iptables = exec_find("iptables");
+    mem_auto char *addresses = mem_printf("%s/cni", node_dir), *iptables = exec_find("iptables");
     struct pod_network example = {.range_count = 1};
     if (!iptables)
         return error_set(err, E_UNSUPPORTED, "iptables is missing (Debian: apt install iptables)");
@@ -256,17 +256,39 @@ const char *containerd_cni_bin(const char *given)
     return given ? given : plugins_find();
 }
 
+/* Appends the CNI configuration, and checks that its plugins are installed. */
+static int network_read(const char *node_dir, const struct containerd_options *o, struct buf *json,
+                        struct error *err)
+{
+    int rc = o->cni_conf ? path_read(o->cni_conf, json, err)
+                         : default_network(node_dir, &o->network, json, err);
+    if (rc == 0) text_decode(json);
+    if (rc == 0) rc = plugins_check(containerd_cni_bin(o->cni_bin), json, err);
+    if (rc < 0 && o->cni_conf)
+        return error_wrap(err, rc, "--cni-conf: CNI configuration %s", o->cni_conf);
+    return rc < 0 && o->cni_bin ? error_wrap(err, rc, "--cni-bin") : rc;
+}
+
+int containerd_check(const struct containerd_options *o, struct error *err)
+{
+    struct buf buf_auto json = BUF_INIT;
+    mem_auto char *program = NULL, *runtime = NULL, *describe = NULL;
+    char scratch[] = "/run/logship-probe.XXXXXX";
+    int rc = network_read(o->dir, o, &json, err);
+    if (rc == 0) rc = containerd_find_program(&program, err);
+    if (rc < 0) return rc;
+    if (!mkdtemp(scratch)) return files_errno(err, "create", scratch);
+    rc = runtime_find(o->runtime, scratch, &runtime, &describe, err);
+    path_remove_tree(scratch);
+    return rc;
+}
+
 int containerd_configure(const struct containerd *c, const struct containerd_options *o,
                          bool *changed, struct error *err)
 {
     const char *cni_bin = containerd_cni_bin(o->cni_bin);
     struct buf buf_auto json = BUF_INIT;
-    int rc = o->cni_conf ? path_read(o->cni_conf, &json, err)
-                         : default_network(c, &o->network, &json, err);
-    if (rc < 0) return rc;
-    text_decode(&json);
-    rc = plugins_check(cni_bin, &json, err);
-    if (rc < 0 && o->cni_conf) error_wrap(err, rc, "CNI configuration %s", o->cni_conf);
+    int rc = network_read(c->node, o, &json, err);
     if (rc == 0 && o->network.providers & PROVIDERS_STANDARD_CNI)
         rc = standard_cni_prepare(cni_bin, err);
     if (rc == 0 && (o->cni_conf || o->network.range_count))

@@ -38,6 +38,8 @@ bool containerd_is_responsive(const struct containerd *c);
 const char *containerd_stale_variable(const struct containerd *c);
 /* Returns the path of the machine's CA bundle if it has changed since containerd started, and otherwise NULL. */
 const char *containerd_stale_trust(const struct containerd *c);
+/* Finds containerd, and checks that `ctr` is installed too. The caller frees *program with mem_free. */
+int containerd_find_program(char **program, struct error *err);
 /* Starts containerd with its configuration file, and waits until it responds. */
 int containerd_start(const struct containerd *c, struct error *err);
 /* Terminates the containerd process. Its containers keep running. */

@@ -151,13 +151,20 @@ static int process_run(const struct containerd *c, const char *program, struct e
         NULL, err);
 }
 
+int containerd_find_program(char **program, struct error *err)
+{
+    mem_auto char *tool = exec_find("ctr");
+    *program = tool ? exec_find("containerd") : NULL;
+    if (*program) return 0;
+    return error_set(err, E_UNSUPPORTED,
+                     "containerd is not installed (Debian: apt install containerd)");
+}
+
 int containerd_start(const struct containerd *c, struct error *err)
 {
-    mem_auto char *program = exec_find("containerd"), *tool = exec_find("ctr");
-    if (!program || !tool)
-        return error_set(err, E_UNSUPPORTED,
-                         "containerd is not installed (Debian: apt install containerd)");
-    int rc = process_run(c, program, err);
+    mem_auto char *program = NULL;
+    int rc = containerd_find_program(&program, err);
+    if (rc == 0) rc = process_run(c, program, err);
     if (rc < 0) return rc;
     for (unsigned waited = 0; waited < START_MS; waited += STEP_MS) {
         if (containerd_is_responsive(c)) return 0;

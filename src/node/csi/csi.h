@@ -56,6 +56,8 @@ struct csi_options {
  * the ROOT of the node's last start. A new node gets /var/lib/kubelet if it is the first node under /var/lib, and
  * DIR/kubelet otherwise. The caller frees *root with mem_free. */
 int csi_root_open(const char *dir, const char *wanted, char **root, struct error *err);
+/* Returns the error with which csi_root_open would refuse `wanted`, and changes nothing. */
+MUST_CHECK int csi_root_check(const char *dir, const char *wanted, struct error *err);
 /* Unmounts the node's volumes in its ROOT without calling their drivers. The mount records are kept. */
 void csi_root_wipe(const char *dir);
 

@@ -22,7 +22,7 @@
 /* This file in ROOT contains the directory of the node that owns the ROOT. */
 #define OWNER_FILE "logship-node"
 
-static int root_take(const char *dir, const char *root, struct error *err)
+static int root_check_owner(const char *dir, const char *root, struct error *err)
 {
     mem_auto char *file = mem_printf("%s/" OWNER_FILE, root);
     struct buf buf_auto owner = BUF_INIT;
@@ -34,7 +34,14 @@ static int root_take(const char *dir, const char *root, struct error *err)
                              "own",
                              root, owner.data);
     }
-    int rc = path_make_dir(root, 0750, err);
+    return 0;
+}
+
+static int root_take(const char *dir, const char *root, struct error *err)
+{
+    mem_auto char *file = mem_printf("%s/" OWNER_FILE, root);
+    int rc = root_check_owner(dir, root, err);
+    if (rc == 0) rc = path_make_dir(root, 0750, err);
     return rc < 0 ? rc : path_replace(file, str_of(dir), 0644, err);
 }
 
@@ -49,10 +56,10 @@ static bool root_has_mounts(const char *root)
     return any;
 }
 
-static int root_move(const char *dir, const char *own, const char *wanted, struct error *err)
+int csi_root_check(const char *dir, const char *wanted, struct error *err)
 {
-    char real[PATH_MAX];
-    struct stat st;
+    mem_auto char *own = mem_printf("%s/kubelet", dir);
+    if (!wanted || path_is_same(own, wanted)) return 0;
     /* The two directories must differ, because each has its own subdirectory "pods". */
     if (path_is_same(dir, wanted))
         return error_set(err, E_INVALID, "--kubelet-dir must differ from --dir");
@@ -61,7 +68,16 @@ static int root_move(const char *dir, const char *own, const char *wanted, struc
                          "--kubelet-dir cannot change while pods have volumes below %s: start "
                          "without it, and drain the node first",
                          own);
-    int rc = root_take(dir, wanted, err);
+    int rc = path_check_dir(wanted, err);
+    return rc < 0 ? error_wrap(err, rc, "--kubelet-dir") : root_check_owner(dir, wanted, err);
+}
+
+static int root_move(const char *dir, const char *own, const char *wanted, struct error *err)
+{
+    char real[PATH_MAX];
+    struct stat st;
+    int rc = csi_root_check(dir, wanted, err);
+    if (rc == 0) rc = root_take(dir, wanted, err);
     if (rc < 0 || path_is_same(own, wanted)) return rc;
     if (!realpath(wanted, real)) return files_errno(err, "find", wanted);
     if (lstat(own, &st) == 0 && S_ISDIR(st.st_mode)) mount_detach(own);

@@ -75,6 +75,18 @@ bool path_is_same(const char *a, const char *b)
     return realpath(a, x) && realpath(b, y) && strcmp(x, y) == 0;
 }
 
+int path_check_dir(const char *path, struct error *err)
+{
+    mem_auto char *at = mem_printf("%s%s/", *path == '/' ? "" : "./", path);
+    /* The slash at the end of each candidate makes the call fail for anything but a directory. */
+    while (faccessat(AT_FDCWD, at, W_OK | X_OK, AT_EACCESS) < 0) {
+        char *parent = errno == ENOENT ? memrchr(at, '/', strlen(at) - 1) : NULL;
+        if (!parent) return error_set(err, E_IO, "%s: %s", path, strerror(errno));
+        parent[1] = '\0';
+    }
+    return 0;
+}
+
 int path_make_dir(const char *path, mode_t mode, struct error *err)
 {
     mem_auto char *at = mem_strdup(path);

@@ -21,6 +21,8 @@ bool path_exists(const char *path);
 bool path_is_same(const char *a, const char *b);
 /* Creates the directory and any missing parents. */
 int path_make_dir(const char *path, mode_t mode, struct error *err);
+/* Returns an error unless the path is a directory in which files can be created, or path_make_dir could create one. */
+MUST_CHECK int path_check_dir(const char *path, struct error *err);
 /* Removes a directory tree like tree_erase, but does not report errors. */
 void path_remove_tree(const char *path);
 /* Creates the directory and mounts a tmpfs on it, unless something is already mounted there. If the kernel supports it,

@@ -56,7 +56,7 @@ static char *probe_describe(const char *runtime)
     return text;
 }
 
-static int runtime_try(const char *name, const char *dir, char **path, struct error *err)
+static int probe_named(const char *name, const char *dir, char **path, struct error *err)
 {
     mem_auto char *bundle = mem_printf("%s/probe", dir), *root = mem_printf("%s/runtime", dir);
     mem_auto char *program = exec_find(name);
@@ -81,12 +81,14 @@ int runtime_find(const char *wanted, const char *dir, char **path, char **descri
     bool found = false;
     for (size_t i = 0; rc == 0 && !found && candidates[i]; i++) {
         struct error one = {0};
-        found = runtime_try(candidates[i], dir, path, &one) == 0;
+        found = probe_named(candidates[i], dir, path, &one) == 0;
         if (!found) buf_printf(&why, "%s%s", why.len ? "; " : "", one.text);
     }
     path_remove_tree(bundle);
     if (rc < 0) return rc;
     if (found) return *describe = probe_describe(*path), 0;
+    if (wanted)
+        return error_set(err, E_UNSUPPORTED, "--runtime cannot run a container: %s", why.data);
     return error_set(err, E_UNSUPPORTED,
                      "no container runtime works on this machine (install runc or crun): %s",
                      why.data);

@@ -71,6 +71,7 @@ struct masters_access {
     /* A node with a certificate uses these fields instead of `addresses` and a token. */
     const char *name, *certificate_file, *masters_file;
 };
+/* With a NULL `loop`, it only reads the files, and `m` is good for nothing but masters_free. */
 int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access *access,
                  struct error *err);
 void masters_free(struct masters *m);

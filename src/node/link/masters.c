@@ -34,7 +34,10 @@ static int masters_init_certified(struct masters *m, const struct masters_access
                          "--master and a token");
     int rc = tls_config_load(&m->tls, files.certificate, files.certificate, files.ca,
                              TLS_PEER_REQUIRED, err);
-    if (!rc) rc = node_identity_start(&m->identity, &files, m->tls, err);
+    mem_auto struct known_masters *listed = mem_new(struct known_masters);
+    if (!rc)
+        rc = m->loop ? node_identity_start(&m->identity, &files, m->tls, err)
+                     : known_masters_load(listed, files.masters, err);
     masters_learn(m);
     return rc;
 }

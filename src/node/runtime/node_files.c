@@ -32,12 +32,19 @@ static const struct {
 
 /* --- the directories --- */
 
+int node_files_check_logs_dir(const char *given, struct error *err)
+{
+    if (given && given[0] != '/')
+        return error_set(err, E_INVALID, "--pod-logs-dir must be an absolute path");
+    /* If an existing directory cannot be written, each pod reports that, and the node still starts. */
+    int rc = given && !path_exists(given) ? path_check_dir(given, err) : 0;
+    return rc < 0 ? error_wrap(err, rc, "--pod-logs-dir") : 0;
+}
+
 static int logs_dir_choose(struct runtime *r, const char *given, bool beside_kubelet,
                            struct error *err)
 {
     mem_auto char *own = mem_printf("%s/logs", r->dir);
-    if (given && given[0] != '/')
-        return error_set(err, E_INVALID, "--pod-logs-dir must be an absolute path");
     if (!given && (!r->installed || beside_kubelet)) return 0;
     const char *dir = given ? given : POD_LOGS;
     /* If the default cannot be created, each pod reports that and keeps its logs in the node's directory. */

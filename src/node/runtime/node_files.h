@@ -24,6 +24,8 @@ struct node_files_options {
     const char *root;
     const char *pod_logs_dir; /* The value of --pod-logs-dir, or NULL. */
 };
+/* Checks the value of --pod-logs-dir, which may be NULL. node_files_open expects one that has passed. */
+MUST_CHECK int node_files_check_logs_dir(const char *given, struct error *err);
 /* Decides where the node publishes. Call it before the first step of any pod. */
 int node_files_open(struct runtime *r, const struct node_files_options *options, struct error *err);
 

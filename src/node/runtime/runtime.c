@@ -58,7 +58,7 @@ static int runtime_connect(struct runtime *r, const struct runtime_options *o, s
     r->cri = cri_new(socket);
     rc = runtime_identify(r, err);
     if (rc == 0 && given) rc = runtime_find_cgroup_driver(r, o->cgroup_driver, err);
-    if (rc < 0) error_wrap(err, rc, "container runtime at %s", socket);
+    if (rc < 0) error_wrap(err, rc, "%scontainer runtime at %s", given ? "--cri: " : "", socket);
     mem_free(socket);
     return rc;
 }
@@ -131,13 +131,30 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
                    "pods run without PID limits: the pids cgroup controller is not available");
 }
 
+static int runtime_check_user(struct error *err)
+{
+    if (geteuid() == 0) return 0;
+    return error_set(err, E_DENIED, "the oci driver must run as root (the sim driver need not)");
+}
+
+int runtime_try(const struct runtime_options *options, struct error *err)
+{
+    int rc = runtime_check_user(err);
+    if (rc < 0) return rc;
+    struct runtime *r = mem_new(struct runtime);
+    r->dir = mem_strdup(options->dir);
+    pthread_mutex_init(&r->lock, NULL);
+    runtime_keep_options(r, options);
+    rc = options->cri ? runtime_connect(r, options, err) : containerd_check(&r->containerd, err);
+    runtime_close(r);
+    return rc;
+}
+
 int runtime_open(struct runtime **out, const struct runtime_options *options, struct error *err)
 {
     char real[PATH_MAX];
-    if (geteuid() != 0)
-        return error_set(err, E_DENIED,
-                         "the oci driver must run as root (the sim driver need not)");
-    int rc = path_make_dir(options->dir, 0755, err);
+    int rc = runtime_check_user(err);
+    if (rc == 0) rc = path_make_dir(options->dir, 0755, err);
     if (rc < 0) return rc;
     if (!realpath(options->dir, real))
         return error_set(err, E_IO, "%s: cannot resolve the path", options->dir);

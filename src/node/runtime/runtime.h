@@ -43,6 +43,8 @@ struct runtime_options {
     struct node_api *api;
 };
 struct runtime;
+/* Takes the steps of runtime_open that find mistakes, and changes nothing. */
+MUST_CHECK int runtime_try(const struct runtime_options *options, struct error *err);
 int runtime_open(struct runtime **out, const struct runtime_options *options, struct error *err);
 void runtime_close(struct runtime *r);
 /* Returns a string such as "containerd://1.6.20", which is valid as long as `r`. */

@@ -123,6 +123,11 @@ bool node_args_name_masters(void)
     return node_masters.count || node.masters_file;
 }
 
+const struct node_options *node_args(void)
+{
+    return &node;
+}
+
 const struct node_options *node_args_complete(const struct config_file *config)
 {
     struct error err = {0};

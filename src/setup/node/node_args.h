@@ -9,5 +9,7 @@ extern const struct option_rows node_rows;
  * one command line. Prints an error and returns NULL if they are invalid. `config` is the file from which some of them
  * came. */
 const struct node_options *node_args_complete(const struct config_file *config);
+/* Returns the same options without a check. */
+const struct node_options *node_args(void);
 /* Returns whether the options say where the masters are. */
 bool node_args_name_masters(void);

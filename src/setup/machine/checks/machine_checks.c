@@ -16,6 +16,7 @@
 #include "setup/machine/proxy_variables.h"
 #include "setup/machine/range_check.h"
 #include "setup/machine/service.h"
+#include "setup/node/node_args.h"
 
 #include <stdio.h>
 
@@ -214,7 +215,13 @@ static void run_checks(struct examination *e)
     check_rules_clock(&e->clock, r);
     const bool routes_pods = node_checks_has_own_network(&e->node) && !m->ranges.has_network_plugin;
     if (!m->no_node && routes_pods) check_mtu(e);
+    const unsigned errors = r->errors;
+    struct error why = {0};
     if (has_containers) node_checks_programs(&e->node, r);
+    /* The node's own checks stop at the first mistake, and would repeat one that has been reported. */
+    if (!m->no_node && r->errors == errors && node_check_host(node_args(), &why))
+        check_report_add(r, CHECK_PROGRAMS, FINDING_ERROR, "the node would not start: %s",
+                         why.text);
     if (has_containers && routes_pods) check_firewall(e);
 }
 

@@ -1,0 +1,78 @@
+#include "setup/master/master_check.h"
+
+#include "base/file_calls.h"
+#include "base/mem.h"
+#include "master/nodes/node_tokens.h"
+#include "master/process/master_internal.h"
+#include "net/tls/tls.h"
+#include "node/host/listeners.h"
+#include "node/host/paths.h"
+#include "proto/node/join_token.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+static int check_files(const struct master_options *o, struct error *err)
+{
+    static struct master m;
+    m.options = *o;
+    int rc = keyring_load(&m.keys, &m.options, err);
+    if (!rc)
+        rc = tls_config_load(&m.peer_tls, o->cert_file, o->key_file, o->ca_file, TLS_PEER_REQUIRED,
+                             err);
+    if (!rc && o->ca_key_file)
+        rc = master_certificate_issuer_open(&m.certificate_issuer, o->ca_file, o->ca_key_file, err);
+    return rc ? rc : option_files_open(&m.option_files, &m.options, err);
+}
+
+static int check_join_tokens(const char *file, struct error *err)
+{
+    struct node_tokens *tokens;
+    int rc = file ? node_tokens_open(&tokens, file, err) : 0;
+    if (file && !rc) node_tokens_close(tokens);
+    return rc ? error_wrap(err, rc, "--join-tokens") : 0;
+}
+
+/* Inside the sandbox, only the file broker could tell, and it would create the file. */
+static int check_audit_log(const char *path, struct error *err)
+{
+    struct stat st;
+    if (!path || *path != '/' || file_is_brokered(path)) return 0;
+    if (stat(path, &st)) {
+        mem_auto char *dir = mem_strndup(path, (size_t)(strrchr(path, '/') + 1 - path));
+        return path_check_dir(dir, err) ? error_wrap(err, E_IO, "--audit-log-path") : 0;
+    }
+    if (!S_ISDIR(st.st_mode) && !faccessat(AT_FDCWD, path, W_OK, AT_EACCESS)) return 0;
+    return error_set(err, E_IO, "--audit-log-path: cannot open %s: %s", path,
+                     strerror(S_ISDIR(st.st_mode) ? EISDIR : errno));
+}
+
+static int check_addresses(const struct master_options *o, struct error *err)
+{
+    const char *peer =
+        o->core.servers[quorum_slot_of(o->core.id, o->core.server_count) - 1].address;
+    mem_auto char *lock = mem_printf("%s/lock", o->dir),
+                  *behind_nat = o->advertised_address
+                                    ? address_with_host(peer, address_host(o->node_address))
+                                    : NULL;
+    const struct {
+        const char *option, *address;
+    } listeners[] = {{.option = "--peer", .address = behind_nat ? behind_nat : peer},
+                     {.option = "--api", .address = o->api.address},
+                     {.option = "--node", .address = o->node_address}};
+    for (size_t i = 0; i < COUNT_OF(listeners); i++) {
+        int rc = listeners_try(listeners[i].address, lock, err);
+        if (rc) return error_wrap(err, rc, "%s", listeners[i].option);
+    }
+    return 0;
+}
+
+int master_check_start(const struct master_options *o, struct error *err)
+{
+    int rc = path_check_dir(o->dir, err);
+    if (rc) return error_wrap(err, rc, "--dir");
+    rc = check_files(o, err);
+    if (!rc) rc = check_join_tokens(o->join_token_file, err);
+    if (!rc) rc = check_audit_log(o->given.of[SETTING_AUDIT_LOG_PATH], err);
+    return rc ? rc : check_addresses(o, err);
+}
