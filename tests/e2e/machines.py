@@ -143,6 +143,14 @@ class Machines:
         self.all.append(Machine(self, name, self.new_address()))
         return self.all[-1]
 
+    def clone(self, original):
+        """Returns a stopped copy of the machine, which has another address."""
+        copy = self.add(f"{original.name}-clone-{self.addresses}")
+        shutil.copytree(original.config.parent, copy.config.parent, ignore=shutil.ignore_patterns("*.pid", "*.tmp"))
+        for options in filter(pathlib.Path.exists, (copy.config / "master", copy.config / "node")):
+            options.write_text(options.read_text().replace(str(original.config.parent), str(copy.config.parent)))
+        return copy
+
     def close(self):
         for machine in self.all:
             machine.kill()

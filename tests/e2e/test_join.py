@@ -342,7 +342,7 @@ class Mistakes(MachinesTest):
         eventually(lambda: len(masters_of(a)) == 2)
         self.assert_refused(b.run("reset", "--yes", *b.dirs, check=False), "First start m3")
         self.assertEqual(len(masters_of(b)), 2)
-        self.assertIn("m3 is no longer a master", c.run("reset", "--yes", *c.dirs).stdout)
+        self.assertRegex(c.run("reset", "--yes", *c.dirs).stdout, "m3 is no longer a master.*\n.* tolerate no failure")
         self.assertIn("m1 is no longer a master", a.run("reset", "--yes", "--config-dir", a.config).stdout)
         self.assertEqual([list(m.config.parent.iterdir()) for m in (a, c)], [[], []])
         backups = [b.data / "m9", b.data / "m2/saved"]
@@ -354,6 +354,19 @@ class Mistakes(MachinesTest):
         self.assertEqual(sorted(b.data.glob("m2/*")), backups[1:])
         for backup in backups:
             b.run("verify", "--dir", backup)
+
+    def test_a_clone_neither_removes_nor_moves_its_master(self):
+        for names in ["single"], ["original-1", "original-2", "original-3"]:
+            *_, original = masters = self.start(names)
+            before, clone = masters_of(original), self.machines.clone(original)
+            self.assert_refused(clone.run("move", *clone.dirs, "--address", clone.address, check=False),
+                                f"runs at {original.address}:")
+            self.assertRegex(clone.run("reset", "--yes", *clone.dirs).stdout, "(?s)is a clone.*Only this machine")
+            self.assertEqual((masters_of(original), list(clone.config.parent.iterdir())), (before, []))
+        clone = self.machines.clone(original)
+        for master in masters:
+            master.kill()
+        self.assert_refused(clone.run("move", *clone.dirs, "--address", clone.address, check=False), "is not known")
 
     def test_a_single_master_whose_disk_is_not_mounted(self):
         a, = self.start("s")

@@ -1,6 +1,5 @@
 """`logship node revoke` and `logship reset` make the credentials of a node useless, wherever they are shown."""
 import http.client
-import shutil
 import socket
 import ssl
 import subprocess
@@ -157,7 +156,7 @@ class JoinedMachines(unittest.TestCase):
         cls.machines = Machines()
         cls.addClassCleanup(cls.machines.close)
         cls.master = cls.machines.add("first")
-        cls.master.set_up("init", "--no-node")
+        cls.master.set_up("init", "--no-node", "--master-arg=--node-grace-ms=20000")
         cls.token = cls.master.token()
 
     def join(self, machine):
@@ -201,12 +200,17 @@ class JoinedMachines(unittest.TestCase):
         self.assertEqual((labels["zone"], "node-role.kubernetes.io/worker" in labels), ("a", False))
 
     def test_the_reset_of_a_copy_leaves_the_original_its_credentials(self):
-        original, copy = self.machines.add("original"), self.machines.add("copy")
+        original, node = self.machines.add("original"), "/api/v1/nodes/original"
         tls = self.join(original)
+        copy = self.machines.clone(original)
+        refused = copy.run("move", *copy.dirs, "--address", copy.address, check=False)
+        self.assertIn("so this one is a clone", refused.stderr)
+        self.assertIn("the node runs on another one", self.master.admin("reset", "--yes", *copy.dirs).stdout)
+        self.master.get(node)
+
         original.kill()
-        self.master.call("PATCH", "/api/v1/nodes/original/status", {"status": {"nodeInfo": {"bootID": "another"}}})
-        shutil.copytree(original.config, copy.config)
-        (copy.config / "node").write_text((copy.config / "node").read_text().replace(
-            str(original.config.parent), str(copy.config.parent)))
-        self.assertIn("a copy of this machine seems to use them", copy.run("reset", "--yes", *copy.dirs).stdout)
+        self.master.call("PATCH", f"{node}/status", {"status": {"nodeInfo": {"bootID": "another"}}})
+        copy = self.machines.clone(original)
+        self.assertIn("may run on another machine", copy.run("reset", "--yes", *copy.dirs).stdout)
+        self.master.get(node)
         self.assertEqual(self.status(tls), 200)

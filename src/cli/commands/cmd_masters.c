@@ -116,13 +116,9 @@ int cmd_master_remove(struct invocation *c, struct error *err)
 
 int cmd_master_move(struct invocation *c, struct error *err)
 {
-    unsigned long long id = 0;
     int rc = masters_parse(c, about_move);
     if (!rc) rc = cli_connect(c, err);
-    if (!rc) rc = members_send_change(c->session, "move", c->operands[0], c->operands[1], &id, err);
-    if (!rc)
-        printf("the other masters reach %s at %s from now on\n", c->operands[0], c->operands[1]);
-    return rc;
+    return rc ? rc : members_move(c->session, c->operands[0], c->operands[1], err);
 }
 
 int cmd_master_replace(struct invocation *c, struct error *err)

@@ -4,6 +4,8 @@
 #include "master/join/join_rules.h"
 #include "setup/machine/master_setup.h"
 
+#include <stdio.h>
+
 #define ROLE_LABEL "node-role.kubernetes.io/control-plane"
 #define ROLE_NODES "/api/v1/nodes?labelSelector=" ROLE_LABEL
 
@@ -99,4 +101,15 @@ int master_node_unmark_former(struct session *s, struct mp members, const char *
             err);
     }
     return rc;
+}
+
+void master_node_warn_of_two(struct mp members, const char *removed)
+{
+    unsigned voters = 0;
+    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+        voters +=
+            mp_bool(mp_get(it.value, "votes"), false) && !mp_is(mp_get(it.value, "name"), removed);
+    if (voters == 2)
+        puts("Two masters remain, and they tolerate no failure: writes block while either is down. "
+             "Add a third one.");
 }

@@ -16,7 +16,7 @@ int master_node_mark(const struct machine *m, struct error *err);
  * agent's grace period. An agent that is still connected keeps the Node. */
 void master_node_release(const struct machine *m);
 
-/* In the next two functions, `members` is the "members" list from the response of /logship/masters. */
+/* In the next three functions, `members` is the "members" list from the response of /logship/masters. */
 /* Finds the name of the master on the machine with this host name or node name, or an empty string if there is
  * none. */
 MUST_CHECK int master_node_find_master(struct session *s, struct mp members, const char *machine,
@@ -24,3 +24,5 @@ MUST_CHECK int master_node_find_master(struct session *s, struct mp members, con
 /* Removes the control-plane label from each Node whose master address belongs to no member other than `removed`. */
 MUST_CHECK int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
                                          struct error *err);
+/* Prints a warning if two voting masters remain without `removed`. */
+void master_node_warn_of_two(struct mp members, const char *removed);

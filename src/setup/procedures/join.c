@@ -11,8 +11,11 @@
 #include "setup/machine/joining.h"
 #include "setup/machine/machine_config.h"
 #include "setup/machine/master_setup.h"
+#include "setup/machine/reset/reset_cluster.h"
 #include "setup/machine/service.h"
 #include "setup/master/master_args.h"
+#include "terminal/phrases.h"
+#include "terminal/print.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -191,6 +194,61 @@ static int move_tell_others(const struct machine *m, const struct option_list *o
         "run 'logship init --restore' on the other master, and 'logship join' here");
 }
 
+#define CLONE_ADVICE                                                                               \
+    "Nothing was moved. To use this machine, run 'logship reset' on it, which cleans only the "    \
+    "clone, and then 'logship join'"
+
+static int move_check_master(const struct machine *m, const struct option_list *others,
+                             struct error *err)
+{
+    struct port_probe apis[PORT_PROBES_MAX] = {0};
+    const size_t count = others->count < COUNT_OF(apis) ? others->count : COUNT_OF(apis);
+    const char *name = master_setup_name(m), *address;
+    struct tls_config *tls = NULL;
+    int rc = master_setup_tls(m, &tls, err);
+    if (rc) return rc;
+    for (size_t i = 0; i < count; i++) apis[i].address = others->items[i];
+    network_probe_ports(apis, count);
+    const enum presence presence = presence_of_master(m, tls, apis, count, &address);
+    tls_config_free(tls);
+    if (presence == PRESENCE_ELSEWHERE)
+        return error_set(err, E_CONFLICT,
+                         "%s runs at %s, so this machine is a clone. " CLONE_ADVICE
+                         ". If it is to replace the original, stop that master first",
+                         name, address);
+    if (presence == PRESENCE_UNKNOWN && count)
+        return error_set(
+            err, E_CLOSED,
+            "no master with a leader responds, so it is not known whether %s runs on another "
+            "machine, and "
+            "nothing was moved. Start the other masters, or restore the network to them",
+            name);
+    if (presence == PRESENCE_UNKNOWN || presence == PRESENCE_DOWN_ELSEWHERE)
+        print_line(stderr,
+                   "warning: %s does not respond at %s. If this machine is a clone, never start "
+                   "the original again",
+                   name, address);
+    return 0;
+}
+
+/* Stops the agent, whose heartbeats would hide those of another one. The masters admit only one agent for a node, so
+ * an open question does not stop the command. */
+static int move_check_node(const struct machine *m, struct error *err)
+{
+    struct reset_cluster cluster = {.m = m};
+    struct error why = {0};
+    reset_cluster_assess(&cluster);
+    int rc = service_stop(m, &m->node, err);
+    const enum presence presence = rc ? PRESENCE_DOWN : reset_cluster_find_node(&cluster, &why);
+    reset_cluster_close(&cluster);
+    if (presence == PRESENCE_UNKNOWN)
+        print_line(stderr, "warning: %s", error_on_one_line(&why).text);
+    if (presence != PRESENCE_ELSEWHERE) return rc;
+    return error_set(err, E_CONFLICT,
+                     "node %s runs on another machine, so this one is a clone. " CLONE_ADVICE,
+                     m->name);
+}
+
 static int move_master(struct machine *m, struct error *err)
 {
     static struct master_list known;
@@ -198,6 +256,7 @@ static int move_master(struct machine *m, struct error *err)
     int rc = master_setup_list_masters(m, false, &known, err);
     if (!rc) rc = machine_find_address(m, others->count ? others->items[0] : NULL, err);
     if (!rc) rc = master_setup_check_new_address(m, err);
+    if (!rc) rc = move_check_master(m, others, err);
     if (rc) return rc;
     master_setup_address(m);
     if (others->count) rc = move_tell_others(m, others, err);
@@ -229,6 +288,7 @@ int join_move(struct machine *m, struct error *err)
         return error_set(err, E_INVALID, "--advertise-address is for masters, and this is a node");
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = m->master.exists ? move_master(m, err) : machine_find_address(m, NULL, err);
+    if (!rc && !m->master.exists) rc = move_check_node(m, err);
     if (rc || !m->node.exists) return rc;
     if (m->address_is_given || options_file_get(&m->node.options, "--address"))
         options_file_set(&m->node.options, "--address", m->address);

@@ -9,6 +9,7 @@
 #include "setup/local/cluster_status.h"
 #include "setup/local/cluster_stop.h"
 #include "setup/machine/master_node.h"
+#include "terminal/print.h"
 
 #include <assert.h>
 
@@ -206,7 +207,34 @@ int members_replace_local(const char *dir, unsigned long long lost,
     return rc ? rc : local_start_member(&d, slot, given, err);
 }
 
-/* --- Removing a master --- */
+/* --- Moving and removing a master --- */
+
+/* Returns the peer address of the master with this name if it is up, and otherwise NULL. */
+static const char *running_address(struct mp members, const char *name)
+{
+    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "name"), name) && mp_bool(mp_get(it.value, "up"), false))
+            return istr_get(mp_str(mp_get(it.value, "address")));
+    return NULL;
+}
+
+int members_move(struct session *s, const char *name, const char *to, struct error *err)
+{
+    session_answer_auto struct session_answer before = {0};
+    unsigned long long id = 0;
+    int rc = session_fetch(s, SESSION_CALL(.path = MEMBERS_PATH), &before, err);
+    if (!rc) rc = members_send_change(s, "move", name, to, &id, err);
+    if (rc) return rc;
+    print_line(stdout, "the other masters reach %s at %s from now on", name, to);
+    const char *from = running_address(mp_get(mp_read_buf(&before.packed), "members"), name);
+    if (!from || strcmp(from, to) == 0) return 0;
+    mem_auto char *undo = printable_command("logship master move %s %s", name, from);
+    print_line(
+        stdout,
+        "It was running at %s, and is cut off until it starts at the new address. To undo this: %s",
+        from, undo);
+    return 0;
+}
 
 static int local_removed(const char *dir, unsigned long long id, struct error *err)
 {
@@ -253,8 +281,12 @@ int members_remove(const struct access_options *access, const char *dir, const c
     if (!rc) rc = members_send_change(s, "remove", name, NULL, &id, err);
     if (rc) return rc;
     printf("%s is not a master of this cluster any more\n", name);
-    if (dir) return local_removed(dir, id, err);
     mem_auto char *removed = mem_printf("m%llu", id);
+    if (running_address(members, removed))
+        print_line(stdout, "It was running at %s, and exits now.",
+                   running_address(members, removed));
+    master_node_warn_of_two(members, removed);
+    if (dir) return local_removed(dir, id, err);
     if (master_node_unmark_former(s, members, removed, err))
         fprintf(stderr,
                 "warning: cannot remove the control-plane label from the master's Node: %s\n",

@@ -10,6 +10,7 @@
  * new address for "move", and otherwise NULL. */
 MUST_CHECK int members_send_change(struct session *s, const char *change, const char *subject,
                                    const char *to, unsigned long long *id, struct error *err);
+MUST_CHECK int members_move(struct session *s, const char *name, const char *to, struct error *err);
 /* `dir` is the directory of a local cluster, or NULL. */
 MUST_CHECK int members_remove(const struct access_options *access, const char *dir,
                               const char *name, struct error *err);

@@ -215,7 +215,7 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     if (f->node_dir)
         rc = node_uninstall(f->node_dir, options_file_get(&m->node.options, "--cri"), err);
     /* After a failure the node may be started again, and its name must then not be free for others. */
-    if (!rc && m->node.exists && c->verdict != RESET_LAST)
+    if (!rc && m->node.exists && c->verdict != RESET_LAST && c->presence != PRESENCE_ELSEWHERE)
         reset_cluster_remove_node(c, str_not_null(f->node_dir));
     /* The services may have created or removed files since the plan was made. */
     reset_files_free(f);
@@ -225,10 +225,16 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     show_paths("These were kept:", &f->kept);
     mem_auto char *removal = standby ? printable_command("logship site remove %s", standby)
                                      : printable_command("logship master remove %s", name);
-    if (standby)
+    if (c->presence == PRESENCE_ELSEWHERE)
+        print_line(stdout, "Only this machine was cleaned. Its master runs on another one, so the "
+                           "cluster is unchanged.");
+    else if (standby)
         print_line(stdout, "Unless you have done so, run at the leading site: %s", removal);
     else if (c->verdict == RESET_REFUSED)
-        print_line(stdout, "If the cluster is still in use, run on another master: %s", removal);
+        print_line(stdout,
+                   "If the cluster is still in use, and %s is on no other machine, run on another "
+                   "master: %s",
+                   name, removal);
     print_line(stdout, "%s has been reset.", m->name);
     return 0;
 }

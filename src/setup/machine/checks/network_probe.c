@@ -70,8 +70,10 @@ void network_probe_ports(struct port_probe *probes, size_t count)
         if (fds[i].fd >= 0) probes[i].failure = "no response";
     }
     uint64_t end_ms = clock_now_ms() + CONNECT_MS;
-    for (int i; (i = next_result(fds, count, end_ms, &number)) >= 0;)
+    for (int i; (i = next_result(fds, count, end_ms, &number)) >= 0;) {
         probes[i].failure = number ? istr_of(strerror(number)) : NULL;
+        probes[i].is_refused = number == ECONNREFUSED;
+    }
     close_all(fds, count);
 }
 

@@ -9,6 +9,7 @@ enum { PORT_PROBES_MAX = 32 };
 struct port_probe {
     const char *address; /* This has the form host:port. */
     const char *failure; /* The reason why no TCP connection was made, or NULL if one was. */
+    bool is_refused;     /* A machine has the address, but nothing listens on the port. */
 };
 /* Connects to all addresses in parallel, and sets the `failure` of each. */
 void network_probe_ports(struct port_probe *probes, size_t count);

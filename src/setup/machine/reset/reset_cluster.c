@@ -232,6 +232,8 @@ static void assess_master(struct reset_cluster *c, struct api_candidates *list)
     else if (c->tls)
         view.is_from_other = choose_master(c, list, name, &members);
     view.masters = mp_read_buf(&members);
+    view.presence = c->presence =
+        presence_of_master(m, c->tls, list->items, list->count, &view.address);
     c->verdict = reset_verdict_of(&view, &c->why);
     mem_free((void *)hosts.items);
 }
@@ -257,6 +259,8 @@ static void assess_node(struct reset_cluster *c, struct api_candidates *list)
 void reset_cluster_assess(struct reset_cluster *c)
 {
     struct api_candidates list = {0};
+    session_answer_auto struct session_answer node = {0};
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
     tls_config_free(c->tls);
     c->tls = NULL;
     c->api = NULL;
@@ -267,6 +271,8 @@ void reset_cluster_assess(struct reset_cluster *c)
         assess_master(c, &list);
     else
         assess_node(c, &list);
+    c->runs_node = c->m->node.exists && reset_cluster_get(c, path, &node) &&
+                   presence_node_runs_here(c->m, mp_read_buf(&node.packed));
 }
 
 void reset_cluster_close(struct reset_cluster *c)
@@ -290,6 +296,8 @@ int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err
                           "not confirmed the removal of m%s",
                           id);
     print_line(stdout, "  m%s is no longer a master of the cluster", id);
+    master_node_warn_of_two(mp_get(mp_read_buf(&answer.packed), "members"),
+                            master_setup_name(c->m));
     return 0;
 }
 
@@ -327,30 +335,33 @@ static bool node_release_name(const struct reset_cluster *c)
            !master_node_patch(s, name, "", RECORD(FIELD_MAP("metadata", released)), NULL);
 }
 
-/* A copy of a machine has the same credentials as the original, which must not be thrown out when the copy is reset. */
-static bool node_runs_elsewhere(struct mp node)
+/* `status` is that of the request for the Node, and `why` explains any other than 200. */
+static enum presence node_locate(const struct reset_cluster *c, int status, struct mp node,
+                                 struct error *why)
 {
-    buf_auto struct buf boot = BUF_INIT;
-    struct mp status = mp_get(node, "status");
-    struct str reported = mp_str(mp_path(status, "nodeInfo.bootID"));
-    bool is_ready = false, is_elsewhere = false;
-    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);)
-        is_ready |=
-            mp_is(mp_get(it.value, "type"), "Ready") && mp_is(mp_get(it.value, "status"), "True");
-    if (reported.n && !files_read_all("/proc/sys/kernel/random/boot_id", &boot, NULL))
-        is_elsewhere = !str_eq(reported, text_trim(buf_str(&boot)));
-    return is_ready && is_elsewhere;
+    session_auto struct session *own = NULL;
+    if (status == 404) return PRESENCE_DOWN;
+    if (status == 200 && c->runs_node) return PRESENCE_HERE;
+    if (status == 200 && (c->session || !session_open_at(c->api, c->tls, RESET_AGENT, &own, why)))
+        return presence_of_node(c->m, own ? own : c->session, node, why);
+    error_wrap(why, E_UNKNOWN, "it is not known whether the node runs on another machine");
+    return PRESENCE_UNKNOWN;
+}
+
+enum presence reset_cluster_find_node(const struct reset_cluster *c, struct error *why)
+{
+    session_answer_auto struct session_answer answer = {0};
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
+    int status = call_cluster(c, SESSION_CALL(.path = path), &answer, why);
+    return node_locate(c, status, mp_read_buf(&answer.packed), why);
 }
 
 /* It is the last request with the node's certificate, which is deleted next. */
-static void node_revoke(const struct reset_cluster *c, bool is_safe)
+static void node_revoke(const struct reset_cluster *c)
 {
     session_auto struct session *own = NULL;
     struct error why = {0};
-    int rc = !is_safe     ? error_set(&why, E_CONFLICT, "a copy of this machine seems to use them")
-             : c->api     ? session_open_at(c->api, c->tls, RESET_AGENT, &own, &why)
-             : c->session ? 0
-                          : error_set(&why, E_CLOSED, "no master accepts them");
+    int rc = c->api ? session_open_at(c->api, c->tls, RESET_AGENT, &own, &why) : 0;
     if (!rc) rc = revocation_request(own ? own : c->session, c->m->name, &why);
     mem_auto char *command = printable_command("logship node revoke %s", c->m->name);
     if (rc)
@@ -360,16 +371,15 @@ static void node_revoke(const struct reset_cluster *c, bool is_safe)
         print_line(stdout, "  The node's credentials are revoked");
 }
 
-/* `status` is that of the request for the Node, and `why` explains any other than 200. */
+/* `status` is that of the request for the Node, which is 200 or 404. */
 static void node_delete(const struct reset_cluster *c, const char *path, int status,
                         struct error *why)
 {
     const char *name = c->m->name;
     session_answer_auto struct session_answer answer = {0};
-    bool is_own = status == 200;
-    if (is_own && (c->session || c->m->master.exists))
+    if (status == 200 && (c->session || c->m->master.exists))
         status = call_cluster(c, SESSION_CALL(.method = "DELETE", .path = path), &answer, why);
-    else if (is_own)
+    else if (status == 200)
         status = error_set(why, E_DENIED, "a node may not delete itself");
     if (status == 200 || status == 404) {
         print_line(stdout, "  Node %s is no longer in the cluster", name);
@@ -378,8 +388,8 @@ static void node_delete(const struct reset_cluster *c, const char *path, int sta
     print_line(stdout, "  Node %s stays in the cluster: %s", name, error_on_one_line(why).text);
     mem_auto char *deletion = printable_command("kubectl delete node %s", name);
     print_line(stdout, "  %s, run as an administrator: %s",
-               is_own && node_release_name(c) ? "unless this machine will join again"
-                                              : "before this machine can join again",
+               node_release_name(c) ? "unless this machine will join again"
+                                    : "before this machine can join again",
                deletion);
 }
 
@@ -396,6 +406,19 @@ void reset_cluster_remove_node(const struct reset_cluster *c, const char *node_d
                    c->m->name);
         return;
     }
-    node_delete(c, path, status, &why);
-    node_revoke(c, status != 200 || !node_runs_elsewhere(node));
+    const enum presence presence = node_locate(c, status, node, &why);
+    if (presence == PRESENCE_HERE || presence == PRESENCE_DOWN) {
+        node_delete(c, path, status, &why);
+        node_revoke(c);
+        return;
+    }
+    print_line(stdout,
+               "  Node %s was left in the cluster, and its credentials were not revoked: %s",
+               c->m->name, error_on_one_line(&why).text);
+    mem_auto char *command = printable_command("logship node revoke %s", c->m->name);
+    if (presence == PRESENCE_UNKNOWN)
+        print_line(stdout,
+                   "  if it runs nowhere else, run as an administrator before this machine joins "
+                   "again: %s",
+                   command);
 }

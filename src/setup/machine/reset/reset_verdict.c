@@ -29,6 +29,15 @@ static bool is_own_host(const struct membership_view *v, const char *address)
     return false;
 }
 
+static enum reset_verdict verdict_copy(const struct membership_view *v, struct buf *why)
+{
+    buf_printf(why,
+               "only a copy of the master's data: this machine is a clone, and %s runs at %s and "
+               "stays in the cluster",
+               v->sites.follows ? "the standby master" : v->name, v->address);
+    return RESET_COPY;
+}
+
 static enum reset_verdict verdict_last(const struct membership_view *v, struct buf *why)
 {
     if (v->sites.is_superseded) {
@@ -108,6 +117,8 @@ static enum reset_verdict verdict_of_tally(const struct membership_view *v,
                    "master has moved, run 'logship move'; if it predates a restore, its data is "
                    "obsolete",
                    v->name, address);
+    else if (v->presence == PRESENCE_ELSEWHERE)
+        return verdict_copy(v, why);
     else if (t->up <= t->voters / 2 && t->down.len)
         buf_printf(why,
                    "without %s, only %u of the %u remaining masters would be running, which is not "
@@ -118,6 +129,17 @@ static enum reset_verdict verdict_of_tally(const struct membership_view *v,
                    "no other master that has a leader responds, so %s cannot be removed from the "
                    "cluster. 'logship status' shows why",
                    v->name);
+    else if (v->presence == PRESENCE_UNKNOWN)
+        buf_printf(
+            why,
+            "the masters have not said whether %s runs on another machine. Run this command again",
+            v->name);
+    else if (v->presence == PRESENCE_DOWN_ELSEWHERE)
+        buf_printf(
+            why,
+            "%s is down, but another machine has its address %s, so this one may be a clone. If "
+            "%s is gone for good, first run 'logship master remove %s' on another master",
+            v->name, v->address, v->name, v->name);
     else {
         buf_printf(why, "master %s and its copy of the cluster's data; %u master%s", v->name,
                    t->voters, t->voters == 1 ? " remains" : "s remain");
@@ -130,6 +152,9 @@ static enum reset_verdict verdict_of_tally(const struct membership_view *v,
 enum reset_verdict reset_verdict_of(const struct membership_view *view, struct buf *why)
 {
     struct member_tally tally = {.own.type = MP_END};
+    /* verdict_of_tally first checks that the options have the member's address, which an obsolete master's may not. */
+    if (view->presence == PRESENCE_ELSEWHERE && (view->sites.follows || !view->is_from_other))
+        return verdict_copy(view, why);
     if (view->sites.follows) return verdict_of_follower(&view->sites, why);
     if (mp_get(view->masters, "members").type != MP_ARRAY)
         return verdict_without_response(view, why);

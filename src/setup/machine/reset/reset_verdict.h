@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
+#include "setup/machine/checks/presence.h"
 
 /* What the masters of all sites have said. It is all zeros if the cluster has only one site. */
 struct site_answers {
@@ -24,6 +25,8 @@ struct membership_view {
     struct mp masters;  /* A response of /logship/masters, or MP_END if no master has responded. */
     bool is_from_other; /* The response comes from another master. */
     struct site_answers sites;
+    enum presence presence;
+    const char *address; /* The address that the cluster has for this master. */
 };
 
 enum reset_verdict {
@@ -33,6 +36,7 @@ enum reset_verdict {
     RESET_LAST_VOTER, /* It has none, but another site has a copy and can be promoted. */
     /* No master responds, but this one has no data that a quorum could depend on. */
     RESET_EMPTY,
+    RESET_COPY, /* The master runs on another machine, of which this one is a copy. */
     RESET_REFUSED,
 };
 /* Returns the verdict, and appends its consequence to `why`. For RESET_REFUSED, that is the cause and the fix. */

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+static enum presence presence = PRESENCE_HERE;
+
 /* Each character describes one master, starting with this machine's m1: "u" votes and is up, "d" votes and is down, "l"
  * is a learner, and "-" is not a member. */
 static enum reset_verdict verdict(const char *masters, const char *leader, bool from_other,
@@ -31,7 +33,9 @@ static enum reset_verdict verdict(const char *masters, const char *leader, bool 
                                          .has_data = true,
                                          .knows_others = true,
                                          .masters = mp_read_buf(&packed),
-                                         .is_from_other = from_other};
+                                         .is_from_other = from_other,
+                                         .presence = presence,
+                                         .address = "192.0.2.1:7000"};
     enum reset_verdict result = reset_verdict_of(&view, &why);
     assert_true(why.len > 0);
     return result;
@@ -62,6 +66,21 @@ static void another_machine_with_the_same_id_is_not_removed(void **state)
     assert_int_equal(verdict("uuu", "m2", true, "192.0.2.9"), RESET_REFUSED);
 }
 
+static void a_master_leaves_only_if_it_is_known_not_to_be_elsewhere(void **state)
+{
+    (void)state;
+    static const enum reset_verdict expected[] = {[PRESENCE_UNKNOWN] = RESET_REFUSED,
+                                                  [PRESENCE_HERE] = RESET_LEAVES,
+                                                  [PRESENCE_DOWN] = RESET_LEAVES,
+                                                  [PRESENCE_DOWN_ELSEWHERE] = RESET_REFUSED,
+                                                  [PRESENCE_ELSEWHERE] = RESET_COPY};
+    for (presence = 0; presence < COUNT_OF(expected); presence++)
+        assert_int_equal(verdict("uuu", "m2", true, "192.0.2.1"), expected[presence]);
+    presence = PRESENCE_ELSEWHERE;
+    assert_int_equal(verdict("u", "m1", false, "192.0.2.1"), RESET_COPY);
+    presence = PRESENCE_HERE;
+}
+
 static void only_a_master_with_a_leader_confirms_a_removal(void **state)
 {
     (void)state;
@@ -86,6 +105,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_master_leaves_only_if_a_majority_of_the_rest_runs),
         cmocka_unit_test(another_machine_with_the_same_id_is_not_removed),
+        cmocka_unit_test(a_master_leaves_only_if_it_is_known_not_to_be_elsewhere),
         cmocka_unit_test(only_a_master_with_a_leader_confirms_a_removal),
         cmocka_unit_test(without_a_response_the_local_files_decide)};
     return cmocka_run_group_tests(tests, NULL, NULL);
