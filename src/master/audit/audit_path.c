@@ -56,6 +56,12 @@ static int check_log_content(const char *path, struct error *err)
     return error_set(err, E_DENIED, "%s exists and is not an audit log", path);
 }
 
+int audit_path_check(const char *path, const char *data_dir, struct error *err)
+{
+    int rc = check_log_place(path, data_dir, err);
+    return rc || !files_exists(path) ? rc : check_log_content(path, err);
+}
+
 int audit_path_prepare(const char *path, const char *data_dir, struct error *err)
 {
     const char *slash = strrchr(path, '/');

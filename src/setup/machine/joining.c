@@ -277,15 +277,31 @@ static int node_bring_up(struct machine *m, struct error *err)
     return rc;
 }
 
-int joining_restart_node(struct machine *m, struct error *err)
+/* Sets ready_master to the first of the node's masters that serves its Node. */
+static int node_find_master(const struct machine *m, bool *is_ready, struct error *err)
 {
     static struct known_masters known;
     struct error why;
     int rc = known_masters_load(&known, options_file_get(&m->node.options, "--masters-file"), err);
+    old_report_s = last_report_s = 0;
+    *is_ready = false;
     for (unsigned i = 0; !rc && !last_report_s && i < known.shared_count + known.count; i++) {
         ready_master = i < known.shared_count ? known.shared[i] : known.api[i - known.shared_count];
-        node_is_ready(m, &why);
+        *is_ready = node_is_ready(m, &why);
     }
+    return rc;
+}
+
+bool joining_node_is_ready(const struct machine *m)
+{
+    bool is_ready;
+    return !node_find_master(m, &is_ready, NULL) && is_ready;
+}
+
+int joining_restart_node(struct machine *m, struct error *err)
+{
+    bool was_ready;
+    int rc = node_find_master(m, &was_ready, err);
     if (!rc) rc = node_bring_up(m, err);
     if (!rc) printf("  node %s is %s\n", m->name, lacks_plugin ? PROVIDERS_AWAITED : "ready");
     return rc;

@@ -30,5 +30,7 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
                        struct error *err);
 /* Calls joining_ask and joining_start_node for the node that runs next to this machine's own master. */
 int joining_own_node(struct machine *m, struct error *err);
+/* Returns whether a master reports the machine's Node as ready. */
+bool joining_node_is_ready(const struct machine *m);
 /* Restarts the agent of a node that has joined, if its options have changed, and waits until the node is ready. */
 MUST_CHECK int joining_restart_node(struct machine *m, struct error *err);

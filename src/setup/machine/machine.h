@@ -11,6 +11,11 @@
 #define MACHINE_CONFIG_DIR "/etc/logship"
 #define MACHINE_DATA_DIR   "/var/lib/logship"
 
+/* A copy of the configuration file with which the services last worked. It outlives an edit in place. */
+#define MACHINE_WORKING_CONFIG CONFIG_FILE_NAME ".working"
+/* This file exists from the moment when `logship configure` has saved what works until the services work again. */
+#define MACHINE_ON_TRIAL "configure-unfinished"
+
 enum { MACHINE_API_PORT = 6443, MACHINE_PEER_PORT = 7000, MACHINE_NODE_PORT = 7100 };
 
 /* The master or the node agent of a machine. */
@@ -20,6 +25,14 @@ struct service {
     struct options_file options;
     /* The configuration file that the service has, or is going to get. It is not NULL after machine_open. */
     const struct config_file *config;
+    struct config_file own_config; /* `config` points here unless there is a new file. */
+    /* The options that the service was last started with, which no command changes. */
+    struct options_file present;
+};
+
+struct trial_limits {
+    unsigned seconds;
+    int (*check_interruption)(struct error *err); /* It may be NULL. */
 };
 
 struct machine {
@@ -40,6 +53,8 @@ struct machine {
     struct ip ip; /* machine_find_address sets this to the parsed `address`. */
     bool address_is_given;
     bool keeps_proxy; /* The shell's proxy variables are not copied to the node. */
+    /* While `logship configure` tries options out, it limits each wait for a service, and can end it early. */
+    const struct trial_limits *trial;
     struct service master, node;
     /* The cluster's pod and Service ranges, which range_check.h fills in. */
     struct cluster_ranges ranges;

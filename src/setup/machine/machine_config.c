@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "setup/machine/option_changes.h"
 #include "setup/master/master_args.h"
 #include "setup/node/node_args.h"
 #include "terminal/print.h"
@@ -44,16 +45,67 @@ static int refuse_managed_options(const struct service *s, struct error *err)
     return 0;
 }
 
+static void digest_words(const struct option_list *configured, char hex[DIGEST_HEX])
+{
+    buf_auto struct buf words = BUF_INIT;
+    for (size_t i = 0; i < configured->count; i++)
+        buf_append(&words, configured->items[i], strlen(configured->items[i]) + 1);
+    const struct digest digest = digest_of(str_not_null(words.data), words.len);
+    digest_hex(&digest, hex);
+}
+
+static bool has_digest(const struct options_file *options, const char *hex)
+{
+    return options->before.len &&
+           memmem(options->before.data, options->before.len, hex, strlen(hex));
+}
+
+/* Returns whether the service was last given the section that this file has for it, whose words go into `out`. */
+static bool read_if_applied(const struct service *s, const char *path, struct option_list *out)
+{
+    struct config_file file = {0};
+    struct config_section section = section_of(s);
+    struct option_list words = {0};
+    struct error why = {0};
+    char hex[DIGEST_HEX];
+    section.file = &file;
+    bool is_read =
+        !config_file_read(path, &file, &why) && !config_section_put_words(&section, &words, &why);
+    yaml_file_free(&file.yaml);
+    digest_words(&words, hex);
+    const bool is_applied = is_read && has_digest(&s->present, hex);
+    if (is_applied && out)
+        *out = words;
+    else
+        mem_free((void *)words.items);
+    return is_applied;
+}
+
+bool machine_config_is_applied(const struct machine *m, const char *path)
+{
+    return (!m->master.exists || read_if_applied(&m->master, path, NULL)) &&
+           (!m->node.exists || read_if_applied(&m->node, path, NULL));
+}
+
+/* The machine's own file may have been edited since the service got its options. */
+static void service_recall_present(const struct machine *m, struct service *s)
+{
+    options_file_merge(&s->present, &s->options.words);
+    buf_append(&s->present.before, s->options.before.data, s->options.before.len);
+    if (!read_if_applied(s, machine_file(m, CONFIG_FILE_NAME), &s->present.configured))
+        read_if_applied(s, machine_file(m, MACHINE_WORKING_CONFIG), &s->present.configured);
+}
+
 static int service_open_config(const struct machine *m, struct service *s, struct error *err)
 {
-    static struct config_file files[2];
-    struct config_file *own = &files[is_master(s)];
+    struct config_file *own = &s->own_config;
     const char *path = options_file_get(&s->options, "--config");
     int rc = 0;
     s->config = has_new_config(m) ? m->new_config : own;
+    if (s->exists) service_recall_present(m, s);
     if (has_new_config(m))
         rc = refuse_managed_options(s, err);
-    else if (path && !own->path && config_file_read(istr_of(path), own, err))
+    else if (path && config_file_read(istr_of(path), own, err))
         rc = error_wrap(err, E_INVALID, "--config of the %s", s->verb);
     const struct config_section section = section_of(s);
     return rc ? rc : config_section_put_words(&section, &s->options.configured, err);
@@ -70,15 +122,15 @@ int machine_config_open(struct machine *m, struct error *err)
  * if the copy was edited in place. */
 static void note_digest(struct options_file *options)
 {
-    buf_auto struct buf words = BUF_INIT;
     char hex[DIGEST_HEX];
-    for (size_t i = 0; i < options->configured.count; i++)
-        buf_append(&words, options->configured.items[i], strlen(options->configured.items[i]) + 1);
-    const struct digest digest = digest_of(str_not_null(words.data), words.len);
-    digest_hex(&digest, hex);
-    if (!options->before.len ||
-        !memmem(options->before.data, options->before.len, hex, strlen(hex)))
-        options_file_set_variable(options, DIGEST_VARIABLE, hex, NULL);
+    digest_words(&options->configured, hex);
+    if (!has_digest(options, hex)) options_file_set_variable(options, DIGEST_VARIABLE, hex, NULL);
+}
+
+static bool file_lacks_option(const void *service, const char *name)
+{
+    const struct service *s = service;
+    return !config_has(s->config, s->verb, name + strlen("--"));
 }
 
 void machine_config_merge(const struct machine *m, const struct service *s,
@@ -87,8 +139,9 @@ void machine_config_merge(const struct machine *m, const struct service *s,
     options->configured = s->options.configured;
     if (has_new_config(m)) {
         const struct mp keys = mp_get(mp_read_buf(&s->config->yaml.packed), s->verb);
+        options_file_take_back(options, file_lacks_option, s);
         for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);)
-            options_file_remove(options, istr_printf("--%.*s", STR_ARGS(it.key)));
+            options_file_set_aside(options, istr_printf("--%.*s", STR_ARGS(it.key)));
         options_file_set(options, "--config", machine_file(m, CONFIG_FILE_NAME));
         note_digest(options);
     }
@@ -98,14 +151,20 @@ void machine_config_merge(const struct machine *m, const struct service *s,
 void machine_config_put_node_options(const struct machine *m, struct options_file *out)
 {
     options_file_merge(out, &m->node.options.words);
+    for (size_t i = 0; i < m->node.options.replaced.count; i++)
+        option_list_add(&out->replaced, mem_strdup(m->node.options.replaced.items[i]));
     machine_config_merge(m, &m->node, out, &m->node_words);
 }
 
 int machine_config_save(const struct machine *m, struct error *err)
 {
-    if (!has_new_config(m)) return 0;
-    return files_update(machine_file(m, CONFIG_FILE_NAME), buf_str(&m->new_config->yaml.text), 0600,
-                        err);
+    /* What an interrupted `logship configure` has saved is outdated once another command changes the options. */
+    int rc = m->trial ? 0 : files_remove(machine_file(m, MACHINE_ON_TRIAL), err);
+    if (rc || !has_new_config(m)) return rc;
+    const struct str text = buf_str(&m->new_config->yaml.text);
+    rc = files_update(machine_file(m, CONFIG_FILE_NAME), text, 0600, err);
+    return rc || m->trial ? rc
+                          : files_update(machine_file(m, MACHINE_WORKING_CONFIG), text, 0600, err);
 }
 
 void machine_config_warn_unused(const struct machine *m, bool has_master, bool has_node)
@@ -159,6 +218,7 @@ int machine_config_check_node(const struct machine *m, struct error *err)
     if (!options_file_get(&trial, "--dir"))
         options_file_set(&trial, "--dir", istr_printf("%s/node", m->data_dir));
     int rc = machine_config_check(&m->node, &trial, err);
+    if (!rc && m->node.exists) rc = option_changes_check(&m->node, &trial, err);
     options_file_free(&trial);
     return rc;
 }

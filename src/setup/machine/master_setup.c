@@ -145,8 +145,8 @@ void master_setup_files(struct machine *m)
                                            {"--account-key", "accounts.key"},
                                            {"--admin-kubeconfig", "admin.conf"}};
     for (size_t i = 0; i < COUNT_OF(files); i++)
-        options_file_set(&m->master.options, files[i][0],
-                         machine_file_of(m, &m->master, files[i][0], files[i][1]));
+        if (!str_of(master_setup_option(m, files[i][0])).n)
+            options_file_set(&m->master.options, files[i][0], machine_file(m, files[i][1]));
     options_file_set(&m->master.options, "--manage-keys", NULL);
     /* The masters exchange their API addresses themselves. */
     options_file_remove(&m->master.options, "--api-of");
@@ -340,7 +340,7 @@ int master_setup_tls(const struct machine *m, struct tls_config **out, struct er
                            master_setup_option(m, "--ca"), TLS_PEER_REQUIRED, err);
 }
 
-static bool master_is_ready(const struct machine *m, struct error *why)
+bool master_setup_is_ready(const struct machine *m, struct error *why)
 {
     buf_auto struct buf answer = BUF_INIT;
     struct tls_config *tls = NULL;
@@ -401,7 +401,7 @@ static void show_kubeconfig(const struct machine *m)
 int master_setup_start(struct machine *m, bool again, struct error *err)
 {
     int rc = service_start(m, &m->master, again, err);
-    if (!rc) rc = service_await(m, &m->master, MASTER_START_S, master_is_ready, err);
+    if (!rc) rc = service_await(m, &m->master, MASTER_START_S, master_setup_is_ready, err);
     if (rc) return rc;
     bool is_standby = master_setup_follows(m);
     printf("  %s %s serves the API at https://%s\n", is_standby ? "the" : "master",

@@ -64,6 +64,8 @@ int master_setup_tls(const struct machine *m, struct tls_config **out, struct er
 const char *master_setup_api(const struct machine *m);
 /* Returns the options for an administrator's session with this machine's own master, which never uses a proxy. */
 struct access_options master_setup_access(const struct machine *m);
+/* Returns whether the master serves current data, and votes unless it is a standby master. */
+bool master_setup_is_ready(const struct machine *m, struct error *why);
 /* Starts the master, waits until it serves requests and is a voting member, and points kubectl to the cluster. If
  * `again` is set, a running master is restarted. */
 int master_setup_start(struct machine *m, bool again, struct error *err);

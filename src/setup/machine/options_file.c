@@ -4,6 +4,8 @@
 
 #include <ctype.h>
 
+#define REPLACED_VARIABLE "LOGSHIP_REPLACED"
+
 static bool names_option(const char *word)
 {
     return str_starts(str_of(word), "--");
@@ -33,7 +35,19 @@ static const char *find_value(const char *variable, struct str text, const char 
     return found;
 }
 
-int options_file_parse(struct options_file *f, struct str text, struct error *err)
+static void remove_assignments(struct buf *text, const char *name)
+{
+    const char *line = NULL;
+    while (text->len && find_value(name, buf_str(text), &line)) {
+        size_t at = (size_t)(line - text->data);
+        const char *end = memchr(line, '\n', text->len - at);
+        size_t next = end ? (size_t)(end + 1 - text->data) : text->len;
+        memmove(text->data + at, text->data + next, text->len - next);
+        text->len -= next - at;
+    }
+}
+
+static int parse_variable(struct options_file *f, struct str text, struct error *err)
 {
     const char *line = NULL, *p = text.n ? find_value(f->variable, text, &line) : NULL;
     if (!p) return error_set(err, E_INVALID, "it has no line %s=...", f->variable);
@@ -61,22 +75,45 @@ int options_file_parse(struct options_file *f, struct str text, struct error *er
     return 0;
 }
 
-int options_file_put(const struct options_file *f, struct buf *text, struct error *err)
+int options_file_parse(struct options_file *f, struct str text, struct error *err)
 {
-    buf_append(text, f->before.data, f->before.len);
-    buf_printf(text, "%s=\"", f->variable);
-    for (size_t i = 0; i < f->words.count; i++) {
-        const char *word = f->words.items[i];
+    struct options_file aside = {.variable = REPLACED_VARIABLE};
+    const char *line;
+    if (!text.n || !find_value(REPLACED_VARIABLE, text, &line)) return parse_variable(f, text, err);
+    int rc = parse_variable(&aside, text, err);
+    buf_append(&aside.before, aside.after.data, aside.after.len);
+    remove_assignments(&aside.before, REPLACED_VARIABLE);
+    if (!rc) rc = parse_variable(f, buf_str(&aside.before), err);
+    f->replaced = aside.words;
+    aside.words = (struct option_list){0};
+    options_file_free(&aside);
+    return rc;
+}
+
+static int put_variable(const char *variable, const struct option_list *words,
+                        const char *before_option, struct buf *text, struct error *err)
+{
+    buf_printf(text, "%s=\"", variable);
+    for (size_t i = 0; i < words->count; i++) {
+        const char *word = words->items[i];
         if (!*word || strpbrk(word, " \t\r\n\v\f\\\"'$`"))
             return error_set(err, E_INVALID,
                              "'%s' cannot be used as an argument in a systemd unit: it is empty, "
                              "or contains whitespace, a quotation mark, \\ or $",
                              word);
-        buf_printf(text, "%s%s", !i ? "" : names_option(word) ? " \\\n  " : " ", word);
+        buf_printf(text, "%s%s", !i ? "" : names_option(word) ? before_option : " ", word);
     }
     buf_puts(text, "\"\n");
-    buf_append(text, f->after.data, f->after.len);
     return 0;
+}
+
+int options_file_put(const struct options_file *f, struct buf *text, struct error *err)
+{
+    buf_append(text, f->before.data, f->before.len);
+    int rc = f->replaced.count ? put_variable(REPLACED_VARIABLE, &f->replaced, " ", text, err) : 0;
+    if (!rc) rc = put_variable(f->variable, &f->words, " \\\n  ", text, err);
+    if (!rc) buf_append(text, f->after.data, f->after.len);
+    return rc;
 }
 
 static void free_all(struct option_list *words)
@@ -89,6 +126,7 @@ static void free_all(struct option_list *words)
 void options_file_free(struct options_file *f)
 {
     free_all(&f->words);
+    free_all(&f->replaced);
     buf_free(&f->before);
     buf_free(&f->after);
 }
@@ -154,16 +192,34 @@ void options_file_merge(struct options_file *f, const struct option_list *words)
     free_all(&split);
 }
 
-static void remove_assignments(struct buf *text, const char *name)
+/* Appends copies of all occurrences of the option, with their values. */
+static void copy_option(const struct option_list *from, const char *name, struct option_list *to)
 {
-    const char *line = NULL;
-    while (text->len && find_value(name, buf_str(text), &line)) {
-        size_t at = (size_t)(line - text->data);
-        const char *end = memchr(line, '\n', text->len - at);
-        size_t next = end ? (size_t)(end + 1 - text->data) : text->len;
-        memmove(text->data + at, text->data + next, text->len - next);
-        text->len -= next - at;
+    bool is_wanted = false;
+    for (size_t i = 0; i < from->count; i++) {
+        if (names_option(from->items[i])) is_wanted = strcmp(from->items[i], name) == 0;
+        if (is_wanted) option_list_add(to, mem_strdup(from->items[i]));
     }
+}
+
+void options_file_set_aside(struct options_file *f, const char *name)
+{
+    if (!find_option(&f->replaced, name)) copy_option(&f->words, name, &f->replaced);
+    options_file_remove(f, name);
+}
+
+void options_file_take_back(struct options_file *f,
+                            bool (*is_due)(const void *ctx, const char *name), const void *ctx)
+{
+    struct option_list kept = {0};
+    for (size_t i = 0; i < f->replaced.count; i++) {
+        const char *name = f->replaced.items[i];
+        if (!names_option(name)) continue;
+        struct option_list *to = is_due(ctx, name) ? &f->words : &kept;
+        if (!find_option(to, name)) copy_option(&f->replaced, name, to);
+    }
+    free_all(&f->replaced);
+    f->replaced = kept;
 }
 
 int options_file_set_variable(struct options_file *f, const char *name, const char *value,

@@ -10,6 +10,8 @@ struct options_file {
     struct buf before, after;
     /* The arguments, which this struct owns. "--name=value" is stored as two words. */
     struct option_list words;
+    /* The arguments that the configuration file has taken the place of, which the file keeps in another variable. */
+    struct option_list replaced;
     /* The words from the configuration file, which count for an option that `words` lacks. They are borrowed. */
     struct option_list configured;
 };
@@ -30,6 +32,11 @@ void options_file_remove(struct options_file *f, const char *name);
 void options_file_set(struct options_file *f, const char *name, const char *value);
 /* Appends `words`, after removing all existing occurrences of the options that they name. */
 void options_file_merge(struct options_file *f, const struct option_list *words);
+/* Moves the option from the arguments to `replaced`. If it is there already, that earlier value is kept. */
+void options_file_set_aside(struct options_file *f, const char *name);
+/* Takes each option for which `is_due` is true out of `replaced`, and gives it to the arguments unless they have it. */
+void options_file_take_back(struct options_file *f,
+                            bool (*is_due)(const void *ctx, const char *name), const void *ctx);
 /* Sets another environment variable in the file. Returns E_INVALID if the value contains a line break. */
 int options_file_set_variable(struct options_file *f, const char *name, const char *value,
                               struct error *err);

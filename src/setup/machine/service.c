@@ -116,15 +116,26 @@ bool service_runs(const struct machine *m, const struct service *s)
            exec_run(EXEC("systemctl", "is-active", "--quiet", unit_name(s)), NULL, NULL, NULL) == 0;
 }
 
-int service_stop(const struct machine *m, const struct service *s, struct error *err)
+/* Returns whether the background process has ended in time. */
+static bool background_stop(const struct machine *m, const struct service *s, int signal,
+                            uint64_t patience_ms)
 {
     pid_t pid = background_pid(m, s);
-    if (pid) kill(pid, SIGTERM);
-    struct polling p = polling_start(SERVICE_STOP_MS, SERVICE_LOOK_MS);
-    while (pid && background_pid(m, s))
-        if (!polling_next(&p))
-            return error_set(err, E_TIMEOUT, "the %s (pid %d) did not stop within a minute",
-                             s->verb, (int)pid);
+    if (pid) kill(pid, signal);
+    for (struct polling p = polling_start(patience_ms, SERVICE_LOOK_MS); polling_next(&p);)
+        if (!background_pid(m, s)) return true;
+    return false;
+}
+
+int service_stop(const struct machine *m, const struct service *s, struct error *err)
+{
+    /* A service that hangs with the options on trial must not block the way back, so it is killed as by systemd. */
+    const bool is_hurried = m->trial && m->trial->seconds * 1000ull < SERVICE_STOP_MS;
+    if (!background_stop(m, s, SIGTERM,
+                         is_hurried ? m->trial->seconds * 1000ull : SERVICE_STOP_MS) &&
+        !(m->trial && background_stop(m, s, SIGKILL, SERVICE_STOP_MS)))
+        return error_set(err, E_TIMEOUT, "the %s (pid %d) did not stop within a minute", s->verb,
+                         (int)background_pid(m, s));
     if (!s->exists || !unit_to_enable(m, s)) return 0;
     return exec_run(EXEC("systemctl", "stop", unit_name(s)), NULL, NULL, err);
 }
@@ -193,11 +204,14 @@ int service_await(const struct machine *m, const struct service *s, unsigned sec
 {
     struct error why = {0};
     bool runs = true;
+    if (m->trial) seconds = m->trial->seconds;
     fflush(stdout);
     mem_auto char *text = mem_printf("Waiting for the %s", s->verb);
     PROGRESS_LINE(step, text);
     for (struct polling p = polling_start(seconds * 1000ull, SERVICE_LOOK_MS);
          runs && polling_next(&p);) {
+        int rc = m->trial && m->trial->check_interruption ? m->trial->check_interruption(err) : 0;
+        if (rc) return rc;
         if (is_ready(m, &why)) return 0;
         if (p.checks % 10 == 0) runs = service_runs(m, s);
         if (p.checks % 150 == 0) {
@@ -207,6 +221,10 @@ int service_await(const struct machine *m, const struct service *s, unsigned sec
     }
     progress_line_end(&step);
     show_log(m, s);
+    if (m->trial && runs)
+        return error_set(err, E_TIMEOUT, "the %s was not ready within --timeout (%u s): %.150s",
+                         s->verb, seconds, why.text);
+    if (m->trial) return error_set(err, E_IO, "the %s has exited", s->verb);
     if (!runs)
         return error_set(err, E_IO,
                          "the %s has exited. Fix the error in its log, and run this command again",

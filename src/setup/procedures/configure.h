@@ -3,5 +3,6 @@
 
 #include "setup/machine/machine.h"
 
-/* Checks the options of both services with m->new_config, and only then restarts those that it changes. */
-MUST_CHECK int configure_run(struct machine *m, struct error *err);
+/* Checks the options of both services with m->new_config, and only then restarts those that it changes. If one of them
+ * is not ready within `timeout_s`, the machine goes back to its previous configuration. */
+MUST_CHECK int configure_run(struct machine *m, unsigned timeout_s, struct error *err);

@@ -31,6 +31,34 @@ static void a_change_keeps_the_rest_of_the_file(void **state)
     options_file_free(&f);
 }
 
+static bool is_label(const void *ctx, const char *name)
+{
+    (void)ctx;
+    return strcmp(name, "--label") == 0;
+}
+
+static void an_option_that_was_set_aside_returns_from_the_saved_file(void **state)
+{
+    (void)state;
+    struct options_file f = {.variable = "OPTIONS"}, again = f;
+    buf_auto struct buf saved = BUF_INIT, text = BUF_INIT;
+    assert_int_equal(
+        options_file_parse(&f, STR("TZ=UTC\nOPTIONS='--label a=1 --id 1 --pods 7 --label b=2'\n"),
+                           NULL),
+        0);
+    options_file_set_aside(&f, "--label");
+    options_file_set_aside(&f, "--pods");
+    assert_int_equal(options_file_put(&f, &saved, NULL), 0);
+    assert_int_equal(options_file_parse(&again, buf_str(&saved), NULL), 0);
+    assert_null(options_file_get(&again, "--label"));
+    options_file_take_back(&again, is_label, NULL);
+    assert_int_equal(options_file_put(&again, &text, NULL), 0);
+    assert_string_equal(text.data, "TZ=UTC\nLOGSHIP_REPLACED=\"--pods 7\"\n"
+                                   "OPTIONS=\"--id 1 \\\n  --label a=1 \\\n  --label b=2\"\n");
+    options_file_free(&f);
+    options_file_free(&again);
+}
+
 static void what_cannot_be_understood_is_refused(void **state)
 {
     (void)state;
@@ -47,6 +75,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_change_keeps_the_rest_of_the_file),
+        cmocka_unit_test(an_option_that_was_set_aside_returns_from_the_saved_file),
         cmocka_unit_test(what_cannot_be_understood_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
