@@ -5,6 +5,7 @@
 #include "base/spelling.h"
 #include "base/text_file.h"
 #include "proto/codec/mp.h"
+#include "terminal/option_hints.h"
 #include "terminal/print.h"
 
 #include <strings.h>
@@ -98,15 +99,14 @@ static const struct option_row *config_find_row(const struct config_section *s, 
                                                 struct error *err)
 {
     buf_auto struct buf flat = BUF_INIT;
-    struct spelling near = {.typed = str_of(key + strspn(key, "-"))};
     const struct option_row *row = options_find(s->rows, str_of(key));
     if (row && strcmp(row->name, key) == 0) return row;
     options_append(s->rows, &flat);
-    const struct option_rows all = options_of(&flat);
-    for (size_t i = 0; i < all.count; i++) spelling_consider(&near, all.items[i].name);
-    if (row || near.closest)
+    const char *closest =
+        row ? row->name : option_hints_suggest(options_of(&flat), str_of(key + strspn(key, "-")));
+    if (closest)
         error_set(err, E_INVALID, "'logship %s' has no option '%s'; did you mean '%s'?", s->name,
-                  key, row ? row->name : near.closest);
+                  key, closest);
     else
         error_set(err, E_INVALID,
                   "'logship %s' has no option '%.*s'. Move it to another section, or look it up "
@@ -158,7 +158,7 @@ static int config_put_items(const struct option_row *row, struct mp items, struc
                              row->name);
         if (config_check_text(row, it.value, err)) return E_INVALID;
         if (text.len) buf_putc(&text, ',');
-        if (it.map) buf_printf(&text, "%.*s=", STR_ARGS(it.key));
+        if (it.map) buf_printf(&text, "%.*s%c", STR_ARGS(it.key), option_hints_pair_sign(row));
         buf_append(&text, it.value.s.p, it.value.s.n);
         if (row->type != OPTION_LIST) continue;
         option_list_add(out, istr_get(buf_str(&text)));

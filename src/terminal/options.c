@@ -4,9 +4,9 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "base/redact.h"
-#include "base/spelling.h"
 #include "proto/scalar/duration.h"
 #include "proto/scalar/moment.h"
+#include "terminal/option_hints.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -185,10 +185,9 @@ static int options_mistake(const char *verb, const char *text, const char *word)
 static int options_unknown(const char *verb, struct option_rows rows, struct str name,
                            const char *word)
 {
-    struct spelling near = {.typed = name};
-    for (size_t i = 0; i < rows.count; i++) spelling_consider(&near, rows.items[i].name);
-    if (!near.closest) return options_mistake(verb, "there is no such option", word);
-    mem_auto char *text = mem_printf("there is no such option; did you mean --%s?", near.closest);
+    const char *closest = option_hints_suggest(rows, name);
+    if (!closest) return options_mistake(verb, "there is no such option", word);
+    mem_auto char *text = mem_printf("there is no such option; did you mean --%s?", closest);
     return options_mistake(verb, text, word);
 }
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 static struct {
-    const char *version, *reserved, *dir;
+    const char *version, *reserved, *dir, *eviction;
     unsigned pods;
     bool debug;
     struct option_list labels;
@@ -18,6 +18,7 @@ static struct {
 static const struct option_row rows[] = {
     {.name = "version", .aliases = "release", OPTION_IN(values.version), .help = "VERSION  "},
     {.name = "system-reserved", OPTION_IN(values.reserved), .help = "LIST  "},
+    {.name = "eviction-hard", OPTION_IN(values.eviction), .help = "LIST  "},
     {.name = "dir", OPTION_IN(values.dir), .help = "DIR  "},
     {.name = "pods", OPTION_IN(values.pods), .help = "N  "},
     {.name = "debug", OPTION_IN(values.debug), .help = ""},
@@ -58,6 +59,8 @@ static void values_keep_their_spelling(void **state)
         {"node:\n  label: a=1\n", "--label a=1"},
         {"node:\n  system-reserved: {cpu: 0.5, pid: 1e3}\n", "--system-reserved cpu=0.5,pid=1e3"},
         {"node:\n  system-reserved: [cpu=1, pid=2]\n", "--system-reserved cpu=1,pid=2"},
+        {"node:\n  eviction-hard:\n    memory.available: \"1Gi\"\n    nodefs.available: 5%\n",
+         "--eviction-hard memory.available<1Gi,nodefs.available<5%"},
         {"master: &both {debug: yes}\nnode:\n  <<: *both\n", "--debug"},
         {"master:\n  edges: 2\nnode:\n", ""},
         {"# node:\n#   pods: 1\n", ""},
@@ -71,6 +74,10 @@ static void a_mistake_has_its_line_and_a_suggestion(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
+        {"node:\n  max-pods: 1\n",
+         "c.yaml:2: 'logship node' has no option 'max-pods'; did you mean 'pods'?"},
+        {"node:\n  nodeLabels: a\n",
+         "c.yaml:2: 'logship node' has no option 'nodeLabels'; did you mean 'label'?"},
         {"# x\n---\nnode:\n  pods: 1\n  lable: a\n", "c.yaml:5: 'logship node' has no option "
                                                      "'lable'; did you mean 'label'?"},
         {"node:\r\n  systemReserved: a\r\n", ":2: 'logship node' has no option 'systemReserved'; "
