@@ -1,5 +1,6 @@
 #include "terminal/option_hints.h"
 
+#include "base/mem.h"
 #include "base/spelling.h"
 
 #include <ctype.h>

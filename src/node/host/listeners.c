@@ -6,6 +6,7 @@
 #include "net/conn/conn.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <limits.h>
 #include <signal.h>
 #include <sys/stat.h>

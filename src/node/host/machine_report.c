@@ -1,5 +1,6 @@
 #include "node/host/machine_report.h"
 
+#include "base/mem.h"
 #include "base/text_file.h"
 #include "node/host/paths.h"
 

@@ -9,6 +9,7 @@
 #include "node/host/paths.h"
 #include "proto/node/join_token.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 

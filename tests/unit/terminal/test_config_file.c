@@ -18,11 +18,11 @@ static struct {
 static const struct option_row rows[] = {
     {.name = "version", .aliases = "release", OPTION_IN(values.version), .help = "VERSION  "},
     {.name = "system-reserved", OPTION_IN(values.reserved), .help = "LIST  "},
-    {.name = "eviction-hard", OPTION_IN(values.eviction), .help = "LIST  "},
     {.name = "dir", OPTION_IN(values.dir), .help = "DIR  "},
     {.name = "pods", OPTION_IN(values.pods), .help = "N  "},
     {.name = "debug", OPTION_IN(values.debug), .help = ""},
     {.name = "label", OPTION_IN(values.labels), .help = "KEY=VALUE  "},
+    {.name = "eviction-hard", OPTION_IN(values.eviction), .help = "LIST  "},
 };
 
 static struct config_section node_section(const struct config_file *f)

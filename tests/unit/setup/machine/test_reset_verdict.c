@@ -1,6 +1,7 @@
 /* Tests that a reset never takes the quorum from a cluster. */
 #include "setup/machine/reset/reset_verdict.h"
 
+#include "base/mem.h"
 #include "proto/codec/json.h"
 
 #include <setjmp.h>
