@@ -4,7 +4,7 @@
 #include "history/query/states/object_states.h"
 #include "history/replay/replay.h"
 #include "history/verify/head.h"
-#include "proto/record/record.h"
+#include "proto/object/object_fields.h"
 
 #include <inttypes.h>
 
