@@ -4,8 +4,8 @@
 
 #include "store/store.h"
 
-/* Called for each entry that is skipped. why->code is E_GONE if no copy of it is left, so that waiting or asking another
- * master is useless. */
+/* Called for each entry that is skipped. why->code is E_GONE if no copy of it is left, so that waiting or asking
+ * another master is useless. */
 typedef void left_out_fn(void *ctx, const struct error *why);
 
 /* Works like store_cursor_next, but skips damaged records. Returns E_CORRUPT if so many consecutive records are damaged

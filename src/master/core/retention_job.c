@@ -11,6 +11,7 @@
 #include "history/retention/expiry_plan.h"
 #include "history/retention/policy_text.h"
 #include "master/core/repair_job.h"
+#include "master/core/retention_kinds.h"
 #include "master/sites/sites.h"
 #include "proto/scalar/timefmt.h"
 
@@ -317,60 +318,6 @@ static bool masters_agree(struct retention_job *job)
     return !other && !core->holds_history && known && agreeing >= members_majority(&core->members);
 }
 
-/* Returns the CRD that `key` names by its singular or short name instead of its plural, or NULL. */
-static const struct actor *definition_meant(struct world *w, const char *key)
-{
-    const char *dot = strchr(key, '.');
-    if (!kind_key_is_custom(str_of(key)) || world_get(w, kind_crd, NULL, str_of(key))) return NULL;
-    const struct str word = {key, (size_t)(dot - key)};
-    for (struct actor *a = world_first(w, kind_crd, NULL); a; a = world_next(a, NULL)) {
-        struct mp names = doc_path(a->object->body, "spec.names");
-        if (!mp_is(doc_path(a->object->body, "spec.group"), dot + 1)) continue;
-        if (str_eq(mp_str(mp_get(names, "singular")), word)) return a;
-        for (struct mp_iter it = mp_items(mp_get(names, "shortNames")); mp_iter_next(&it);)
-            if (str_eq(mp_str(it.value), word)) return a;
-    }
-    return NULL;
-}
-
-/* Reports the custom resources in --keep-past that have no CRD. They do not block drops, because the CRD may have been
- * deleted or may be installed later. */
-static void report_unknown_kinds(struct retention_job *job)
-{
-    struct core *core = job->core;
-    buf_auto struct buf lines = BUF_INIT;
-    for (unsigned i = 0; i < job->policy.rule_count; i++) {
-        const struct kind *kind = job->policy.rules[i].kind;
-        if (!kind || !kind->custom || world_get(core->world, kind_crd, NULL, str_of(kind->key)) ||
-            definition_meant(core->world, kind->key))
-            continue;
-        advice_put_problem(&lines, ADVICE(ADVICE_DEFINE_RESOURCE),
-                           "its --keep-past names %s, but there is no such custom resource",
-                           kind->key);
-    }
-    health_problem_set_lines(&core->health_problems, HEALTH_KEEP_PAST_UNKNOWN, HEALTH_NOTICE,
-                             buf_str(&lines));
-}
-
-/* Returns false if a rule names a custom resource by its singular or short name. Such a rule would keep nothing, and
- * the mistake cannot be caught at startup, because the option is parsed before any CRD is known. */
-static bool kinds_are_named_right(struct retention_job *job)
-{
-    struct core *core = job->core;
-    report_unknown_kinds(job);
-    for (unsigned i = 0; i < job->policy.rule_count; i++) {
-        const struct kind *kind = job->policy.rules[i].kind;
-        const struct actor *meant = kind ? definition_meant(core->world, kind->key) : NULL;
-        if (!meant) continue;
-        health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_KIND, HEALTH_NOTICE,
-                           ADVICE(ADVICE_CORRECT_RESOURCE, .subject = meant->object->id->name),
-                           "its --keep-past names %s, so no history is dropped", kind->key);
-        return false;
-    }
-    health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST_KIND);
-    return true;
-}
-
 /* Reports a health problem if the size limit made the last drop discard changes that were younger than their configured
  * age. */
 static void check_kept_have_room(struct retention_job *job)
@@ -499,7 +446,8 @@ void retention_job_tick(struct retention_job *job)
     struct core *core = job->core;
     const struct world *w = core->world;
     if (!job->running && !policy_is_current(job)) policy_reload(job);
-    bool agreed = job->policy.text[0] && masters_agree(job) && kinds_are_named_right(job);
+    bool agreed =
+        job->policy.text[0] && masters_agree(job) && retention_kinds_check(core, &job->policy);
     check_kept_have_room(job);
     if (job->running || core->stopping || core->rewrites_files || core_now_ms(core) < job->due_ms)
         return;

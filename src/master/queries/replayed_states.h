@@ -47,8 +47,8 @@ struct replayed_state *replayed_state_find(struct core *core, uint64_t revision,
                                            const struct state_scope *scope);
 /* Returns whether another state can be cached. If necessary, it evicts a state that has no readers. */
 bool replayed_states_make_room(struct core *core, uint64_t revision);
-/* Adds a state to the cache. It takes ownership of `w`, `gate` and `loss`. `log` is the value that replayed_log_of returned
- * before the replay. */
+/* Adds a state to the cache. It takes ownership of `w`, `gate` and `loss`. `log` is the value that replayed_log_of
+ * returned before the replay. */
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
                                           struct loss_effect loss, struct replayed_log log,
                                           const struct state_scope *scope);
