@@ -8,7 +8,7 @@ from collections.abc import Callable
 import packages
 from cluster import LOGSHIP, eventually
 from combined.clock_jump import jump_clocks
-from combined.damaged_logs import damage_logs
+from combined.damaged_logs import damage_logs, lose_entry
 from combined.features import (Audit, Backups, ClusterSet, Erasure, FloatingAddress, Logins, NodeBehindNat, Retention,
                                Writes)
 from combined.installation import Installation, await_problem
@@ -178,6 +178,7 @@ ACTIONS: dict[str, Callable[[Installation], None]] = {
     "restore:revision": functools.partial(restore, to_revision=True),
     "jump": jump_clocks,
     "damage": damage_logs,
+    "loss": lose_entry,
     "outage:backups": functools.partial(outage, feature=Backups),
     "outage:cluster-set": functools.partial(outage, feature=ClusterSet),
     "outage:node": functools.partial(outage, feature=NodeBehindNat),

@@ -1,6 +1,7 @@
-"""The log of every master is damaged, and each entry keeps a good copy."""
+"""The log of every master is damaged, with or without a good copy of each entry."""
+import advice
 from cluster import eventually
-from combined.features import DEFAULT, Writes
+from combined.features import DEFAULT, Backups, Writes
 from combined.installation import Host, Installation
 from damage import flip_text, segments
 
@@ -36,3 +37,24 @@ def damage_logs(i: Installation) -> None:
         for name, text in texts.items():
             eventually(lambda m=master, n=name: m.get(f"{DEFAULT}/configmaps/damage-{n}")["data"]["text"],
                        every=0.5, equals=text + ".")
+
+
+def lose_entry(i: Installation) -> None:
+    """All masters of both sites lose an entry that never reached the backups. Later actions meet the hole."""
+    text = f"lost-in-step-{i.step}."
+    i[Writes].stop()
+    with i[Backups].outage():
+        i.voter.put(f"{DEFAULT}/configmaps", f"victim-{i.step}", data={"text": text})
+        i.voter.put(f"{DEFAULT}/configmaps", f"after-victim-{i.step}")
+        i.await_followers()
+        for master in i.masters:
+            master.kill("master")
+    for master in i.masters:
+        directory = next(master.data.rglob("keyframes")).parent
+        flip_text(directory, text)
+        (directory / "repairs").unlink(missing_ok=True)
+        master.start("master")
+    advice.advised(i.follower, "ACCEPT_LOSS", f"victim-{i.step}")
+    problem = advice.advised(i.voter, "ACCEPT_LOSS", f"victim-{i.step}")
+    i[Backups].check()
+    i.voter.admin(*problem.command("logship repair")[1:], "--yes")

@@ -9,6 +9,7 @@
 #include "proto/record/record.h"
 #include "raft/wire/wire.h"
 #include "store/keyframe/keyframe.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 
@@ -241,6 +242,8 @@ static int upload_log_file(struct archive *a, struct store *s, struct store_curs
         if (!(rc = store_cursor_next(cursor, &record, err)))
             wire_put_record(&records.items, &record);
         if (!rc) rc = log_point_advance(&span.end, &record, err);
+        /* A copy of the log cannot have a hole, so only a new backup can continue after one. */
+        if (rc == E_CORRUPT && store_cursor_loss(cursor).last) rc = E_GONE;
     }
     if (!rc) rc = store_chain_at(s, span.end.index, &chain, err);
     if (rc) return rc;

@@ -36,6 +36,6 @@ struct log_copy {
  * erasure that the backup's last writer may have carried out before this master, or 0. */
 int upload_log_resume(struct archive *a, struct store *s, struct archived_backup *b,
                       uint64_t erasure, struct log_copy *out, struct error *err);
-/* Copies the entries up to `through`, which must be committed. Returns E_GONE if the store has dropped some of them. */
+/* Copies the entries up to `through`, which must be committed. Returns E_GONE if some of them are dropped or lost. */
 int upload_log(struct archive *a, struct store *s, struct log_copy *copy, uint64_t through,
                struct error *err);
