@@ -156,7 +156,10 @@ enum repair_step beginning_adopt(struct repair *r)
 static bool began_with_restore(struct repair *r, const struct copy_status *own)
 {
     if (own->base_index + 1 != store_bounds(r->store).first_index) return false;
+    if (r->restore == RESTORE_ABSENT && r->searched_index < r->sources_index)
+        r->restore = RESTORE_UNKNOWN;
     if (r->restore == RESTORE_UNKNOWN) {
+        r->searched_index = store_bounds(r->store).last_index;
         int rc = loss_find_restore(r->store, 0, NULL);
         r->restore = !rc ? RESTORE_FOUND : rc == E_NOTFOUND ? RESTORE_ABSENT : RESTORE_UNKNOWN;
     }
@@ -182,6 +185,8 @@ static void consider_source(struct repair *r, const struct copy_status *s)
     if (r->at.sources[r->source].kind == SOURCE_BACKUP && (r->at.has_drop || r->at.is_stopped) &&
         s->first_index < r->lowest_first && erased_copies_check_values(r, 0, NULL))
         return;
+    if (!r->sources_index && !r->at.is_stopped && r->at.sources[r->source].kind != SOURCE_BACKUP)
+        r->sources_index = s->last_index;
     /* A blank log is whole too, but says nothing about this one. */
     if (s->last_index + 1 < store_bounds(r->store).first_index) return;
     if (s->is_whole || s->base_index < r->beginning.base_index) r->beginning = *s;
@@ -213,6 +218,8 @@ static enum repair_step probe_next(struct repair *r)
         return beginning_adopt(r);
     if (began_with_restore(r, own))
         return r->unsure.code ? task_fail(r, &r->unsure) : task_succeed(r);
+    if (r->searched_index && r->searched_index < r->sources_index)
+        error_set(&r->unsure, E_BUSY, "this master has not caught up with the others yet");
     if (is_over) return beginning_give_up(r);
     return task_ask(r, q, probe_answered);
 }

@@ -98,6 +98,9 @@ struct repair {
         RESTORE_FOUND,
         RESTORE_ABSENT
     } restore; /* Whether the log shows one. */
+    /* The end of the log at that search, and the end of another master's log when it was first asked. A master that is
+     * still catching up may not have the restore's entries yet. */
+    uint64_t searched_index, sources_index;
 };
 
 static inline enum repair_step repair_then(struct repair *r, enum repair_step step, repair_fn *next)

@@ -97,8 +97,9 @@ static enum repair_step segment_write(struct repair *r)
     if (f->is_split) return repair_then(r, REPAIR_CONTINUE, segment_repair);
     if (!f->lost_count) return task_succeed(r);
     if (was_dropped) return beginning_adopt(r);
-    return is_final && !r->at.is_stopped ? segment_lose(r)
-                                         : task_fail(r, r->unsure.code ? &r->unsure : &why);
+    if (is_final && !r->at.is_stopped) return segment_lose(r);
+    if (is_final) error_set(&why, E_CORRUPT, "no copy was found at the start");
+    return task_fail(r, r->unsure.code ? &r->unsure : &why);
 }
 
 static enum repair_step segment_fetched(struct repair *r)
