@@ -2,6 +2,7 @@
 
 #include "actors/objects/world/upgrade_record.h"
 #include "base/mem.h"
+#include "history/repair/accepted_loss.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -154,6 +155,15 @@ static bool is_about_down_node(struct str problem, struct mp down_nodes)
                : str_is(second, "more") && str_starts(problem, "nodes are not ready");
 }
 
+/* A final loss is a fact about the past, which no restart changes. Release 0.4.0 gives it no ID, but this advice. */
+static bool is_about_loss(struct str problem)
+{
+    struct loss_id id;
+    return str_ends(problem,
+                    "All other history is served. Check the objects that 'logship verify' lists") ||
+           loss_id_next(&problem, &id);
+}
+
 static size_t count_like(struct mp problems, struct str text, struct mp down_nodes)
 {
     size_t count = 0;
@@ -178,7 +188,7 @@ int upgrade_check_problems(struct mp status, struct mp baseline, struct mp down_
     const struct mp now = mp_get(status, "concerns"), before = mp_get(baseline, "concerns");
     if (now.type != MP_ARRAY) return error_set(err, E_BUSY, "the status has no list of problems");
     for (struct mp_iter it = mp_items(now); mp_iter_next(&it);)
-        if (!is_about_down_node(mp_str(it.value), down_nodes) &&
+        if (!is_about_down_node(mp_str(it.value), down_nodes) && !is_about_loss(mp_str(it.value)) &&
             count_like(now, mp_str(it.value), down_nodes) >
                 count_like(before, mp_str(it.value), down_nodes))
             return error_set(err, E_BUSY, "%.*s", STR_ARGS(mp_str(it.value)));

@@ -182,6 +182,8 @@ static void only_the_accepted_problems_are_tolerated(void **state)
     assert_int_equal(compare("{\"concerns\":[],\"nodes\":{\"count\":3,\"ready\":1}}", before),
                      E_BUSY);
     assert_int_equal(compare("{}", before), E_BUSY);
+    assert_int_equal(compare("{\"concerns\":[\"m1: run 'accept-loss lost-entries-4-4'\"]}", before),
+                     0);
 }
 
 int main(void)
