@@ -121,11 +121,8 @@ static void restore_say(const char *source, const struct backup_source *from,
            " of %s, and continues after revision %" PRIu64 "\n",
            r->info.cluster, source, r->info.revision, time, r->revision);
     restore_print_notes(r);
-    if (from->is_backup) return;
-    if (from->dropped_changes)
-        printf("  it lacks the %" PRIu64 " changes of the other branches; keep their directories\n",
-               from->dropped_changes);
-    else if (from->masters * 2 > r->masters)
+    if (from->is_backup || from->dropped_changes) return;
+    if (from->masters * 2 > r->masters)
         printf("  if the files of these %u masters were saved at the same time, no acknowledged "
                "change is lost\n",
                from->masters);

@@ -303,6 +303,7 @@ int restore_masters(const struct backup_source *from, const struct restore_optio
                     struct restore_result *out, struct error *err)
 {
     struct restore r = {.options = *options,
+                        .result.dropped_changes = from->dropped_changes,
                         .earlier =
                             earlier_runs_find(options->into, from->info.cluster, options->now_ms)};
     mem_auto char *first = mem_printf("%s/restored-1", options->into);
@@ -322,6 +323,9 @@ int restore_masters(const struct backup_source *from, const struct restore_optio
 
 void restore_print_notes(const struct restore_result *result)
 {
+    if (result->dropped_changes)
+        printf("  it lacks the %llu changes of the other branches; keep their directories\n",
+               (unsigned long long)result->dropped_changes);
     if (result->paused_backups)
         puts("  scheduled backups are paused; unless this is a rehearsal, run 'logship backup "
              "resume'");

@@ -33,6 +33,7 @@ struct restore_result {
     bool paused_backups;     /* The cluster has scheduled backups. */
     bool has_settings;       /* The cluster stores settings. */
     bool is_recording;
+    uint64_t dropped_changes; /* See struct backup_source. */
     unsigned masters;
     uint64_t ids[STORE_PEERS_MAX]; /* The IDs of the new masters, indexed by member slot - 1. */
 };
