@@ -217,6 +217,10 @@ static void a_successor_votes_once_it_has_applied_its_entry(void **state)
     start();
     assert_true(quorum_can_vote(q));
     assert_own_hello(3, (struct script_hello){.own = {3, 7, 2, 3}, .holders[0] = {4, 3}});
+    stop();
+    mem_auto char *past = mem_printf("%s/past", store_dir(m.store));
+    assert_int_equal(unlink(past), 0);
+    assert_error(try_start(), E_CORRUPT, "past: the file is missing");
 }
 
 static uint64_t successor;
