@@ -14,7 +14,9 @@ struct quorum_log {
     struct log_position end;   /* The last entry, even if it is not stored yet. */
     struct log_position floor; /* It is zero unless this master has lost entries. */
     uint64_t led_term;         /* The last term that this process has led, or 0. */
-    uint64_t barrier_index;    /* On a leader, the first entry of its term. */
+    /* A committed entry that the last leader lacked (members/divergence.h), or 0. */
+    uint64_t diverged_index;
+    uint64_t barrier_index; /* On a leader, the first entry of its term. */
 };
 struct quorum_log quorum_log(const struct quorum *q);
 /* Declares that no committed entry is beyond this position. It has no effect unless that lowers the floor. */

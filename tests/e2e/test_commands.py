@@ -48,7 +48,7 @@ READS = {
 WRITES = {
     "record": "--dir recording",
     "fork": "--dir fork", "token create": "", "token revoke": "{token}", "node revoke": "gone --force",
-    "settings apply": "-f cluster.yaml --yes",
+    "settings apply": "-f cluster.yaml --yes", "repair accept-loss": "--yes",
     "kubeconfig": "bob --role view --out bob.conf", "address add-name": "api.test", "address remove-name": "api.test",
     "address set": "--load-balancer 127.0.0.1:1 --force", "address unset": "",
     "keys rotate": "account", "keys retire": "account",

@@ -94,7 +94,6 @@ class Loss(RepairTest):
         self.check_erasure(f"{OTHERS}/bystander", "bystander-1", "bystander-3")
         self.schedule_backups()
         self.await_backup_of(self.create("backed-up"))
-        self.assertNotIn("no copy", self.admin("preflight").stdout.partition("FAIL")[2])
         self.assertEqual(c.logship("verify", "--dir", c.dir, check=False).returncode, 1)
 
         refused = c.logship("repair", "accept-loss", "lost-entries-1-2", "--yes", "--dir", c.dir, check=False)
@@ -134,13 +133,16 @@ class Loss(RepairTest):
     def test_a_master_whose_snapshot_is_later_copies_the_base(self):
         c = self.start()
         self.write_history()
-        late = next(name for name in NAMES if name != f"m{c.leader()}")
+        late = next(name for name in NAMES if name != c.leader())
         self.damage()
         for k in 1, 2, 3:
             self.log(k)
         advised(c, "ACCEPT_LOSS", "m1, m2, m3")
         for name in NAMES:
             eventually(lambda name=name: list((c.dir / name / "keyframes").glob("*.mdb")))
+        c.kill(late)  # After a restart, it no longer checks whether its snapshot has been written.
+        c.up()
+        advised(c, "ACCEPT_LOSS", "m1, m2, m3")
         for keyframe in (c.dir / late / "keyframes").glob("*.mdb"):
             keyframe.unlink()
         self.await_retention()

@@ -305,7 +305,7 @@ class Masters(MachinesTest):
         self.assertEqual(b.call("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})[0], 201)
         a.lose_disk()
         c.kill("master")
-        restore = advised(b, "RESTORE_MAJORITY").command("logship init")
+        restore = advised(b, "RESTORE_DIRECTORIES").command("logship init", DIRS=advised(b, "RESTORE_MAJORITY").subject)
         _, for_a, for_c = join_lines(b.set_up(*restore[1:], "--masters", 3).stdout)
         own = {"metadata": {"labels": {"rack": "7"}}, "spec": {"taints": [{"key": "own", "effect": "NoSchedule"}]}}
         before = b.call("PATCH", "/api/v1/nodes/a", own)[1]

@@ -326,10 +326,10 @@ class Lost(RepairTest):
             shutil.rmtree(c.dir / name / "keyframes")
             max(segments(c.dir / name), key=lambda file: len(records(file.read_bytes()))).unlink()
         waiting = self.start_without_waiting()
-        problem = advised(c, "RESTORE_REST", "no other master or backup has a copy")
+        problem = advised(c, "RESTORE_DIRECTORIES", advised(c, "RESTORE_REST", "no other master or backup").advice)
         waiting.kill()
         c.kill(NAMES, settle=False)
-        done = c.logship(*problem.command("logship restore", DIR=c.dir)[1:], "--dir", self.folder / "restored")
+        done = c.logship(*problem.command("logship restore", DIRS=c.dir, DIR=self.folder / "restored")[1:])
         self.assertRegex(done.stderr, r"warning: the changes after revision \d+ are lost")
         restored = c.logship("log", "--dir", next((self.folder / "restored").glob("m*")), "--kind", "cm").stdout
         self.assertIn("default/kept", restored)

@@ -2,9 +2,13 @@
 import os
 import json
 import shutil
+import signal
 import unittest
 
+from advice import advised, until_well
 from cluster import Cluster, config_map, eventually
+from machines import Machines
+from workload import CONFIG_MAPS
 
 
 class Replace(unittest.TestCase):
@@ -102,6 +106,49 @@ class Replace(unittest.TestCase):
         # A follower learns of the change with the next message from the leader.
         eventually(lambda: self.masters()["masters"][slot - 1] == f"m{slot + 3}")
         self.cluster.wait_for_agreement()
+
+
+class OlderCopies(unittest.TestCase):
+    def test_a_majority_of_older_copies_does_not_overwrite_the_intact_master(self):
+        """The intact master has not saved what it saw of the others, so nobody is refused."""
+        def create(machine, name):
+            eventually(lambda: machine.call("POST", CONFIG_MAPS, config_map(name))[0] in (201, 409))
+
+        machines = Machines()
+        self.addCleanup(machines.close)
+        a, b, c = everyone = [machines.add(name) for name in "abc"]
+        a.set_up("init", "--no-node")
+        for machine in b, c:
+            machine.set_up("join", a.token("--master"), "--no-node")
+        data = {machine: next(machine.data.glob("m[0-9]")) for machine in everyone}
+        for machine in everyone:
+            os.kill(machine.pid("master"), signal.SIGSTOP)
+            shutil.copytree(data[machine], machine.data / "copy", ignore=shutil.ignore_patterns("ballast"))
+            os.kill(machine.pid("master"), signal.SIGCONT)
+        for name in "only-intact-1", "only-intact-2":
+            create(c, name)
+        for machine in everyone:
+            machine.kill()
+        shutil.copy(c.data / "copy" / "past", data[c])
+        for machine in a, b:
+            shutil.rmtree(data[machine])
+            (machine.data / "copy").rename(data[machine])
+            machine.start("master")
+        create(a, "only-copies")
+        c.start("master")
+        advised(a, "CHOOSE_BRANCH", "m3: it has committed changes that the leader lacks")
+        self.assertEqual(c.call("GET", CONFIG_MAPS)[0], 503)
+
+        restore = advised(a, "RESTORE_DIRECTORIES").command("logship init", DIRS=machines.dir / "disks")[1:]
+        for machine in everyone:
+            machine.kill()
+            shutil.copytree(data[machine], machines.dir / "disks" / data[machine].name)
+        refused = c.set_up(*restore, "--no-node", check=False)
+        self.assertRegex(refused.stderr, r"(?s)branch m1: .*kubernetes-admin.*branch m3: .*--branch NAME")
+        self.assertIn("it lacks the", c.set_up(*restore, "--no-node", "--branch", "m3").stdout)
+        until_well(c)
+        self.assertEqual([c.call("GET", f"{CONFIG_MAPS}/{name}")[0] for name in ("only-intact-2", "only-copies")],
+                         [200, 404])
 
 
 if __name__ == "__main__":

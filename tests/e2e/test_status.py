@@ -78,11 +78,12 @@ class Masters(Story):
         for lost in ("m2", "m3"):
             cluster.kill(lost)
             shutil.rmtree(cluster.dir / lost)
-        problem = advised(cluster, "RESTORE_MAJORITY", "there is no leader")
+        survivor = advised(cluster, "RESTORE_MAJORITY", "there is no leader").subject
+        problem = advised(cluster, "RESTORE_DIRECTORIES")
         self.assertNotIn("master replace", status(cluster).stdout)
         self.assertIn("\nLast known state: ", status(cluster).stdout)
         cluster.kill("m1")
-        problem.follow("logship restore", DIR=cluster.dir)
+        problem.follow("logship restore", DIRS=survivor, DIR=cluster.dir)
         cluster.up()
         until_well(cluster)
         eventually(lambda: cluster.get(f"{MAPS}/kept"))

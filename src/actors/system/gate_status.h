@@ -108,6 +108,7 @@ struct gate_status {
     uint64_t last_erasure; /* The revision of the last erasure, or 0 if there was none. */
     struct digest digest;  /* The digest of the state at `revision`. */
     bool leads, low_space;
+    bool has_log;  /* The log has more than its first entry, even if none of it is applied yet. */
     int64_t now_s; /* The current Unix time according to the masters' clocks. */
     /* The free and total space on the disk that holds this master's data, or 0 if unknown. */
     uint64_t disk_free_bytes, disk_bytes;

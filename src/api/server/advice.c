@@ -35,10 +35,19 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_status.Masters.test_masters_that_are_down
      * test_join.Masters.test_masters_come_move_and_go */
     [ADVICE_RESTORE_MAJORITY] =
-        "Without a majority no master can join or be replaced. Only if the others are lost for "
-        "good, continue with the data of this one: run 'logship init --restore {}' on its machine. "
-        "In a cluster that 'logship init' has not set up, stop it and run 'logship restore --from "
-        "{} --dir DIR'",
+        "Without a majority no master can join or be replaced. Only if the others cannot be "
+        "started "
+        "again, restore from all data directories that are left, such as {}",
+    /* test_replace.OlderCopies.test_a_majority_of_older_copies_does_not_overwrite_the_intact_master */
+    [ADVICE_CHOOSE_BRANCH] = "Do not replace it, unless you give up those changes. A restore shows "
+                             "both histories, and lets you choose one",
+    /* test_status.Masters.test_masters_that_are_down
+     * test_join.Masters.test_masters_come_move_and_go */
+    [ADVICE_RESTORE_DIRECTORIES] =
+        "Stop all masters, put their data directories into one directory as m1, m2 and so on, and "
+        "run 'logship init --restore DIRS' on the machine of one; if only one is left, DIRS can be "
+        "that one. In a cluster that 'logship init' has not set up, run 'logship restore --from "
+        "DIRS --dir DIR'",
     /* test_mistakes.Keys.test_a_single_master */
     [ADVICE_AWAIT_ELECTION] = "The masters are electing a leader. If another problem in this list "
                               "delays or prevents that, solve it first",
@@ -140,14 +149,13 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_final_loss.Loss.test_everything_works_across_a_loss_that_a_start_finds */
     [ADVICE_ACCEPT_LOSS] = "To end this report, run 'logship repair accept-loss {}'",
     /* test_repair.Repair.test_a_disk_that_needs_repairs_repeatedly */
-    [ADVICE_REPLACE_DISK] =
-        "Check the disk of {} and the machine's memory, and move the data to another disk",
+    [ADVICE_REPLACE_DISK] = "Check the disk of {} and the machine's memory, and move the data to "
+                            "another disk. Then delete the file repairs in it",
     /* test_repair.Repair.test_a_master_that_lost_its_end_does_not_help_to_elect_a_stale_one */
     [ADVICE_START_OTHERS] =
         "Start the other masters, and make the backups and other sites reachable",
     /* test_repair.Lost.test_a_large_loss_needs_an_operator */
-    [ADVICE_RESTORE_REST] =
-        "To go on with what is left, stop the masters and run 'logship restore --from DIR'",
+    [ADVICE_RESTORE_REST] = "A restore goes on with what is left",
     /* test_keep_past.KeepPast.test_the_first_drop_while_a_master_is_down */
     [ADVICE_START_UNHEARD] = "Start {}, or replace it if it is lost",
     /* test_status.Masters.test_masters_that_differ_in_what_they_keep */

@@ -101,11 +101,13 @@ static void put_down(const struct gate_status *s, const struct gate_member *m, b
 static void put_no_majority(const struct gate_status *s, unsigned up, unsigned voters,
                             unsigned unexplained, struct buf *lines)
 {
-    const struct advice restore = {.id = ADVICE_RESTORE_MAJORITY,
+    const struct advice how = {.id = ADVICE_RESTORE_DIRECTORIES,
+                               .then = s->sites_json ? ADVICE(ADVICE_PROMOTE_OTHER) : NULL},
+                        restore = {.id = ADVICE_RESTORE_MAJORITY,
                                    .subject = s->data_dir,
-                                   .then = s->sites_json ? ADVICE(ADVICE_PROMOTE_OTHER) : NULL},
+                                   .then = &how},
                         ask = {.id = ADVICE_ASK_ANOTHER_MASTER,
-                               .then = s->revision ? &restore : NULL};
+                               .then = s->revision || s->has_log ? &restore : NULL};
     unsigned majority = voters / 2 + 1;
     advice_put_problem(lines, unexplained >= majority ? &ask : ask.then,
                        "there is no leader, so nothing can be changed: %u of %u masters answer%s, "

@@ -270,6 +270,7 @@ static void core_gate_quorum(struct core *core, struct gate_status *out)
                                 .level = system_level(core->system),
                                 .last_erasure = world_last_erasure(core->world),
                                 .leads = q.leads,
+                                .has_log = store_bounds(core->store).last_index > 1,
                                 .data_dir = core->options.data_dir,
                                 .manages_keys = core->options.manages_keys,
                                 .now_s = core->clock.host.wall_ms(&core->clock.host) / 1000,

@@ -17,8 +17,10 @@ static void report_recovery(struct repair_job *job)
     const enum advice_id id = obstacle->code == E_CORRUPT ? ADVICE_RESTORE_REST
                               : obstacle->code == E_GONE  ? ADVICE_RESTORE_BACKUP
                                                           : ADVICE_START_OTHERS;
-    health_problem_set(&job->core->health_problems, HEALTH_RECOVERY, HEALTH_NOT_SERVING, ADVICE(id),
-                       "it cannot start until its log is repaired: %s", obstacle->text);
+    health_problem_set(
+        &job->core->health_problems, HEALTH_RECOVERY, HEALTH_NOT_SERVING,
+        ADVICE(id, .then = id == ADVICE_RESTORE_REST ? ADVICE(ADVICE_RESTORE_DIRECTORIES) : NULL),
+        "it cannot start until its log is repaired: %s", obstacle->text);
 }
 
 /* Appends the ID to a list, and returns true, unless the operator has accepted that loss. */
@@ -110,6 +112,7 @@ static void report_notes(struct repair_job *job)
     }
     put_lost_end(job, &losses);
     if (!has_loss) put_bridged(job, &losses);
+    if (job->unapplied_index) buf_clear(&losses);
     health_problem_set_lines(problems, HEALTH_LOST_PAST, HEALTH_NOTICE, buf_str(&losses));
     if (!first)
         health_problem_clear(problems, HEALTH_DAMAGE);
@@ -117,6 +120,18 @@ static void report_notes(struct repair_job *job)
         health_problem_set(problems, HEALTH_DAMAGE, HEALTH_NOTICE, ADVICE(ADVICE_REPAIR_FILES),
                            "its data is damaged in %zu place%s, first: %s", damaged,
                            damaged > 1 ? "s" : "", first->why.text);
+}
+
+/* The entry's index is left out, because it changes while the leader searches for the last common entry. */
+static void report_divergence(struct core *core)
+{
+    if (!quorum_log(core->quorum).diverged_index)
+        return health_problem_clear(&core->health_problems, HEALTH_DIVERGED);
+    health_problem_set(
+        &core->health_problems, HEALTH_DIVERGED, HEALTH_NOT_SERVING,
+        ADVICE(ADVICE_CHOOSE_BRANCH, .then = ADVICE(ADVICE_RESTORE_DIRECTORIES)),
+        "it has committed changes that the leader lacks, because other masters were put "
+        "back to older copies of their data");
 }
 
 void repair_health_update(struct repair_job *job)
@@ -127,7 +142,13 @@ void repair_health_update(struct repair_job *job)
         report_recovery(job);
         return;
     }
+    if (job->unapplied_index) {
+        const uint64_t applied = quorum_status(core->quorum).applied_index;
+        if (applied >= job->unapplied_index || applied >= quorum_log(core->quorum).end.index)
+            job->unapplied_index = 0;
+    }
     report_notes(job);
+    report_divergence(core);
     if (!quorum_log(core->quorum).floor.term || job->leader_since_ms ||
         core_now_ms(core) - job->started_ms < FLOOR_PATIENCE_MS)
         health_problem_clear(problems, HEALTH_FLOOR);

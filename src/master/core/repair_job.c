@@ -311,6 +311,7 @@ int repair_job_start(struct repair_job *job, struct error *err)
     describe_situation(job);
     repair_record_load(core->store, &job->outcome.record);
     store_holes_get(core->store, &job->outcome.holes);
+    job->unapplied_index = core->follows ? 0 : store_committed_get(core->store);
     rc = repair_check_start(core->store, job->situation.voters, job->situation.source_count, &why);
     if (rc != E_CORRUPT) return rc ? error_set(err, rc, "%s", why.text) : 0;
     world_free(core->options.folded);

@@ -14,6 +14,8 @@ struct repair_job {
     enum repair_step step;
     bool has_lock;
     uint64_t started_ms, look_ms, erasure_ms;
+    /* The entry that this master must apply before it knows which losses were accepted before its start, or 0. */
+    uint64_t unapplied_index;
     struct repair_outcome outcome; /* A copy from the end of the last run. */
 
     /* The sources of the current run, and for each its member slot or the API address of a master of another site. */

@@ -28,6 +28,7 @@ enum health_problem {
     HEALTH_RECOVERY,     /* This master cannot start until its log is repaired. */
     HEALTH_DAMAGE,       /* Files on the disk are damaged. */
     HEALTH_FLOOR,        /* This master has lost the end of its log, and waits for a leader. */
+    HEALTH_DIVERGED,     /* This master has committed entries that the leader lacks. */
     HEALTH_FAILING_DISK, /* This master's disk needs repairs often. */
     HEALTH_CERTIFICATE,  /* This master's certificate expires soon. */
     /* The certificate of the CA that signed this master's certificate expires soon. */

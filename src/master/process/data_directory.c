@@ -59,7 +59,12 @@ int data_directory_explain(struct master *m, int rc)
     if (m->store && !store_stale_disk_get(m->store, &evidence, NULL) &&
         evidence.refused == STALE_DISK_REMOVED)
         return MASTER_REMOVED;
-    if (rc == E_CORRUPT && *data_directory_advice(m))
-        trace_error("core", "%s", data_directory_advice(m));
+    if (rc != E_CORRUPT || !*data_directory_advice(m)) return rc;
+    buf_auto struct buf restore = BUF_INIT;
+    advice_put(ADVICE(ADVICE_RESTORE_DIRECTORIES), &restore);
+    trace_error("core", "%s", data_directory_advice(m));
+    if (!m->site.start.file.follows)
+        trace_error("core", "If no majority of the masters can run, restore instead. %s",
+                    restore.data);
     return rc;
 }

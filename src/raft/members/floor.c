@@ -53,5 +53,6 @@ struct quorum_log quorum_log(const struct quorum *q)
     return (struct quorum_log){.end = {index ? libraft_term(q->raft, index) : 0, index},
                                .floor = q->floor,
                                .led_term = q->led_term,
+                               .diverged_index = q->diverged_index,
                                .barrier_index = q->barrier_index};
 }

@@ -1,6 +1,7 @@
 #include "raft/quorum/receive.h"
 
 #include "raft/guards/guards.h"
+#include "raft/members/divergence.h"
 #include "raft/members/founding.h"
 #include "raft/members/membership.h"
 #include "raft/members/stale_disk.h"
@@ -94,6 +95,7 @@ static void receive_raft(struct quorum *q, struct raft_message *m)
             trace_fatal("quorum",
                         "server %llu and this master both claim to be the leader of term %llu",
                         (unsigned long long)m->server_id, (unsigned long long)a->term);
+        if (divergence_check(q, a)) return receive_free(m);
         receive_trim_committed(q, a);
         guard_s6_clamp(q, a);
         receive_limit_commit(q, a);

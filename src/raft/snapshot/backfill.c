@@ -96,6 +96,7 @@ static enum backfill_next backfill_differs(struct quorum *q, struct backfill *b)
         trace_error("quorum",
                     "this master's log and the leader's differ at index %llu, which is committed",
                     (unsigned long long)b->after);
+        q->diverged_index = b->after;
         return BACKFILL_REFUSED;
     }
     b->high = b->after;

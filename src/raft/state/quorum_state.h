@@ -173,6 +173,7 @@ struct quorum {
     bool started, halted, closing, event_requested;
     bool recovers;             /* quorum_recover has been called, and quorum_start has not. */
     struct log_position floor; /* See members/floor.h. */
+    uint64_t diverged_index;   /* See members/divergence.h. */
     bool founds;               /* quorum_allow_founding has been called (founding.h). */
     struct list deferred;
     unsigned jobs; /* The number of outstanding disk jobs of any type. */

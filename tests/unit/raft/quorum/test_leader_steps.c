@@ -237,7 +237,8 @@ static void broken_rules_of_raft_terminate_the_process(void **state)
         assert_fatal("exceeds the stored index", libraft_learn_commit(q->raft, 3);
                      leadership_observe(q));
     depose();
-    assert_fatal("libraft stopped", append(.term = 3, .after = 1, .count = 1));
+    append_stored(.term = 3, .count = 1, .commit = 3);
+    assert_fatal("libraft stopped", append(.term = 3, .after = 2, .after_term = 3, .count = 1));
 }
 
 static void a_corrupted_state_is_noticed_at_the_end_of_an_event(void **state)

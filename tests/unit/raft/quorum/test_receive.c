@@ -254,11 +254,27 @@ static void a_failed_write_of_the_log_or_the_term_terminates_the_process(void **
     assert_fatal("cannot store term 4", WITH_FAILING("*/slots", append(.term = 4)));
 }
 
+static void a_leader_that_lacks_a_committed_entry_is_not_followed(void **state)
+{
+    (void)state;
+    start();
+    append_stored(.count = 3, .commit = 3);
+    append_stored(.term = 3, .after = 3, .after_term = 2, .count = 1);
+    assert_true(libraft_term(q->raft, 4) == 3 && !quorum_log(q).diverged_index);
+    append_stored(.from = 3, .term = 4, .after = 2, .after_term = 2, .count = 2);
+    assert_true(libraft_term(q->raft, 3) == 2 && quorum_log(q).diverged_index == 3);
+    append_stored(.from = 3, .term = 4, .after = 2, .after_term = 2);
+    assert_int_equal(quorum_log(q).diverged_index, 3);
+    append_stored(.term = 5, .after = 4, .after_term = 3);
+    assert_int_equal(quorum_log(q).diverged_index, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         scripted_test(a_limited_number_of_messages_waits_for_a_truncation),
         scripted_test(held_messages_are_dropped_at_the_close_or_for_a_new_master),
+        scripted_test(a_leader_that_lacks_a_committed_entry_is_not_followed),
         scripted_test(entries_do_not_overtake_held_messages),
         scripted_test(only_a_matching_message_of_the_current_leader_verifies_the_log),
         scripted_test(only_forgotten_entries_are_trimmed_from_a_message),
