@@ -182,8 +182,6 @@ static int loop_use_settings(struct cluster_settings *c, const struct settings *
 
 static int loop_open_settings(struct master *m, struct error *err)
 {
-    int rc = option_files_open(&m->option_files, &m->options, err);
-    if (rc) return rc;
     m->settings.options = &m->options;
     m->settings.keys = &m->keys.seal;
     m->settings.core = &m->core;
@@ -391,11 +389,26 @@ static int loop_open_edges(struct master *m, struct error *err)
     return 0;
 }
 
+/* A start renews the certificates that are due before it loads them, whereas a check writes nothing. */
+static int loop_read_files(struct master *m, bool renews, struct error *err)
+{
+    int rc = renews ? keyring_open(&m->keys, &m->options, err)
+                    : keyring_load(&m->keys, &m->options, err);
+    if (!rc) rc = loop_open_tls(m, err);
+    return rc ? rc : option_files_open(&m->option_files, &m->options, err);
+}
+
+int master_check_files(const struct master_options *options, struct error *err)
+{
+    static struct master m;
+    m.options = *options;
+    return loop_read_files(&m, false, err);
+}
+
 static int loop_open(struct master *m, struct error *err)
 {
     loop_open_handles(m);
-    int rc = keyring_open(&m->keys, &m->options, err);
-    if (!rc) rc = loop_open_tls(m, err);
+    int rc = loop_read_files(m, true, err);
     if (!rc) rc = loop_open_extensions(m, err);
     if (!rc) rc = loop_open_settings(m, err);
     if (!rc) rc = data_directory_open(m, err);

@@ -3,8 +3,6 @@
 #include "base/file_calls.h"
 #include "base/mem.h"
 #include "master/nodes/node_tokens.h"
-#include "master/process/master_internal.h"
-#include "net/tls/tls.h"
 #include "node/host/listeners.h"
 #include "node/host/paths.h"
 #include "proto/node/join_token.h"
@@ -12,19 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
-
-static int check_files(const struct master_options *o, struct error *err)
-{
-    static struct master m;
-    m.options = *o;
-    int rc = keyring_load(&m.keys, &m.options, err);
-    if (!rc)
-        rc = tls_config_load(&m.peer_tls, o->cert_file, o->key_file, o->ca_file, TLS_PEER_REQUIRED,
-                             err);
-    if (!rc && o->ca_key_file)
-        rc = master_certificate_issuer_open(&m.certificate_issuer, o->ca_file, o->ca_key_file, err);
-    return rc ? rc : option_files_open(&m.option_files, &m.options, err);
-}
 
 static int check_join_tokens(const char *file, struct error *err)
 {
@@ -72,7 +57,7 @@ int master_check_start(const struct master_options *o, struct error *err)
 {
     int rc = path_check_dir(o->dir, err);
     if (rc) return error_wrap(err, rc, "--dir");
-    rc = check_files(o, err);
+    rc = master_check_files(o, err);
     if (!rc) rc = check_join_tokens(o->join_token_file, err);
     if (!rc) rc = check_audit_log(o->given.of[SETTING_AUDIT_LOG_PATH], err);
     return rc ? rc : check_addresses(o, err);
