@@ -104,6 +104,9 @@ class TwoSites(SitesTest):
 
         self.assert_refused(b.admin("master", "list", check=False), "Ask a master of the leading site")
 
+        (b.data / "m1/site").unlink()  # Without this file, the restart below would not be that of a standby master.
+        eventually((b.data / "m1/site").exists)
+
         # An erasure and a new key wait for a follower that is down.
         a.call("POST", CONFIG_MAPS, config_map("leak", k="leaked-value"))
         a.call("PATCH", f"{CONFIG_MAPS}/leak", {"data": {"k": "harmless"}})

@@ -22,9 +22,9 @@
  * replace it with an empty master under a new ID (membership.h).
  *
  * Observations are saved to disk. A new start is saved immediately, before any frame is sent to it, and terms and
- * entries within about a second. Every copy from before the last start is therefore detected, and a copy taken from the
- * running process is detected as soon as a peer remembers more than the copy has. A copy goes undetected if none of the
- * peers that it connects to remembers more. This code runs on the core thread. */
+ * entries within about a second, or twenty syncs of a slow disk. Every copy from before the last start is therefore
+ * detected, and a copy taken from the running process is detected as soon as a peer remembers more than the copy has. A
+ * copy goes undetected if none of the peers that it connects to remembers more. This code runs on the core thread. */
 #pragma once
 
 #include "raft/state/quorum_state.h"

@@ -197,9 +197,7 @@ static void slow_masters_elect_a_leader(struct sim *s, uint64_t sync_us, bool is
     struct reign r = reign_on_fast_disks(s);
     slow_down_disks(s, sync_us);
     if (!is_sudden) {
-        sim_run(s, 10 * US);
-        r = reign_await(s, NULL, 10 * US);
-        reign_must_last(s, r, 25 * US, "all disks were slow");
+        reign_must_last(s, r, 30 * US, "all disks were slow");
         for (unsigned i = 0; i < s->master_count; i++) expect_slow_disk(s, &s->masters[i], true);
     }
     master_crash(r.m, "killed");
