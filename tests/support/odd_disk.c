@@ -1,8 +1,10 @@
 /* A library for LD_PRELOAD that changes how the disk appears to a master. While the file $ODD_DISK_SLOW exists, every
- * sync takes 200 ms. If ODD_DISK_NFS is set, every filesystem claims to be NFS. */
+ * sync takes as many milliseconds as the file has bytes, or 200 if it is empty. If ODD_DISK_NFS is set, every
+ * filesystem claims to be NFS. */
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -10,7 +12,9 @@
 static void odd_disk_wait(void)
 {
     const char *path = getenv("ODD_DISK_SLOW");
-    if (path && access(path, F_OK) == 0) usleep(200 * 1000);
+    struct stat file;
+    if (path && stat(path, &file) == 0)
+        usleep((useconds_t)(file.st_size ? file.st_size : 200) * 1000);
 }
 
 int fsync(int fd)
