@@ -27,7 +27,7 @@ class Writers:
         number = 0
         master = k % self.cluster.masters + 1
         while not self.stopping:
-            name = f"w{k}-{number}"
+            name = f"w{k}-{number:06}"  # No name is a part of another, so a test can search files for it.
             number += 1
             try:
                 status, body = self.cluster.call("POST", "/api/v1/namespaces/default/configmaps",

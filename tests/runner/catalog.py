@@ -19,6 +19,7 @@ BUILD_FOLDERS = {"release": "build", "sanitized": "build/sanitized", "threads": 
 PROGRAM = re.compile(rf"(?:{re.escape(str(TOP))}/)?build/(logship-sim|tests/\w+)")
 PYTHON_TESTS = sys.executable, "tests/runner/python_tests.py"
 FIXED_SEED = "1"
+PROCEDURES_SEEDS = 4, 6, 23  # Together they have each fault, with one and with three masters.
 NEEDS = {  # by the trait that asks for them
     "needs-package": ("release:logship", RELEASE_FOLDER_IDLE),
     "needs-benchmarks": ("release:benchmark_objects",),
@@ -211,6 +212,12 @@ def combined_job(seed: int) -> Job:
                                seconds=230, cpu_seconds=100)
 
 
+def procedures_job(seed: int) -> Job:
+    return with_fast_crypto(Job(f"procedures/{seed}", (*PYTHON_TESTS, "tests/e2e", "procedures.trial"), Kind.REAL_TIME,
+                                ("release:logship", "setup/odd-disk"), env=(("SEED", str(seed)),), in_memory=True,
+                                seconds=20, cpu_seconds=3, limit_seconds=900))
+
+
 def fault_job(name: str, seed: str) -> Job:
     return Job(f"faults/{name}", (sys.executable, "tests/faults/run", "--seed", seed, "--verdicts", name),
                Kind.REAL_TIME, ("release:logship",), seconds=20, cpu_seconds=8)
@@ -219,7 +226,8 @@ def fault_job(name: str, seed: str) -> Job:
 def mutant_job(seed: int) -> Job:
     programs = "release:logship", "release:logship-sim", "release:unit_tests", "sanitized:unit_tests"
     return Job(f"mutant/{seed}", (sys.executable, "tests/runner/mutation.py", str(seed)), Kind.REAL_TIME,
-               (*programs, "coverage:logship", "reach:all", "setup/fast-keys", "setup/kubectl", "setup/kubectl-1.20"),
+               (*programs, "coverage:logship", "reach:all", "setup/fast-keys", "setup/odd-disk", "setup/kubectl",
+                "setup/kubectl-1.20"),
                seconds=30, cpu_seconds=25, limit_seconds=3600)
 
 
@@ -246,7 +254,8 @@ def with_times(jobs: list[Job]) -> list[Job]:
 
 
 def cluster_jobs() -> list[Job]:
-    return [*map(with_fast_crypto, [*e2e_jobs(), *(fault_job(name, FIXED_SEED) for name in faults())])]
+    return [*map(with_fast_crypto, [*e2e_jobs(), *(fault_job(name, FIXED_SEED) for name in faults())]),
+            *map(procedures_job, PROCEDURES_SEEDS)]
 
 
 def all_jobs() -> list[Job]:

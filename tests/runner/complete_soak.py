@@ -17,6 +17,7 @@ RECORD = TOP / "build/complete-soak.tsv"
 FUZZ_SECONDS = 120
 SEEDS_PER_PROFILE = 10
 COMBINED_SEEDS = 3
+PROCEDURES_SEEDS = 200
 MUTANTS = 200
 NAMES_SHOWN = 10
 
@@ -35,6 +36,7 @@ def plan(jobs: list[Job], seed: str) -> dict[str, list[Job]]:
         "fuzz": [catalog.fuzz_job(name, FUZZ_SECONDS, "0") for name in catalog.fuzzers() + catalog.other_fuzzers()],
         "faults": [seeded(catalog.fault_job(name, str(seeds(f"faults/{name}")[0]))) for name in catalog.faults()],
         "combined": [catalog.combined_job(number) for number in seeds("combined", COMBINED_SEEDS)],
+        "procedures": [catalog.procedures_job(number) for number in seeds("procedures", PROCEDURES_SEEDS)],
         "oldest": list(soak.oldest_upgrade(jobs)),
         "random": [seeded(job) for job in jobs if soak.is_seeded(job)],
         "mutants": [catalog.mutant_job(number) for number in seeds("mutants", MUTANTS)],

@@ -30,6 +30,7 @@ NAME_EXAMPLES = """examples of names:
   test_log                 an end-to-end file; test_log.Log.test_filters is one of its tests
   sim/swarm/42             any seed of any profile
   combined/1..30           these seeds of the test with every feature, side by side
+  procedures/1..200        these seeds of the trial of operators' procedures
   mutant/1..200            these seeds of mutation testing
   fuzz/json                a fuzzer
   faults/leader-alone      a fault on a real cluster
@@ -55,8 +56,8 @@ def arguments() -> argparse.Namespace:
                             "With NAMEs, only these run, and the others keep their last counts")
     suite.add_argument("--soak", type=float, metavar="HOURS",
                        help="run what needs time or chance for so long after the builds. A NAME is then one of the "
-                            "parts sim, fuzz, faults, combined, oldest, random, mutants, tidy, threads and changed, "
-                            "or a test to repeat")
+                            "parts sim, fuzz, faults, combined, procedures, oldest, random, mutants, tidy, threads and "
+                            "changed, or a test to repeat")
     parser.add_argument("--complete", action="store_true",
                         help="with --soak, run every job of the parts once, continuing where the last such run ended. "
                              "The exit status is 3 if time ran out first")

@@ -10,6 +10,8 @@ from job import TOP, Job
 # A name without its group means the first of these that has it.
 GROUPS = "", "unit/", "integration/", "sanitized/", "e2e/", "faults/", "style/", "sim/", "system/"
 
+JOB_OF_SEED = {"combined": catalog.combined_job, "procedures": catalog.procedures_job, "mutant": catalog.mutant_job}
+
 
 class UnknownName(Exception):
     pass
@@ -42,11 +44,10 @@ def only_case(job: Job, case: str) -> Job:
 
 def find(given: str, jobs: list[Job]) -> list[Job]:
     """Names are those that the runner prints, or their beginnings up to a slash. `:CASE` picks a case of a test file,
-    as does `.Class.test` after a Python module. Any seed of the simulation, of test_combined or of a mutant has
-    a name."""
-    if seeds := re.fullmatch(r"(combined|mutant)/(\d+)(?:\.\.(\d+))?", given):
+    as does `.Class.test` after a Python module. Any seed of the simulation or of JOB_OF_SEED has a name."""
+    if seeds := re.fullmatch(rf"({'|'.join(JOB_OF_SEED)})/(\d+)(?:\.\.(\d+))?", given):
         first, last = sorted((int(seeds[2]), int(seeds[3] or seeds[2])))
-        return list(map(catalog.combined_job if seeds[1] == "combined" else catalog.mutant_job, range(first, last + 1)))
+        return list(map(JOB_OF_SEED[seeds[1]], range(first, last + 1)))
     if seed := re.fullmatch(r"(sanitized/)?sim/([\w-]+)/(\d+)", given):
         return [catalog.seed_job(seed[2], int(seed[3]), "sanitized" if seed[1] else "release")]
     name, _, case = given.partition(":")

@@ -7,7 +7,7 @@ import heapq
 import itertools
 import random
 import subprocess
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import catalog
 from job import TOP, Job
@@ -53,14 +53,9 @@ def faults(chance: random.Random) -> Iterator[Job]:
         yield with_seed(catalog.fault_job(name, seed), seed)
 
 
-def combined(chance: random.Random) -> Iterator[Job]:
+def new_seeds(job_of_seed: Callable[[int], Job], chance: random.Random) -> Iterator[Job]:
     while True:
-        yield catalog.combined_job(int(new_seed(chance)))
-
-
-def mutation(chance: random.Random) -> Iterator[Job]:
-    while True:
-        yield catalog.mutant_job(int(new_seed(chance)))
+        yield job_of_seed(int(new_seed(chance)))
 
 
 def oldest_upgrade(jobs: list[Job]) -> Iterator[Job]:
@@ -129,10 +124,11 @@ def parts(jobs: list[Job], chance: random.Random) -> dict[str, Iterator[Job]]:
         "sim": simulation(chance),
         "fuzz": fuzzing(chance),
         "faults": faults(chance),
-        "combined": combined(chance),
+        "combined": new_seeds(catalog.combined_job, chance),
+        "procedures": new_seeds(catalog.procedures_job, chance),
         "oldest": oldest_upgrade(jobs),
         "random": random_tests(jobs, chance),
-        "mutants": mutation(chance),
+        "mutants": new_seeds(catalog.mutant_job, chance),
         "tidy": deep_analysis(chance),
         "threads": thread_sanitizer(chance),
         "changed": repetitions([job for job in jobs if f"tests/{job.name}.py" in changed], chance),

@@ -10,6 +10,7 @@ from job import FAST_KEYS, Job, Kind
 # The Debian release that has the versions of libraft and of the HTTP/1.1 parser that this machine lacks.
 OTHER_RELEASE = "trixie" if platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm" else "bookworm"
 OTHER_LIBRARIES = "libraft-dev", {"trixie": "libllhttp-dev", "bookworm": "libhttp-parser-dev"}[OTHER_RELEASE]
+COMPILE_LIBRARY = "cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-shared", "-fPIC", "-Wl,-z,lazy", "-o"
 SETUPS = [
     Job("setup/packages", ("scripts/setup", "scripts/packages", "scripts/packages-test")),
     Job("setup/clang", ("scripts/setup", "scripts/packages-clang"), needs=("setup/packages",)),
@@ -18,8 +19,9 @@ SETUPS = [
     Job("setup/coverage", ("scripts/setup", "scripts/packages-coverage"), needs=("setup/e2e",)),
     Job("setup/kubectl", ("tests/e2e/get-kubectl", "current"), needs=("setup/packages",)),
     Job("setup/kubectl-1.20", ("tests/e2e/get-kubectl", "1.20"), needs=("setup/packages",)),
-    Job("setup/fast-keys", ("cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-shared", "-fPIC", "-Wl,-z,lazy",
-                            "-o", FAST_KEYS, "tests/support/fast_keys.c"), needs=("setup/packages",)),
+    Job("setup/fast-keys", (*COMPILE_LIBRARY, FAST_KEYS, "tests/support/fast_keys.c"), needs=("setup/packages",)),
+    Job("setup/odd-disk", (*COMPILE_LIBRARY, "build/odd_disk.so", "tests/support/odd_disk.c"),
+        needs=("setup/packages",)),
     Job("setup/ui", ("ui/install-packages",), needs=("setup/packages",)),
     Job("setup/node-client", (sys.executable, "tests/e2e/npm_client.py"), needs=("setup/packages",)),
     Job("setup/editor", ("cmake", "--preset", "editor"), needs=("setup/packages",)),

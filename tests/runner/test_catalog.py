@@ -25,6 +25,7 @@ class Names(unittest.TestCase):
 
     def test_a_range_of_seeds(self):
         self.assertEqual(found("combined/7"), ["combined/7"])
+        self.assertEqual(found("procedures/7..8"), ["procedures/7", "procedures/8"])
         self.assertEqual([dict(job.env)["SEED"] for job in names.find("combined/9..11", JOBS)], ["9", "10", "11"])
 
     def test_an_unknown_name_is_refused_with_similar_ones(self):
