@@ -132,15 +132,25 @@ static void holes_add_within(struct log_holes *to, const struct log_holes *from,
     }
 }
 
-void store_holes_get(struct store *s, struct log_holes *out)
+static void holes_read(struct store *s, struct log_range within, struct log_holes *out)
 {
     struct log_holes stored;
     (void)store_struct_get(s, "holes", &stored, sizeof stored, NULL);
+    *out = (struct log_holes){0};
+    holes_add_within(out, &stored, within);
+}
+
+void holes_load(struct store *s, struct log_holes *out)
+{
+    holes_read(s, (struct log_range){1, UINT64_MAX}, out);
+}
+
+void store_holes_get(struct store *s, struct log_holes *out)
+{
     pthread_mutex_lock(&s->lock);
     const struct log_range log = {s->bounds.first_index, s->bounds.last_index};
     pthread_mutex_unlock(&s->lock);
-    *out = (struct log_holes){0};
-    holes_add_within(out, &stored, log);
+    holes_read(s, log, out);
 }
 
 bool log_holes_has_final(const struct log_holes *holes, struct log_range range)

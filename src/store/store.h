@@ -85,6 +85,7 @@ struct store_options {
      * the whole log and ignores the other state files. The committed index is therefore unknown, and
      * store_committed_get cannot be used to skip the uncommitted tail. */
     bool log_only;
+    bool accepts_losses; /* With log_only, final holes (repair.h) are no damage. */
     /* For a read_only caller that will read the log to its end anyway. If no process uses the directory, store_open
      * does not check the end of the log, which avoids reading it twice. store_finish_check completes the check. */
     bool check_later;

@@ -199,3 +199,7 @@ bool space_is_exhausted(const char *dir);
 uint64_t space_free_bytes(const struct store *s);
 /* Returns the part of the reserve that currently counts as free (store_lend_reserve). */
 uint64_t space_loan(const struct store *s, uint64_t disk_bytes);
+
+struct log_holes;
+/* Works like store_holes_get, but before the bounds of the log are known (damage.c). */
+void holes_load(struct store *s, struct log_holes *out);

@@ -14,7 +14,7 @@ from combined.features import FEATURES
 from combined.installation import Feature, Installation
 
 FIXED_SEQUENCE = ("upgrade,replace:leader,change:all,jump,switch,rotate:seal,erase:oldest,damage,"
-                  "promote:dead-site,restore:everything")
+                  "loss,promote:dead-site,restore:everything")
 LOG_LINES = 12
 
 

@@ -1,5 +1,7 @@
 """A log entry of which no copy is left costs its own changes and nothing else, and an operator can accept that."""
 import json
+import pathlib
+import tempfile
 import unittest
 
 from advice import advised, until_well
@@ -66,6 +68,21 @@ class Loss(RepairTest):
         for value in old_values:
             eventually(lambda value=value: self.holders(value), equals=[])
 
+    def check_restores(self):
+        """Each source has the history on both sides of the loss. Only a state that is unknown is refused."""
+        def restore(source, *options, check=True):
+            into = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+            done = self.cluster.logship("restore", "--from", source, *options, "--dir", into, check=check)
+            return done.stderr + (self.cluster.logship("log", "--dir", into, "--kind", "cm", check=False).stdout)
+
+        self.admin("backup", "--to", self.folder / "single")
+        self.assertIn("known loss: ", self.cluster.logship("verify", "--dir", self.folder / "single").stdout)
+        scheduled = self.folder / "backups", "--passphrase-file", self.folder / "passphrase"
+        for source in [self.folder / "single"], scheduled:
+            self.assertRegex(restore(*source), r"(?s)default/item-1\b.*default/later-1\b")
+        self.assertRegex(restore(*scheduled, "--at", self.before), r"default/item-2\b(?!(?s:.*)later)")
+        self.assertIn("choose another --at", restore(*scheduled, "--at", self.after, check=False))
+
     def keep_past(self, policy):
         settings = self.folder / "settings"
         settings.write_text(f"keep-past: {policy}\n")
@@ -91,9 +108,10 @@ class Loss(RepairTest):
             self.check_questions(k)
         restored = self.admin("past", "restore", "-n", "other", "configmaps/bystander", "--at", self.after, "--yes")
         self.assertEqual(c.get(f"{OTHERS}/bystander")["data"]["v"], text_of("bystander-2"), restored)
-        self.check_erasure(f"{OTHERS}/bystander", "bystander-1", "bystander-3")
         self.schedule_backups()
         self.await_backup_of(self.create("backed-up"))
+        self.check_restores()
+        self.check_erasure(f"{OTHERS}/bystander", "bystander-1", "bystander-3")
         self.assertEqual(c.logship("verify", "--dir", c.dir, check=False).returncode, 1)
 
         refused = c.logship("repair", "accept-loss", "lost-entries-1-2", "--yes", "--dir", c.dir, check=False)
@@ -105,7 +123,7 @@ class Loss(RepairTest):
         c.up()
         until_well(c)
         self.assertEqual((self.metric("logship_damaged_files"), self.metric("logship_lost_entries")), (0, 1))
-        self.assertIn("accepted loss: a lost change is of configmaps default/victim",
+        self.assertIn("known loss: a lost change is of configmaps default/victim",
                       c.logship("verify", "--dir", c.dir).stdout)
         self.assertRegex(self.read(f"/logship/at/{self.after}{CONFIG_MAPS}", 1)[1], "no copy is left")
         self.await_retention()

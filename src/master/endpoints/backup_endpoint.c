@@ -27,7 +27,7 @@ struct backup_request {
     struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
     bool busy;  /* The core or the thread pool is using this request, so it must not be freed. */
     bool begun; /* The response headers have been sent. */
-    bool compresses;
+    bool compresses, has_holes;
     char *since;
     struct backup_info info;
     struct backup_reader *reader;
@@ -76,7 +76,8 @@ static void backup_work(uv_work_t *work)
         r->status = replay_find_moment(s, r->since, MOMENT_BEGIN, gate_wall_ms(r->edge->gate),
                                        &since, NULL, &r->err);
     if (!r->reader && !r->status)
-        r->status = backup_reader_open(&r->reader, s, &r->info, since, &r->err);
+        r->status = (r->has_holes ? backup_reader_open_with_holes
+                                  : backup_reader_open)(&r->reader, s, &r->info, since, &r->err);
     if (!r->status && r->compresses) backup_reader_compress(r->reader);
     if (!r->status) r->status = backup_reader_next(r->reader, &r->frame, &r->err);
     wipe_stack();
@@ -183,6 +184,7 @@ void backup_endpoint_serve(struct request *request)
     r->x = x;
     r->busy = true;
     r->compresses = str_is(http_param(x, "frames"), "compressed");
+    r->has_holes = str_is(http_param(x, "holes"), "true");
     r->since = since.n ? mem_strndup(since.p, since.n) : NULL;
     r->query = (struct gate_query){.home = edge->home,
                                    .freshness = FRESH_LINEARIZABLE,

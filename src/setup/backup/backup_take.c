@@ -38,7 +38,7 @@ static int backup_from_files(const struct backup_take *w, struct backup_writer *
     if (rc) return rc;
     if (w->since) rc = replay_moment(from.store, w->since, MOMENT_BEGIN, &since, err);
     if (!from.is_backup) from.info.seal_key = cluster_key_fingerprint(w->dir, from.info.cluster);
-    if (!rc) rc = backup_reader_open(&reader, from.store, &from.info, since, err);
+    if (!rc) rc = backup_reader_open_with_holes(&reader, from.store, &from.info, since, err);
     while (!rc && !(rc = backup_reader_next(reader, &frame, err))) {
         rc = backup_writer_write(to, frame.data, frame.len, err);
         buf_clear(&frame);
@@ -61,6 +61,7 @@ static int backup_from_server(const struct backup_take *w, struct backup_writer 
     if (w->no_history) buf_printf(&path, "?since=%" PRId64, INT64_MAX);
     session_put_param(&path, "since", w->since);
     session_put_param(&path, "frames", "compressed");
+    if (!w->is_for_older_version) session_put_param(&path, "holes", "true");
     const struct session_call call = {.path = path.data,
                                       .consume = backup_consume,
                                       .ctx = to,

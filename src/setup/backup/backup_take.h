@@ -10,6 +10,8 @@ struct backup_take {
     const char
         *since; /* The revision or time from which to include history, or NULL for all of it. */
     bool no_history;
+    bool
+        is_for_older_version; /* The backup begins after any lost entries, which that version needs. */
     const char *permission_hint;
 };
 /* Writes the new directory w->to, and leaves nothing behind on failure. */

@@ -211,7 +211,9 @@ static int take_backup(struct upgrade *u, const char *dir, struct error *err)
     session_answer_auto struct session_answer a = {0};
     struct session *s = u->cluster.api;
     struct backup_info info;
-    int rc = dir ? backup_take(&(struct backup_take){.session = s, .to = dir}, &info, err)
+    int rc = dir ? backup_take(
+                       &(struct backup_take){.session = s, .to = dir, .is_for_older_version = true},
+                       &info, err)
                  : backups_call(s, "POST", "?action=now", (struct str){0}, &a, err);
     uint64_t revision = (uint64_t)mp_i64(mp_get(mp_read_buf(&a.packed), "revision"), 0);
     if (!rc) rc = dir ? backup_take_verify(dir, err) : backups_await(s, revision, err);

@@ -43,8 +43,8 @@ int check_disk(const struct segment *seg, int found, struct error *err);
 int check_agreement(const struct store *s, uint64_t committed, uint64_t term, struct error *err);
 
 /* Checks all segments, each in a child process, and adds every problem to `f`. If there is one, returns
- * f->worst.code. */
-int check_log(struct store *s, struct store_findings *f);
+ * f->worst.code. `accepted` is as in struct check_job. */
+int check_log(struct store *s, const struct log_holes *accepted, struct store_findings *f);
 
 /* store_probe_run runs `fn` in a child process, so that a crash inside LMDB becomes E_CORRUPT for the caller. A child
  * that is killed or lacks memory yields E_IO. *out is copied to the child, and the child's result is copied back. */

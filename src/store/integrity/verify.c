@@ -57,8 +57,7 @@ static void verify_segment(struct store *s, const struct check_job *job, bool *k
     *known = whole && result.whole_end;
 }
 
-static int check_log_except(struct store *s, const struct log_holes *accepted,
-                            struct store_findings *f)
+int check_log(struct store *s, const struct log_holes *accepted, struct store_findings *f)
 {
     size_t n;
     struct verify_name *names = verify_names(s, &n);
@@ -77,11 +76,6 @@ static int check_log_except(struct store *s, const struct log_holes *accepted,
     }
     mem_free(names);
     return f->count > before ? f->worst.code : 0;
-}
-
-int check_log(struct store *s, struct store_findings *f)
-{
-    return check_log_except(s, NULL, f);
 }
 
 static void verify_identity(struct store *s, struct store_findings *f)
@@ -118,7 +112,7 @@ int store_verify_except(struct store *s, const struct log_holes *accepted, store
         if (rc) return rc;
     }
     verify_identity(s, &f);
-    int log = check_log_except(s, accepted, &f);
+    int log = check_log(s, accepted, &f);
     /* A damaged log is not read in this process, because LMDB might crash. */
     if (log)
         hard_state_check(s, &term, &f);

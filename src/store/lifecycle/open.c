@@ -279,14 +279,16 @@ static int store_load_log(struct store *s, struct error *err)
     return rc;
 }
 
-static int store_load_log_only(struct store *s, struct error *err)
+static int store_load_log_only(struct store *s, bool accepts_losses, struct error *err)
 {
     struct store_findings found = {0};
     if (!store_is_stopped(s))
         return error_set(err, E_LOCKED, "%s is in use by a running master", s->dir);
     if (s->repairs) return store_load_for_repair(s, err);
     int rc = segments_scan(s, err);
-    if (!rc && (rc = check_log(s, &found))) error_set(err, rc, "%s", found.worst.text);
+    struct log_holes holes = {0};
+    if (accepts_losses) holes_load(s, &holes);
+    if (!rc && (rc = check_log(s, &holes, &found))) error_set(err, rc, "%s", found.worst.text);
     return rc ? rc : store_load_bounds(s, err);
 }
 
@@ -310,7 +312,7 @@ static int store_load(struct store *s, const struct store_options *options, stru
     if (!rc) rc = store_prepare(s, options->create, err);
     if (!rc && options->check_only) rc = committed_open(s, err);
     if (rc || options->check_only) return rc;
-    if (options->log_only) return store_load_log_only(s, err);
+    if (options->log_only) return store_load_log_only(s, options->accepts_losses, err);
     rc = s->repairs ? store_load_for_repair(s, err) : store_load_log(s, err);
     /* A read-only store retries once, because a running master may have truncated the log in the meantime. */
     if ((rc == E_CORRUPT || rc == E_NOTFOUND) && s->read_only) rc = store_load_log(s, err);

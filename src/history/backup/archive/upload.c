@@ -181,7 +181,7 @@ static int upload_files(struct upload *u, struct backup_reader *reader, struct e
 int upload_backup(struct archive *a, const struct upload_options *o, struct error *err)
 {
     struct backup_reader *reader;
-    int rc = backup_reader_open(&reader, o->store, &o->info, o->since, err);
+    int rc = backup_reader_open_with_holes(&reader, o->store, &o->info, o->since, err);
     if (rc) return rc;
     const struct keyframe_meta *start = backup_reader_start(reader);
     struct archived_backup b = {.name =

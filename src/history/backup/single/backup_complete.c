@@ -61,7 +61,8 @@ static int complete_check_expected(struct backup_writer *w, struct error *err)
 
 static int complete_fold(struct backup_writer *w, bool checks_expected, struct error *err)
 {
-    int rc = replay_open_for(&w->replay, w->store, UINT64_MAX,
+    bool is_known;
+    int rc = replay_open_for(&w->replay, w->store, backup_writer_last_usable_revision(w, &is_known),
                              w->scratch ? w->scratch->canceled : NULL, err);
     if (!rc && checks_expected) rc = complete_check_expected(w, err);
     return rc ? rc : complete_fold_to(w, UINT64_MAX, err);
@@ -70,7 +71,9 @@ static int complete_fold(struct backup_writer *w, bool checks_expected, struct e
 int backup_writer_drop_history(struct backup_writer *w, struct error *err)
 {
     const struct log_bounds log = store_bounds(w->store);
-    bool checks_expected = w->expected && w->expected->index <= log.last_index;
+    bool is_known, checks_expected = w->expected && w->expected->index <= log.last_index;
+    backup_writer_last_usable_revision(w, &is_known);
+    if (!is_known) return 0;
     store_committed_set(w->store, log.last_index);
     int rc = complete_fold(w, checks_expected, err);
     if (checks_expected) w->expected = NULL;

@@ -8,6 +8,14 @@
 /* The server ID in the identity file of a backup, which belongs to no master. */
 #define BACKUP_SERVER ((uint64_t)INT64_MAX)
 
+/* Entries of which the master had no copy (backup_reader.h). */
+struct backup_hole {
+    struct log_range entries;
+    struct digest chain; /* The hash chain value after them. */
+    struct keyframe_place
+        keyframe; /* The first keyframe after them, or zeros until it has arrived. */
+};
+
 struct backup_writer {
     char *path, *partial;
     struct buf input; /* The bytes of a frame that has been only partly received. */
@@ -16,6 +24,8 @@ struct backup_writer {
     struct store *store;
     struct keyframe_incoming *keyframe; /* The keyframe that is being received, or NULL. */
     uint64_t keyframe_bytes, keyframe_size;
+    struct backup_hole holes[LOG_HOLES_MAX];
+    unsigned hole_count;
     struct buf configuration; /* The cluster's Raft configuration, in Raft's encoding. */
     uint64_t configuration_index;
     unsigned masters; /* The number of member slots in the configuration. */
@@ -50,3 +60,19 @@ void backup_writer_free(struct backup_writer *w);
 /* Reduces the Raft configuration to one master, so that a cluster restored from this copy starts with a single master.
  * Call it before the final state is saved. */
 int backup_writer_keep_one_master(struct backup_writer *w, struct error *err);
+
+/* --- Holes (backup_holes.c) --- */
+
+struct wire;
+int backup_writer_announce_hole(struct backup_writer *w, const struct wire *f, struct error *err);
+void backup_writer_note_later_keyframe(struct backup_writer *w, const struct keyframe_meta *meta);
+/* Returns whether this entry is the next one, or follows an announced hole that comes next. */
+bool backup_writer_continues_at(const struct backup_writer *w, uint64_t index);
+/* Stores records that follow such a hole. */
+int backup_writer_pass_hole(struct backup_writer *w, const struct record *records, size_t count,
+                            struct error *err);
+/* Returns the highest revision whose keyframe a replay of the log so far may start from. *is_known is false if the log
+ * ends between a hole and its keyframe. */
+uint64_t backup_writer_last_usable_revision(const struct backup_writer *w, bool *is_known);
+/* Deletes the keyframes beyond the end of the log. Returns E_GONE if the state at the end needs one of them. */
+int backup_writer_forget_later_holes(struct backup_writer *w, struct error *err);

@@ -5,7 +5,10 @@
  *
  *   1. A backup_info, as JSON.
  *   2. The keyframe that precedes the first entry, as CHUNK frames. It is omitted if the whole log is sent.
- *   3. All entries up to the one that the backup_info names, as RECORDS frames (raft/wire/wire.h).
+ *   3. With backup_reader_open_with_holes, for each final hole in the log, a FETCH frame with the entry before it,
+ *      its last entry and the hash chain value there. The first keyframe after the hole follows, unless it is also the
+ *      first one after the next hole.
+ *   4. All other entries up to the one that the backup_info names, as RECORDS frames (raft/wire/wire.h).
  *
  * The store may be written concurrently. Any thread may use a reader, but only one at a time. */
 #pragma once
@@ -26,6 +29,13 @@ struct keyframe_meta;
  * revision on. If `since` is 0, it starts as early as possible. */
 int backup_reader_open(struct backup_reader **out, struct store *s, const struct backup_info *info,
                        uint64_t since, struct error *err);
+/* That backup begins after the last final hole. This function keeps the history before holes too, if each has its
+ * keyframe. Release 0.4.0 and older cannot read the result then. */
+int backup_reader_open_with_holes(struct backup_reader **out, struct store *s,
+                                  const struct backup_info *info, uint64_t since,
+                                  struct error *err);
+/* Returns whether the backup lacks history of the log because of a hole. */
+bool backup_reader_skips_history(const struct backup_reader *r);
 /* Makes the reader compress its CHUNK and RECORDS frames (raft/wire/compressed_frame.h), which then hold more each. */
 void backup_reader_compress(struct backup_reader *r);
 /* Returns the complete description of the backup. */
@@ -41,6 +51,6 @@ void backup_reader_close(struct backup_reader *r);
 
 /* Appends one RECORDS frame, without its length, with about `bytes` of the entries from *next to `last`, and advances
  * *next. The cursor must be at *next. Unless `expanded_max` is 0, the frame also ends once the entries would have that
- * size without deltas. */
+ * size without deltas. A frame ends at a final hole, and the next one begins after it. */
 int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t last, size_t bytes,
                        size_t expanded_max, struct buf *out, struct error *err);

@@ -85,6 +85,7 @@ static int source_open_one(struct backup_source *out, const char *dir, struct er
     int rc = backup_info_load(dir, &s.info, err);
     s.is_backup = rc == 0;
     if (rc == E_NOTFOUND) rc = 0;
+    options.accepts_losses = s.is_backup;
     if (!rc) rc = store_open(&s.store, &options, err);
     if (!rc) rc = s.is_backup ? source_check_backup(&s, err) : backup_source_describe(&s, err);
     if (!rc && !s.is_backup) source_look_beyond(&s);

@@ -123,15 +123,28 @@ static int writer_note_keyframe(struct backup_writer *w, uint64_t revision, stru
     return rc;
 }
 
-/* Finishes the received keyframe, and resets the log so that it continues after that state. */
+/* A lost entry may have changed the masters, and the next keyframe lists them. */
+static int writer_note_hole(struct backup_writer *w, uint64_t last, struct error *err)
+{
+    struct keyframe *k;
+    int rc = keyframe_find_from(w->store, last, &k, err);
+    if (rc) return rc;
+    const uint64_t revision = keyframe_meta(k)->revision;
+    keyframe_close(k);
+    return writer_note_keyframe(w, revision, err);
+}
+
+/* Finishes the received keyframe. Unless it follows a hole, the log is reset so that it continues after that state. */
 static int writer_keyframe_done(struct backup_writer *w, struct error *err)
 {
     struct keyframe_meta meta;
     int rc = keyframe_receive_finish(w->keyframe, &meta, err);
     w->keyframe = NULL;
-    if (!rc) rc = writer_note_keyframe(w, meta.revision, err);
     if (!rc && meta.index > w->info.index)
         rc = error_set(err, E_CORRUPT, "the state is newer than the backup");
+    if (!rc && w->hole_count) backup_writer_note_later_keyframe(w, &meta);
+    if (rc || w->hole_count) return rc;
+    rc = writer_note_keyframe(w, meta.revision, err);
     return rc ? rc : store_reset(w->store, meta.index, meta.term, &meta.chain, err);
 }
 
@@ -169,31 +182,34 @@ static int writer_note(struct backup_writer *w, const struct record *r, struct e
     return 0;
 }
 
+/* The caller has checked that the log continues with these records. */
 static int writer_append(struct backup_writer *w, const struct record *records, size_t count,
                          struct error *err)
 {
-    int rc = store_append(w->store, records, count, err);
+    const bool follows_hole = count && records->index > store_bounds(w->store).last_index + 1;
+    int rc = follows_hole ? writer_note_hole(w, records->index - 1, err) : 0;
+    for (size_t i = 0; !rc && i < count; i++) rc = writer_note(w, &records[i], err);
+    if (!rc)
+        rc = follows_hole ? backup_writer_pass_hole(w, records, count, err)
+                          : store_append(w->store, records, count, err);
     if (!rc) store_compress_filled(w->store);
     return rc;
 }
 
 static int writer_records(struct backup_writer *w, const struct wire *f, struct error *err)
 {
-    uint64_t next = store_bounds(w->store).last_index + 1;
-    if (w->keyframe || f->log.after + 1 != next || f->log.count > w->info.index + 1 - next)
+    const uint64_t next = f->log.after + 1;
+    if (w->keyframe || !backup_writer_continues_at(w, next) ||
+        f->log.count > w->info.index + 1 - next)
         return error_set(err, E_CORRUPT, "the entries after %" PRIu64 " came out of order",
-                         next - 1);
+                         store_bounds(w->store).last_index);
     mem_auto struct record *records = mem_alloc((f->log.count + 1) * sizeof *records);
     struct mp_iter it = mp_items(f->log.records);
     size_t n = 0;
-    int rc = 0;
-    for (; !rc && n < f->log.count && wire_record_next(&it, &records[n]); n++) {
-        records[n].index = next + n;
-        rc = writer_note(w, &records[n], err);
-    }
+    for (; n < f->log.count && wire_record_next(&it, &records[n]); n++) records[n].index = next + n;
     uint64_t last = next + n - 1;
     progress_line_count(last < w->info.index ? "log entry" : NULL, last, w->info.index);
-    return rc ? rc : writer_append(w, records, n, err);
+    return writer_append(w, records, n, err);
 }
 
 /* Masters on the same disk stop creating objects when space is low, so the backup fails before that happens. */
@@ -215,6 +231,7 @@ static int writer_frame(struct backup_writer *w, struct str frame, struct error 
     if (!rc) rc = writer_check_space(w, expanded.len ? expanded.len : frame.n, err);
     if (rc) return rc;
     if (f.type == WIRE_CHUNK) return writer_chunk(w, &f, err);
+    if (f.type == WIRE_FETCH) return backup_writer_announce_hole(w, &f, err);
     if (f.type == WIRE_RECORDS) return writer_records(w, &f, err);
     return error_set(err, E_INVALID, "this is not a backup");
 }
@@ -240,12 +257,11 @@ int backup_writer_write(struct backup_writer *w, const void *bytes, size_t n, st
 int backup_writer_add_records(struct backup_writer *w, const struct record *records, size_t count,
                               struct error *err)
 {
-    if (!w->begun || w->keyframe || records->index != store_bounds(w->store).last_index + 1)
+    if (!w->begun || w->keyframe || !backup_writer_continues_at(w, records->index))
         return error_set(err, E_CORRUPT, "entry %" PRIu64 " came out of order", records->index);
     uint64_t bytes = 0;
     for (size_t i = 0; i < count; i++) bytes += sizeof *records + records[i].payload.n;
     int rc = writer_check_space(w, bytes, err);
-    for (size_t i = 0; !rc && i < count; i++) rc = writer_note(w, &records[i], err);
     if (!rc) rc = writer_append(w, records, count, err);
     w->log_bytes += bytes;
     uint64_t limit = w->scratch ? w->scratch->log_max_bytes : 0;
@@ -258,7 +274,8 @@ int backup_writer_end_here(struct backup_writer *w, uint64_t last_master, struct
     if (!w->begun) return error_set(err, E_CORRUPT, "the backup was cut short");
     const struct log_bounds bounds = store_bounds(w->store);
     if (last_master > w->info.last_master) w->info.last_master = last_master;
-    if (bounds.last_index == w->info.index) return 0;
+    int rc = backup_writer_forget_later_holes(w, err);
+    if (rc || bounds.last_index == w->info.index) return rc;
     bool has_new_term = bounds.last_term > w->info.term;
     w->info.index = bounds.last_index;
     w->info.term = bounds.last_term;
@@ -281,8 +298,12 @@ static int writer_note_store(struct backup_writer *w, uint64_t *base, struct err
     if (count) rc = writer_note_keyframe(w, *base, err);
     if (rc || bounds.last_index < bounds.first_index) return rc;
     if ((rc = store_cursor_open(w->store, bounds.first_index, &cursor, err))) return rc;
-    while (!rc && !(rc = store_cursor_next(cursor, &record, err)))
-        rc = writer_note(w, &record, err);
+    store_cursor_pass_losses(cursor);
+    for (uint64_t next = bounds.first_index; !rc && !(rc = store_cursor_next(cursor, &record, err));
+         next = record.index + 1) {
+        if (record.index > next) rc = writer_note_hole(w, record.index - 1, err);
+        if (!rc) rc = writer_note(w, &record, err);
+    }
     store_cursor_close(cursor);
     return rc == E_NOTFOUND ? 0 : rc;
 }
@@ -300,10 +321,12 @@ int backup_writer_take_over(struct backup_writer *w, const char *dir, struct err
     w->begun = !rc;
     if (!rc) rc = writer_note_store(w, &base, err);
     if (!rc) rc = backup_writer_complete(w, err);
-    /* A stream would not have carried the keyframe of the final state, unless the log begins there. */
+    /* A stream would not have carried the keyframe of the final state, unless the log begins there or needs it
+     * after a hole. */
     mem_auto char *last =
         mem_printf("%s/keyframes/%020" PRIu64 ".mdb", w->partial, w->info.revision);
-    return rc || base == w->info.revision ? rc : files_remove(last, err);
+    return rc || base == w->info.revision || store_lost_until(w->store) ? rc
+                                                                        : files_remove(last, err);
 }
 
 /* Syncing a large scratch directory would delay the commits of a master on the same disk. */

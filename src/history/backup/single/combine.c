@@ -100,8 +100,6 @@ static int report_losses(struct store *s, uint64_t expected, struct error *err)
     store_holes_get(s, &holes);
     for (size_t i = 0; i < holes.count; i++)
         loss_report(s, holes.items[i].entries, warn_of_loss, NULL);
-    if (holes.count)
-        warn_of_loss(NULL, true, "the result has only the history after the last lost entry");
     progress_line_erase();
     if (last < expected)
         fprintf(stderr,

@@ -46,8 +46,10 @@ static int restore_copy(struct restore *r, const struct backup_source *from, str
     struct backup_reader *reader;
     buf_auto struct buf frame = BUF_INIT;
     if (!from->store) return backup_writer_take_over(r->first, from->dir, err);
-    int rc = backup_reader_open(&reader, from->store, &from->info, 0, err);
+    int rc = backup_reader_open_with_holes(&reader, from->store, &from->info, 0, err);
     if (rc) return rc;
+    if (backup_reader_skips_history(reader))
+        fputs("warning: the result has only the history after the last lost entry\n", stderr);
     while (!rc && !(rc = backup_reader_next(reader, &frame, err))) {
         rc = backup_writer_write(r->first, frame.data, frame.len, err);
         buf_clear(&frame);

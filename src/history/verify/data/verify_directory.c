@@ -156,13 +156,16 @@ static int verify_erasures(const struct verified *v, FILE *to, struct error *err
     return erasures_check(v->store, is_copy, verify_report, to, err);
 }
 
-/* Lists the final holes that the operator has accepted, according to the newest state that this directory has. */
+/* Lists the final holes that the operator has accepted, according to the newest state that this directory has.
+ * The holes of a backup are those of its cluster, and no fault of its own. */
 static void verify_find_accepted(const char *dir, struct log_holes *out)
 {
     struct store *s;
     struct replay *r = NULL;
     struct log_holes holes = {0};
     mem_auto char *file = mem_printf("%s/holes", dir);
+    struct backup_info info;
+    const bool is_backup = !backup_info_load(dir, &info, NULL);
     out->count = 0;
     if (!files_exists(file) ||
         store_open(&s, &(struct store_options){.dir = dir, .read_only = true}, NULL))
@@ -170,8 +173,8 @@ static void verify_find_accepted(const char *dir, struct log_holes *out)
     if (!replay_open(&r, s, UINT64_MAX, NULL) && replay_to(r, UINT64_MAX, NULL) == E_NOTFOUND)
         store_holes_get(s, &holes);
     for (const struct log_hole *h = holes.items; h < holes.items + holes.count; h++)
-        if (h->is_final &&
-            loss_is_accepted(replay_world(r), loss_id_of(LOSS_OF_ENTRIES, h->entries)))
+        if (h->is_final && (is_backup || loss_is_accepted(replay_world(r),
+                                                          loss_id_of(LOSS_OF_ENTRIES, h->entries))))
             out->items[out->count++] = *h;
     replay_close(r);
     store_close(s);
@@ -180,7 +183,7 @@ static void verify_find_accepted(const char *dir, struct log_holes *out)
 static void verify_report_accepted(void *ctx, bool damage, const char *line)
 {
     (void)damage;
-    fprintf(ctx, "  accepted loss: %s\n", line);
+    fprintf(ctx, "  known loss: %s\n", line);
 }
 
 static void verify_losses(const struct verified *v, const struct log_holes *accepted, FILE *to)

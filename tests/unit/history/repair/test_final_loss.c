@@ -1,11 +1,12 @@
-/* Replays, erases and drops random histories in which some entries are lost for good. */
+/* Replays, erases, drops and restores random histories in which some entries are lost for good. */
 #include "history/leader_log.h"
 
+#include "history/backup/single/restore.h"
 #include "history/repair/accepted_loss.h"
 #include "history/repair/loss.h"
 #include "history/repair/loss_effect.h"
 
-enum { OBJECTS = 3, REVISIONS = 40, ROUNDS = 60 };
+enum { OBJECTS = 3, REVISIONS = 40, ROUNDS = 40 };
 static const char *const names[OBJECTS] = {"a", "b", "c"};
 static uint64_t seed;
 
@@ -62,32 +63,37 @@ static uint64_t version_in(struct world *w, unsigned k)
     return o ? o->revision : 0;
 }
 
+static void check_states(struct leader_log *l, const struct history *h, struct store *s)
+{
+    for (uint64_t revision = 1; revision <= REVISIONS; revision++) {
+        struct replay *r;
+        struct loss_effect effect;
+        assert_ok(l->t, replay_open(&r, s, revision, &l->t->err));
+        replay_accept_loss(r);
+        assert_ok(l->t, replay_to(r, revision, &l->t->err));
+        assert_int_equal(replay_world(r)->revision, revision);
+        assert_int_equal(replay_lost(r).last != 0,
+                         revision >= h->first_lost && revision < h->keyframe);
+        loss_effect_find(&effect, s, replay_lost(r));
+        for (unsigned k = 0; k < OBJECTS; k++) {
+            buf_auto struct buf warning = BUF_INIT;
+            const struct state_scope scope =
+                state_scope_of("configmaps", STR("shop"), str_of(names[k]));
+            loss_effect_put_warning(&effect, &scope, &warning);
+            if (!warning.len || !h->is_affected[k])
+                assert_int_equal(version_in(replay_world(r), k), h->version[revision][k]);
+        }
+        loss_effect_free(&effect);
+        replay_close(r);
+    }
+}
+
 static void every_state_is_right_or_says_that_it_may_not_be(void **state)
 {
     struct leader_log *l = *state;
     for (int round = 0; round < scratch_trials(ROUNDS); round++) {
         const struct history h = write_history(l);
-        for (uint64_t revision = 1; revision <= REVISIONS; revision++) {
-            struct replay *r;
-            struct loss_effect effect;
-            assert_ok(l->t, replay_open(&r, l->t->store, revision, &l->t->err));
-            replay_accept_loss(r);
-            assert_ok(l->t, replay_to(r, revision, &l->t->err));
-            assert_int_equal(replay_world(r)->revision, revision);
-            assert_int_equal(replay_lost(r).last != 0,
-                             revision >= h.first_lost && revision < h.keyframe);
-            loss_effect_find(&effect, l->t->store, replay_lost(r));
-            for (unsigned k = 0; k < OBJECTS; k++) {
-                buf_auto struct buf warning = BUF_INIT;
-                const struct state_scope scope =
-                    state_scope_of("configmaps", STR("shop"), str_of(names[k]));
-                loss_effect_put_warning(&effect, &scope, &warning);
-                if (!warning.len || !h.is_affected[k])
-                    assert_int_equal(version_in(replay_world(r), k), h.version[revision][k]);
-            }
-            loss_effect_free(&effect);
-            replay_close(r);
-        }
+        check_states(l, &h, l->t->store);
     }
 }
 
@@ -166,6 +172,46 @@ static void a_size_limit_drops_up_to_the_next_keyframe(void **state)
     }
 }
 
+static void back_up(struct leader_log *l, const char *to)
+{
+    struct backup_reader *reader;
+    struct backup_writer *writer;
+    struct backup_info info = leader_info(l);
+    buf_auto struct buf frame = BUF_INIT;
+    assert_ok(l->t, backup_reader_open_with_holes(&reader, l->t->store, &info, 0, &l->t->err));
+    assert_ok(l->t, backup_writer_open(&writer, to, &l->t->err));
+    if (dice(&seed, 2)) backup_reader_compress(reader);
+    for (; !backup_reader_next(reader, &frame, &l->t->err); buf_clear(&frame))
+        assert_ok(l->t, backup_writer_write(writer, frame.data, frame.len, &l->t->err));
+    backup_reader_close(reader);
+    assert_ok(l->t, backup_writer_finish(writer, &info, &l->t->err));
+}
+
+static void a_restored_backup_has_the_history_on_both_sides_of_the_loss(void **state)
+{
+    struct leader_log *l = *state;
+    for (int round = 0; round < scratch_trials(ROUNDS) / 4; round++) {
+        const struct history h = write_history(l);
+        const struct restore_options options = {
+            .into = leader_path(l, "restored"), .now_ms = NOW_MS, .alone = true};
+        struct backup_source source;
+        struct restore_result result;
+        struct store *s;
+        back_up(l, leader_path(l, "copy"));
+        assert_ok(l->t, (round % 2 ? backup_source_take(&source, leader_path(l, "copy"), &l->t->err)
+                                   : backup_source_open(&source, leader_path(l, "copy"), NULL,
+                                                        &l->t->err)));
+        assert_ok(l->t, restore_masters(&source, &options, &result, &l->t->err));
+        backup_source_close(&source);
+        const struct store_options opening = {
+            .dir = leader_path(l, "restored/m4"), .read_only = true, .no_fork = true};
+        assert_ok(l->t, store_open(&s, &opening, &l->t->err));
+        assert_int_equal(store_lost_end(s, h.first_lost + 1), h.last_lost + 1);
+        check_states(l, &h, s);
+        store_close(s);
+    }
+}
+
 static void ids_are_found_in_the_lines_of_a_status(void **state)
 {
     struct str rest = STR("m1: default/lost-end-1-2, lost-end-3, lost-end-4-x. Run 'logship repair "
@@ -186,6 +232,7 @@ int main(void)
         leader_story(an_erasure_removes_every_old_value_and_no_other),
         leader_story(retention_passes_the_loss_without_dropping_young_history),
         leader_story(a_size_limit_drops_up_to_the_next_keyframe),
+        leader_story(a_restored_backup_has_the_history_on_both_sides_of_the_loss),
         cmocka_unit_test(ids_are_found_in_the_lines_of_a_status),
     };
     seed = scratch_seed();

@@ -104,7 +104,6 @@ static void what_no_master_has_is_reported(void **state)
     leader_damage(l, "old/m1/log", 1, "<value 5>");
     assert_ok(l->t, open_source(l, "old/m1", &s));
     assert_printed(l, "warning: this log lacks revision 2 (log entry 3)");
-    assert_printed(l, "\nwarning: the result has only the history after the last lost entry");
     assert_printed(l, "the changes after revision 4 are lost (log entries 6 to 6)");
     backup_source_close(&s);
 }
