@@ -17,7 +17,8 @@ struct small_file {
     pthread_mutex_t lock;
     enum { FILE_UNKNOWN, FILE_PRESENT, FILE_REMOVED } state;
     struct buf bytes;
-    int *fd; /* The descriptor through which the file is written, or NULL. */
+    bool is_optional; /* See store_allow_deletion. */
+    int *fd;          /* The descriptor through which the file is written, or NULL. */
 };
 
 static struct small_file *small_file_get(struct store *s, const char *name)
@@ -62,6 +63,14 @@ void small_file_note(struct store *s, const char *name, int *fd, struct str byte
     if (pthread_mutex_trylock(&f->lock)) return;
     if (f->state == FILE_UNKNOWN) small_file_remember(f, bytes);
     if (fd) f->fd = fd;
+    pthread_mutex_unlock(&f->lock);
+}
+
+void store_allow_deletion(struct store *s, const char *name)
+{
+    struct small_file *f = small_file_get(s, name);
+    pthread_mutex_lock(&f->lock);
+    f->is_optional = true;
     pthread_mutex_unlock(&f->lock);
 }
 
@@ -154,7 +163,7 @@ static int small_file_reopen(struct small_file *f, struct error *err)
 static int small_file_restore(struct store *s, struct small_file *f, struct error *err)
 {
     struct error why = {0}, failure = {0};
-    if (f->state != FILE_PRESENT) return 0;
+    if (f->state != FILE_PRESENT || f->is_optional) return 0;
     if (!small_file_compare(f->path, buf_str(&f->bytes), &why)) return small_file_reopen(f, err);
     int rc = files_replace(f->path, f->bytes.data, f->bytes.len, 0600, !s->no_sync, &failure);
     int reopened = small_file_reopen(f, err);

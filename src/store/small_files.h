@@ -11,3 +11,5 @@ struct store;
  * store_open could not open the directory for writing. It does nothing if the whole directory is gone
  * (store_has_its_dir). Any thread may call it. */
 int store_restore_files(struct store *s, struct error *err);
+/* Exempts a file that no start needs, and that an operator may delete on purpose. */
+void store_allow_deletion(struct store *s, const char *name);

@@ -1,12 +1,14 @@
 #include "history/repair/repair_record.h"
 
 #include "store/repair.h"
+#include "store/small_files.h"
 
 enum { INCIDENT_MS = 2000, FREQUENT_INCIDENTS = 3 };
 #define WEEK_MS (INT64_C(7) * 24 * 3600 * 1000)
 
 void repair_record_load(struct store *s, struct repair_record *out)
 {
+    store_allow_deletion(s, "repairs"); /* That ends the report of a failing disk. */
     (void)store_struct_get(s, "repairs", out, sizeof *out, NULL);
 }
 

@@ -5,6 +5,7 @@
 #include "history/repair/accepted_loss.h"
 #include "history/repair/loss.h"
 #include "history/repair/loss_effect.h"
+#include "store/small_files.h"
 
 enum { OBJECTS = 3, REVISIONS = 40, ROUNDS = 40 };
 static const char *const names[OBJECTS] = {"a", "b", "c"};
@@ -212,6 +213,17 @@ static void a_restored_backup_has_the_history_on_both_sides_of_the_loss(void **s
     }
 }
 
+static void a_deleted_record_of_repairs_is_not_written_again(void **state)
+{
+    struct leader_log *l = *state;
+    struct repair_record record;
+    repair_record_load(l->t->store, &record);
+    assert_ok(l->t, repair_record_save(l->t->store, &record, &l->t->err));
+    assert_int_equal(unlink(leader_path(l, "repairs")), 0);
+    assert_ok(l->t, store_restore_files(l->t->store, &l->t->err));
+    assert_int_equal(leader_count_files(l, "repairs"), 0);
+}
+
 static void ids_are_found_in_the_lines_of_a_status(void **state)
 {
     struct str rest = STR("m1: default/lost-end-1-2, lost-end-3, lost-end-4-x. Run 'logship repair "
@@ -233,6 +245,7 @@ int main(void)
         leader_story(retention_passes_the_loss_without_dropping_young_history),
         leader_story(a_size_limit_drops_up_to_the_next_keyframe),
         leader_story(a_restored_backup_has_the_history_on_both_sides_of_the_loss),
+        leader_story(a_deleted_record_of_repairs_is_not_written_again),
         cmocka_unit_test(ids_are_found_in_the_lines_of_a_status),
     };
     seed = scratch_seed();
