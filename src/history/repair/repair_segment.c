@@ -98,7 +98,10 @@ static enum repair_step segment_write(struct repair *r)
     if (!f->lost_count) return task_succeed(r);
     if (was_dropped) return beginning_adopt(r);
     if (is_final && !r->at.is_stopped) return segment_lose(r);
-    if (is_final) error_set(&why, E_CORRUPT, "no copy was found at the start");
+    if (is_final) {
+        r->failures = 0; /* The running master looks again at once, and then reports the loss. */
+        error_set(&why, E_CORRUPT, "no copy was found at the start");
+    }
     return task_fail(r, r->unsure.code ? &r->unsure : &why);
 }
 
