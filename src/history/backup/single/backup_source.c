@@ -239,7 +239,7 @@ static int source_open_master(struct backup_source *out, const char *dir, struct
     int rc = is_backup(dir) ? 0 : dirs_choose_branch(&d, NULL, err);
     if (!rc) rc = source_open_one(out, dir, err);
     if (rc == E_CORRUPT && !is_backup(dir)) rc = source_combine(out, &d, err);
-    if (!rc && master.is_older) out->masters = 0;
+    if (!rc && (master.is_older || (out->scratch.path && !master.has_end))) out->masters = 0;
     return rc;
 }
 
