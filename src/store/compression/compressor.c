@@ -207,8 +207,9 @@ void store_compress_filled(struct store *s)
 {
     struct error err;
     uint64_t first = s->filled_first;
-    if (!first) return;
     s->filled_first = 0;
+    /* The format has no place for a hole, and a backup begins a segment with each one. */
+    if (!first || store_lost_end(s, first)) return;
     store_wipe_waiting(s);
     pthread_mutex_lock(&s->rewriting);
     int rc = identity_set_compressed(s, true, &err);

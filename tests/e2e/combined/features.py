@@ -326,8 +326,10 @@ class Compression(Feature):
     def check_at_rest(self) -> None:
         def is_compressed(master: Host) -> bool:
             history = master.get("/logship/status")["history"]
-            assert 0 < history["diskBytes"] < history["uncompressedBytes"] / 2, (master.name, history)
-            return history["compressed"]
+            # A segment with a hole cannot be compressed, and may have all the ballast.
+            has_hole = any((directory / "holes").exists() for directory in master.data.glob("m*"))
+            assert has_hole or 0 < history["diskBytes"] < history["uncompressedBytes"] / 2, (master.name, history)
+            return has_hole or history["compressed"]
         for master in self.installation.masters:
             eventually(lambda: is_compressed(master), every=POLL_SECONDS)
 

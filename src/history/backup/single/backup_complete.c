@@ -143,7 +143,8 @@ int backup_writer_settle_files(struct backup_writer *w, struct error *err)
         compressor_inventory(c).uncompressed_bytes >= compression_default_limits.start_bytes) {
         rc = store_roll(w->store, err);
         /* A file that cannot be compressed is still valid, so that is no failure. */
-        while (!rc && !compressor_compress(c, true, NULL)) continue;
+        for (int last = rc; !last || (!rc && last == E_CORRUPT);)
+            last = compressor_compress(c, true, NULL);
     }
     compressor_free(c);
     return rc;

@@ -69,8 +69,8 @@ static void reader_close_keyframes(struct backup_reader *r)
     while (r->hole_count) keyframe_close(r->holes[--r->hole_count].keyframe);
 }
 
-/* Lists the final holes after the first keyframe. Returns false unless entries lie on both sides of each, and the backup
- * reaches its keyframe. */
+/* Lists the final holes after the first keyframe. Returns false unless entries lie on both sides of each, and the
+ * backup reaches its keyframe. */
 static bool reader_find_holes(struct backup_reader *r)
 {
     struct log_holes holes;

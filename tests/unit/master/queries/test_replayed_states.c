@@ -190,9 +190,9 @@ static void the_parts_of_one_moment_leave_room_for_others(void **state)
         struct world *w = world_new("5f0e2c0a-0000-4000-8000-000000000001");
         w->revision = 1;
         assert_true(replayed_states_make_room(&f->core, 1));
-        struct replayed_state *s =
-            replayed_state_new(&f->core, w, replay_gate_new(w, NULL), replayed_log_of(&f->core),
-                               &(struct state_scope){.is_partial = true});
+        struct replayed_state *s = replayed_state_new(
+            &f->core, w, replay_gate_new(w, NULL), (struct loss_effect){0},
+            replayed_log_of(&f->core), &(struct state_scope){.is_partial = true});
         replayed_state_add_reader(s, &parts[i]);
     }
     assert_false(replayed_states_make_room(&f->core, 1));
