@@ -38,22 +38,22 @@ def old_copies(q: Quorum, chance: random.Random) -> None:
     """Puts masters back to copies of their disks, each from another moment."""
     chosen, copies = some(q, chance), {}
     for machine in chosen:
-        q.write(2)
+        last_copied = q.write(2)[-1]
         with machine.paused():
             copies[machine] = copy_files(machine.directory, q.dir / f"{machine}.copy")
     if chance.random() < 0.3:  # The masters can then tell the copies by their missing start.
         restart(q, chance)
-    q.write(5)
+    last_on_all = q.write(5)[-1]
     stopped = chance.choice([chosen, q.machines])
     q.note(f"stop {stopped}, and put {chosen} back")
     for machine in stopped:
         machine.kill()
-    before = set().union(*(writes_in(machine.directory) for machine in chosen))
+    if len(chosen) > q.masters // 2:
+        # Later writes may be missing on the remaining disks, or not be known there as committed.
+        last_good = last_copied if len(chosen) == q.masters else last_on_all
+        q.excused |= {name for machine in chosen for name in writes_in(machine.directory) if name > last_good}
     for machine, copy in copies.items():
         copy_files(copy, machine.directory)
-    if len(chosen) > q.masters // 2:
-        # A master cannot know whether its last entry was committed, so that is no good copy.
-        q.excused |= before.difference(*(sorted(writes_in(machine.directory))[:-1] for machine in q.machines))
     start(q, chance)
 
 

@@ -98,11 +98,6 @@ class Operator:
             (machine.directory / "repairs").unlink()
         return bool(slow or worn)
 
-    def join(self, machine: Master, member: Master, command: list[str]) -> None:
-        token, = join_lines(member.admin(*command).stdout)
-        machine.set_up("join", token)
-        self.started.pop(machine, None)
-
     def replace(self) -> bool:
         command = command_in(self.screen, "token create")
         broken = [machine for machine in self.named("token create") if machine in self.failing()]
@@ -111,8 +106,13 @@ class Operator:
         if not command or not broken or len(running) <= self.q.masters // 2 or FORKED in self.advice():
             return False
         self.q.note(f"operator: replace {broken[0].directory.name} on {broken[0]}")
+        done = running[0].admin(*command, check=False)
+        if done.returncode:  # The quorum has been lost since, so the next status has other advice.
+            self.q.note(done.stderr.strip())
+            return True
         shutil.rmtree(broken[0].directory)
-        self.join(broken[0], running[0], command)
+        broken[0].set_up("join", *join_lines(done.stdout))
+        del self.started[broken[0]]
         return True
 
     def restore(self) -> bool:
@@ -136,7 +136,7 @@ class Operator:
         self.started.clear()
         for other in q.machines:
             if other is not machine:
-                self.join(other, machine, ["token", "create", "--master"])
+                other.set_up("join", machine.token("--master"))
         return True
 
     def choose_branch(self, disks: pathlib.Path, refusal: str) -> str:
