@@ -69,7 +69,8 @@ static void without_a_leader_nothing_can_be_changed(void **state)
     (void)state;
     struct gate_status s = healthy();
     s.leader[0] = '\0';
-    expect(&s, 1, "there is no leader, so nothing can be changed. The masters elect a leader");
+    expect(&s, 1,
+           "there is no leader, so nothing can be changed. The masters are electing a leader");
     s.members[1].up = s.members[2].up = false;
     expect(&s, 3,
            "changed: 1 of 3 masters answers, and a quorum needs 2. Either the others are gone, or "
@@ -77,9 +78,8 @@ static void without_a_leader_nothing_can_be_changed(void **state)
            "master is cut off");
     snprintf(s.members[1].why_down, sizeof s.members[1].why_down, "connection refused");
     expect(&s, 3, "and a quorum needs 2. Without a majority no master can join");
-    expect(&s, 3, "'logship init --restore /data/m1'");
-    s.data_dir = "/my data";
-    expect(&s, 3, "--restore '/my data'");
+    expect(&s, 3, "such as /data/m1.");
+    expect(&s, 3, "'logship init --restore DIRS'");
     expect(&s, 3, "its log says why it exited\n"); /* a replacement needs a majority */
     s.revision = 0;                                /* it has nothing to restore from */
     expect(&s, 3, "and a quorum needs 2\n");
