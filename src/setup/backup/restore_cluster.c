@@ -121,15 +121,15 @@ static void restore_say(const char *source, const struct backup_source *from,
            " of %s, and continues after revision %" PRIu64 "\n",
            r->info.cluster, source, r->info.revision, time, r->revision);
     restore_print_notes(r);
-    if (from->is_backup || from->dropped_changes || store_lost_until(from->store)) return;
-    if (from->masters * 2 > r->masters)
-        printf("  if the files of these %u masters were saved at the same time, no acknowledged "
-               "change is lost\n",
-               from->masters);
-    else
+    if (from->is_backup) return;
+    if (from->masters * 2 <= r->masters)
         printf("  the files of %u of %u masters were found: later changes may be lost, even\n  "
                "acknowledged ones\n",
                from->masters, r->masters);
+    else if (!from->dropped_changes && !store_lost_until(from->store))
+        printf("  if the files of these %u masters were saved at the same time, no acknowledged "
+               "change is lost\n",
+               from->masters);
 }
 
 static void restore_say_next(const struct restore_args *w, const struct restore_result *r,

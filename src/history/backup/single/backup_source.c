@@ -154,7 +154,7 @@ static int dirs_compare(struct master_dirs *d, struct master_log *copies,
     rc = branches_choose(&b, branch, &chosen, err);
     if (count) print_branches(&b, rc, chosen);
     for (size_t i = 0; !rc && i < count; i++) {
-        owners[i]->is_aside = copies[i].branch != chosen && !copies[i].is_shared;
+        owners[i]->is_aside = !copies[i].is_in[chosen];
         owners[i]->is_older = copies[i].older.code != 0;
     }
     for (size_t i = 0; !rc && i < b.count; i++)

@@ -108,11 +108,14 @@ static int branches_add(struct branches *b, struct master_log *c, struct error *
         uint64_t fork;
         int rc = copy_find_fork(c, b->items[i].head, &fork, err);
         if (rc) return rc;
+        c->is_in[i] = !fork;
         if (!fork && !continued++) c->branch = i;
         if (fork > own.first) own.first = fork;
     }
     c->is_shared = continued > 1;
-    if (!continued) b->items[b->count++] = own;
+    if (continued) return 0;
+    c->is_in[b->count] = true;
+    b->items[b->count++] = own;
     return 0;
 }
 
@@ -256,6 +259,7 @@ int branches_find(struct branches *out, struct master_log *copies, size_t count,
                              .items = mem_zalloc((count + 1) * sizeof *out->items)};
     for (size_t i = 0; i < count; i++) {
         sorted[i] = &copies[i];
+        copies[i].is_in = mem_zalloc(count * sizeof *copies[i].is_in);
         copy_find_end(&copies[i]);
         copy_check_age(out, &copies[i]);
     }
@@ -268,6 +272,7 @@ int branches_find(struct branches *out, struct master_log *copies, size_t count,
 void branches_free(struct branches *b)
 {
     for (size_t i = 0; i < b->count; i++) buf_free(&b->items[i].writers);
+    for (size_t i = 0; i < b->copy_count; i++) mem_free(b->copies[i].is_in);
     mem_free(b->items);
     *b = (struct branches){0};
 }

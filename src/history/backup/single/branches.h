@@ -13,6 +13,7 @@ struct master_log {
     struct log_position end;
     uint64_t committed; /* The last entry that is known to be committed, or 0 if that is unknown. */
     size_t branch;      /* The position of the first branch that has this log. */
+    bool *is_in;        /* For each branch, whether it has this log. */
     bool is_shared;     /* The log ends before the branches that have it diverge. */
     struct error
         older; /* Why the directory is an older copy of its master's. The code is 0 if it is not. */

@@ -141,6 +141,16 @@ static void a_later_term_without_changes_gives_way(void **state)
     assert_non_null(strstr(l->t->err.text, "ends before the branches diverge"));
 }
 
+static void a_log_that_two_other_branches_continue_is_not_the_chosen_one(void **state)
+{
+    struct leader_log *l = *state;
+    leave(l, (struct story){.id = 1, .term = 8, .changes = 2, .user = "bob", .committed = 2});
+    leave(l, (struct story){.id = 2, .term = 8, .changes = 3, .user = "eve", .committed = 3});
+    leave(l, (struct story){.id = 3, .term = 7, .changes = 4, .user = "ann", .committed = 4});
+    leave(l, (struct story){.id = 4, .term = 8});
+    assert_string_equal(chosen(l, "m3"), "m3, drops 5");
+}
+
 static void logs_without_a_common_entry_are_branches(void **state)
 {
     struct leader_log *l = *state;
@@ -191,6 +201,7 @@ int main(void)
         leader_story(committed_branches_need_a_choice),
         leader_story(only_a_change_that_was_never_committed_is_left_out),
         leader_story(a_later_term_without_changes_gives_way),
+        leader_story(a_log_that_two_other_branches_continue_is_not_the_chosen_one),
         leader_story(logs_without_a_common_entry_are_branches),
         leader_story(another_branch_supplies_a_damaged_common_entry),
         leader_story(an_earlier_restore_was_a_choice),
