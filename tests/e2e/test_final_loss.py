@@ -6,8 +6,11 @@ import unittest
 
 from advice import advised, until_well
 from cluster import config_map, eventually
-from damage import flip_text
+from damage import flip_text, segments
+from machines import Machines
+from site_machines import add_site, await_equal_digests, create_leading_site
 from test_repair import NAMES, RepairTest, text_of
+from test_replay import audit_keys
 from workload import CONFIG_MAPS, MERGE
 
 OTHERS = "/api/v1/namespaces/other/configmaps"
@@ -83,6 +86,13 @@ class Loss(RepairTest):
         self.assertRegex(restore(*scheduled, "--at", self.before), r"default/item-2\b(?!(?s:.*)later)")
         self.assertIn("choose another --at", restore(*scheduled, "--at", self.after, check=False))
 
+    def check_exports(self):
+        key, _ = audit_keys(self.folder)
+        export = "verify", "--dir", self.cluster.dir / "m1", "--sign", key, "--export"
+        self.assertIn("export the revisions before and after", self.cluster.logship(*export, check=False).stderr)
+        self.assertIn("item-1", self.cluster.logship(*export, "--until", self.before).stdout)
+        self.assertIn("later-1", self.cluster.logship(*export, "--since", self.after).stdout)
+
     def keep_past(self, policy):
         settings = self.folder / "settings"
         settings.write_text(f"keep-past: {policy}\n")
@@ -126,6 +136,7 @@ class Loss(RepairTest):
         self.assertIn("known loss: a lost change is of configmaps default/victim",
                       c.logship("verify", "--dir", c.dir).stdout)
         self.assertRegex(self.read(f"/logship/at/{self.after}{CONFIG_MAPS}", 1)[1], "no copy is left")
+        self.check_exports()
         self.await_retention()
 
     def test_everything_works_across_a_loss_that_running_masters_find(self):
@@ -165,6 +176,34 @@ class Loss(RepairTest):
             keyframe.unlink()
         self.await_retention()
         self.assertIn("repaired keyframes/", c.process_log(late))
+
+    def test_history_that_is_missing_everywhere_can_be_accepted(self):
+        c = self.start("--keyframe-entries", "20", masters=1)
+        self.fill(30)
+        self.erase("item-0")
+        self.fill(50, "later")
+        self.crash()
+        segments(c.dir / "m1")[0].unlink()
+        c.up()
+        problem = advised(c, "ACCEPT_LOSS", "no record that it was dropped")
+        self.assertEqual(c.logship("verify", "--dir", c.dir, check=False).returncode, 1)
+        self.admin(*problem.command("logship repair")[1:], "--yes")
+        until_well(c)
+        self.assertRegex(c.logship("verify", "--dir", c.dir).stdout, "known loss: the (history|snapshot) before")
+
+    def test_a_standby_site_is_added_after_a_loss(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        a, b = machines.add("a"), machines.add("b")
+        create_leading_site([a])
+        for name in "first", "victim", "last":
+            self.assertEqual(a.call("POST", CONFIG_MAPS, config_map(name, v=text_of(name)))[0], 201)
+        a.kill("master")
+        flip_text(next(a.data.rglob("log")).parent, text_of("victim"))
+        a.start("master")
+        eventually(lambda: a.call("POST", CONFIG_MAPS, config_map("afterwards"))[0], equals=201)
+        add_site(a, [b], "west")
+        await_equal_digests([a, b])
 
 
 if __name__ == "__main__":

@@ -17,9 +17,10 @@ struct erased_record {
 };
 
 /* A range of revisions that a restore skipped, because the cluster may have issued them after the point at which its
- * log was cut. */
+ * log was cut, or that was in a final hole. */
 struct gap {
     uint64_t first, last;
+    const char *cause;
 };
 
 struct erasure_check {
@@ -46,14 +47,18 @@ static int take_erasure(void *ctx, const struct entry_head *head, const struct t
     return recorded_from_event(&c->erasures[c->erasure_count++], head, txn, revision, e, c->err);
 }
 
-static int check_read_record(struct erasure_check *c, const struct record *r)
+static int check_read_record(struct erasure_check *c, const struct record *r, bool follows_loss)
 {
     struct entry_head head;
     struct erased_entry erased;
     int rc = entry_peek(r->payload, &head, c->err);
     if (rc) return rc;
-    const struct gap gap = {c->last_revision + 1, head.first_revision - 1};
-    if (!head.event_count && gap.last >= gap.first) buf_append(&c->gaps, &gap, sizeof gap);
+    const struct gap gap = {c->last_revision + 1, head.first_revision - 1,
+                            follows_loss
+                                ? ": the erasure was in a lost entry"
+                                : ": the cluster was restored to a point before the erasure"};
+    if ((follows_loss || !head.event_count) && gap.last >= gap.first)
+        buf_append(&c->gaps, &gap, sizeof gap);
     c->last_revision = head.first_revision + head.event_count - 1;
     if (erased_entry_open(r->payload, &erased)) {
         mem_grow(c->records, c->count, c->cap, 64);
@@ -68,11 +73,17 @@ static int check_read_log(struct erasure_check *c, struct store *s)
 {
     struct store_cursor *cursor;
     struct record r;
-    int rc = store_cursor_open(s, store_bounds(s).first_index, &cursor, c->err);
+    uint64_t next = store_bounds(s).first_index;
+    int rc = store_cursor_open(s, next, &cursor, c->err);
     if (rc) return rc;
     store_cursor_pass_losses(cursor);
-    while (!rc && !(rc = store_cursor_next(cursor, &r, c->err)))
-        if (r.first_revision) rc = check_read_record(c, &r);
+    for (bool follows_loss = false; !rc && !(rc = store_cursor_next(cursor, &r, c->err));) {
+        follows_loss |= r.index != next;
+        next = r.index + 1;
+        if (!r.first_revision) continue;
+        rc = check_read_record(c, &r, follows_loss);
+        follows_loss = false;
+    }
     store_cursor_close(cursor);
     return rc == E_NOTFOUND ? 0 : rc;
 }
@@ -123,13 +134,13 @@ static void report_erasure(const struct recorded_erasure *r, unsigned left, stor
     report(ctx, false, more);
 }
 
-/* Returns whether the entry's erasure was recorded after the point at which a restore cut the log. */
-static bool record_was_cut(const struct erasure_check *c, const struct erased_record *r)
+/* Says why the log lacks the revision of the entry's erasure, or returns NULL if it has that revision. */
+static const char *record_find_excuse(const struct erasure_check *c, const struct erased_record *r)
 {
     const struct gap *gaps = (const struct gap *)c->gaps.data;
     for (size_t i = 0; i < c->gaps.len / sizeof *gaps; i++)
-        if (r->head + 1 >= gaps[i].first && r->head <= gaps[i].last) return true;
-    return false;
+        if (r->head + 1 >= gaps[i].first && r->head <= gaps[i].last) return gaps[i].cause;
+    return NULL;
 }
 
 static int report_records(const struct erasure_check *c, bool is_copy, store_report_fn *report,
@@ -139,15 +150,15 @@ static int report_records(const struct erasure_check *c, bool is_copy, store_rep
     for (size_t i = 0; i < c->count; i++) {
         const struct erased_record *r = &c->records[i];
         if (r->named) continue;
-        bool cut = record_was_cut(c, r);
+        const char *excuse = record_find_excuse(c, r);
         mem_auto char *line = mem_printf(
             "entry %" PRIu64 ": values are missing, but the log holds no erasure of them%s",
             r->index,
-            cut       ? ": the cluster was restored to a point before the erasure"
+            excuse    ? excuse
             : is_copy ? ", as they were being erased when this copy was made"
                       : "");
-        report(ctx, !cut && !is_copy, line);
-        if (!cut && !is_copy) rc = E_CORRUPT;
+        report(ctx, !excuse && !is_copy, line);
+        if (!excuse && !is_copy) rc = E_CORRUPT;
     }
     return rc;
 }

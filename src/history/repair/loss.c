@@ -129,7 +129,7 @@ void loss_report(struct store *s, struct log_range hole, store_report_fn *report
     put_hole(s, hole, &text);
     report(ctx, true, text.data);
     lost_objects_load(&known, s);
-    lost_objects_add_damaged(&known, s, hole);
+    lost_objects_add_damaged(&known, s, hole, NULL);
     lost_objects_list(&known, &hole, 1, &lines);
     buf_free(&known.lines);
     for (struct str rest = buf_str(&lines), line; str_split(&rest, '\n', &line) && line.n;) {
@@ -148,21 +148,12 @@ void loss_put_end(const struct lost_end *lost, struct buf *out)
                lost->objects);
 }
 
-void loss_keep_names(struct store *s, const struct log_range *holes, size_t count)
-{
-    struct lost_objects known;
-    if (!count) return;
-    lost_objects_load(&known, s);
-    for (size_t i = 0; i < count; i++) lost_objects_add_damaged(&known, s, holes[i]);
-    lost_objects_close(&known, s);
-}
-
 void loss_name_damaged(struct store *s, struct log_range entries, char out[LOSS_OBJECTS_TEXT])
 {
     enum { COUNT_ROOM = 40 };
     struct lost_objects named = {0};
     buf_auto struct buf lines = BUF_INIT, text = BUF_INIT;
-    lost_objects_add_damaged(&named, s, entries);
+    lost_objects_add_damaged(&named, s, entries, NULL);
     size_t count = lost_objects_list(&named, &entries, 1, &lines);
     put_some_objects(buf_str(&lines), count, LOSS_OBJECTS_TEXT - COUNT_ROOM, &text);
     snprintf(out, LOSS_OBJECTS_TEXT, "%s", str_not_null(text.data));

@@ -2,30 +2,48 @@
 
 #include "history/repair/loss.h"
 #include "history/repair/loss_objects.h"
+#include "store/keyframe/keyframe.h"
 
+/* Returns the index of the first keyframe at or after this entry, or the entry's own if there is none. */
+static uint64_t keyframe_index_from(struct store *s, uint64_t index)
+{
+    struct keyframe *k;
+    if (keyframe_find_from(s, index, &k, NULL)) return index;
+    index = keyframe_meta(k)->index;
+    keyframe_close(k);
+    return index;
+}
+
+/* The differences from a keyframe cannot be attributed to one of the holes before it, so those count together. */
 void loss_effect_find(struct loss_effect *out, struct store *s, struct log_range lost)
 {
     struct log_holes holes;
     struct log_range ranges[LOG_HOLES_MAX];
     struct lost_objects known;
-    size_t count = 0;
+    size_t count = 0, crossed = 0;
     *out = (struct loss_effect){0};
     if (!lost.last) return;
+    const uint64_t end = keyframe_index_from(s, lost.last);
     store_holes_get(s, &holes);
-    for (const struct log_hole *h = holes.items; h < holes.items + holes.count; h++)
-        if (h->entries.last >= lost.first && h->entries.first <= lost.last)
-            ranges[count++] = h->entries;
-    if (!count) ranges[count++] = lost; /* The hole was repaired or dropped after the replay. */
-    loss_put_revisions(s, ranges, count, &out->what);
-    lost_objects_load(&known, s);
-    out->is_complete = true;
-    for (size_t i = 0; i < count; i++) {
-        buf_auto struct buf lines = BUF_INIT;
-        out->is_complete &=
-            lost_objects_list(&known, &ranges[i], 1, &lines) >= loss_count_revisions(s, ranges[i]);
+    for (const struct log_hole *h = holes.items; h < holes.items + holes.count; h++) {
+        if (h->entries.last < lost.first || h->entries.first > end) continue;
+        ranges[count++] = h->entries;
+        crossed += h->entries.first <= lost.last;
     }
-    lost_objects_list(&known, ranges, count, &out->objects);
+    if (!crossed) { /* The hole was repaired or dropped after the replay. */
+        ranges[0] = lost;
+        count = crossed = 1;
+    }
+    loss_put_revisions(s, ranges, crossed, &out->what);
+    lost_objects_load(&known, s);
+    uint64_t objects = lost_objects_list(&known, ranges, count, &out->objects);
     lost_objects_close(&known, s);
+    out->is_complete = true;
+    for (size_t i = 0; out->is_complete && i < count; i++) {
+        const uint64_t revisions = loss_count_revisions(s, ranges[i]);
+        out->is_complete = revisions <= objects;
+        objects -= revisions;
+    }
 }
 
 void loss_effect_free(struct loss_effect *e)

@@ -78,6 +78,19 @@ static int lossy_fold_to(struct lossy_fold *f, uint64_t last, struct error *err)
     return rc;
 }
 
+/* Without a state to check them against, the names are kept as they are, because nothing else may be left. */
+void loss_keep_names(struct store *s, const struct log_range *holes, size_t count)
+{
+    struct lossy_fold f;
+    if (!count) return;
+    int rc = lossy_fold_begin(&f, s, loss_revision_before(s, holes[0].first), NULL);
+    for (size_t i = 0; i < count; i++) {
+        if (!rc) rc = lossy_fold_to(&f, holes[i].first - 1, NULL);
+        lost_objects_add_damaged(&f.objects, s, holes[i], rc ? NULL : f.world);
+    }
+    lossy_fold_end(&f);
+}
+
 /* Adds the objects of `a` that `b` lacks or has in another version. */
 static void add_differences(struct lost_objects *to, uint64_t index, struct world *a,
                             struct world *b)

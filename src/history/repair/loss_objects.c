@@ -1,5 +1,6 @@
 #include "history/repair/loss_objects.h"
 
+#include "actors/objects/world/world.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/log/entry_bases.h"
@@ -50,24 +51,34 @@ void lost_objects_add(struct lost_objects *l, uint64_t index, const struct kind 
 struct naming {
     struct lost_objects *objects;
     uint64_t index;
+    struct world *before;
 };
+
+static bool event_fits(struct world *w, const struct event *e)
+{
+    if (e->type == EVENT_CREATED)
+        return !e->ns.n || world_get(w, kind_namespace, NULL, e->ns) != NULL;
+    istr ns = e->ns.n ? istr_find(e->ns) : NULL;
+    return (ns || !e->ns.n) && world_get(w, e->kind, ns, e->name) != NULL;
+}
 
 static bool name_event(void *ctx, const struct txn *txn, uint64_t revision,
                        const struct event *head)
 {
     const struct naming *n = ctx;
     (void)txn, (void)revision;
-    if (event_changes_object(head->type))
+    if (event_changes_object(head->type) && (!n->before || event_fits(n->before, head)))
         lost_objects_add(n->objects, n->index, head->kind, head->ns, head->name);
     return false;
 }
 
-void lost_objects_add_damaged(struct lost_objects *l, struct store *s, struct log_range entries)
+void lost_objects_add_damaged(struct lost_objects *l, struct store *s, struct log_range entries,
+                              struct world *before)
 {
     for (uint64_t i = entries.first; i <= entries.last && i - entries.first < DAMAGED_ENTRIES_MAX;
          i++) {
         buf_auto struct buf bytes = BUF_INIT;
-        struct naming n = {l, i};
+        struct naming n = {l, i, before};
         if (store_read_damaged(s, i, &bytes))
             (void)entry_find_with(buf_str(&bytes), &deltas_as_empty, name_event, NULL, &n, NULL);
     }

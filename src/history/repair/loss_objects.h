@@ -4,6 +4,8 @@
 #include "proto/log/event.h"
 #include "store/repair.h"
 
+struct world;
+
 struct lost_objects {
     struct buf lines;
     bool is_changed;
@@ -15,8 +17,10 @@ void lost_objects_load(struct lost_objects *l, struct store *s);
 void lost_objects_close(struct lost_objects *l, struct store *s);
 void lost_objects_add(struct lost_objects *l, uint64_t index, const struct kind *kind,
                       struct str ns, struct str name);
-/* Adds the objects that the damaged bytes of these entries name. */
-void lost_objects_add_damaged(struct lost_objects *l, struct store *s, struct log_range entries);
+/* Adds the objects that the damaged bytes of these entries name. The damage may be in a name, so if the state before
+ * the entries is given, a change that does not fit that state is left out. */
+void lost_objects_add_damaged(struct lost_objects *l, struct store *s, struct log_range entries,
+                              struct world *before);
 /* These two functions record and test that the keyframe after this entry has been compared. */
 void lost_objects_mark_compared(struct lost_objects *l, uint64_t index);
 bool lost_objects_are_compared(const struct lost_objects *l, uint64_t index);

@@ -5,6 +5,23 @@
 #include "history/replay/kept_past.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
+#include "store/keyframe/keyframe.h"
+#include "store/repair.h"
+
+/* Returns the revision to use for a time after `revision`, whose entry the cursor has just read. If lost changes follow
+ * it, their times are unknown, so this returns one of them, and a replay to it reports the loss. */
+static uint64_t revision_in_loss(struct store *s, struct store_cursor *cursor, uint64_t revision)
+{
+    struct record r;
+    int rc;
+    while (!(rc = store_cursor_next(cursor, &r, NULL)) && !r.first_revision) continue;
+    if (rc != E_CORRUPT || !store_cursor_loss(cursor).last) return revision;
+    store_cursor_pass_losses(cursor);
+    while (!(rc = store_cursor_next(cursor, &r, NULL)) && !r.first_revision) continue;
+    if (!rc) return r.first_revision > revision + 1 ? revision + 1 : revision;
+    const uint64_t newest = keyframe_find_before(s, UINT64_MAX).revision;
+    return rc == E_NOTFOUND && newest > revision ? newest : revision;
+}
 
 int replay_revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision, struct error *err)
 {
@@ -19,6 +36,8 @@ int replay_revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision,
     rc = store_cursor_next(cursor, &record, err);
     if (!rc) rc = entry_peek(record.payload, &head, err);
     if (!rc) *out_revision = head.first_revision + head.event_count - 1;
+    if (!rc && time_ms > record.time_ms && index < store_lost_until(s))
+        *out_revision = revision_in_loss(s, cursor, *out_revision);
     store_cursor_close(cursor);
     return rc;
 }

@@ -35,10 +35,9 @@ static int make_base(struct store *s, const struct past_drop *drop, uint64_t las
     return base_keyframe_write(s, drop, last, err);
 }
 
-/* Returns the error `lost` if the log starts before its oldest keyframe, unless a drop wrote that keyframe. Only an
+/* Returns DROP_BASE_LOST if the log starts before its oldest keyframe, unless a drop wrote that keyframe. Only an
  * unfinished drop legitimately leaves such a log. */
-static int check_base(struct store *s, uint64_t revision, uint64_t index, int lost,
-                      struct error *err)
+static int check_base(struct store *s, uint64_t revision, uint64_t index, struct error *err)
 {
     struct kept_past base;
     uint64_t first = store_bounds(s).first_index;
@@ -46,7 +45,7 @@ static int check_base(struct store *s, uint64_t revision, uint64_t index, int lo
     int rc = kept_past_open_at(&base, s, revision, err);
     kept_past_close(&base);
     if (rc || base.drop.decided) return rc;
-    return error_set(err, lost,
+    return error_set(err, DROP_BASE_LOST,
                      "the snapshot before entry %" PRIu64
                      " is missing, and with it the history up to revision %" PRIu64
                      " that other masters keep",
@@ -61,7 +60,7 @@ static int drop_steps(struct store *s, const struct past_drop *drop, const uint6
     int rc = keyframe_find_base(s, &base, err);
     if (rc && rc != E_NOTFOUND) return rc;
     if (base.revision >= drop->revision) {
-        rc = check_base(s, base.revision, base.index, DROP_BASE_LOST, err);
+        rc = check_base(s, base.revision, base.index, err);
         return rc ? rc : store_drop_before(s, base.index + 1, err);
     }
     rc = find_first_kept(s, drop->revision, &first, err);
@@ -157,7 +156,7 @@ int drop_check(struct store *s, store_report_fn *report, void *ctx, struct error
     kept_past_put_sentence(&base, &line);
     report(ctx, false, line.data);
     rc = base.drop.decided ? check_decision(s, &base, err)
-                           : check_base(s, base.revision, base.index, E_CORRUPT, err);
+                           : check_base(s, base.revision, base.index, err);
     if (!rc) rc = check_kept_changes(&base, err);
     kept_past_close(&base);
     return rc;

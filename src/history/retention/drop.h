@@ -24,5 +24,5 @@ int drop_apply(struct store *s, const struct past_drop *drop, const uint64_t *er
                size_t count, struct error *err);
 
 /* Reports which history was dropped, for `logship verify`. Returns E_CORRUPT if the base keyframe does not match a
- * decision in the log, or if its retained changes cannot be read. */
+ * decision in the log, or if its retained changes cannot be read, and DROP_BASE_LOST if it is missing. */
 int drop_check(struct store *s, store_report_fn *report, void *ctx, struct error *err);

@@ -123,8 +123,11 @@ static struct log_range range_around_hole(struct store *s, struct log_range hole
     struct chain_head before;
     struct keyframe *k;
     uint64_t index;
-    if (!head_at(s, hole.first - 1, &before, NULL) &&
-        !store_find_revision(s, before.revision, &index, NULL) && index < hole.first)
+    if (head_at(s, hole.first - 1, &before, NULL) ||
+        store_find_revision(s, before.revision, &index, NULL))
+        around.first =
+            hole.first; /* If another hole precedes this one, its range covers the rest. */
+    else if (index < hole.first)
         around.first = index;
     if (keyframe_find_from(s, hole.last, &k, NULL)) return around;
     const bool has_entry = !store_find_revision(s, keyframe_meta(k)->revision, &index, NULL);

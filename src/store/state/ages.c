@@ -1,5 +1,6 @@
 #include "store/state/ages.h"
 
+#include "store/repair.h"
 #include "store/state/state_internal.h"
 
 static const char ages_name[] = "ages";
@@ -28,6 +29,7 @@ static int read_command(struct store *s, uint64_t index, struct record *out, str
     if (index > store_bounds(s).last_index) return E_NOTFOUND;
     int rc = store_cursor_open(s, index, &c, err);
     if (rc) return rc;
+    store_cursor_pass_losses(c);
     while (!(rc = store_cursor_next(c, out, err)) && !out->first_revision) continue;
     store_cursor_close(c);
     out->payload = (struct str){0};

@@ -203,12 +203,28 @@ static void verify_losses(const struct verified *v, const struct log_holes *acce
                     to);
 }
 
-/* A backup may have been taken without its older history on purpose, which drop_check has said already. */
-static int verify_beginning(const struct verified *v, struct error *err)
+static bool beginning_is_accepted(struct store *s)
+{
+    struct replay *r = NULL;
+    const struct log_range gap = {1, store_bounds(s).first_index - 1};
+    const bool is_accepted = !replay_open(&r, s, UINT64_MAX, NULL) &&
+                             replay_to(r, UINT64_MAX, NULL) == E_NOTFOUND &&
+                             loss_is_accepted(replay_world(r), loss_id_of(LOSS_OF_HISTORY, gap));
+    replay_close(r);
+    return is_accepted;
+}
+
+/* A backup may have been taken without its older history on purpose, which drop_check reports. */
+static int verify_beginning(const struct verified *v, FILE *to, struct error *err)
 {
     struct backup_info info;
-    return backup_info_load(v->dir, &info, NULL) == E_NOTFOUND ? loss_check_beginning(v->store, err)
-                                                               : 0;
+    int rc = drop_check(v->store, verify_report, to, err);
+    if (rc && rc != DROP_BASE_LOST) return rc;
+    if (!rc && backup_info_load(v->dir, &info, NULL) != E_NOTFOUND) return 0;
+    rc = rc ? (err->code = E_CORRUPT) : loss_check_beginning(v->store, err);
+    if (rc != E_CORRUPT || !beginning_is_accepted(v->store)) return rc;
+    verify_report_accepted(to, false, err->text);
+    return 0;
 }
 
 /* Checks the files first, which works even if the directory can no longer be opened normally. Then opens the store
@@ -231,8 +247,7 @@ static int verify_open(struct verified *v, FILE *to, struct error *err)
     if (!opened) verify_losses(v, &accepted, to);
     if (!opened) opened = verify_head(v, to, &later);
     if (!opened) opened = verify_replay(v, to, &later);
-    if (!opened && !rc) opened = drop_check(v->store, verify_report, to, &later);
-    if (!opened && !rc) opened = verify_beginning(v, &later);
+    if (!opened && !rc) opened = verify_beginning(v, to, &later);
     if (!opened && !rc) opened = verify_erasures(v, to, &later);
     if (rc || !opened) return rc;
     *err = later;

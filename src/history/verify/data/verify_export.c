@@ -9,6 +9,7 @@
  * The chain starts as 32 zero bytes. The last line is the signed head of the log, together with the number of events
  * and the final chain value. The salts prevent anyone from guessing redacted text. */
 #include "base/printable.h"
+#include "history/repair/loss.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
 #include "history/replay/log_documents.h"
@@ -79,6 +80,9 @@ static int export_entries(struct export *x, struct store *s, uint64_t end, struc
     uint64_t first = store_bounds(s).first_index;
     if (x->since) (void)store_find_revision(s, x->since, &first, NULL);
     int rc = store_cursor_open(s, first, &cursor, err);
+    if (rc) return rc;
+    store_cursor_pass_losses(
+        cursor); /* export_check_losses has seen that they are outside the period. */
     while (!rc && first <= end && !(rc = store_cursor_next(cursor, &record, err))) {
         if (record.type == RAFT_COMMAND)
             rc = log_documents_read(&x->documents, s, &record, NULL, export_event, x, err);
@@ -104,6 +108,27 @@ static int export_check_begin(struct store *s, const struct export *x, struct er
     return 0;
 }
 
+/* An export with lost events in its period would be mistaken for complete too. */
+static int export_check_losses(struct store *s, const struct export *x, struct error *err)
+{
+    struct log_holes holes;
+    store_holes_get(s, &holes);
+    for (const struct log_hole *h = holes.items; h < holes.items + holes.count; h++) {
+        const uint64_t before = loss_revision_before(s, h->entries.first),
+                       lost = h->is_final ? loss_count_revisions(s, h->entries) : 0;
+        if (!lost || (x->until && x->until <= before) ||
+            (x->since > before && x->since - before > lost))
+            continue;
+        buf_auto struct buf what = BUF_INIT;
+        loss_put_revisions(s, &h->entries, 1, &what);
+        return error_set(err, E_GONE,
+                         "%s; export the revisions before and after that separately, with --until "
+                         "and --since",
+                         what.data);
+    }
+    return 0;
+}
+
 int verify_export(struct store *s, const char *since, const char *until,
                   const struct chain_head *head, struct buf *out, struct error *err)
 {
@@ -112,6 +137,7 @@ int verify_export(struct store *s, const char *since, const char *until,
     int rc = since ? replay_moment(s, since, MOMENT_BEGIN, &x.since, err) : 0;
     if (!rc && until) rc = replay_moment(s, until, MOMENT_END, &x.until, err);
     if (!rc) rc = export_check_begin(s, &x, err);
+    if (!rc) rc = export_check_losses(s, &x, err);
     if (!rc) rc = export_entries(&x, s, head->entry, err);
     caller_finder_clear(&x.callers);
     log_documents_clear(&x.documents);

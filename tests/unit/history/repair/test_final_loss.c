@@ -6,6 +6,7 @@
 #include "history/repair/loss.h"
 #include "history/repair/loss_effect.h"
 #include "store/small_files.h"
+#include "store/state/ages.h"
 
 enum { OBJECTS = 3, REVISIONS = 40, ROUNDS = 40 };
 static const char *const names[OBJECTS] = {"a", "b", "c"};
@@ -35,6 +36,16 @@ static void write_revision(struct leader_log *l, struct history *h, uint64_t rev
     h->is_affected[k] |= revision >= h->first_lost && revision <= h->last_lost;
 }
 
+static void give_up(struct leader_log *l, const struct log_range *holes, size_t count)
+{
+    const struct log_patch patch = {.scope = {1, REVISIONS + 1},
+                                    .generation = store_generation(l->t->store)};
+    loss_keep_names(l->t->store, holes, count);
+    assert_ok(l->t, store_patch(l->t->store, &patch, &l->t->err));
+    assert_ok(l->t, store_holes_set(l->t->store, patch.scope, holes, count, true, &l->t->err));
+    assert_true(loss_investigate(l->t->store, holes, count));
+}
+
 static struct history write_history(struct leader_log *l)
 {
     struct history h = {.padding = dice(&seed, 2) * 2000, .first_lost = 3 + dice(&seed, 10)};
@@ -48,13 +59,7 @@ static struct history write_history(struct leader_log *l)
     leader_roll(l);
     for (uint64_t revision = h.first_lost; revision <= h.last_lost; revision++)
         leader_damage(l, "log", 1, leader_text(l, "(user %" PRIu64 ")", revision));
-    const struct log_range hole = {h.first_lost + 1, h.last_lost + 1};
-    const struct log_patch patch = {.scope = {1, REVISIONS + 1},
-                                    .generation = store_generation(l->t->store)};
-    loss_keep_names(l->t->store, &hole, 1);
-    assert_ok(l->t, store_patch(l->t->store, &patch, &l->t->err));
-    assert_ok(l->t, store_holes_set(l->t->store, patch.scope, &hole, 1, true, &l->t->err));
-    assert_true(loss_investigate(l->t->store, &hole, 1));
+    give_up(l, &(struct log_range){h.first_lost + 1, h.last_lost + 1}, 1);
     return h;
 }
 
@@ -95,6 +100,72 @@ static void every_state_is_right_or_says_that_it_may_not_be(void **state)
     for (int round = 0; round < scratch_trials(ROUNDS); round++) {
         const struct history h = write_history(l);
         check_states(l, &h, l->t->store);
+    }
+}
+
+static void a_search_by_time_notices_the_loss_and_passes_it(void **state)
+{
+    struct leader_log *l = *state;
+    for (int round = 0; round < scratch_trials(ROUNDS) / 4; round++) {
+        const struct history h = write_history(l);
+        const int64_t lost_ms = (int64_t)h.last_lost * 1000;
+        uint64_t revision;
+        int64_t paused_ms;
+        assert_ok(l->t, replay_revision_at(l->t->store, lost_ms, &revision, &l->t->err));
+        assert_in_range(revision, h.first_lost, h.last_lost);
+        assert_ok(l->t, store_find_pauses(l->t->store, lost_ms + 60000, &paused_ms, &l->t->err));
+    }
+}
+
+static void a_name_that_the_damage_has_changed_is_not_believed(void **state)
+{
+    struct leader_log *l = *state;
+    const struct log_range hole = {3, 3};
+    buf_auto struct buf warning = BUF_INIT;
+    struct loss_effect effect;
+    leader_put(l, kind_configmap, "shop/victim", "<first>", 0);
+    leader_roll(l);
+    leader_put(l, kind_configmap, "shop/victim", "<second>", 0);
+    leader_put(l, kind_configmap, "shop/other", "<third>", 0);
+    leader_roll(l);
+    leader_damage(l, "log", 3, "victim");
+    loss_keep_names(l->t->store, &hole, 1);
+    const struct log_patch patch = {.scope = {3, 4}, .generation = store_generation(l->t->store)};
+    assert_ok(l->t, store_patch(l->t->store, &patch, &l->t->err));
+    assert_ok(l->t, store_holes_set(l->t->store, patch.scope, &hole, 1, true, &l->t->err));
+    loss_effect_find(&effect, l->t->store, hole);
+    const struct state_scope scope = state_scope_of("configmaps", STR("shop"), STR("victim"));
+    loss_effect_put_warning(&effect, &scope, &warning);
+    loss_effect_free(&effect);
+    assert_true(warning.len);
+}
+
+static void a_size_limit_passes_two_holes_in_a_row(void **state)
+{
+    struct leader_log *l = *state;
+    const struct log_range holes[] = {{11, 11}, {12, 12}};
+    struct history h = {0};
+    for (uint64_t revision = 1; revision <= REVISIONS; revision++) {
+        write_revision(l, &h, revision);
+        if (revision == 20) leader_keyframe(l);
+    }
+    leader_roll(l);
+    leader_damage(l, "log", 1, "(user 10)");
+    leader_damage(l, "log", 1, "(user 11)");
+    give_up(l, holes, COUNT_OF(holes));
+    for (unsigned percent = 10; percent < 100; percent += 3) {
+        struct keep_policy policy = parsed_policy("1Gi");
+        doc_auto struct doc *body = NULL;
+        struct past_drop drop = {0};
+        policy.bytes = store_log_bytes(l->t->store) * percent / 100;
+        const struct retention_input in = {.store = l->t->store,
+                                           .policy = &policy,
+                                           .last = &l->drop,
+                                           .now_ms = l->time_ms,
+                                           .committed = l->world->index};
+        assert_ok(l->t, drop_plan(&in, &body, &l->t->err));
+        assert_true(!body || past_drop_read(doc_root(body), &drop));
+        assert_true(drop.revision < 10 || drop.revision >= 20);
     }
 }
 
@@ -241,6 +312,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         leader_story(every_state_is_right_or_says_that_it_may_not_be),
+        leader_story(a_search_by_time_notices_the_loss_and_passes_it),
+        leader_story(a_name_that_the_damage_has_changed_is_not_believed),
+        leader_story(a_size_limit_passes_two_holes_in_a_row),
         leader_story(an_erasure_removes_every_old_value_and_no_other),
         leader_story(retention_passes_the_loss_without_dropping_young_history),
         leader_story(a_size_limit_drops_up_to_the_next_keyframe),

@@ -278,7 +278,7 @@ static void a_lost_base_is_reported_and_nothing_more_is_dropped(void **state)
     assert_ok(l->t, keyframe_drop_before(l->t->store, 3, &l->t->err));
     assert_fails(l->t, leader_apply_drop(l), DROP_BASE_LOST,
                  "the snapshot before entry 4 is missing");
-    assert_fails(l->t, check(l), E_CORRUPT, "history up to revision 3");
+    assert_fails(l->t, check(l), DROP_BASE_LOST, "history up to revision 3");
     /* A log that begins right after an ordinary keyframe is what a backup without history has. */
     assert_ok(l->t, store_drop_before(l->t->store, 5, &l->t->err));
     assert_ok(l->t, check(l));
