@@ -18,8 +18,8 @@ static int confirm_check(struct upgrade *u, struct error *err)
                 err, E_CONFLICT, "%s runs %s, not %s. Finish with 'logship upgrade' first%s",
                 m->process->label, m->running.name, u->stored.to,
                 u->stored.exists
-                    ? ", or give the upgrade up with 'kubectl delete secret -n " UPGRADE_NAMESPACE
-                      " " UPGRADE_SECRET "'"
+                    ? ". To confirm the versions that run now instead, without a way back: "
+                      "'kubectl delete secret -n " UPGRADE_NAMESPACE " " UPGRADE_SECRET "'"
                     : "");
     }
     return rc ? error_wrap(err, rc, "nothing was confirmed") : 0;

@@ -1,6 +1,7 @@
 #include "setup/upgrade/upgrade_plan.h"
 
 #include "actors/objects/world/upgrade_record.h"
+#include "api/server/advice.h"
 #include "base/mem.h"
 #include "history/repair/accepted_loss.h"
 
@@ -164,6 +165,20 @@ static bool is_about_loss(struct str problem)
            loss_id_next(&problem, &id);
 }
 
+/* No restart changes the disk either. An earlier release does not report these problems, so they would first appear in
+ * the middle of the upgrade. */
+static bool is_about_disk(struct str problem)
+{
+    static const enum advice_id ids[] = {ADVICE_SPEED_UP_DISK, ADVICE_USE_LOCAL_DISK};
+    bool found = false;
+    for (size_t i = 0; !found && i < COUNT_OF(ids); i++) {
+        buf_auto struct buf advice = BUF_INIT;
+        advice_put(ADVICE(ids[i]), &advice);
+        found = str_ends(problem, advice.data);
+    }
+    return found;
+}
+
 static size_t count_like(struct mp problems, struct str text, struct mp down_nodes)
 {
     size_t count = 0;
@@ -189,6 +204,7 @@ int upgrade_check_problems(struct mp status, struct mp baseline, struct mp down_
     if (now.type != MP_ARRAY) return error_set(err, E_BUSY, "the status has no list of problems");
     for (struct mp_iter it = mp_items(now); mp_iter_next(&it);)
         if (!is_about_down_node(mp_str(it.value), down_nodes) && !is_about_loss(mp_str(it.value)) &&
+            !is_about_disk(mp_str(it.value)) &&
             count_like(now, mp_str(it.value), down_nodes) >
                 count_like(before, mp_str(it.value), down_nodes))
             return error_set(err, E_BUSY, "%.*s", STR_ARGS(mp_str(it.value)));

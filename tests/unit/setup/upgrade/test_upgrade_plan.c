@@ -184,6 +184,10 @@ static void only_the_accepted_problems_are_tolerated(void **state)
     assert_int_equal(compare("{}", before), E_BUSY);
     assert_int_equal(compare("{\"concerns\":[\"m1: run 'accept-loss lost-entries-4-4'\"]}", before),
                      0);
+    assert_int_equal(compare("{\"concerns\":[\"m1: its disk is slow. Stop other programs that keep "
+                             "that disk busy, or move the data to a faster disk\"]}",
+                             before),
+                     0);
 }
 
 int main(void)
