@@ -213,9 +213,7 @@ static int move_check_master(const struct machine *m, const struct option_list *
     tls_config_free(tls);
     if (presence == PRESENCE_ELSEWHERE)
         return error_set(err, E_CONFLICT,
-                         "%s runs at %s, so this machine is a clone. " CLONE_ADVICE
-                         ". If it is to replace the original, stop that master first",
-                         name, address);
+                         "%s runs at %s, so this machine is a clone. " CLONE_ADVICE, name, address);
     if (presence == PRESENCE_UNKNOWN && count)
         return error_set(
             err, E_CLOSED,
@@ -225,8 +223,9 @@ static int move_check_master(const struct machine *m, const struct option_list *
             name);
     if (presence == PRESENCE_UNKNOWN || presence == PRESENCE_DOWN_ELSEWHERE)
         print_line(stderr,
-                   "warning: %s does not respond at %s. If this machine is a clone, never start "
-                   "the original again",
+                   "warning: %s does not respond at %s. If this machine is a clone, the other "
+                   "masters may refuse its data as an older copy. 'logship move' on the original "
+                   "then undoes this command",
                    name, address);
     return 0;
 }

@@ -149,9 +149,11 @@ static bool node_has_other_boot(struct mp node)
                           !str_eq(reported, text_trim(buf_str(&boot))));
 }
 
-/* A clone of a running machine has the same boot ID. The address of a simulated node belongs to no machine. */
+/* A clone of a running machine has the same boot ID. The address of a simulated node belongs to no machine.
+ * While two agents compete for the Node, it is unknown which of them is this machine's. */
 bool presence_node_runs_here(const struct machine *m, struct mp node)
 {
+    if (condition_is_true(mp_path(node, "status.conditions"), STR("AgentConflict"))) return false;
     bool has_address = str_is(str_of(options_file_get(&m->node.options, "--driver")), "sim");
     for (struct mp_iter it = mp_items(mp_path(node, "status.addresses")); mp_iter_next(&it);)
         has_address |= mp_is(mp_get(it.value, "type"), "InternalIP") &&
