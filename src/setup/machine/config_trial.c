@@ -13,6 +13,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* The mark of the trial has this text if a file that release 0.4.0 had applied was edited in place. */
+#define NO_WAY_BACK "no copy of the previous configuration file exists"
+
 /* Whether each service was ready before the trial. */
 struct trial_health {
     bool master, node;
@@ -36,7 +39,8 @@ static int trial_copy(const char *from, const char *to, struct error *err)
     return rc ? rc : files_update(to, buf_str(&text), 0600, err);
 }
 
-static int trial_save_config(const struct machine *m, struct error *err)
+/* Sets *is_lost if the file that the services run with is gone. */
+static int trial_save_config(const struct machine *m, bool *is_lost, struct error *err)
 {
     const char *own = machine_file(m, CONFIG_FILE_NAME),
                *working = machine_file(m, MACHINE_WORKING_CONFIG);
@@ -44,7 +48,9 @@ static int trial_save_config(const struct machine *m, struct error *err)
         !options_file_get(&m->node.present, "--config"))
         return files_remove(working, err);
     /* The machine's own file may have been edited in place. */
-    if (!machine_config_is_applied(m, own) && machine_config_is_applied(m, working)) return 0;
+    const bool is_edited = !machine_config_is_applied(m, own);
+    if (is_edited && machine_config_is_applied(m, working)) return 0;
+    *is_lost = is_edited;
     return trial_copy(own, working, err);
 }
 
@@ -55,8 +61,17 @@ static int trial_begin(const struct machine *m, struct trial_health was, struct 
     if (files_exists(mark) && !works) return 0;
     int rc = trial_copy(machine_file(m, "master"), working_options(m, &m->master), err);
     if (!rc) rc = trial_copy(machine_file(m, "node"), working_options(m, &m->node), err);
-    if (!rc) rc = trial_save_config(m, err);
-    return rc ? rc : files_replace(mark, "", 0, 0600, true, err);
+    bool is_lost = false;
+    if (!rc) rc = trial_save_config(m, &is_lost, err);
+    if (is_lost)
+        print_line(stderr, "warning: " NO_WAY_BACK ", so this command cannot go back to it");
+    return rc ? rc : files_update(mark, is_lost ? STR(NO_WAY_BACK) : STR(""), 0600, err);
+}
+
+static bool trial_has_way_back(const struct machine *m)
+{
+    buf_auto struct buf mark = BUF_INIT;
+    return files_read_all(machine_file(m, MACHINE_ON_TRIAL), &mark, NULL) || !mark.len;
 }
 
 static int trial_end(const struct machine *m, struct error *err)
@@ -123,8 +138,13 @@ static int trial_go_back(const struct machine *m, struct error *err)
     struct error why = {0};
     limits = (struct trial_limits){.seconds = m->trial->seconds};
     back = (struct machine){.config_dir = m->config_dir, .data_dir = m->data_dir, .trial = &limits};
-    print_line(stdout, "Going back to the previous configuration, because %s.", err->text);
     const struct error cause = *err;
+    if (!trial_has_way_back(m))
+        return error_set(err, cause.code,
+                         "%.250s, and " NO_WAY_BACK
+                         ". Correct the file, and run this command again",
+                         cause.text);
+    print_line(stdout, "Going back to the previous configuration, because %s.", cause.text);
     int rc = back_restore_files(m, &why);
     if (!rc) rc = machine_open(&back, &why);
     if (rc)
