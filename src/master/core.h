@@ -279,6 +279,8 @@ struct core {
 /* Initializes all parts of the core in place. Everything that the options point to must outlive the core. There is no
  * close function, because a core lives until its process exits. */
 int core_open(struct core *core, const struct core_options *options, struct error *err);
+/* Calls quorum_check_start for a voter with these options. Only the store of `disk` is used. */
+int core_check_start(const struct core_options *options, struct disk *disk, struct error *err);
 int core_start(struct core *core, struct error *err); /* Loads the log and joins the quorum. */
 /* Runs one bounded round of work. Returns true if it should be called again soon. */
 bool core_turn(struct core *core);

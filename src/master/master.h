@@ -67,5 +67,6 @@ enum { MASTER_REMOVED = 1, MASTER_CHANGES_ROLE };
  * start again as a voter or standby master, or when a new master must start again with the cluster's settings. Its
  * threads still run then, so the caller must replace the process. */
 int master_run(const struct master_options *options, struct error *err);
-/* Takes the first steps of master_run, which read the keys, certificates and tokens. It may be called only once. */
+/* Takes the first steps of master_run, which read the keys, certificates and tokens, and compare the data directory
+ * with the options. It may be called only once. */
 MUST_CHECK int master_check_files(const struct master_options *options, struct error *err);

@@ -118,6 +118,9 @@ struct quorum_options {
  * quorum_options. */
 uint64_t quorum_stored_slot(struct store *s, uint64_t id, bool joins);
 int quorum_open(struct quorum **out, const struct quorum_options *options, struct error *err);
+/* Takes those steps of quorum_open and quorum_start that compare the options with the store, and writes nothing. The
+ * store must have an identity, and may be read-only. Neither the host nor the network is used. */
+int quorum_check_start(const struct quorum_options *options, struct error *err);
 /* Bootstraps the log if it is empty, loads it, restores the state, and starts taking part in the cluster. fsm.restore
  * is called from inside this function, and so is fsm.apply if there is only one master. */
 int quorum_start(struct quorum *q, struct error *err);

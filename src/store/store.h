@@ -139,6 +139,8 @@ int store_members_set(struct store *s, struct str list, struct error *err);
  * term than the hard state as damaged. */
 void store_hard_state_get(const struct store *s, uint64_t *out_term, uint64_t *out_vote);
 int store_hard_state_set(struct store *s, uint64_t term, uint64_t vote, struct error *err);
+/* Returns the error that store_open would give a writer for the hard state in this directory. No repair helps then. */
+int store_hard_state_check(const char *dir, struct error *err);
 
 struct record {
     uint64_t index, term;

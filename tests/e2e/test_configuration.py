@@ -137,6 +137,21 @@ class OnLoopback(unittest.TestCase):
         for wrong in *((option, missing) for option in paths - {"--admin-kubeconfig"}), ("--api", "192.0.2.77:6443"):
             with self.subTest(wrong[0]):
                 self.assertNotEqual(first.run("master", *options, *wrong, "--check", check=False).returncode, 0)
+        api = options[options.index("--api") + 1]
+        for wrong, cause in ((("--node", api), "cannot both listen"), (("--cluster", uuid.uuid4()), "belongs to")):
+            self.assertIn(cause, first.run("master", *options, *wrong, "--check", check=False).stderr)
+        next(first.data.rglob("slots")).unlink()
+        self.assertIn("slots: the file is missing", first.run("master", *options, "--check", check=False).stderr)
+
+    def test_no_way_back_is_claimed_without_a_copy_of_the_previous_file(self) -> None:
+        first = self.first
+        self.run_with(first, "init", FIRST)
+        (first.config / "config.yaml.working").unlink(missing_ok=True)  # Version 0.4.0 kept none.
+        (self.machines.dir / "tokens").write_text("0123456789abcdef,ann,1\n")
+        (first.config / "config.yaml").write_text(f"master:\n  tokens: /proc/self/cwd/tokens\n{NODE}")
+        failed = first.run("configure", *first.dirs, check=False, prefix=("env", "-C", self.machines.dir))
+        self.assertIn("the master has exited, and no copy of the previous configuration file exists", failed.stderr)
+        self.run_with(first, "configure", FIRST)
 
     def test_a_removed_line_gives_the_earlier_value_back(self) -> None:
         first, key = self.first, self.machines.dir / "moved.key"

@@ -66,6 +66,10 @@ class Files(DiskStory):
         advised(cluster, "PUT_KEY_BACK", f"m2: {certificate} is missing, so the master would fail to restart")
         self.assertIn(f"{NO_MARGIN}: it needs 2 of 3 masters, and 2 are up", status(cluster).stdout)
         aside.rename(certificate)
+        tokens = pathlib.Path(words[words.index("--join-tokens") + 1])
+        tokens.rename(aside)
+        advised(cluster, "PUT_KEY_BACK", f"{tokens} is missing")
+        aside.rename(tokens)
         key = seal_key.read_bytes()
         for wrong, cause in (bytes([key[0] ^ 1]) + key[1:], "lacks the key that is in use"), (key[:9], "9 bytes"):
             seal_key.write_bytes(wrong)

@@ -276,6 +276,38 @@ static void core_open_actors(struct core *core)
     core->node_problems = node_problems_new(core->world);
 }
 
+static struct quorum_options core_quorum_options(const struct core_options *options)
+{
+    return (struct quorum_options){
+        .cluster = options->cluster,
+        .id = options->id,
+        .servers = options->servers,
+        .server_count = options->server_count,
+        .joins = options->joins,
+        .replace_advice = options->replace_advice,
+        .host = options->host,
+        .disk = options->disk,
+        .net = options->net,
+        .fsm = {NULL, core_apply, core_restore, core_keyframe, core_lead, core_receive},
+        .heartbeat_ms = options->heartbeat_ms,
+        .election_ms = options->election_ms,
+        .keyframe_bytes = options->keyframe_bytes,
+        .keyframe_entries = options->keyframe_entries,
+        .trailing_entries = options->trailing_entries,
+        .piece_bytes = options->piece_bytes,
+        .window_bytes = options->window_bytes,
+        .chunk_bytes = options->chunk_bytes,
+        .guards_off = options->guards_off,
+    };
+}
+
+int core_check_start(const struct core_options *options, struct disk *disk, struct error *err)
+{
+    struct quorum_options quorum = core_quorum_options(options);
+    quorum.disk = disk;
+    return quorum_check_start(&quorum, err);
+}
+
 int core_open(struct core *core, const struct core_options *options, struct error *err)
 {
     *core = (struct core){.options = *options,
@@ -294,29 +326,10 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     core->waits_to_found =
         options->server_count > 1 && !options->joins && !(options->guards_off & GUARD_FOUNDING);
     core->waits_to_join = options->joins;
-    struct quorum_options quorum = {
-        .cluster = options->cluster,
-        .id = options->id,
-        .servers = options->servers,
-        .server_count = options->server_count,
-        .joins = options->joins,
-        .is_idle = core->follows,
-        .replace_advice = options->replace_advice,
-        .host = options->host,
-        .disk = options->disk,
-        .net = options->net,
-        .fsm = {core, core_apply, core_restore, core_keyframe, core_lead, core_receive},
-        .heartbeat_ms = options->heartbeat_ms,
-        .election_ms = options->election_ms,
-        .keyframe_bytes = options->keyframe_bytes,
-        .keyframe_entries = options->keyframe_entries,
-        .trailing_entries = options->trailing_entries,
-        .piece_bytes = options->piece_bytes,
-        .window_bytes = options->window_bytes,
-        .chunk_bytes = options->chunk_bytes,
-        .guards_off = options->guards_off,
-        .founds_when_told = core->waits_to_found,
-    };
+    struct quorum_options quorum = core_quorum_options(options);
+    quorum.is_idle = core->follows;
+    quorum.fsm.ctx = core;
+    quorum.founds_when_told = core->waits_to_found;
     int rc = quorum_open(&core->quorum, &quorum, err);
     if (rc) return rc;
     quorum_set_verifier(core->quorum, keyframe_files_verify, options->bulk);

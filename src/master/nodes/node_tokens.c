@@ -79,3 +79,11 @@ void node_tokens_close(struct node_tokens *t)
     buf_free(&t->text);
     mem_free(t);
 }
+
+int node_tokens_check(const char *file, struct error *err)
+{
+    struct node_tokens *t;
+    int rc = file ? node_tokens_open(&t, file, err) : 0;
+    if (file && !rc) node_tokens_close(t);
+    return rc ? error_wrap(err, rc, "--join-tokens") : 0;
+}

@@ -2,8 +2,10 @@
 #include "master/process/master_internal.h"
 
 #include "api/server/advice.h"
+#include "base/files.h"
 #include "base/trace.h"
 #include "history/replay/catch_up.h"
+#include "history/sites/site_file.h"
 #include "master/process/filesystem.h"
 #include "store/lifecycle/committer.h"
 
@@ -27,6 +29,27 @@ int data_directory_open(struct master *m, struct error *err)
     *err = (struct error){0};
     m->disk = committer_start(m->store, &m->inbox);
     return 0;
+}
+
+/* A start repairs much of what keeps a reader from opening the store, so that is only a warning. A site file replaces
+ * the options that the quorum would compare. */
+int data_directory_check(const struct master_options *o, struct error *err)
+{
+    const struct store_options options = {.dir = o->dir, .read_only = true, .check_later = true};
+    mem_auto char *identity = mem_printf("%s/identity", o->dir),
+                  *site = mem_printf("%s/" SITE_FILE, o->dir);
+    struct disk disk = {0};
+    struct error why = {0};
+    if (!files_exists(identity)) return 0;
+    int rc = store_hard_state_check(o->dir, err);
+    if (rc || files_exists(site)) return rc;
+    if (store_open(&disk.store, &options, &why)) {
+        trace_warn("core", "the data directory could not be checked: %s", why.text);
+        return 0;
+    }
+    rc = core_check_start(&o->core, &disk, err);
+    store_close(disk.store);
+    return rc;
 }
 
 void data_directory_check_filesystem(struct master *m)

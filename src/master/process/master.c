@@ -20,6 +20,7 @@
 #include "kube/aggregation/api_service.h"
 #include "master/audit/master_audit.h"
 #include "master/backup/backup_copies.h"
+#include "master/nodes/node_tokens.h"
 #include "master/process/review_thread.h"
 #include "net/tls/csr.h"
 #include "net/tls/node_client.h"
@@ -402,7 +403,9 @@ int master_check_files(const struct master_options *options, struct error *err)
 {
     static struct master m;
     m.options = *options;
-    return loop_read_files(&m, false, err);
+    int rc = loop_read_files(&m, false, err);
+    if (!rc) rc = node_tokens_check(options->join_token_file, err);
+    return rc ? rc : data_directory_check(options, err);
 }
 
 static int loop_open(struct master *m, struct error *err)

@@ -104,6 +104,8 @@ int site_role_open(struct master *m, struct error *err);
 
 /* Opens the store, and prepares it for the master's role (data_directory.c). */
 int data_directory_open(struct master *m, struct error *err);
+/* Returns the error with which a start would refuse this directory, and writes nothing. */
+int data_directory_check(const struct master_options *o, struct error *err);
 /* Reports a problem if the directory is on a network filesystem. */
 void data_directory_check_filesystem(struct master *m);
 /* Returns the sentence on how to replace this master, which `logship status` has too, or "" for a recorder. */

@@ -5,6 +5,7 @@
 #include "base/file_calls.h"
 #include "base/files.h"
 #include "master/keys/keyring.h"
+#include "master/nodes/node_tokens.h"
 #include "master/process/certificate_issuer.h"
 #include "master/process/option_files.h"
 #include "master/sites/sites.h"
@@ -66,6 +67,7 @@ static int read_named_files(struct restart_watch *w, struct error *err)
         rc = master_certificate_issuer_open(&issuer, o->ca_file, o->ca_key_file, err);
     csr_ca_free(issuer.ca);
     if (!rc) rc = check_signature(w, err);
+    if (!rc) rc = node_tokens_check(o->join_token_file, err);
     return rc ? rc : option_files_check(o, err);
 }
 
@@ -75,7 +77,8 @@ static int check_named_files(struct restart_watch *w, struct error *err)
     const struct master_options *o = w->options;
     const char *const paths[] = {o->seal_key_file,  o->account_key_file, o->ca_key_file,
                                  o->ca_file,        o->cert_file,        o->key_file,
-                                 o->client_ca_file, o->api_cert_file,    o->api_key_file};
+                                 o->client_ca_file, o->api_cert_file,    o->api_key_file,
+                                 o->join_token_file};
     struct file_versions versions = {0};
     int rc = 0;
     for (size_t i = 0; !rc && i < COUNT_OF(paths); i++) rc = put_version(paths[i], &versions, err);

@@ -49,6 +49,7 @@ int member_count_check(struct quorum *q, const struct stale_disk_evidence *store
     raft_configuration_close(&conf);
     store_hard_state_get(s, &term, &vote);
     if (!rc || last > FIRST_ENTRY || term > BOOTSTRAP_TERM) return rc;
+    if (q->only_checks) return 0;
     static const struct digest beginning;
     /* quorum_start writes the first entry again. */
     return store_reset(s, 0, 0, &beginning, err);

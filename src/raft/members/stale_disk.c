@@ -46,7 +46,7 @@ static bool stale_disk_has_started(const struct quorum *q)
     return !store_incarnations_get(q->options.disk->store, starts, NULL);
 }
 
-int stale_disk_start(struct quorum *q, struct error *err)
+int stale_disk_load(struct quorum *q, struct error *err)
 {
     struct stale_disk_evidence *known = &q->stale_disk.known, old = {0};
     int rc = store_stale_disk_get(q->options.disk->store, &old, err);
@@ -66,14 +66,22 @@ int stale_disk_start(struct quorum *q, struct error *err)
     rc = member_count_check(q, &old, err);
     if (rc) return rc;
     *known = (struct stale_disk_evidence){.incarnation = old.incarnation + 1};
-    q->options.host->random(q->options.host, &known->start_id, sizeof known->start_id);
     membership_load(q, &old);
     /* Such a master would wait for a leader to admit it, and there is none if a majority has lost the file. */
     if (was_deleted && membership_is_catching_up(q))
         return error_set(
             err, E_CORRUPT,
             "past: the file is missing, so this master does not know whether it may vote");
+    return 0;
+}
+
+int stale_disk_start(struct quorum *q, struct error *err)
+{
+    struct stale_disk_evidence *known = &q->stale_disk.known;
     uint64_t vote;
+    int rc = stale_disk_load(q, err);
+    if (rc) return rc;
+    q->options.host->random(q->options.host, &known->start_id, sizeof known->start_id);
     store_hard_state_get(q->options.disk->store, &q->stale_disk.at_start.term, &vote);
     q->stale_disk.at_start.index = store_bounds(q->options.disk->store).last_index;
     rc = stale_disk_save(q, err);

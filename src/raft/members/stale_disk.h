@@ -29,9 +29,11 @@
 
 #include "raft/state/quorum_state.h"
 
-/* Durably counts this start, generates its start ID, and loads the slot holders and the earlier observations. Returns
- * E_CORRUPT if an earlier start found this disk to be stale or learned that the master was removed, and E_CONFLICT if
- * the number of masters has changed (member_count.h). */
+/* Loads the slot holders and the earlier observations. Returns E_CORRUPT if an earlier start found this disk to be
+ * stale or learned that the master was removed, and E_CONFLICT if the number of masters has changed
+ * (member_count.h). */
+MUST_CHECK int stale_disk_load(struct quorum *q, struct error *err);
+/* Calls stale_disk_load, generates the start ID, and durably counts this start. */
 int stale_disk_start(struct quorum *q, struct error *err);
 /* Records that a peer sent a frame in `term`, and that its disk holds the entries up to `index` (0 if it did not
  * say). */

@@ -133,7 +133,7 @@ static const struct quorum_hooks hooks = {
     .drop_held = receive_drop_held,
 };
 
-int quorum_open(struct quorum **out, const struct quorum_options *options, struct error *err)
+static int quorum_new(struct quorum **out, const struct quorum_options *options, struct error *err)
 {
     struct quorum_options o = *options;
     quorum_defaults(&o);
@@ -141,7 +141,6 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
     q->options = o;
     int rc = roster_open(q, err);
     if (!rc) rc = quorum_check(&o, q->lists_members, err);
-    if (!rc) rc = horizon_open(q, err);
     if (rc) {
         mem_free(q);
         return rc;
@@ -153,6 +152,15 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
     list_init(&q->deferred);
     list_init(&q->held);
     list_init(&q->verifier.verifications);
+    *out = q;
+    return 0;
+}
+
+int quorum_open(struct quorum **out, const struct quorum_options *options, struct error *err)
+{
+    struct quorum *q;
+    int rc = quorum_new(&q, options, err);
+    if (rc) return rc;
     q->loaded_revision = UINT64_MAX;
     reads_init(q);
     io_fill(q);
@@ -161,10 +169,11 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
                                    .fsm = &q->fsm,
                                    .id = q->options.id,
                                    .address = q->peers[q->self].address,
-                                   .heartbeat_ms = o.heartbeat_ms,
-                                   .election_ms = o.election_ms,
+                                   .heartbeat_ms = q->options.heartbeat_ms,
+                                   .election_ms = q->options.election_ms,
                                    .install_ms = INSTALL_TIMEOUT_MS};
-    rc = libraft_open(&q->raft, &raft, err);
+    rc = horizon_open(q, err);
+    if (!rc) rc = libraft_open(&q->raft, &raft, err);
     if (rc) {
         quorum_free(q);
         return rc;
@@ -191,6 +200,18 @@ static int quorum_identify(struct quorum *q, struct error *err)
         return error_set(err, E_CONFLICT, "the directory belongs to server %llu of cluster %s",
                          (unsigned long long)identity.server_id, identity.cluster);
     return 0;
+}
+
+int quorum_check_start(const struct quorum_options *options, struct error *err)
+{
+    struct quorum *q;
+    int rc = quorum_new(&q, options, err);
+    if (rc) return rc;
+    q->only_checks = true;
+    rc = quorum_identify(q, err);
+    if (!rc) rc = stale_disk_load(q, err);
+    quorum_free(q);
+    return rc;
 }
 
 static int quorum_bootstrap(struct quorum *q, struct error *err)

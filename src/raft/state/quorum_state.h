@@ -171,7 +171,8 @@ struct quorum {
     /* --- Dispatching events and callbacks (dispatch.h) --- */
     unsigned depth, in_raft;
     bool started, halted, closing, event_requested;
-    bool recovers;             /* quorum_recover has been called, and quorum_start has not. */
+    bool recovers;    /* quorum_recover has been called, and quorum_start has not. */
+    bool only_checks; /* The quorum belongs to quorum_check_start, so it must write nothing. */
     struct log_position floor; /* See members/floor.h. */
     uint64_t diverged_index;   /* See members/divergence.h. */
     bool founds;               /* quorum_allow_founding has been called (founding.h). */

@@ -2,7 +2,6 @@
 
 #include "base/file_calls.h"
 #include "base/mem.h"
-#include "master/nodes/node_tokens.h"
 #include "node/host/listeners.h"
 #include "node/host/paths.h"
 #include "proto/node/join_token.h"
@@ -10,14 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
-
-static int check_join_tokens(const char *file, struct error *err)
-{
-    struct node_tokens *tokens;
-    int rc = file ? node_tokens_open(&tokens, file, err) : 0;
-    if (file && !rc) node_tokens_close(tokens);
-    return rc ? error_wrap(err, rc, "--join-tokens") : 0;
-}
 
 /* Inside the sandbox, only the file broker could tell, and it would create the file. */
 static int check_audit_log(const char *path, struct error *err)
@@ -31,6 +22,15 @@ static int check_audit_log(const char *path, struct error *err)
     if (!S_ISDIR(st.st_mode) && !faccessat(AT_FDCWD, path, W_OK, AT_EACCESS)) return 0;
     return error_set(err, E_IO, "--audit-log-path: cannot open %s: %s", path,
                      strerror(S_ISDIR(st.st_mode) ? EISDIR : errno));
+}
+
+/* Trying each address cannot show this, because one is closed before the next is tried. */
+static bool addresses_collide(const char *a, const char *b)
+{
+    const char *port = strrchr(a, ':');
+    return strcmp(port, ":0") != 0 && strcmp(port, strrchr(b, ':')) == 0 &&
+           (str_eq(address_host(a), address_host(b)) || address_is_wildcard(a) ||
+            address_is_wildcard(b));
 }
 
 static int check_addresses(const struct master_options *o, struct error *err)
@@ -49,6 +49,10 @@ static int check_addresses(const struct master_options *o, struct error *err)
     for (size_t i = 0; i < COUNT_OF(listeners); i++) {
         int rc = listeners_try(listeners[i].address, lock, err);
         if (rc) return error_wrap(err, rc, "%s", listeners[i].option);
+        for (size_t k = 0; k < i; k++)
+            if (addresses_collide(listeners[k].address, listeners[i].address))
+                return error_set(err, E_INVALID, "%s and %s cannot both listen at %s",
+                                 listeners[k].option, listeners[i].option, listeners[i].address);
     }
     return 0;
 }
@@ -58,7 +62,6 @@ int master_check_start(const struct master_options *o, struct error *err)
     int rc = path_check_dir(o->dir, err);
     if (rc) return error_wrap(err, rc, "--dir");
     rc = master_check_files(o, err);
-    if (!rc) rc = check_join_tokens(o->join_token_file, err);
     if (!rc) rc = check_audit_log(o->given.of[SETTING_AUDIT_LOG_PATH], err);
     return rc ? rc : check_addresses(o, err);
 }

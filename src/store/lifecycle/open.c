@@ -85,13 +85,6 @@ static int store_lock(struct store *s, struct error *err)
     return 0;
 }
 
-static bool store_has(const struct store *s, const char *name)
-{
-    mem_auto char *path = mem_printf("%s/%s", s->dir, name);
-    /* An error must not make a file look lost. */
-    return files_exists(path) || errno != ENOENT;
-}
-
 bool store_is_in_place(struct store *s)
 {
     if (!store_has_its_dir(s)) return false;
@@ -144,10 +137,9 @@ static int store_prepare(struct store *s, bool create, struct error *err)
             return error_set(err, E_NOTFOUND, "%s is not the data directory of a master", s->dir);
         if ((rc = store_create_files(s, err))) return rc;
     }
-    if (!s->read_only && !store_has(s, "slots"))
-        return error_set(err, E_CORRUPT, "slots: the file is missing, so term and vote are lost");
     if (!s->read_only) {
-        rc = files_make_dir(s->keyframe_dir, err);
+        rc = hard_state_require(s, err);
+        if (!rc) rc = files_make_dir(s->keyframe_dir, err);
         if (!rc) rc = store_remove_leftovers(s->log_dir, ".tmp", err);
         if (!rc) rc = store_remove_leftovers(s->log_dir, ".tmp-lock", err);
         if (!rc) rc = store_remove_leftovers(s->keyframe_dir, ".tmp", err);

@@ -13,6 +13,7 @@
 #include "base/trace.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -109,6 +110,28 @@ static int hard_state_read(const struct store *s, bool whole[2], struct hard_sta
     *newest = v[pick];
     *equal = whole[0] && whole[1] && v[0].sequence == v[1].sequence;
     return 0;
+}
+
+bool store_has(const struct store *s, const char *name)
+{
+    mem_auto char *path = mem_printf("%s/%s", s->dir, name);
+    /* An error must not make a file look lost. */
+    return files_exists(path) || errno != ENOENT;
+}
+
+int hard_state_require(const struct store *s, struct error *err)
+{
+    if (store_has(s, "slots")) return 0;
+    return error_set(err, E_CORRUPT, "slots: the file is missing, so term and vote are lost");
+}
+
+int store_hard_state_check(const char *dir, struct error *err)
+{
+    mem_auto char *copy = mem_strdup(dir);
+    const struct store s = {.dir = copy};
+    bool whole[2], equal;
+    int rc = hard_state_require(&s, err);
+    return rc ? rc : hard_state_read(&s, whole, &(struct hard_state_value){0}, &equal, err);
 }
 
 int hard_state_open(struct store *s, struct error *err)

@@ -12,6 +12,9 @@ struct hard_state_value {
     uint64_t sequence, term, vote;
 };
 int hard_state_create(struct store *s, struct error *err);
+/* Returns false only if the directory certainly lacks this file. */
+bool store_has(const struct store *s, const char *name);
+int hard_state_require(const struct store *s, struct error *err);
 int hard_state_open(struct store *s, struct error *err);
 void hard_state_check(const struct store *s, uint64_t *out_term, struct store_findings *f);
 void hard_state_encode(const struct hard_state_value *v, unsigned char out[HARD_STATE_SIZE]);
