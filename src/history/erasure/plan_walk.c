@@ -116,7 +116,9 @@ static bool replaces_lost_base(const struct erasure_walk *w, const struct event 
 /* Searches for the pods whose bodies were stored as deltas from the one that this pod was created with. */
 static int search_siblings(struct erasure_walk *w, struct error *err)
 {
-    if (w->plan->kind != kind_pod || !w->now || !loses_base(w->now->body, w->then->body)) return 0;
+    if (w->plan->kind != kind_pod || !w->now || !w->then ||
+        !loses_base(w->now->body, w->then->body))
+        return 0;
     uint64_t created = w->now->id->created_revision;
     return plan_entries_search(&w->entries, created, created + DELTA_SIBLING_DISTANCE, err);
 }

@@ -39,7 +39,7 @@ bool loss_id_next(struct str *rest, struct loss_id *out)
 {
     while (rest->n) {
         size_t n = 0;
-        while (n < rest->n && !memchr(" '\n", rest->p[n], 3)) n++;
+        while (n < rest->n && !strchr(" '\n", rest->p[n])) n++;
         const struct str word = {rest->p, n};
         n += n < rest->n;
         *rest = (struct str){rest->p + n, rest->n - n};

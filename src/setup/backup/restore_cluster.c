@@ -16,6 +16,7 @@
 #include "setup/local/cluster_dir.h"
 #include "setup/local/ports.h"
 #include "setup/local/processes.h"
+#include "store/repair.h"
 
 #include <inttypes.h>
 #include <stdio.h>

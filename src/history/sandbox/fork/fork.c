@@ -172,7 +172,7 @@ void fork_put_detachment(struct world *w, struct fork_times times, struct buf *o
     /* A fork cannot decrypt its source's settings, and must not inherit its source's unconfirmed upgrade. */
     const struct object *settings = settings_secret_find(w), *upgrade = upgrade_record_find(w);
     for (struct actor *a = world_first(w, kind_secret, NULL); a; a = world_next(a, NULL))
-        if (a->object == settings || a->object == upgrade)
+        if ((settings && a->object == settings) || (upgrade && a->object == upgrade))
             put_event(&entry, EVENT_REMOVED, a->object, NULL);
         else
             put_event(&entry, EVENT_UPDATED, a->object,

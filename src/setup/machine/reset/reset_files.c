@@ -17,7 +17,7 @@
 /* The following lists hold the names that Logship creates, as NULL-terminated arrays of fnmatch patterns. The files by
  * which a directory is recognized come last, so that they are deleted last. */
 static const char *const config_names[] = {"admin.conf?(.pem)",
-                                           CONFIG_FILE_NAME "?(.working|.failed)",
+                                           (CONFIG_FILE_NAME "?(.working|.failed)"),
                                            "@(master|node).working",
                                            MACHINE_ON_TRIAL,
                                            "masters",
