@@ -116,8 +116,10 @@ class Damage(unittest.TestCase):
         self.cluster.up()
         status, log = self.cluster.call("GET", "/logship/log?output=text&kind=cm", master=1)
         self.assertEqual(status, 200)
-        for present in ("configmaps default/last-2", "configmaps default/last-4", segment.name):
+        for present in ("configmaps default/last-2", "configmaps default/last-4"):
             self.assertIn(present, log)
+        # The message names the file until the repair has found that no other copy exists.
+        self.assertRegex(log, rf"LeftOut .*({segment.name}|no copy is left of log entry \d+)")
         self.assertNotIn("default/last-3", log)
         past = self.cluster.logship("past", "changes", "cm", "--kubeconfig", self.cluster.kubeconfig, "--context", "m1")
         self.assertIn("last-2", past.stdout)

@@ -22,7 +22,7 @@ COMMANDS = {
     "client/past": (1, 0), "client/session.h": (2, 0), "client/session_request.c": (1, 0), "history/diagnosis": (2, 0),
     "history/replay": (1, 0), "master/join": (1, 1), "master/keys": (2, 2),
     "master/process": (1, 1), "node/link": (1, 1), "node/network": (1, 1), "setup/backup": (5, 1), "setup/fork": (1, 0),
-    "setup/local": (5, 3), "setup/machine": (8, 7), "setup/procedures": (8, 7), "setup/record": (4, 0),
+    "setup/local": (5, 3), "setup/machine": (9, 8), "setup/procedures": (9, 8), "setup/record": (4, 0),
     "setup/settings": (1, 0), "setup/sites": (4, 4), "setup/users": (1, 0), "store/lifecycle": (1, 1),
     "change/client": (2, 0), "change/stale": (7, 0), "change/steps": (3, 0),
 }

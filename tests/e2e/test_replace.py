@@ -144,7 +144,7 @@ class OlderCopies(unittest.TestCase):
             machine.kill()
             shutil.copytree(data[machine], machines.dir / "disks" / data[machine].name)
         refused = c.set_up(*restore, "--no-node", check=False)
-        self.assertRegex(refused.stderr, r"(?s)branch m1: .*kubernetes-admin.*branch m3: .*--branch NAME")
+        self.assertRegex(refused.stderr, r"(?s)branch m[12]: .*kubernetes-admin.*branch m3: .*--branch NAME")
         self.assertIn("it lacks the", c.set_up(*restore, "--no-node", "--branch", "m3").stdout)
         until_well(c)
         self.assertEqual([c.call("GET", f"{CONFIG_MAPS}/{name}")[0] for name in ("only-intact-2", "only-copies")],

@@ -303,6 +303,7 @@ class SingleMaster(unittest.TestCase):
         status, output = self.upgrade()
         self.assertEqual((status, "rollback to 0.3.0" in output, m.call("GET", RECORD)[0]), (0, True, 404))
         self.restart(LOGSHIP)
+        until_well(m)  # The node has to reconnect.
         status, output = self.upgrade()
         self.assertEqual((status, "The backup is complete" in output, m.call("GET", RECORD)[0]), (0, True, 200))
         self.assertEqual(m.get("/logship/status")["logFormat"], 9)
@@ -310,6 +311,7 @@ class SingleMaster(unittest.TestCase):
         packages.link(m.program, earlier)
         self.assertEqual((self.upgrade()[0], m.call("GET", RECORD)[0]), (0, 404))
         self.restart(LOGSHIP)
+        until_well(m)
         confirmed = run(m, ["logship", "upgrade", "confirm", "--yes"])
         self.assertIn("node a still runs 0.3.0", confirmed.stderr)
         self.assertIn("The log moves from format 9", confirmed.stdout)
