@@ -108,6 +108,26 @@ class Replace(unittest.TestCase):
         self.cluster.wait_for_agreement()
 
 
+class LostMemberLists(unittest.TestCase):
+    def test_every_master_rebuilds_its_list_from_the_log(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        a, *others = everyone = [machines.add(name) for name in "abc"]
+        a.set_up("init", "--no-node")
+        for machine in others:
+            machine.set_up("join", a.token("--master"), "--no-node")
+        for machine in everyone:
+            until_well(machine)
+        for machine in everyone:
+            machine.kill()
+        files = [next(machine.data.glob("m[0-9]/members")) for machine in everyone]
+        for machine, file in zip(everyone, files):
+            file.unlink()
+            machine.start("master")
+        until_well(a)
+        eventually(lambda: all(file.exists() for file in files))
+
+
 class OlderCopies(unittest.TestCase):
     def test_a_majority_of_older_copies_does_not_overwrite_the_intact_master(self):
         """The intact master has not saved what it saw of the others, so nobody is refused."""

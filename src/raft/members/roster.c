@@ -3,6 +3,7 @@
 #include "raft/guards/guards.h"
 #include "raft/members/membership.h"
 #include "raft/members/stale_disk.h"
+#include "raft/members/stored_list.h"
 #include "raft/state/peer.h"
 #include "raft/state/quorum_state.h"
 
@@ -123,19 +124,16 @@ static void roster_begin_alone(struct quorum *q)
 
 uint64_t quorum_stored_slot(struct store *s, uint64_t id, bool joins)
 {
-    buf_auto struct buf bytes = BUF_INIT;
     struct member_list l;
-    if (!store_members_get(s, &bytes, NULL) &&
-        !member_list_read((struct str){bytes.data, bytes.len}, &l, NULL))
-        return member_list_find(&l, id);
+    if (!stored_list_load(s, id, &l, &(bool){false}, NULL)) return member_list_find(&l, id);
     return joins && !store_bounds(s).last_index ? member_slot_of(id) : 0;
 }
 
 int roster_open(struct quorum *q, struct error *err)
 {
-    buf_auto struct buf bytes = BUF_INIT;
     if (q->options.is_idle) return 0;
-    int rc = store_members_get(q->options.disk->store, &bytes, err);
+    int rc = stored_list_load(q->options.disk->store, q->options.id, &q->members,
+                              &q->members_unsaved, err);
     if (rc && (rc != E_NOTFOUND || !q->options.joins)) return rc == E_NOTFOUND ? 0 : rc;
     if (rc) {
         if (!q->options.server_count)
@@ -143,8 +141,6 @@ int roster_open(struct quorum *q, struct error *err)
         /* A master that has a log has taken part in the cluster before, so it does not join as a new one. */
         if (store_bounds(q->options.disk->store).last_index) return 0;
         roster_begin_alone(q);
-    } else if (member_list_read((struct str){bytes.data, bytes.len}, &q->members, err)) {
-        return E_CORRUPT;
     }
     if (!member_list_find(&q->members, q->options.id))
         return error_set(err, E_CONFLICT,
