@@ -116,9 +116,7 @@ static bool replaces_lost_base(const struct erasure_walk *w, const struct event 
 /* Searches for the pods whose bodies were stored as deltas from the one that this pod was created with. */
 static int search_siblings(struct erasure_walk *w, struct error *err)
 {
-    if (w->plan->kind != kind_pod || !w->now || !w->then ||
-        !loses_base(w->now->body, w->then->body))
-        return 0;
+    if (w->plan->kind != kind_pod || !w->now || !loses_base(w->now->body, w->then->body)) return 0;
     uint64_t created = w->now->id->created_revision;
     return plan_entries_search(&w->entries, created, created + DELTA_SIBLING_DISTANCE, err);
 }
@@ -280,7 +278,7 @@ static void plan_keyframe_version(struct erasure_walk *w, struct object *o)
 {
     object_unref(w->now);
     object_unref(w->then);
-    w->now = object_ref(o);
+    w->now = o ? object_ref(o) : NULL;
     w->then = o ? object_new(ident_ref(o->id), plan_first(w, o->body, PART_BODY),
                              plan_first(w, status_doc(o->status), PART_STATUS))
                 : NULL;
