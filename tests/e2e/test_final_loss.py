@@ -2,6 +2,7 @@
 import json
 import pathlib
 import tempfile
+import time
 import unittest
 
 from advice import advised, until_well
@@ -98,9 +99,9 @@ class Loss(RepairTest):
         settings.write_text(f"keep-past: {policy}\n")
         self.admin("settings", "apply", "-f", settings, "--yes")
 
-    def await_retention(self):
+    def await_retention(self, seconds=2):
         """Every master drops the loss, and keeps the changes of people from both sides of it."""
-        self.keep_past("2s,people=1h")
+        self.keep_past(f"{seconds}s,people=1h")
         eventually(lambda: [self.metric("logship_lost_entries", k) for k in (1, 2, 3)], equals=[0, 0, 0])
         until_well(self.cluster)
         for k in 1, 2, 3:
@@ -169,12 +170,15 @@ class Loss(RepairTest):
         advised(c, "ACCEPT_LOSS", "m1, m2, m3")
         for name in NAMES:
             eventually(lambda name=name: list((c.dir / name / "keyframes").glob("*.mdb")))
+        saved = time.monotonic()
         c.kill(late)  # After a restart, it no longer checks whether its snapshot has been written.
         c.up()
         advised(c, "ACCEPT_LOSS", "m1, m2, m3")
         for keyframe in (c.dir / late / "keyframes").glob("*.mdb"):
             keyframe.unlink()
-        self.await_retention()
+        # The first drop must end before the master's next snapshot, which follows the new setting.
+        time.sleep(max(0, saved + 15 - time.monotonic()))
+        self.await_retention(15)
         self.assertIn("repaired keyframes/", c.process_log(late))
 
     def test_history_that_is_missing_everywhere_can_be_accepted(self):
