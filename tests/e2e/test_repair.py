@@ -27,9 +27,10 @@ def text_of(name):
 
 class RepairTest(unittest.TestCase):
     def start(self, *options, masters=3):
+        # The folder is removed last, because the masters may be writing backups into it.
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="logship-e2e-")))
         self.cluster = Cluster("--nodes", "0", "--runtime", "sim", "--election-ms", "2000", *options, masters=masters)
         self.addCleanup(self.cluster.close)
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="logship-e2e-")))
         self.names = NAMES[:masters]
         return self.cluster
 
