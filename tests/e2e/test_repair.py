@@ -184,7 +184,9 @@ class Repair(RepairTest):
         self.crash()
         oldest = segments(c.dir / "m1")[0]
         oldest.unlink()
-        self.assertIn("no record that it was dropped", c.logship("verify", "--dir", c.dir / "m1", check=False).stdout)
+        # The message depends on whether a snapshot happens to precede the first entry that is left.
+        self.assertRegex(c.logship("verify", "--dir", c.dir / "m1", check=False).stdout,
+                         r"DAMAGED .*(no record that it was dropped|the snapshot before entry \d+ is missing)")
         c.up()
         self.await_in_log("item-1")
         self.assertIn("(created)", self.admin("past", "changes", "cm/item-1", "--context", "m1").stdout)
