@@ -1,6 +1,7 @@
 """A log entry of which no copy is left costs its own changes and nothing else, and an operator can accept that."""
 import json
 import pathlib
+import signal
 import tempfile
 import time
 import unittest
@@ -39,6 +40,16 @@ class Loss(RepairTest):
     def damage(self):
         for name in self.names:
             flip_text(self.cluster.dir / name, "LOST")
+
+    def damage_running_masters(self):
+        """They are paused, because one could otherwise repair its copy from another that is still intact."""
+        self.cluster.kill(NAMES, signal.SIGSTOP, settle=False)
+        try:
+            self.damage()
+        finally:
+            self.cluster.kill(NAMES, signal.SIGCONT, settle=False)
+        for k in 1, 2, 3:
+            eventually(lambda k=k: self.log(k))
 
     def read(self, path, master):
         """Returns the status, the warnings and the body."""
@@ -144,9 +155,7 @@ class Loss(RepairTest):
         """Only memory has the lost version, and each master saves it at another revision."""
         c = self.start()
         self.write_history()
-        self.damage()
-        for k in 1, 2, 3:
-            self.log(k)
+        self.damage_running_masters()
         advised(c, "ACCEPT_LOSS", "m1, m2, m3.*default/victim")
         for name in NAMES:
             eventually(lambda name=name: max(int(file.stem) for file in (c.dir / name / "keyframes").glob("*.mdb"))
@@ -164,9 +173,7 @@ class Loss(RepairTest):
         c = self.start()
         self.write_history()
         late = next(name for name in NAMES if name != c.leader())
-        self.damage()
-        for k in 1, 2, 3:
-            self.log(k)
+        self.damage_running_masters()
         advised(c, "ACCEPT_LOSS", "m1, m2, m3")
         for name in NAMES:
             eventually(lambda name=name: list((c.dir / name / "keyframes").glob("*.mdb")))
