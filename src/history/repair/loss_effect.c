@@ -14,7 +14,8 @@ static uint64_t keyframe_index_from(struct store *s, uint64_t index)
     return index;
 }
 
-/* The differences from a keyframe cannot be attributed to one of the holes before it, so those count together. */
+/* Changed objects are found by comparing a replay with the next keyframe. That does not show which lost entry changed
+ * an object, so all holes before that keyframe are counted together. */
 void loss_effect_find(struct loss_effect *out, struct store *s, struct log_range lost)
 {
     struct log_holes holes;

@@ -17,8 +17,8 @@ void lost_objects_load(struct lost_objects *l, struct store *s);
 void lost_objects_close(struct lost_objects *l, struct store *s);
 void lost_objects_add(struct lost_objects *l, uint64_t index, const struct kind *kind,
                       struct str ns, struct str name);
-/* Adds the objects that the damaged bytes of these entries name. The damage may be in a name, so if the state before
- * the entries is given, a change that does not fit that state is left out. */
+/* Adds the objects that the damaged bytes of these entries name. `before` is the state before the entries, or NULL. A
+ * name may itself be damaged, so a change is skipped if `before` lacks its object or, for a creation, its namespace. */
 void lost_objects_add_damaged(struct lost_objects *l, struct store *s, struct log_range entries,
                               struct world *before);
 /* These two functions record and test that the keyframe after this entry has been compared. */

@@ -13,5 +13,5 @@ int node_tokens_open(struct node_tokens **out, const char *file, struct error *e
  * is allowed. */
 bool node_tokens_allow(struct node_tokens *t, struct str token);
 void node_tokens_close(struct node_tokens *t);
-/* Fails as node_tokens_open would, and names the option. `file` may be NULL. */
+/* Returns an error that names --join-tokens if the file cannot be read. Returns 0 if `file` is NULL. */
 MUST_CHECK int node_tokens_check(const char *file, struct error *err);

@@ -31,8 +31,8 @@ int data_directory_open(struct master *m, struct error *err)
     return 0;
 }
 
-/* A start repairs much of what keeps a reader from opening the store, so that is only a warning. A site file replaces
- * the options that the quorum would compare. */
+/* A store that cannot be opened for reading causes only a warning, because a start may be able to repair it. With a
+ * site file, the master's ID and peers come from the directory, so the options are not compared with it. */
 int data_directory_check(const struct master_options *o, struct error *err)
 {
     const struct store_options options = {.dir = o->dir, .read_only = true, .check_later = true};

@@ -133,7 +133,7 @@ static int read_records(struct site_answer *a, struct store *store, struct error
                    sites_guard(a->sites, GUARD_SITE_CHAIN);
     m->cargo = differs ? SITE_CARGO_DIFFERS : SITE_CARGO_RECORDS;
     if (differs || next > last || (until && a->asked.state_size)) return 0;
-    /* A standby master cannot copy across a final hole, so answer_read sends it the state after that. */
+    /* A standby master cannot copy lost entries. After this error, answer_read sends it a later snapshot. */
     if (store_lost_end(store, next))
         return error_set(err, E_CORRUPT, "no copy is left of log entry %" PRIu64, next);
     rc = store_cursor_open(store, next, &cursor, err);

@@ -4,14 +4,15 @@
 #include "store/keyframe/keyframe.h"
 #include "store/repair.h"
 
-/* A master that uses member lists keeps evidence for every slot. Asking that spares the others a scan of the log. */
+/* A master that uses member lists has a record for every other slot in its file `past`. This test keeps the masters of
+ * clusters without member lists from scanning the log at every start. */
 static bool list_was_in_use(struct store *s)
 {
     struct stale_disk_evidence evidence;
     return !store_stale_disk_get(s, &evidence, NULL) && evidence.count + 1 == MEMBER_SLOTS;
 }
 
-/* Returns the entry after the newest keyframe. */
+/* Reads the newest keyframe's member list, if it has one, and returns the index at which to go on in the log. */
 static uint64_t list_read_keyframe(struct store *s, struct member_list *out)
 {
     struct keyframe *k;

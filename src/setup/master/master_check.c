@@ -24,7 +24,8 @@ static int check_audit_log(const char *path, struct error *err)
                      strerror(S_ISDIR(st.st_mode) ? EISDIR : errno));
 }
 
-/* Trying each address cannot show this, because one is closed before the next is tried. */
+/* Returns whether two listeners would need the same port. listeners_try cannot find that conflict, because it closes
+ * each socket before the next one is opened. */
 static bool addresses_collide(const char *a, const char *b)
 {
     const char *port = strrchr(a, ':');

@@ -108,7 +108,7 @@ static int export_check_begin(struct store *s, const struct export *x, struct er
     return 0;
 }
 
-/* An export with lost events in its period would be mistaken for complete too. */
+/* Refuses a period that includes lost revisions, because a reader would take the signed export to be complete. */
 static int export_check_losses(struct store *s, const struct export *x, struct error *err)
 {
     struct log_holes holes;
