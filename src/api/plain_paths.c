@@ -75,6 +75,7 @@ const struct plain_path plain_paths[] = {
     {.path = "/logship/keys", .by_master = MASTER_KEYS, .needs_cluster = true},
     {.path = "/logship/address", .by_master = MASTER_ADDRESS, .needs_cluster = true},
     {.path = "/logship/settings", .by_master = MASTER_SETTINGS, .needs_cluster = true},
+    {.path = "/logship/envtest/controllers", .by_master = MASTER_ENVTEST_CONTROLLERS},
     {.path = "/logship/sites", .by_master = MASTER_SITES, .needs_cluster = true},
     {.path = "/logship/site-link",
      .by_master = MASTER_SITE_LINK,

@@ -284,6 +284,9 @@ int core_check_start(const struct core_options *options, struct disk *disk, stru
 int core_start(struct core *core, struct error *err); /* Loads the log and joins the quorum. */
 /* Runs one bounded round of work. Returns true if it should be called again soon. */
 bool core_turn(struct core *core);
+/* Replaces core_options.controllers and disabled_plugins on a sole master, and restarts its controllers and scheduler.
+ * Returns false, without a change, while it has unanswered commands. `selection` must outlive the core. */
+bool core_select_controllers(struct core *core, const char *selection, unsigned disabled_plugins);
 void core_tick(struct core *core); /* Must be called every heartbeat_ms. */
 /* Tells the others that this master is stopping and, if it leads, that the coming election is planned. */
 void core_announce_stop(struct core *core);

@@ -66,12 +66,15 @@ class Envtest(unittest.TestCase):
         self.assertIsNone(process.poll())
         return process
 
-    def start(self, **variables: str) -> subprocess.Popen[bytes]:
+    def start_etcd(self) -> None:
         def health() -> int:
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port + 1, timeout=60)) as connection:
                 return exchange(connection, "GET", "/health")[0]
         self.spawn(self.etcd)
         eventually(health, equals=200)
+
+    def start(self, **variables: str) -> subprocess.Popen[bytes]:
+        self.start_etcd()
         return self.start_apiserver(**variables)
 
     def call(self, method: str, path: str, body: Any = None, user: str = "admin", token: str = "") -> tuple[int, Any]:
@@ -194,6 +197,42 @@ class Envtest(unittest.TestCase):
         server.terminate()
         self.assertEqual(server.wait(60), 0)
 
+    def test_a_test_starts_and_stops_controllers_without_ending_its_watches(self) -> None:
+        self.start()
+        switch = "/logship/envtest/controllers"
+        self.create(f"{DEFAULT}/replicationcontrollers", "first", spec={"template": TEMPLATE})
+        tls = ssl.create_default_context(cafile=self.dir / "apiserver.crt")
+        tls.load_cert_chain(self.dir / "admin.crt", self.dir / "admin.key")
+        link = http.client.HTTPSConnection("127.0.0.1", self.port, context=tls, timeout=60)
+        self.addCleanup(link.close)
+        link.request("GET", f"{DEFAULT}/pods?watch=true")
+        watch = link.getresponse()
+        self.assertEqual(self.call("PUT", switch, "replicationcontroller,resourcequota\n"), (200, "ok"))
+        self.assertIn(b'"name":"first-', watch.readline())
+        self.create(f"{DEFAULT}/resourcequotas", "none", spec={"hard": {"configmaps": "0"}})
+        self.create(f"{DEFAULT}/configmaps", "refused", expected=403)
+
+        self.assertEqual(self.call("PUT", switch, "serviceaccount"), (200, "ok"))
+        self.create(f"{DEFAULT}/replicationcontrollers", "second", spec={"template": TEMPLATE})
+        self.create("/api/v1/namespaces", "later")
+        eventually(lambda: self.names("/api/v1/namespaces/later/serviceaccounts"), equals=["default"])
+        self.assertEqual(len(self.names(f"{DEFAULT}/pods")), 1)
+
+        for body, words in ("jobs", "no controller 'jobs'"), ("*", "add -nodes"), ("job\0", "must be a text"):
+            status, answer = self.call("PUT", switch, body)
+            self.assertEqual((status, words in answer["message"]), (400, True), answer)
+        self.assertEqual(self.call("PUT", switch, "job", user="bob")[0], 403)
+
+    def test_a_test_can_have_node_taints_and_do_without_namespaces(self) -> None:
+        self.start_etcd()
+        self.start_apiserver("--disable-admission-plugins=NamespaceLifecycle", "--node-grace-ms=1000",
+                             LOGSHIP_ENVTEST_CONTROLLERS="nodelifecycle,cleanup")
+        self.create("/api/v1/namespaces/absent/configmaps", "kept")
+        self.create("/api/v1/nodes", "silent", status={"conditions": [{"type": "Ready", "status": "True"}]})
+        eventually(lambda: "node.kubernetes.io/unreachable" in str(self.call("GET", "/api/v1/nodes/silent")[1]["spec"]))
+        self.assertEqual(self.names("/api/v1/nodes"), ["silent"])
+        self.assertEqual(self.names("/api/v1/namespaces/absent/configmaps"), ["kept"])
+
     def test_a_wrong_list_of_controllers_is_refused(self) -> None:
         for command in self.apiserver, [LOGSHIP, "envtest", self.assets]:
             done = run(*command, env={**os.environ, "LOGSHIP_ENVTEST_CONTROLLERS": "cleanup,jobs"})
@@ -231,7 +270,7 @@ class Envtest(unittest.TestCase):
     def test_an_option_that_would_have_no_effect_is_refused(self) -> None:
         for option in ("--watch-cache=false", "--allow-privileged=false", "--authorization-mode=Webhook",
                        "--enable-admission-plugins=AlwaysPullImages", "--enable-admission-plugins=ServiceAccount",
-                       "--disable-admission-plugins=NamespaceLifecycle", "--feature-gates=WatchList=false",
+                       "--disable-admission-plugins=PodSecurity", "--feature-gates=WatchList=false",
                        "--feature-gates=New=true", "--runtime-config=apps/v1=false", "--runtime-config=batch/v1beta1",
                        f"--service-account-key-file={self.dir}/ca.crt"):
             done = run(*self.apiserver, option)

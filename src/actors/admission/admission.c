@@ -146,7 +146,7 @@ static void refuse_terminating(const struct actor *a, struct decision *out)
 /* Implements the NamespaceLifecycle plugin, which rejects new objects in a namespace that is missing or terminating. */
 static bool namespace_accepts(struct world *w, const struct actor *a, struct decision *out)
 {
-    if (!a->ns) return true;
+    if (!a->ns || admission_is_disabled(w->admission, ADMIT_NAMESPACE_LIFECYCLE)) return true;
     const struct object *ns = world_get(w, kind_namespace, NULL, istr_str(a->ns));
     if (!ns)
         result_refuse(&out->result, 404, "NotFound", "namespaces \"%s\" not found", a->ns);
@@ -287,6 +287,12 @@ static struct doc *namespace_with_name_label(const struct actor *a, const struct
     buf_auto struct buf labels = BUF_INIT;
     namespace_labels_put(actor_name(a), doc_path(body, "metadata.labels"), &labels);
     return edit_doc(body, "metadata.labels", buf_str(&labels));
+}
+
+void admission_set_disabled(struct admission *a, unsigned parts)
+{
+    a->disabled_plugins = a->rules.disabled_plugins = parts;
+    a->quotas.need_status = parts & ADMIT_QUOTA_AT_ONCE;
 }
 
 bool admission_is_disabled(const struct admission *a, enum admission_switch part)
@@ -456,17 +462,15 @@ struct admission *admission_new(const struct admission_options *options)
     a->world = w;
     a->level_limits.supported = LEVEL_NEWEST;
     a->issuer = options->issuer;
-    a->disabled_plugins = options->disabled_plugins;
     a->api_addresses = options->api_addresses;
     a->api_count = options->api_count;
     read_cluster_info(a);
     quotas_init(&a->quotas, w);
-    a->quotas.need_status = options->disabled_plugins & ADMIT_QUOTA_AT_ONCE;
     service_allocations_init(&a->service_allocations, w, options->service_ranges,
                              options->service_range_count);
     node_ranges_init(&a->node_ranges, w, options->pod_ranges, options->pod_range_count);
     rule_index_init(&a->rules, w, options->rule_filter);
-    a->rules.disabled_plugins = options->disabled_plugins;
+    admission_set_disabled(a, options->disabled_plugins);
     role_journal_reset(&a->roles, w->revision);
     world_subscribe(w, &a->subscriber);
     w->admission = a;

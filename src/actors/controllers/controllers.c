@@ -127,8 +127,14 @@ struct controllers *controllers_new(struct system *s, const struct controller_ti
     c->system = s;
     c->orphans = orphaned_endpoints_ref(system_world(s));
     c->times = times ? *times : controller_times_default;
-    c->selection = selection ? mem_strdup(selection) : NULL;
+    controllers_select(c, selection);
     return c;
+}
+
+void controllers_select(struct controllers *c, const char *selection)
+{
+    mem_free(c->selection);
+    c->selection = selection ? mem_strdup(selection) : NULL;
 }
 
 static bool is_api_server_only(const struct controllers *c)
@@ -158,6 +164,9 @@ static bool is_wanted(const struct controllers *c, const struct controller *type
         else
             *left |= 1u << i;
     }
+    if (type == &node_lifecycle_controller &&
+        selection_lists(c->selection, SELECTION_NODE_LIFECYCLE))
+        return true;
     if (type == &node_lifecycle_controller || type == &default_class_controller)
         return selection_adds(c->selection, SELECTION_NODES);
     return has_duty || belongs_to_api_server(type) ||

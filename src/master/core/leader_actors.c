@@ -2,6 +2,7 @@
  * leader, and followers spend neither CPU time nor memory on them. */
 #include "master/core/core_internal.h"
 
+#include "actors/admission/admission.h"
 #include "actors/controllers/gradual_stop.h"
 #include "actors/scheduler/scheduler.h"
 #include "base/activity.h"
@@ -36,4 +37,22 @@ bool leader_actors_turn(struct core *core)
     core->scheduler = NULL;
     core->has_leader_actors = false;
     return is_gradual;
+}
+
+bool core_select_controllers(struct core *core, const char *selection, unsigned disabled_plugins)
+{
+    const struct system_load load = system_load(core->system);
+    if (!system_leads(core->system) || load.backlog || load.reports || load.in_flight_events ||
+        load.open_events || load.reviews)
+        return false;
+    /* The actors see a change of the leader, which all of them can handle. No client has a command to lose. */
+    system_lead(core->system, false);
+    assert(system_is_idle(core->system));
+    while (leader_actors_turn(core)) continue;
+    core->options.controllers = selection;
+    controllers_select(core->controllers, selection);
+    admission_set_disabled(core->world->admission, disabled_plugins);
+    system_lead(core->system, true);
+    leader_actors_turn(core);
+    return true;
 }

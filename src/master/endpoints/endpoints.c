@@ -113,7 +113,8 @@ void endpoints_attach(struct endpoints *e, struct api_options *options)
         [MASTER_QUESTION] = history_serve,     [MASTER_CAPSULE] = history_serve,
         [MASTER_RELAY] = relay_endpoint_serve,
     };
-    memcpy(options->master_handlers, handlers, sizeof handlers);
+    for (unsigned i = 0; i < MASTER_HANDLERS; i++)
+        if (handlers[i]) options->master_handlers[i] = handlers[i];
     options->is_entry_readable = is_entry_readable;
     options->master_ctx = e;
 }

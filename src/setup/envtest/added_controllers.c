@@ -40,7 +40,7 @@ static bool added_check_name(struct str word, struct buf *problem)
     if (controllers_find_unknown(text, &known).p)
         buf_printf(problem,
                    "there is no controller '%s'; give a comma-separated list of: *, " CLEANUP
-                   ", nodes, nodes=N, %s",
+                   ", nodes, nodes=N, " SELECTION_NODE_LIFECYCLE ", %s",
                    text, known.data);
     else if (selection_names(word, "csrsigning"))
         buf_printf(problem, "%s cannot sign, because envtest passes no CA key; remove it", text);
@@ -64,7 +64,8 @@ static bool added_parse_word(struct str word, struct buf *selection, unsigned *n
         struct str count = word;
         str_split(&count, '=', &word);
         if (!added_parse_node_count(count, nodes, problem)) return false;
-    } else if (!str_is(name, SELECTION_NODES) && !added_check_name(word, problem)) {
+    } else if (!str_is(name, SELECTION_NODES) && !selection_names(name, SELECTION_NODE_LIFECYCLE) &&
+               !added_check_name(word, problem)) {
         return false;
     }
     buf_printf(selection, "%.*s,", STR_ARGS(word));

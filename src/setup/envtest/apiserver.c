@@ -13,6 +13,7 @@
 #include "net/tls/signature.h"
 #include "proto/node/join_token.h"
 #include "proto/object/legacy_behavior.h"
+#include "setup/envtest/controllers_endpoint.h"
 #include "setup/envtest/etcd.h"
 #include "setup/envtest/features.h"
 #include "setup/envtest/nodes.h"
@@ -100,8 +101,10 @@ static const struct option_row apiserver_rows[] = {
 void envtest_apiserver_put_options(struct buf *rows)
 {
     /* A master's options with these prefixes have the same names and meanings as kube-apiserver's. */
-    static const char *const same[] = {"api-audiences", "audit-", "authentication-config", "oidc-",
-                                       "service-"};
+    static const char *const same[] = {
+        "api-audiences", "audit-", "authentication-config", "oidc-", "service-",
+        /* These set what kube-controller-manager and kube-scheduler would do. */
+        "autoscaler-sync-ms", "node-grace-ms", "scoring-strategy", "terminated-pod-gc-threshold"};
     buf_auto struct buf flat = BUF_INIT;
     options_append((struct option_rows){apiserver_rows, COUNT_OF(apiserver_rows)}, rows);
     options_append(master_rows, &flat);
@@ -290,6 +293,7 @@ int envtest_apiserver_run(const struct envtest_controllers *controllers, struct 
     /* A suite may delete a namespace after each test, and must not wait seconds for it. 0 would mean the default. */
     o.core.times.namespace_terminating_ms = 1;
     o.api.healthz_is_readiness = true;
+    envtest_controllers_attach(controllers->nodes, apiserver.features.disabled_plugins, &o.api);
     /* Most of a master's warnings advise an administrator, such as to renew envtest's short-lived certificate. */
     if (!apiserver.verbosity) trace_level = TRACE_ERROR;
     validate_supports_everything = true;

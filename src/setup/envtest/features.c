@@ -19,7 +19,7 @@ static const struct named_plugin {
     {.name = "LimitRanger", .bit = ADMIT_LIMIT_RANGER},
     {.name = "MutatingAdmissionPolicy", .bit = ADMIT_MUTATING_POLICY},
     {.name = "MutatingAdmissionWebhook", .bit = ADMIT_MUTATING_WEBHOOK},
-    {.name = "NamespaceLifecycle"},
+    {.name = "NamespaceLifecycle", .bit = ADMIT_NAMESPACE_LIFECYCLE},
     {.name = "NodeRestriction"},
     {.name = "PersistentVolumeClaimResize", .bit = ADMIT_CLAIM_RESIZE},
     {.name = "PodSecurity"},

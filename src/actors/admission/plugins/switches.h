@@ -18,9 +18,10 @@ enum admission_switch {
     ADMIT_VALIDATING_POLICY = 1 << 12,
     ADMIT_VALIDATING_WEBHOOK = 1 << 13,
     ADMIT_RESOURCE_QUOTA = 1 << 14,
-    /* The remaining rules rely on a controller, so they are disabled where that controller does not run. */
-    ADMIT_ONLY_EMPTY_NAMESPACE = 1
-                                 << 15, /* A namespace cannot be finalized while it has content. */
-    ADMIT_QUOTA_AT_ONCE = 1 << 16,      /* A ResourceQuota applies before it has a status. */
-    ADMIT_READY_NODE = 1 << 17,         /* A new Node that is ready gets no taint. */
+    ADMIT_NAMESPACE_LIFECYCLE = 1 << 15,
+    /* The remaining rules rely on a controller, so they are disabled where that controller does not run. With the
+     * first, a namespace cannot be finalized while it has content. */
+    ADMIT_ONLY_EMPTY_NAMESPACE = 1 << 16,
+    ADMIT_QUOTA_AT_ONCE = 1 << 17, /* A ResourceQuota applies before it has a status. */
+    ADMIT_READY_NODE = 1 << 18,    /* A new Node that is ready gets no taint. */
 };

@@ -14,6 +14,7 @@ static const struct {
     {.name = "pv-protection", .renamed = "persistentvolume-protection-controller"},
     {.name = "podgc", .renamed = "pod-garbage-collector-controller"},
     {.name = "resource-claim", .renamed = "resourceclaim-controller"},
+    {.name = SELECTION_NODE_LIFECYCLE, .renamed = "node-lifecycle-controller"},
     {.name = "nodeipam", .renamed = "node-ipam-controller"},
     {.name = "csrapproving", .renamed = "certificatesigningrequest-approving-controller"},
     {.name = "csrsigning", .renamed = "certificatesigningrequest-signing-controller"},
@@ -45,13 +46,18 @@ bool selection_disables(const char *selection, const char *name)
     return false;
 }
 
-bool selection_adds(const char *selection, const char *name)
+bool selection_lists(const char *selection, const char *name)
 {
     struct str rest = str_of(selection ? selection : ""), word;
     while (str_split(&rest, ',', &word))
-        if (str_is(word, "*") || selection_names(word, name))
-            return !selection_disables(selection, name);
+        if (selection_names(word, name)) return !selection_disables(selection, name);
     return false;
+}
+
+bool selection_adds(const char *selection, const char *name)
+{
+    return selection_lists(selection, name) ||
+           (selection_lists(selection, "*") && !selection_disables(selection, name));
 }
 
 bool controller_has_name(const struct controller *c, struct str word)

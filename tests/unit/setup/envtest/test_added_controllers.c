@@ -43,7 +43,7 @@ static void a_mistake_is_named_with_its_fix(void **state)
 {
     (void)state;
     static const char *const rows[][3] = {
-        {"true", "no controller 'true'", "*, cleanup, nodes, nodes=N, scheduler, namespace"},
+        {"true", "no controller 'true'", "*, cleanup, nodes, nodes=N, nodelifecycle, scheduler"},
         {"cleanup, job", "no controller ' job'", "comma-separated"},
         {"*,-nodes=2", "no controller '-nodes=2'", "nodes=N"},
         {"-", "no controller '-'", "scheduler"},
