@@ -79,6 +79,8 @@ struct job_pod {
     bool in_view; /* The pod is in job_view.pods. */
     /* The Job's status already lists the pod's result, by UID or as a completed index. It is valid only in a view. */
     bool recorded;
+    bool
+        listed_as_failed; /* The status lists the pod as failed, whatever has become of it since. */
     /* The pod has failed, but keeps its finalizer until its index has a new pod, which inherits the failure count. */
     bool replaced_first;
     /* The action that the pod failure policy prescribes. It is set only for a failed pod. */
@@ -112,6 +114,7 @@ struct job_view {
     /* The Job's spec.backoffLimitPerIndex, or -1 if failures are counted for the Job as a whole. */
     int64_t backoff_per_index;
     bool indexed, suspended;
+    bool is_decided; /* The stored status already says that the Job fails or succeeds. */
     /* A pod that is being deleted is not replaced until it has terminated. */
     bool replaces_ended;
     bool counts_restarts; /* The pods have the restartPolicy OnFailure. */

@@ -64,6 +64,8 @@ static int64_t sum_restarts(const struct object *pod, const char *list)
 bool job_pod_fails_its_index(const struct job_view *v, const struct job_pod *p)
 {
     if (!p->failed || !p->tracked || p->index < 0 || p->action == FAILURE_IGNORE) return false;
+    /* A pod that the Job has stopped says nothing about its index. */
+    if (v->is_decided && p->row.object->deleted_s) return false;
     return p->action == FAILURE_FAIL_INDEX ||
            job_pod_failures(p->row.object, false) >= v->backoff_per_index;
 }

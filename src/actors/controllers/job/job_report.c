@@ -34,6 +34,10 @@ static void report_end(struct jobs *j, const struct object *job)
 {
     struct mp failed = status_condition(job->status, "Failed");
     if (status_condition_is_true(job->status, "Complete")) {
+        if (mp_i64(status_path(job->status, "succeeded"), 0) >
+            mp_i64(doc_path(job->body, "spec.completions"), INT64_MAX))
+            recorder_event(j->recorder, job, "Warning", "TooManySucceededPods",
+                           "More pods have succeeded than spec.completions asks for");
         recorder_event(j->recorder, job, "Normal", "Completed", "Job completed");
         return;
     }

@@ -25,6 +25,7 @@ static enum pod_end end_of(const struct job_view *v, const struct job_outcome *o
     bool over = o->condition || v->job->deleted_s;
     bool failed = p->failed && (!o->condition || job_outcome_fails(o) ||
                                 mp_is(status_path(p->row.object->status, "phase"), "Failed"));
+    if (p->listed_as_failed) return END_FAILURE;
     if (p->succeeded) return job_pod_counts(v, p) ? END_SUCCESS : END_UNCOUNTED;
     if (failed) return p->replaced_first && !p->recorded && !over ? END_OPEN : failure_of(v, p);
     if (o->condition && job_outcome_fails(o)) return failure_of(v, p);

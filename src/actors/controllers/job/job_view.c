@@ -13,6 +13,7 @@ static void view_add(struct job_view *v, struct job_pod *p, bool is_listed)
 {
     if (p->in_view) return;
     p->in_view = true;
+    p->listed_as_failed = false;
     p->recorded =
         is_listed || (p->succeeded && index_ranges_contain(&v->completed_before, p->index));
     mem_grow(v->pods, v->count, v->cap, 8); // NOLINT(bugprone-sizeof-expression)
@@ -34,7 +35,7 @@ void job_view_add_remaining(struct job_view *v)
 /* --- results that the status already lists --- */
 
 /* Adds the tracked pods in `list` to the view. Returns the number of listed pods that no longer have the finalizer. */
-static int64_t add_listed(struct job_view *v, struct world *w, struct mp list)
+static int64_t add_listed(struct job_view *v, struct world *w, struct mp list, bool as_failed)
 {
     int64_t gone = 0;
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
@@ -43,10 +44,12 @@ static int64_t add_listed(struct job_view *v, struct world *w, struct mp list)
         struct job_pod *p =
             a && a->object ? pod_table_get(&v->all->table, (int64_t)a->object->id->created_revision)
                            : NULL;
-        if (p && p->tracked)
+        if (p && p->tracked) {
             view_add(v, p, true);
-        else
+            p->listed_as_failed = as_failed;
+        } else {
             gone++;
+        }
     }
     return gone;
 }
@@ -56,8 +59,8 @@ static void read_uncounted(struct job_view *v, struct world *w)
     struct mp lists = mp_get(v->status, JOB_UNCOUNTED), succeeded = mp_get(lists, "succeeded"),
               failed = mp_get(lists, "failed");
     if (!succeeded.count && !failed.count) return;
-    v->gone_succeeded = add_listed(v, w, succeeded);
-    v->gone_failed = add_listed(v, w, failed);
+    v->gone_succeeded = add_listed(v, w, succeeded, false);
+    v->gone_failed = add_listed(v, w, failed, true);
     v->succeeded += succeeded.type == MP_ARRAY ? succeeded.count : 0;
     v->failed += failed.type == MP_ARRAY ? failed.count : 0;
 }
@@ -132,6 +135,8 @@ struct job_view job_view_read(const struct object *job, struct job_pods *all, st
     if (v.indexed && v.completions < 0) v.completions = 0; /* Validation rejects such a Job. */
     v.succeeded = mp_i64(mp_get(v.status, "succeeded"), 0);
     v.failed = mp_i64(mp_get(v.status, "failed"), 0);
+    v.is_decided = status_condition_is_true(job->status, "FailureTarget") ||
+                   status_condition_is_true(job->status, "SuccessCriteriaMet");
     v.counts_restarts = mp_is(mp_path(spec, "template.spec.restartPolicy"), "OnFailure");
     if (v.indexed) read_stored_indexes(&v);
     return v;

@@ -190,6 +190,28 @@ static void a_pod_is_replaced_when_it_has_ended(void **state)
     }
 }
 
+/* A container may exit with 0 when it is told to stop. */
+static void a_pod_that_is_listed_as_failed_stays_so(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    job_create(s, "j", "");
+    fixture_run(s, 500);
+    mem_auto char *name = mem_strdup(job_pod(s, 0)->id->name);
+    fixture_delete(s, kind_pod, name);
+    s->slow = true;
+    fixture_advance(s, 100); /* The status that lists the pod is in flight. */
+    struct command *c = fixture_command_on(COMMAND_STATUS, kind_pod, name);
+    c->status = fixture_doc("{'phase':'Succeeded'}");
+    system_send(s->system, c);
+    s->slow = false;
+    fixture_advance(s, 1000);
+    assert_int_equal(job_count(s, "failed"), 1);
+    assert_int_equal(job_count(s, "succeeded"), 0);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -202,6 +224,7 @@ int main(void)
         cmocka_unit_test(disrupted_pods_can_be_ignored),
         cmocka_unit_test(pods_of_lost_nodes_can_be_ignored),
         cmocka_unit_test(a_pod_is_replaced_when_it_has_ended),
+        cmocka_unit_test(a_pod_that_is_listed_as_failed_stays_so),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

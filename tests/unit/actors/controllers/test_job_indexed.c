@@ -207,6 +207,23 @@ static void random_sets_behave(void **state)
     }
 }
 
+static void the_indexes_that_a_job_stops_have_not_failed(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    job_create(s, "j",
+               INDEXED
+               "'completions':3,'parallelism':3,'backoffLimitPerIndex':0,'maxFailedIndexes':0,");
+    fixture_run(s, 500);
+    job_end_pod(s, job_pod_of(s, "1"), 1);
+    fixture_run(s, 2000);
+    assert_string_not_equal(job_condition(s, "Failed"), "");
+    assert_string_equal(job_text(s, "failedIndexes"), "1");
+    assert_int_equal(job_count(s, "failed"), 3);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +235,7 @@ int main(void)
         cmocka_unit_test(an_indexed_job_can_grow_and_shrink),
         cmocka_unit_test(ranges_are_written_as_kubernetes_does),
         cmocka_unit_test(random_sets_behave),
+        cmocka_unit_test(the_indexes_that_a_job_stops_have_not_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
