@@ -10,7 +10,8 @@
 struct ranked {
     struct object *pod;
     bool assigned, ready;
-    int phase;           /* 0 for Pending, 1 for Unknown and 2 for Running. */
+    int phase; /* 0 for Pending, 1 for Unknown and 2 for Running. */
+    int32_t cost;
     uint32_t neighbours; /* The number of ranked pods on this pod's node. */
     int64_t ready_us, restarts;
 };
@@ -28,6 +29,7 @@ static int ranked_compare(const void *left, const void *right)
     int order = by_size(a->assigned, b->assigned);
     if (!order) order = by_size(a->phase, b->phase);
     if (!order) order = by_size(a->ready, b->ready);
+    if (!order) order = by_size(a->cost, b->cost);
     if (!order) order = by_size(b->neighbours, a->neighbours);
     if (!order) order = by_size(b->ready_us, a->ready_us);
     if (!order) order = by_size(b->restarts, a->restarts);
@@ -64,15 +66,24 @@ static int64_t restarts_of(const struct object *pod)
     return init.count ? own + most_restarts(pod, "initContainerStatuses", init) : own;
 }
 
+static int32_t deletion_cost(const struct object *pod)
+{
+    int64_t cost;
+    struct mp text = mp_get(doc_path(pod->body, "metadata.annotations"),
+                            "controller.kubernetes.io/pod-deletion-cost");
+    bool is_valid = str_to_i64(mp_str(text), &cost) && cost >= INT32_MIN && cost <= INT32_MAX;
+    return is_valid ? (int32_t)cost : 0;
+}
+
 static struct ranked ranked_of(struct object *pod)
 {
-    struct ranked r = {.pod = pod, .assigned = pod->node != NULL};
+    struct ranked r = {.pod = pod, .assigned = pod->node != NULL, .cost = deletion_cost(pod)};
     struct mp ready = status_condition(pod->status, "Ready");
     r.ready = mp_is(mp_get(ready, "status"), "True");
     if (r.ready &&
         !time_parse(mp_str(status_value(pod->status, mp_get(ready, "lastTransitionTime"))),
                     &r.ready_us))
-        r.ready_us = 0;
+        r.ready_us = INT64_MAX; /* A pod without that time counts as the last to become ready. */
     r.phase = phase_rank(pod_phase(pod));
     r.restarts = restarts_of(pod);
     return r;

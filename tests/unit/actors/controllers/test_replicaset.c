@@ -380,6 +380,36 @@ static void pods_that_are_being_deleted_are_counted(void **state)
     fixture_close(s);
 }
 
+static void cheap_pods_are_deleted_first_unless_others_are_unready(void **state)
+{
+    (void)state;
+    static const char *const costs[] = {"1000", "-5", "7", "0", "2000"};
+    static const char *const doomed[] = {"p4", "p1", "p3", "p2"};
+    struct fixture *s = fixture_open(&controller_times_default);
+    fixture_create_node(s, "n1");
+    for (unsigned i = 0; i < COUNT_OF(costs); i++) {
+        mem_auto char *pod = mem_printf("{'metadata':{'name':'p%u','labels':{'app':'web'},'"
+                                        "annotations':{'controller.kubernetes.io/"
+                                        "pod-deletion-cost':'%s'}},'spec':{'nodeName':'n1'}}",
+                                        i, costs[i]);
+        fixture_create(s, kind_pod, pod);
+    }
+    fixture_run(s, 100);
+    fixture_set_status(s, kind_pod, "p4", "{'phase':'Running'}");
+    fixture_create(s, kind_replicaset,
+                   "{'metadata':{'name':'web'},'spec':{'replicas':5,'selector':{'matchLabels':"
+                   "{'app':'web'}},'template':{'metadata':{'labels':{'app':'web'}}}}}");
+    fixture_advance(s, 500);
+    for (unsigned i = 0; i < COUNT_OF(doomed); i++) {
+        mem_auto char *replicas = mem_printf("%u", 4 - i);
+        fixture_edit(s, kind_replicaset, "web", "spec.replicas", replicas);
+        fixture_advance(s, 500);
+        assert_int_equal(fixture_count_pods(s, NULL, true), 4 - i);
+        assert_true(fixture_get(s, kind_pod, doomed[i])->deleted_s);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -400,6 +430,7 @@ int main(void)
         cmocka_unit_test(a_refused_create_is_tried_again),
         cmocka_unit_test(a_new_leader_continues),
         cmocka_unit_test(pods_that_are_being_deleted_are_counted),
+        cmocka_unit_test(cheap_pods_are_deleted_first_unless_others_are_unready),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
