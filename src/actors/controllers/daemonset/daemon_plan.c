@@ -55,7 +55,7 @@ enum daemon_need daemon_plan(const struct daemon_view *v)
     for (size_t i = 0; i < v->count; i++) {
         struct daemon_pod *pod = &v->pods[i];
         pod->doomed = !pod->deleting && (pod->finished || !v->allowed);
-        taken |= pod->doomed || pod->deleting;
+        taken |= pod->doomed || (pod->deleting && !pod->finished);
     }
     if (!v->allowed) return DAEMON_NOTHING;
     return v->surge ? plan_surge(v) : plan_replace(v, taken);

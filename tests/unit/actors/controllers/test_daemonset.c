@@ -444,6 +444,23 @@ static void surge_pods_keep_the_node_name_of_the_template(void **state)
     sched_close(&p);
 }
 
+static void an_ended_pod_that_a_finalizer_keeps_is_replaced(void **state)
+{
+    (void)state;
+    struct sched_fixture p = sched_open();
+    struct fixture *s = p.fixture;
+    create_nodes(&p, 0, 1);
+    create_set(s, "", "");
+    run(&p, 500);
+    mem_auto char *name = mem_strdup(world_first(s->world, kind_pod, NULL)->name);
+    fixture_edit(s, kind_pod, name, "metadata.finalizers", "['a.b/c']");
+    fixture_set_status(s, kind_pod, name, "{'phase':'Succeeded'}");
+    run(&p, 500);
+    assert_true(fixture_get(s, kind_pod, name)->deleted_s);
+    assert_int_equal(fixture_count_pods(s, "n0", true), 1);
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -461,6 +478,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_continues_a_rollout),
         cmocka_unit_test(heartbeats_cost_nothing),
         cmocka_unit_test(surge_pods_keep_the_node_name_of_the_template),
+        cmocka_unit_test(an_ended_pod_that_a_finalizer_keeps_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
