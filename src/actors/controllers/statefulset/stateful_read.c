@@ -98,17 +98,19 @@ static void read_pod(struct stateful_set *s, struct stateful_pod *pod)
 {
     struct stateful_index *x = s->index;
     const struct object *o = pod->row.object;
-    int64_t left_s, resting_s = rest_s(o, s->now_s);
+    int64_t left_s = 0, resting_s = rest_s(o, s->now_s);
     bool updated = revisions_is_latest(&x->revisions, pod_revision_label(o));
     pod->finished = pod_is_finished(o);
     pod->resting = resting_s > 0;
     pod->deleting = o->deleted_s != 0;
-    pod->available = pod_is_available(o, s->min_ready_s, s->now_s, &left_s);
+    /* The Ready condition of a pod that does not run is stale. */
+    bool ready = str_is(pod_phase(o), "Running") && pod_is_ready(o);
+    pod->available = ready && pod_is_available(o, s->min_ready_s, s->now_s, &left_s);
     pod->outdated = !updated && pod->row.key >= s->update_from &&
                     (pod->available || !returns_unchanged(s, pod));
     pod->idle = is_idle(o);
     stateful_plan_classify(&s->view, pod);
-    pod_table_set_group(&x->pods, &pod->row, STATEFUL_READY, pod->available || pod_is_ready(o));
+    pod_table_set_group(&x->pods, &pod->row, STATEFUL_READY, ready);
     pod_table_set_group(&x->pods, &pod->row, STATEFUL_AVAILABLE, pod->available);
     pod_table_set_group(&x->pods, &pod->row, STATEFUL_UPDATED, updated && !pod->deleting);
     pod_table_set_group(&x->pods, &pod->row, STATEFUL_UNCHECKED, true);

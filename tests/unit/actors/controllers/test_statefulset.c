@@ -275,6 +275,19 @@ static void a_pod_leads_back_to_the_request(void **state)
     fixture_close(s);
 }
 
+static void a_failed_pod_is_not_ready_whatever_its_condition_says(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with(2, "");
+    fixture_run(s, 1000);
+    set_phase(s, "web-1", "Failed", true);
+    fixture_advance(s, 500);
+    assert_int_equal(count_of(s, "replicas"), 2);
+    assert_int_equal(count_of(s, "readyReplicas"), 1);
+    assert_int_equal(count_of(s, "availableReplicas"), 1);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -291,6 +304,7 @@ int main(void)
         cmocka_unit_test(only_pods_with_its_name_are_adopted),
         cmocka_unit_test(a_new_leader_continues_a_rollout),
         cmocka_unit_test(a_pod_leads_back_to_the_request),
+        cmocka_unit_test(a_failed_pod_is_not_ready_whatever_its_condition_says),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
