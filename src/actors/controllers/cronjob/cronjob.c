@@ -227,7 +227,14 @@ static void run_schedule(struct cronjobs *c, struct work_item *item, const struc
                        ".spec.startingDeadlineSeconds or check clock skew");
     if (runs.due_s && make_room(c, item, o, jobs, now_s - runs.due_s < ON_TIME_S))
         start_job(c, item, o, &s, runs.due_s);
-    if (runs.next_s == CRON_NEVER) return;
+    if (runs.next_s == CRON_NEVER) {
+        struct str text = mp_str(doc_path(o->body, "spec.schedule"));
+        recorder_event(c->recorder, o, "Warning", "InvalidSchedule",
+                       "invalid schedule: %.*s : this date never comes, so no Job will start; "
+                       "correct the day or the month",
+                       STR_ARGS(text));
+        return;
+    }
     work_item_requeue_at(item,
                          c->reconciler.queue.now_ms + (uint64_t)(runs.next_s * 1000 - now_ms));
 }

@@ -347,6 +347,17 @@ static void runs_are_those_that_counting_finds(void **state)
     time_zone_free(zone);
 }
 
+static void a_date_that_never_comes_is_reported(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    create(s, "leap", "0 3 29 2 *", "");
+    assert_int_equal(count_events(s, "InvalidSchedule"), 0);
+    create(s, "never", "0 3 31 4 *", "");
+    assert_int_equal(count_events(s, "InvalidSchedule"), 1);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,6 +373,7 @@ int main(void)
         cmocka_unit_test(a_clock_that_is_set_wakes_cron_jobs),
         cmocka_unit_test(a_thousand_cron_jobs_cost_little),
         cmocka_unit_test(runs_are_those_that_counting_finds),
+        cmocka_unit_test(a_date_that_never_comes_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
