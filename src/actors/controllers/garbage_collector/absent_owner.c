@@ -5,6 +5,7 @@
  * namespaced kind. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
+#include "actors/objects/world/legacy.h"
 
 enum scope { SCOPE_UNKNOWN, SCOPE_CLUSTER, SCOPE_NAMESPACE };
 
@@ -55,4 +56,33 @@ bool owner_is_gone(const struct collector *c, const struct object *dependent, st
     if (scope != SCOPE_UNKNOWN) return true;
     struct owner *o = owner_reference_uid(reference, &uid) ? owners_find(c, &uid) : NULL;
     return o && o->gone;
+}
+
+/* Older versions kept these dependents, and neither an upgrade nor the disabling of legacy behavior may delete
+ * anything. Only an object whose creation this collector has seen is certainly newer than both. The API server for
+ * envtest has no old objects to protect. */
+bool owner_made_up_counts(const struct collector *c, const struct object *dependent)
+{
+    bool is_new = dependent->id->created_revision > c->watching_since ||
+                  system_get_options(c->system)->leader_actors == LEADER_ACTORS_API_SERVER;
+    if (is_new && !legacy_behavior_is_enabled(legacy_holder(c->world))) return true;
+    recorder_event(c->recorder, dependent, "Warning", "OwnerRefInvalidUID",
+                   "an owner reference has a uid that no object can have; this object is kept, but "
+                   "Kubernetes would delete it, so correct or remove the reference");
+    return false;
+}
+
+void owner_check_namespace(const struct collector *c, const struct object *dependent,
+                           struct mp reference)
+{
+    struct uid uid;
+    const struct actor *a =
+        owner_reference_uid(reference, &uid) ? world_by_uid(c->world, &uid) : NULL;
+    istr ns = dependent->id->ns;
+    if (a ? !a->ns || a->ns == ns : ns || scope_of(c, reference) != SCOPE_NAMESPACE) return;
+    struct str kind = mp_str(mp_get(reference, "kind")), name = mp_str(mp_get(reference, "name"));
+    recorder_event(c->recorder, dependent, "Warning", "OwnerRefInvalidNamespace",
+                   "the owner %.*s \"%.*s\" does not exist in namespace \"%s\"; an owner must be "
+                   "cluster-scoped or in the namespace of its dependent",
+                   STR_ARGS(kind), STR_ARGS(name), ns ? ns : "");
 }

@@ -7,6 +7,7 @@
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
@@ -82,6 +83,7 @@ static struct owner_summary summarize_owners(const struct collector *c,
         struct uid uid;
         struct object *owner = NULL;
         if (owner_reference_uid(it.value, &uid)) owner = owners_object(c, &uid, dependent->id->ns);
+        if (!owner) owner_check_namespace(c, dependent, it.value);
         bool orphans = owner && owner->deleted_s && body_has_finalizer(owner->body, "orphan");
         bool waits = owner && owner_is_in_foreground(owner);
         bool stays = owner ? !waits && !orphans : !owner_is_gone(c, dependent, it.value);
@@ -139,6 +141,7 @@ static void settle_dependent(struct collector *c, const struct owner *by, const 
 {
     if (has_pending(c, o)) return;
     struct owner_summary sum = summarize_owners(c, o);
+    if (sum.removed && by->is_made_up && !owner_made_up_counts(c, o)) sum.removed = 0;
     bool strips = sum.removed && sum.keeping,
          deletes = sum.removed && !sum.keeping && !o->deleted_s;
     if (strips) remove_references(c, by, o, &sum);
@@ -155,9 +158,11 @@ static const struct object *next_dependent(struct collector *c, struct owner *o)
         const struct object *changed = ident_set_step(&o->unchecked, c->world, &o->recheck_from);
         if (changed) {
             ident_set_update(&o->unchecked, changed->id, -1);
-            return changed;
+            /* The walk below has yet to reach the others. */
+            if (ident_key(changed->id) < o->check_from) return changed;
+        } else {
+            o->recheck_from = 0;
         }
-        o->recheck_from = 0;
     }
     return ident_set_step(&o->dependents, c->world, &o->check_from);
 }
@@ -207,12 +212,16 @@ static void gc_turn(struct subscriber *s, uint64_t now_ms)
 
 static void gc_changed(struct subscriber *s, const struct change *change)
 {
-    owners_changed(collector_of(s), change->before, change->after, change->revision);
+    struct collector *c = collector_of(s);
+    if (legacy_is_changed_by(change)) c->watching_since = c->world->revision;
+    owners_changed(c, change->before, change->after, change->revision);
 }
 
 static void gc_restored(struct subscriber *s)
 {
-    owners_clear(collector_of(s));
+    struct collector *c = collector_of(s);
+    c->watching_since = c->world->revision;
+    owners_clear(c);
 }
 
 static struct subscriber *gc_start(struct system *s, const struct controller_times *times)
@@ -227,6 +236,8 @@ static struct subscriber *gc_start(struct system *s, const struct controller_tim
     c->system = s;
     c->world = system_world(s);
     c->user = istr_of("system:serviceaccount:kube-system:generic-garbage-collector");
+    c->watching_since = c->world->revision;
+    c->recorder = recorder_new(s, "garbage-collector-controller", c->user);
     delay_queue_init(&c->queue);
     world_subscribe(c->world, &c->subscriber);
     return &c->subscriber;
@@ -238,6 +249,7 @@ static void gc_stop(struct subscriber *s)
     list_remove(&s->link);
     owners_clear(c);
     map_free(&c->pending);
+    recorder_free(c->recorder);
     mem_free(c);
 }
 

@@ -8,6 +8,7 @@
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/delay_queue.h"
 #include "actors/controllers/common/ident_set.h"
+#include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/tally.h"
 
 enum owner_state {
@@ -23,7 +24,8 @@ struct owner {
     struct uid uid;
     struct delay_queue_item queue_item;
     enum owner_state state;
-    bool gone; /* The collector has seen the change that removed this owner. */
+    bool gone;       /* The collector has seen the change that removed this owner. */
+    bool is_made_up; /* The references have a UID that is no UUID, and `uid` is its digest. */
     struct ident_set dependents;
     /* The numbers of references with blockOwnerDeletion, and of those from objects in foreground deletion. */
     uint32_t blocking, in_foreground;
@@ -55,6 +57,9 @@ struct collector {
     struct tally crd_scopes; /* The group, kind and scope of each CRD (absent_owner.c). */
     struct delay_queue queue;
     uint64_t now_ms;
+    /* The revision at which the collector started, or at which the legacy behavior setting last changed. */
+    uint64_t watching_since;
+    struct recorder *recorder;
 };
 
 /* --- owner_index.c --- */
@@ -75,6 +80,11 @@ struct object *owners_object(const struct collector *c, const struct uid *uid, i
 /* Returns whether an owner that does not exist counts as permanently deleted, so that its dependents may be collected
  * (absent_owner.c). */
 bool owner_is_gone(const struct collector *c, const struct object *dependent, struct mp reference);
+/* Returns whether a made-up owner UID is a reason to collect this dependent, and records an Event if it is not. */
+bool owner_made_up_counts(const struct collector *c, const struct object *dependent);
+/* Records an Event if the reference names an owner that the dependent cannot have because of its namespace. */
+void owner_check_namespace(const struct collector *c, const struct object *dependent,
+                           struct mp reference);
 /* Adds a version of a CRD to `crd_scopes` if `sign` is 1, or removes it if `sign` is -1. */
 void owner_kinds_update(struct collector *c, const struct object *crd, int sign);
 

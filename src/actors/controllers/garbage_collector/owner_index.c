@@ -2,6 +2,7 @@
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 
 #include "actors/controllers/common/object_body.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "proto/object/finalizers.h"
 
@@ -84,10 +85,21 @@ static struct mp owners_of(const struct object *o)
     return o ? doc_path(o->body, "metadata.ownerReferences") : (struct mp){0};
 }
 
+/* Stores the key of the reference's owner in the index. Returns false if its UID is made up. */
+static bool owner_key(struct mp reference, struct uid *out)
+{
+    if (owner_reference_uid(reference, out)) return true;
+    struct mp text = mp_get(reference, "uid");
+    struct digest digest = digest_of(text.raw.p, text.raw.n);
+    memcpy(out->bytes, &digest, sizeof out->bytes);
+    return false;
+}
+
 static struct owner *owner_of(const struct collector *c, struct mp reference)
 {
     struct uid uid;
-    return owner_reference_uid(reference, &uid) ? owners_find(c, &uid) : NULL;
+    owner_key(reference, &uid);
+    return owners_find(c, &uid);
 }
 
 static void count_reference(struct owner *o, const struct object *dependent, struct mp reference,
@@ -139,8 +151,9 @@ static void link_dependent(struct collector *c, const struct object *after, uint
 {
     for (struct mp_iter it = mp_items(owners_of(after)); mp_iter_next(&it);) {
         struct uid uid;
-        if (!owner_reference_uid(it.value, &uid)) continue;
+        bool is_uuid = owner_key(it.value, &uid);
         struct owner *o = owners_make(c, &uid);
+        o->is_made_up = !is_uuid;
         count_reference(o, after, it.value, 1);
         if (mark_unchecked(c, o, after->id) || is_undelivered(c, o)) owner_enqueue(c, o, revision);
     }

@@ -1,5 +1,6 @@
 /* The garbage collector: owners and their dependents. */
 #include "actors/fixture.h"
+#include "actors/recorded_events.h"
 
 static void uid_of(struct fixture *s, const struct kind *kind, const char *name, char out[UID_TEXT])
 {
@@ -262,6 +263,57 @@ static void an_owner_is_removed_before_a_new_leader_has_received_it(void **state
     }
 }
 
+static void with_made_up_owner(struct fixture *s, const char *name, const char *kind)
+{
+    mem_auto char *text =
+        mem_printf("{'metadata':{'name':'%s','ownerReferences':[{'apiVersion':'v1',"
+                   "'kind':'%s','name':'gone','uid':'12345'}]}}",
+                   name, kind);
+    fixture_create(s, kind_configmap, text);
+    fixture_advance(s, 200);
+}
+
+static void a_made_up_uid_collects_only_new_dependents_without_legacy_behavior(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    with_made_up_owner(s, "old", "ConfigMap");
+    assert_int_equal(events_about(s, "old", "OwnerRefInvalidUID"), 1);
+    fixture_edit(s, kind_namespace, "kube-system", "metadata.labels",
+                 "{'logship.io/legacy-behavior':'disabled'}");
+    for (int leader = 0; leader < 2; leader++) {
+        fixture_edit(s, kind_configmap, "old", "data", leader ? "{'a':'b'}" : "{'a':'c'}");
+        with_made_up_owner(s, "new", "ConfigMap");
+        assert_false(fixture_has(s, kind_configmap, "new"));
+        assert_true(fixture_has(s, kind_configmap, "old"));
+        fixture_fail_over(s);
+        fixture_advance(s, 200);
+    }
+    with_made_up_owner(s, "unknown", "NoSuchKind");
+    assert_true(fixture_has(s, kind_configmap, "unknown"));
+    fixture_close(s);
+}
+
+static void an_owner_in_the_wrong_namespace_is_reported(void **state)
+{
+    (void)state;
+    struct fixture *s = family();
+    char uid[UID_TEXT];
+    uid_of(s, kind_configmap, "mother", uid);
+    for (int namespaced = 0; namespaced < 2; namespaced++) {
+        mem_auto char *text = mem_printf(
+            "{'metadata':{'name':'far',%s'ownerReferences':[{'apiVersion':'v1','kind':'ConfigMap',"
+            "'name':'mother','uid':'%s'}]}}",
+            namespaced ? "'namespace':'kube-public'," : "", uid);
+        fixture_create(s, namespaced ? kind_configmap : kind_storageclass, text);
+        fixture_advance(s, 200);
+        assert_int_equal(events_about(s, "far", "OwnerRefInvalidNamespace"), 1 + namespaced);
+    }
+    assert_true(fixture_has(s, kind_storageclass, "far"));
+    assert_int_equal(events_about(s, "child", "OwnerRefInvalidNamespace"), 0);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -277,6 +329,8 @@ int main(void)
         cmocka_unit_test(deleting_a_replica_set_deletes_its_pods),
         cmocka_unit_test(deleting_a_replication_controller_keeps_its_pods_by_default),
         cmocka_unit_test(a_foreground_replica_set_waits_for_its_pods),
+        cmocka_unit_test(a_made_up_uid_collects_only_new_dependents_without_legacy_behavior),
+        cmocka_unit_test(an_owner_in_the_wrong_namespace_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
