@@ -17,16 +17,20 @@ bool unschedulable_is_current(const struct object *pod)
     return c.type != MP_END && mp_i64(mp_get(c, "observedGeneration"), 1) >= object_generation(pod);
 }
 
-struct doc *unschedulable_with_generation(struct object_status status, uint32_t generation)
+struct doc *status_observe_condition(struct doc *status, const char *type, uint32_t generation)
 {
-    doc_auto struct doc *whole = status_whole(status);
     record_list_auto struct record_list conditions = {0};
-    for (struct mp_iter it = mp_items(doc_path(whole, "conditions")); mp_iter_next(&it);)
-        record_list_add(&conditions, mp_is(mp_get(it.value, "type"), "PodScheduled")
+    for (struct mp_iter it = mp_items(doc_path(status, "conditions")); mp_iter_next(&it);)
+        record_list_add(&conditions, mp_is(mp_get(it.value, "type"), type)
                                          ? FIELD_EDIT(NULL, it.value,
                                                       FIELD_INT("observedGeneration", generation))
                                          : FIELD_VALUE(NULL, it.value));
-    return edit_field(whole, FIELD_LIST("conditions", &conditions));
+    return replace_field(status, FIELD_LIST("conditions", &conditions));
+}
+
+struct doc *unschedulable_with_generation(struct object_status status, uint32_t generation)
+{
+    return status_observe_condition(status_whole(status), "PodScheduled", generation);
 }
 
 struct doc *unschedulable_shown_status(const struct object *o)

@@ -15,3 +15,5 @@ bool unschedulable_is_current(const struct object *pod);
 struct doc *unschedulable_with_generation(struct object_status status, uint32_t generation);
 /* Returns a new reference to the status that clients see, or NULL if that is the stored one. */
 struct doc *unschedulable_shown_status(const struct object *o);
+/* Takes over the reference to `status`, and returns it with the observedGeneration of one condition set. */
+struct doc *status_observe_condition(struct doc *status, const char *type, uint32_t generation);

@@ -18,6 +18,7 @@ static void disruption_changed(struct reconciler *r, const struct change *change
         disruption_pod_changed(c, change->before, change->after, change->revision);
     else if (kind == c->kind_budget)
         disruption_budget_changed(c, change->before, change->after, change->revision);
+    if (kind == kind_pod) stale_target_queue(&r->queue, change->after, change->revision);
     if (c->budgets.count) disruption_controller_changed(c, change);
 }
 
@@ -29,10 +30,16 @@ static void disruption_restored(struct reconciler *r)
 static void disruption_add_all(struct reconciler *r)
 {
     work_queue_add_all(&r->queue, disruption_of(r)->kind_budget);
+    if (disruption_of(r)->has_seen_targets)
+        work_queue_scan(&r->queue, kind_pod, NULL, stale_target_queue, 0);
 }
 
 static void disruption_reconcile(struct reconciler *r, struct work_item *item)
 {
+    if (item->kind == kind_pod) {
+        stale_target_reconcile(r, item);
+        return;
+    }
     const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
     if (!o || o->deleted_s) return;
     budget_write_status(map_get(&disruption_of(r)->budgets, &o->id->uid, sizeof o->id->uid), item);

@@ -2,7 +2,8 @@
  * PodDisruptionBudget how many of its pods may be evicted.
  *
  * disruption_index.c counts the pods that each budget selects, disruption_scale.c determines how many pods are
- * expected, and disruption_status.c writes the result. disruption.c defines the reconciler. */
+ * expected, and disruption_status.c writes the result. disruption.c defines the reconciler, and
+ * stale_target.c resets the DisruptionTarget condition of pods that were not deleted after all. */
 #pragma once
 
 #include "actors/controllers/common/list_index.h"
@@ -45,7 +46,12 @@ struct disruption {
     struct list_index controllers; /* The struct pod_controller of all budgets, by UID. */
     struct pod_finder finder;
     struct recorder *recorder;
+    bool has_seen_targets; /* Some pod may have a DisruptionTarget condition that must be reset. */
 };
+
+/* --- stale_target.c --- */
+void stale_target_queue(struct work_queue *q, const struct object *pod, uint64_t cause);
+void stale_target_reconcile(struct reconciler *r, struct work_item *item);
 
 /* --- disruption_index.c --- */
 void disruption_pod_changed(struct disruption *c, const struct object *before, struct object *after,

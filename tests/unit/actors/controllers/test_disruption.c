@@ -292,6 +292,42 @@ static void a_new_leader_updates_the_status(void **state)
     fixture_close(s);
 }
 
+static void a_disruption_that_does_not_happen_is_taken_back(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *pod, *phase, *reason;
+        bool stays;
+    } cases[] = {{"stale", "Running", "EvictionByEvictionAPI", false},
+                 {"ended", "Failed", "EvictionByEvictionAPI", true},
+                 {"by-node", "Running", "TerminationByKubelet", true},
+                 {"deleted", "Running", "EvictionByEvictionAPI", true}};
+    struct fixture *s = open_fixture();
+    char now[TIME_TEXT];
+    time_format_s(s->wall_ms / 1000, now);
+    for (unsigned i = 0; i < COUNT_OF(cases); i++) {
+        pod(s, cases[i].pod);
+        mem_auto char *status =
+            mem_printf("{'phase':'%s','conditions':[{'type':'DisruptionTarget','status':'True',"
+                       "'reason':'%s','lastTransitionTime':'%s'}]}",
+                       cases[i].phase, cases[i].reason, now);
+        fixture_set_status(s, kind_pod, cases[i].pod, status);
+    }
+    fixture_delete(s, kind_pod, "deleted");
+    fixture_advance(s, 110 * 1000);
+    assert_true(
+        status_condition_is_true(fixture_get(s, kind_pod, "stale")->status, "DisruptionTarget"));
+    fixture_fail_over(s);
+    fixture_advance(s, 20 * 1000);
+    for (unsigned i = 0; i < COUNT_OF(cases); i++) {
+        struct mp c =
+            status_condition(fixture_get(s, kind_pod, cases[i].pod)->status, "DisruptionTarget");
+        assert_true(mp_is(mp_get(c, "status"), cases[i].stays ? "True" : "False"));
+        assert_int_equal(mp_get(c, "reason").type, cases[i].stays ? MP_STR : MP_END);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +339,7 @@ int main(void)
         cmocka_unit_test(a_custom_controller_counts_once_it_has_a_scale),
         cmocka_unit_test(a_granted_eviction_counts_until_it_is_carried_out),
         cmocka_unit_test(a_new_leader_updates_the_status),
+        cmocka_unit_test(a_disruption_that_does_not_happen_is_taken_back),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
