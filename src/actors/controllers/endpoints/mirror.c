@@ -1,6 +1,7 @@
 /* The EndpointSlice mirroring controller. When a user writes Endpoints for a Service without a selector, it maintains
  * EndpointSlices with the same content, so that clients only need to read EndpointSlices. */
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/recorder.h"
 #include "actors/controllers/endpoints/slices.h"
 #include "base/mem.h"
 #include "proto/record/record.h"
@@ -12,18 +13,25 @@ enum {
 
 static const char manager[] = "endpointslicemirroring-controller.k8s.io";
 
-/* The references to the endpoints of one subset. */
+/* One subset, or several that have the same addresses and so share their slices. */
 struct mirrored_subset {
     struct list link;
-    unsigned count;
-    struct slice_endpoint *endpoints[];
+    struct mp ready, unready; /* The lists of addresses, which point into the source. */
+    struct buf key;           /* The bytes of both lists. */
+    struct buf ports; /* The ports of all these subsets, without the header of their list. */
+    struct map port_names;
+    unsigned port_count, count;
+    struct slice_endpoint *endpoints[]; /* The references to the endpoints. */
 };
 
 /* The mirror of one Endpoints object. It exists while there are endpoints to mirror, or slices with its label. */
 struct mirror_slices {
     struct slice_set set;
-    struct object *source;            /* A reference to the version that is mirrored, or NULL. */
-    struct mp_iter unread;            /* The subsets of `source` that have not been read. */
+    struct object *source;   /* A reference to the version that is mirrored, or NULL. */
+    struct mp_iter unread;   /* The subsets of `source` that have not been read. */
+    struct list gathered;    /* The subsets whose endpoints have not been added to the set. */
+    struct map by_addresses; /* Maps the key of a gathered subset to that subset. */
+    size_t dropped;          /* The number of addresses beyond ADDRESSES_PER_SUBSET. */
     struct list subsets, old_subsets; /* The subsets of `source`, and of earlier versions. */
     bool is_busy;                     /* The slices for `source` have not all been written. */
     char key[]; /* The namespace, a slash, and the name of the Endpoints object. */
@@ -32,6 +40,7 @@ struct mirror_slices {
 struct mirror {
     struct reconciler reconciler; /* The work items are Endpoints objects. */
     struct map slices;            /* Maps a key to its struct mirror_slices. */
+    struct recorder *recorder;
 };
 
 static struct mirror *mirror_of(struct reconciler *r)
@@ -59,15 +68,61 @@ static void add_addresses(struct mirror_slices *m, struct mirrored_subset *s, st
     }
 }
 
-static void subset_add(struct mirror_slices *m, struct mp subset)
+/* The names of a slice's ports must be unique, and a subset without ports stands for all ports. */
+static bool subset_can_take(const struct mirrored_subset *s, struct mp ports)
 {
-    buf_auto struct buf ports = BUF_INIT;
-    struct mp ready = mp_get(subset, "addresses"), unready = mp_get(subset, "notReadyAddresses");
-    size_t most = (size_t)ready.count + unready.count;
-    struct mirrored_subset *s = mem_zalloc(sizeof *s + most * sizeof(struct slice_endpoint *));
-    slice_put_ports(&ports, mp_get(subset, "ports"));
-    add_addresses(m, s, ready, true, buf_str(&ports));
-    add_addresses(m, s, unready, false, buf_str(&ports));
+    if (!s->port_count || !ports.count) return false;
+    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (!name.n || map_get(&s->port_names, name.p, name.n)) return false;
+    }
+    return s->port_names.count == s->port_count;
+}
+
+static void subset_gather(struct mirror_slices *m, struct mp subset)
+{
+    struct mp ready = mp_get(subset, "addresses"), unready = mp_get(subset, "notReadyAddresses"),
+              ports = mp_get(subset, "ports");
+    buf_auto struct buf key = BUF_INIT;
+    mp_put_str(&key, ready.raw);
+    mp_put_str(&key, unready.raw);
+    struct mirrored_subset *first = map_get(&m->by_addresses, key.data, key.len), *s = first;
+    if (!s || !subset_can_take(s, ports)) {
+        size_t most = (size_t)ready.count + unready.count;
+        s = mem_zalloc(sizeof *s + most * sizeof(struct slice_endpoint *));
+        s->ready = ready;
+        s->unready = unready;
+        list_push(&m->gathered, &s->link);
+    }
+    if (!first) {
+        buf_append(&s->key, key.data, key.len);
+        map_put(&m->by_addresses, s->key.data, s->key.len, s);
+    }
+    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it); s->port_count++) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (name.n) map_put(&s->port_names, name.p, name.n, s);
+        buf_append(&s->ports, it.value.raw.p, it.value.raw.n);
+    }
+}
+
+static void subset_end_gathering(struct mirrored_subset *s)
+{
+    buf_free(&s->key);
+    buf_free(&s->ports);
+    map_free(&s->port_names);
+}
+
+static void subset_add(struct mirror_slices *m, struct mirrored_subset *s)
+{
+    struct buf buf_auto all = BUF_INIT, ports = BUF_INIT;
+    mp_put_array(&all, s->port_count);
+    buf_append(&all, s->ports.data, s->ports.len);
+    slice_put_ports(&ports, mp_read_buf(&all));
+    add_addresses(m, s, s->ready, true, buf_str(&ports));
+    add_addresses(m, s, s->unready, false, buf_str(&ports));
+    size_t given = (size_t)s->ready.count + s->unready.count;
+    if (s->count == ADDRESSES_PER_SUBSET) m->dropped += given - s->count;
+    subset_end_gathering(s);
     list_push(&m->subsets, &s->link);
 }
 
@@ -77,6 +132,7 @@ static bool subset_free_first(struct mirror_slices *m, struct list *subsets)
     if (list_empty(subsets)) return false;
     struct mirrored_subset *s = container_of(list_shift(subsets), struct mirrored_subset, link);
     for (unsigned i = 0; i < s->count; i++) slice_set_release(&m->set, s->endpoints[i]);
+    subset_end_gathering(s);
     mem_free(s);
     return true;
 }
@@ -89,6 +145,9 @@ static void source_set(struct mirror_slices *m, struct object *o)
               !doc_same_at(o->body, m->source->body, "metadata.annotations")))
         slice_set_reread(&m->set);
     for (struct list *link; (link = list_shift(&m->subsets));) list_push(&m->old_subsets, link);
+    for (struct list *link; (link = list_shift(&m->gathered));) list_push(&m->old_subsets, link);
+    map_free(&m->by_addresses);
+    m->dropped = 0;
     object_unref(m->source);
     m->source = o ? object_ref(o) : NULL;
     m->unread = mp_items(doc_path(o ? o->body : NULL, "subsets"));
@@ -99,7 +158,12 @@ static void source_set(struct mirror_slices *m, struct object *o)
 static bool source_read(struct mirror_slices *m, struct work_item *item)
 {
     while (mp_iter_next(&m->unread)) {
-        subset_add(m, m->unread.value);
+        subset_gather(m, m->unread.value);
+        if (work_item_yields(item)) return false;
+    }
+    map_free(&m->by_addresses);
+    for (struct list *link; (link = list_shift(&m->gathered));) {
+        subset_add(m, container_of(link, struct mirrored_subset, link));
         if (work_item_yields(item)) return false;
     }
     while (subset_free_first(m, &m->old_subsets))
@@ -118,6 +182,7 @@ static struct mirror_slices *slices_of(struct mirror *c, istr ns, struct str nam
     m = mem_zalloc(sizeof *m + n + 1);
     memcpy(m->key, key, n + 1);
     slice_set_init(&m->set, ENDPOINTS_PER_SLICE);
+    list_init(&m->gathered);
     list_init(&m->subsets);
     list_init(&m->old_subsets);
     map_put(&c->slices, m->key, n, m);
@@ -205,6 +270,13 @@ static void mirror_reconcile(struct reconciler *r, struct work_item *item)
                                   .manager = str_of(manager),
                                   .copies_annotations = true};
     m->is_busy = !source_read(m, item) || !slice_set_write(&m->set, &job);
+    if (m->dropped && !m->is_busy) {
+        recorder_event(mirror_of(r)->recorder, m->source, "Warning", "TooManyAddressesToMirror",
+                       "%zu addresses get no traffic, because only %d of each subset are mirrored; "
+                       "write EndpointSlices instead",
+                       m->dropped, ADDRESSES_PER_SUBSET);
+        m->dropped = 0;
+    }
     if (o != m->source) work_item_poll_at(item, r->queue.now_ms);
     slices_free_if_unused(mirror_of(r), m);
 }
@@ -229,13 +301,27 @@ static void mirror_add_all(struct reconciler *r)
     work_queue_scan(&r->queue, kind_endpointslice, NULL, queue_mirrored, 0);
 }
 
+static void mirror_init(struct reconciler *r, const struct controller_times *times)
+{
+    (void)times;
+    mirror_of(r)->recorder =
+        recorder_new(r->system, "endpoint-slice-mirroring-controller", r->queue.user);
+}
+
+static void mirror_free(struct reconciler *r)
+{
+    mirror_clear(r);
+    recorder_free(mirror_of(r)->recorder);
+}
+
 static const struct reconciler_type mirror_type = {
     .name = "endpointslice-mirroring",
     .user = "system:serviceaccount:kube-system:endpointslicemirroring-controller",
     .size = sizeof(struct mirror),
     .respects_budget = true,
     .takes = "endpointslices.discovery.k8s.io",
-    .free = mirror_clear,
+    .init = mirror_init,
+    .free = mirror_free,
     .changed = mirror_changed,
     .restored = mirror_clear,
     .add_all = mirror_add_all,

@@ -1,5 +1,6 @@
 /* Endpoints that users write, and the EndpointSlices that mirror them. */
 #include "actors/fixture.h"
+#include "actors/recorded_events.h"
 
 static const char
     service[] = "{'metadata':{'name':'db'},'spec':{'ports':[{'port':5432}]}}",
@@ -137,6 +138,48 @@ static void a_new_leader_writes_missing_slices(void **state)
     fixture_close(s);
 }
 
+static void subsets_with_the_same_addresses_share_a_slice(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    const struct object *slices[4];
+    fixture_create(s, kind_service, service);
+    fixture_create(s, kind_endpoints,
+                   "{'metadata':{'name':'db'},'subsets':["
+                   "{'addresses':[{'ip':'10.9.9.9'}],'ports':[{'name':'a','port':1}]},"
+                   "{'addresses':[{'ip':'10.9.9.9'}],'ports':[{'name':'b','port':2}]}]}");
+    fixture_advance(s, 100);
+    assert_int_equal(mirrors(s, slices), 1);
+    assert_int_equal(doc_path(slices[0]->body, "ports").count, 2);
+    assert_int_equal(doc_path(slices[0]->body, "endpoints").count, 1);
+    /* A slice cannot have two ports of one name. */
+    fixture_edit(s, kind_endpoints, "db", "subsets",
+                 "[{'addresses':[{'ip':'10.9.9.9'}],'ports':[{'name':'a','port':1}]},"
+                 "{'addresses':[{'ip':'10.9.9.9'}],'ports':[{'name':'a','port':2}]}]");
+    fixture_advance(s, 100);
+    assert_int_equal(mirrors(s, slices), 2);
+    fixture_close(s);
+}
+
+static void addresses_beyond_the_limit_are_reported(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_create(s, kind_service, service);
+    fixture_create(s, kind_endpoints, endpoints);
+    for (unsigned count = 1000; count <= 1001; count++) {
+        buf_auto struct buf text = BUF_INIT;
+        buf_puts(&text, "[{'addresses':[");
+        for (unsigned i = 0; i < count; i++)
+            buf_printf(&text, "%s{'ip':'10.1.%u.%u'}", i ? "," : "", i / 200, i % 200 + 1);
+        buf_puts(&text, "]}]");
+        fixture_edit(s, kind_endpoints, "db", "subsets", text.data);
+        fixture_advance(s, 200);
+        assert_int_equal(events_about(s, "db", "TooManyAddressesToMirror"), count - 1000);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -144,6 +187,8 @@ int main(void)
         cmocka_unit_test(slices_change_and_are_deleted_with_their_endpoints),
         cmocka_unit_test(not_every_endpoints_is_mirrored),
         cmocka_unit_test(a_new_leader_writes_missing_slices),
+        cmocka_unit_test(subsets_with_the_same_addresses_share_a_slice),
+        cmocka_unit_test(addresses_beyond_the_limit_are_reported),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
