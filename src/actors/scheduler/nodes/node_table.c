@@ -170,7 +170,7 @@ static void row_set_zone(struct node_table *t, struct node_row *row, uint32_t zo
 }
 
 /* Reads the node's readiness, features and allocatable resources. Returns whether they changed. */
-static bool row_read_status(struct node_row *row, struct mp status)
+static bool row_read_status(const struct node_table *t, struct node_row *row, struct mp status)
 {
     struct mp allocatable = mp_get(status, "allocatable");
     if (allocatable.type != MP_MAP) allocatable = mp_get(status, "capacity");
@@ -178,7 +178,8 @@ static bool row_read_status(struct node_row *row, struct mp status)
     struct resource_row amounts = resource_row_of_node(allocatable, &extended);
     int64_t pods = resource_count(mp_get(allocatable, "pods"));
     uint32_t pods_max = pods > UINT32_MAX ? UINT32_MAX : (uint32_t)pods;
-    bool ready = condition_is_true(mp_get(status, "conditions"), STR("Ready"));
+    bool ready =
+        t->ignores_readiness || condition_is_true(mp_get(status, "conditions"), STR("Ready"));
     bool unreachable =
         !ready &&
         mp_is(mp_get(status_condition(row->object->status, "Ready"), "status"), "Unknown");
@@ -214,7 +215,7 @@ bool node_table_put(struct node_table *t, struct object *node)
         row_set_zone(t, row, zone_of(t, node));
     }
     if (!before || !status_is(before->status, node->status))
-        changed |= row_read_status(row, doc_root(status_doc(node->status)));
+        changed |= row_read_status(t, row, doc_root(status_doc(node->status)));
     object_unref(before);
     if (!changed) return false;
     row->version = ++t->versions;

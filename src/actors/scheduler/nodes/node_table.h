@@ -65,6 +65,9 @@ struct node_table {
     uint32_t changed[NODE_LOG];
     uint64_t sequence; /* The sequence number of the next entry in the change log `changed`. */
     uint64_t versions;
+    /* Every node counts as ready, so that only its taints keep pods away. Otherwise the Ready condition stands in for
+     * the taint that the node lifecycle controller is about to set. */
+    bool ignores_readiness;
 };
 
 void node_table_init(struct node_table *t);

@@ -1,5 +1,6 @@
 /* The scheduler: every pod gets a node or an explanation, and the indexes always agree with the
  * world. */
+#include "actors/admission/plugins/switches.h"
 #include "actors/scheduler_fixture.h"
 
 #define ROOM "'cpu':'4','memory':'8Gi','pods':'110'"
@@ -232,6 +233,31 @@ static void a_gated_pod_waits_until_its_last_gate_goes(void **state)
     sched_close(&p);
 }
 
+static void without_the_lifecycle_controller_only_taints_keep_pods_away(void **state)
+{
+    (void)state;
+    for (int bare = 0; bare < 2; bare++) {
+        struct fixture *s = fixture_open(NULL);
+        system_lead(s->system, false);
+        controllers_stop(s->controllers);
+        system_free(s->system);
+        s->system = system_new(&(struct system_options){
+            .world = s->world,
+            .host = &s->host,
+            .propose = fixture_propose,
+            .ctx = s,
+            .disabled_plugins = ADMIT_TAINT_NODES | (bare ? ADMIT_READY_NODE : 0)});
+        system_lead(s->system, true);
+        struct sched_fixture p = {s, s->scheduler = scheduler_start(s->system, LEAST_ALLOCATED)};
+        fixture_create(s, kind_node,
+                       "{'metadata':{'name':'n'},'status':{'allocatable':{'pods':'9'}}}");
+        sched_create_pod(&p, "p", NULL);
+        fixture_advance(s, 200);
+        assert_string_equal(sched_node_of(&p, "p"), bare ? "n" : "");
+        fixture_free(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -246,6 +272,7 @@ int main(void)
         cmocka_unit_test(higher_priority_goes_first_then_age),
         cmocka_unit_test(pods_of_other_schedulers_only_take_room),
         cmocka_unit_test(a_gated_pod_waits_until_its_last_gate_goes),
+        cmocka_unit_test(without_the_lifecycle_controller_only_taints_keep_pods_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
