@@ -1,5 +1,6 @@
 """`logship envtest`. These tests start its programs with the options, keys and health checks of controller-runtime's
 envtest."""
+import base64
 import contextlib
 import http.client
 import os
@@ -232,6 +233,17 @@ class Envtest(unittest.TestCase):
         eventually(lambda: "node.kubernetes.io/unreachable" in str(self.call("GET", "/api/v1/nodes/silent")[1]["spec"]))
         self.assertEqual(self.names("/api/v1/nodes"), ["silent"])
         self.assertEqual(self.names("/api/v1/namespaces/absent/configmaps"), ["kept"])
+
+    def test_a_kubelet_certificate_is_approved_without_the_key_of_the_ca(self) -> None:
+        self.start(LOGSHIP_ENVTEST_CONTROLLERS="csrapproving")
+        request = run("openssl", "req", "-new", "-key", "bob.key", "-subj", "/O=system:nodes/CN=system:node:n",
+                      cwd=self.dir, check=True).stdout
+        path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+        self.create(path, "n", spec={"request": base64.b64encode(request.encode()).decode(),
+                                     "signerName": "kubernetes.io/kube-apiserver-client-kubelet",
+                                     "usages": ["digital signature", "client auth"]})
+        eventually(lambda: [c["type"] for c in self.call("GET", f"{path}/n")[1]["status"].get("conditions", [])],
+                   equals=["Approved"])
 
     def test_a_wrong_list_of_controllers_is_refused(self) -> None:
         for command in self.apiserver, [LOGSHIP, "envtest", self.assets]:

@@ -1,5 +1,5 @@
 /* Signs approved CertificateSigningRequests for the built-in signers and deletes old requests, like the csrsigning and
- * csrcleaner controllers of Kubernetes. It does nothing on a master that lacks the CA's key. */
+ * csrcleaner controllers of Kubernetes. It does nothing on a master that has no issuer. */
 #include "actors/admission/issuers/certificates.h"
 #include "actors/controllers/common/ages.h"
 #include "actors/controllers/common/commands.h"

@@ -105,8 +105,7 @@ static int64_t read_duration(struct mp spec)
 
 static bool has_signer(const struct certificate_issuer *i, struct str signer)
 {
-    (void)i;
-    return find_signer(signer) != NULL;
+    return container_of(i, struct master_certificate_issuer, base)->ca && find_signer(signer);
 }
 
 /* Parses the request in a CertificateSigningRequest's spec and checks it against its signer's rules. The caller frees
@@ -200,5 +199,5 @@ int master_certificate_issuer_open(struct master_certificate_issuer *m, const ch
                                    const char *ca_key_file, struct error *err)
 {
     *m = (struct master_certificate_issuer){.base = {has_signer, issue, approval}};
-    return csr_ca_load(&m->ca, ca_file, ca_key_file, err);
+    return ca_key_file ? csr_ca_load(&m->ca, ca_file, ca_key_file, err) : 0;
 }

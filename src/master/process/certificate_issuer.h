@@ -14,5 +14,6 @@ struct master_certificate_issuer {
     struct csr_ca *ca;
 };
 
+/* If `ca_key_file` is NULL, the issuer only approves requests. */
 int master_certificate_issuer_open(struct master_certificate_issuer *m, const char *ca_file,
                                    const char *ca_key_file, struct error *err);

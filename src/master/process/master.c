@@ -194,9 +194,8 @@ static int loop_open_settings(struct master *m, struct error *err)
 static int loop_open_mint(struct master *m, struct error *err)
 {
     const struct master_options *o = &m->options;
-    int rc = o->ca_key_file ? master_certificate_issuer_open(&m->certificate_issuer, o->ca_file,
-                                                             o->ca_key_file, err)
-                            : 0;
+    int rc =
+        master_certificate_issuer_open(&m->certificate_issuer, o->ca_file, o->ca_key_file, err);
     node_client_set_ca(m->peer_tls, m->certificate_issuer.ca);
     if (rc || !o->account_key_file) return rc;
     return master_token_issuer_open(&m->token_issuer, m->keys.account, &m->keys.seal, o->ca_file,
@@ -338,7 +337,9 @@ static int loop_open_core(struct master *m, struct error *err)
     core.node_listen_address = o->node_address;
     core.token_issuer = m->keys.account ? &m->token_issuer.base : NULL;
     core.default_class = true;
-    core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
+    /* Without the CA's key, requests are approved and cleaned up only for a test that names those controllers. */
+    bool handles_requests = o->ca_key_file || core.leader_actors == LEADER_ACTORS_API_SERVER;
+    core.certificate_issuer = handles_requests ? &m->certificate_issuer.base : NULL;
     core.peer_status = loop_info(m);
     core.peer_status.format = o->core.peer_status.format;
     core.peer_status.audit = o->api.audit;
