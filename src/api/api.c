@@ -18,6 +18,7 @@
 #include "api/server/queue.h"
 #include "api/server/request_metrics.h"
 #include "api/watch/watch.h"
+#include "api/write/contention.h"
 #include "api/write/equal_pods.h"
 #include "api/write/known_specs.h"
 
@@ -42,6 +43,7 @@ static void api_tick(uv_timer_t *timer)
     past_tick(a, now);
     api_recording_tick(a);
     flows_tick(a->flows, now);
+    contention_tick(a, now);
     wipe_stack();
 }
 
@@ -198,6 +200,7 @@ void api_free(struct api *a)
     caller_cache_free(a->callers);
     equal_pods_free(a->equal_pods);
     known_specs_free(a->known_specs);
+    map_free(&a->contention_lines);
     auth_free(a->auth);
     if (!a->options.metrics) request_metrics_free(a->metrics);
     mem_free(a);

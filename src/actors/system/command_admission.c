@@ -149,7 +149,10 @@ static struct command_review *command_review_of(struct system *s, struct command
     if (c->review) return c->review;
     c->review = mem_new(struct command_review);
     *c->review =
-        (struct command_review){.ticket.done = admission_reviewed, .system = s, .command = c};
+        (struct command_review){.ticket.done = admission_reviewed,
+                                .system = s,
+                                .command = c,
+                                .began_ms = s->options.host->monotonic_ms(s->options.host)};
     return c->review;
 }
 
@@ -236,13 +239,19 @@ static bool admission_ask(struct system *s, struct command *c, const struct rule
 /* --- the sequence of phases --- */
 
 /* Restarts admission. After ROUNDS_MAX restarts, it instead rejects the command or schedules a retry, and returns
- * false. */
+ * false. A client's deletion must not conflict, so it gets precedence, and only its duration is limited. */
 static bool admission_begin_again(struct command *c)
 {
+    struct system *s = c->review->system;
+    uint64_t trying_ms = s->options.host->monotonic_ms(s->options.host) - c->review->began_ms;
     admission_reset(c->review);
+    if (c->api_version && c->op == COMMAND_DELETE && trying_ms < s->options.review_ms) {
+        if (command_revision_fits(c, c->actor->object)) precedence_claim(s, c, trying_ms);
+        return true;
+    }
     if (++c->review->rounds <= ROUNDS_MAX) return true;
     if (c->outlasts_refusals) {
-        admission_retry_later(c->review->system, c);
+        admission_retry_later(s, c);
         return false;
     }
     command_refuse(

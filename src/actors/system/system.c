@@ -55,6 +55,7 @@ struct system *system_new(const struct system_options *options)
     list_init(&s->reports);
     list_init(&s->reviewed);
     list_init(&s->refused);
+    for (size_t i = 0; i < COUNT_OF(s->precedences); i++) list_init(&s->precedences[i].waiting);
     entry_begin(&s->open);
     s->open.deltas = s->deltas = delta_writer_new(current_document, s->world);
     return s;
@@ -234,9 +235,9 @@ static void system_place(struct system *s, struct command *c, struct event *e)
     c->placed = e->placed_by.p != NULL;
 }
 
-static void system_queue(struct system *s, struct list *list, uint32_t *count, struct command *c)
+void system_queue(struct system *s, struct list *list, uint32_t *count, struct command *c)
 {
-    assert_expensive(s->leads && !*count == list_empty(list));
+    assert_expensive(s->leads && (*count || list_empty(list)));
     if (*count >= s->options.backlog_max) {
         command_refuse(c, 429, "TooManyRequests", "the masters are overloaded, try again later");
         return;
@@ -259,6 +260,7 @@ void command_persist(struct system *s, struct command *c, struct decision *d)
     assert_expensive(s->leads && !c->actor->persisting);
     c->held = object_ref(c->actor->object);
     c->actor->persisting = c;
+    precedence_end(s, c);
     admission_hold(s->admission, c, d);
     system_place(s, c, &d->events[0]);
     batch_add(s, c, d);
@@ -288,7 +290,7 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
         command_answer(c, &d.result);
         return;
     }
-    if (!command_admit(s, c)) return;
+    if (precedence_defers(s, c) || !command_admit(s, c)) return;
     if (command_is_joint(c)) {
         joint_command_admitted(s, c);
         return;
@@ -429,6 +431,7 @@ void system_lead(struct system *s, bool leads)
                            "the leader changed, try again");
         s->backlog_count = s->uncounted_count = s->report_count = 0;
         command_admissions_abandon(s);
+        precedences_abandon(s);
     }
     run_expensive(system_check(s));
     subscribers_tell_lead(s);

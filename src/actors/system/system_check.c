@@ -63,7 +63,7 @@ void system_check(struct system *s)
     assert(s->in_flight || (list_empty(&s->in_flight_commands) && !s->imported));
     /* A master that has lost the leadership must answer every command, or its client would wait forever. */
     assert(s->leads || (!s->open.event_count && !s->backlog_count && !s->report_count &&
-                        !s->uncounted_count && !s->lane_commands));
+                        !s->uncounted_count && !s->lane_commands && !s->deferred_count));
     check_persisting(s, &s->open_commands);
     check_persisting(s, &s->in_flight_commands);
     check_reviews(s);

@@ -19,6 +19,16 @@ struct turn {
     unsigned unfinished;  /* The number of subscribers and queues that have work left. */
 };
 
+/* A request for which other clients' writes of an object wait (precedence.c). */
+struct precedence {
+    uint64_t object; /* The revision that created the object. */
+    struct request_id request;
+    /* At `claimed_ms`, the request had been trying for `trying_ms`. Its precedence lapses at `until_ms`. */
+    uint64_t claimed_ms, trying_ms, until_ms;
+    struct list waiting; /* The deferred commands, which are decided again at `resume_ms`. */
+    uint64_t resume_ms;
+};
+
 struct system {
     struct system_options options;
     struct world *world;
@@ -67,6 +77,8 @@ struct system {
     uint64_t last_review;
     /* Rejected commands with outlasts_refusals set, ordered by the time of their next attempt. */
     struct list refused;
+    struct precedence precedences[64];
+    uint32_t deferred_count; /* The number of commands that are waiting in all precedences. */
     struct map review_lanes;
     uint32_t lane_commands; /* The number of commands that are waiting in all review lanes. */
     /* The reviews in progress, in total and per kind (indexed by kind.index). */
@@ -89,6 +101,8 @@ void subscribers_tell_lead(struct system *s);
 /* Continues with a command that system_send has already accepted. The command is decided immediately, or as soon as the
  * batch has space. */
 void system_continue(struct system *s, struct command *c);
+/* Appends the command to a queue whose commands `count` counts, or rejects it if there are too many. */
+void system_queue(struct system *s, struct list *list, uint32_t *count, struct command *c);
 /* Decides an admitted command without any effect. `bytes` is the size of the documents that must share its entry. The
  * result is that size with the command's own documents added. */
 size_t command_decide(struct system *s, const struct command *c, size_t bytes, struct decision *d);
@@ -145,6 +159,16 @@ void review_lane_enter(struct system *s, const struct command *c);
 struct review_lane *review_lane_leave(struct system *s, const struct command *c);
 void review_lane_advance(struct system *s, struct review_lane *lane);
 void review_lanes_abandon(struct system *s);
+
+/* Returns true if the command, whose `actor` is set, must wait for another request. It has then been either queued for
+ * resubmission or rejected (precedence.c). */
+bool precedence_defers(struct system *s, struct command *c);
+/* Gives precedence to the command's request, unless another one has been trying longer. The object must exist. */
+void precedence_claim(struct system *s, const struct command *c, uint64_t trying_ms);
+/* Ends the precedence of the command's request, if it has one. */
+void precedence_end(struct system *s, const struct command *c);
+void precedences_resume(struct system *s, uint64_t now_ms);
+void precedences_abandon(struct system *s);
 
 /* Returns the timestamp of the next entry. The batch functions are defined in system_batch.c. */
 int64_t batch_time(struct system *s);

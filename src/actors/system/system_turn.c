@@ -137,6 +137,7 @@ void system_turn(struct system *s, uint64_t now_ms)
         return;
     }
     turn_begin(s);
+    precedences_resume(s, now_ms);
     /* Pod status updates are guaranteed a quarter of the batch. */
     queue_turn(s, &s->reports, &s->report_count, 4);
     subscribers_turn(s, now_ms);

@@ -5,6 +5,7 @@
 #include "actors/system/gate.h"
 #include "api/server/api_options.h"
 #include "api/server/task_queue.h"
+#include "base/map.h"
 
 struct access_events;
 struct auth;
@@ -64,6 +65,8 @@ struct api {
     unsigned char id[8]; /* The random prefix of all request IDs of this instance. */
     uint64_t requests;   /* The number of requests so far. */
     struct task_queue tasks;
+    struct map
+        contention_lines; /* The objects that requests compete for (api/write/contention.h). */
     /* Fires once per second, to enforce deadlines, send bookmarks and expire snapshots. */
     uv_timer_t tick;
     /* Records that admission webhooks or policies denied a write to the named object (api/auth/access_events.h). It may

@@ -78,11 +78,13 @@ static void create_choose_name(struct creation *c, struct str name, struct str b
 
 static void create_begin(struct request *r);
 
-static void create_apply_again(struct request *r)
+/* Another client has created the object first, so an apply or a PUT becomes an update. */
+static void create_update_instead(struct request *r, request_handler *serve)
 {
     r->admitted = 0;
+    buf_clear(&r->repeated);
     request_clear_state(r);
-    serve_patch(r);
+    serve(r);
 }
 
 static void create_answer(struct request *r, const struct result *result)
@@ -92,7 +94,9 @@ static void create_answer(struct request *r, const struct result *result)
     if (exists && c->generates && ++c->tries < CREATE_TRIES)
         create_begin(r);
     else if (exists && c->options.applied)
-        create_apply_again(r);
+        create_update_instead(r, serve_patch);
+    else if (exists && r->route.name.p)
+        create_update_instead(r, serve_update);
     else if (exists && placeholder_crd_kind(r, str_of(c->name)))
         create_over_placeholder(r, str_of(c->name), create_read(&c->doc), &c->options);
     /* A 404 for a creation can only mean that the namespace is missing. */

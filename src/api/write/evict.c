@@ -3,6 +3,7 @@
  * read. A budget without a status allows no disruptions. */
 #include "api/admission/admit.h"
 #include "api/server/reply.h"
+#include "api/write/contention.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
 #include "api/write/node_restriction.h"
@@ -15,19 +16,22 @@
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 
-enum { EVICT_TRIES = 20 };
-
 struct eviction {
     struct delete_options options;
     struct buf doc;     /* The Eviction that the client posted. */
     struct object *pod; /* A reference to the pod, or NULL. */
-    unsigned tries;
+    struct object
+        *budget; /* A reference to the version of the budget that is being charged, or NULL. */
+    struct contender contender;
+    bool is_admitted;
 };
 
 static void eviction_free(void *state)
 {
     struct eviction *e = state;
+    contender_leave(&e->contender);
     object_unref(e->pod);
+    object_unref(e->budget);
     buf_free(&e->doc);
     mem_free(e);
 }
@@ -61,9 +65,7 @@ static void evict_start(struct request *r);
 static void evict_unready_answer(struct request *r, const struct result *result)
 {
     struct eviction *e = r->state;
-    if (result->http == 409 && !e->options.revision && ++e->tries < EVICT_TRIES)
-        evict_start(r);
-    else
+    if (e->options.revision || !contender_retry(&e->contender, r, e->pod, result, evict_start))
         evict_answer(r, result);
 }
 
@@ -73,16 +75,15 @@ static void evict_unready(struct request *r)
 {
     const struct eviction *e = r->state;
     struct command *c = evict_command(r);
-    if (!c->revision) c->revision = e->pod->revision;
+    if (!c->revision) contender_mark_command(&e->contender, e->pod, c);
     request_command(r, c, evict_unready_answer);
 }
 
 static void evict_budget_updated(struct request *r, const struct result *result)
 {
     struct eviction *e = r->state;
-    if (result->http == 409 && ++e->tries < EVICT_TRIES)
-        evict_start(r);
-    else if (result->http >= 400)
+    if (contender_retry(&e->contender, r, e->budget, result, evict_start)) return;
+    if (result->http >= 400)
         reply_refusal(r, r->route.name, result);
     else
         evict_delete(r);
@@ -105,16 +106,18 @@ static struct doc *evict_status(struct request *r, const struct object *budget)
     return budget_with_condition(doc_from_buf(&whole), NULL, now_s);
 }
 
-static void evict_update_budget(struct request *r, const struct object *budget)
+static void evict_update_budget(struct request *r, struct object *budget)
 {
-    const struct eviction *e = r->state;
+    struct eviction *e = r->state;
     if (e->options.write.dry_run) {
         evict_delete(r);
         return;
     }
     struct command *c =
         command_new(COMMAND_STATUS, budget->id->kind, budget->id->ns, object_name(budget), r->user);
-    c->revision = budget->revision;
+    object_unref(e->budget);
+    e->budget = object_ref(budget);
+    contender_mark_command(&e->contender, budget, c);
     c->status = evict_status(r, budget);
     /* The client needs no permission for this write, so admission sees the API server as its user. */
     c->requester =
@@ -184,7 +187,7 @@ static bool evict_budget_matches(const struct object *budget, const struct objec
 static void evict_with_budgets(struct request *r, struct fetch *f)
 {
     const struct eviction *e = r->state;
-    const struct object *budget = NULL;
+    struct object *budget = NULL;
     record_list_auto struct record_list names = {0};
     for (size_t i = 0; i < f->count; i++) {
         if (!evict_budget_matches(f->objects[i], e->pod)) continue;
@@ -239,6 +242,7 @@ static void evict_admitted(struct request *r, struct mp doc)
 {
     struct eviction *e = r->state;
     r->admitted = REVIEW_BOTH;
+    e->is_admitted = true;
     if (body_check_path(r, doc) && write_options_parse(r, &e->options.write) &&
         delete_options_read(r, mp_get(doc, "deleteOptions"), &e->options))
         evict_pod(r);
@@ -254,7 +258,7 @@ static void evict_with_pod(struct request *r, struct fetch *f)
     /* A node may evict only its own pods. The leader checks that for the deletion, but by then the eviction has already
      * been charged to the pod's disruption budget, so the check also runs here. */
     if (e->pod && !node_restriction_check(r, e->pod, (struct mp){0})) return;
-    if (e->tries)
+    if (e->is_admitted)
         evict_pod(r);
     else
         admit_request(r, &a, REVIEW_BOTH, evict_admitted);

@@ -1,6 +1,6 @@
 /* Serves PUT and PATCH for an object and for subresources such as status, scale and finalize. It reads the current
  * version, computes the next one, and stores it on the condition that the object has not changed in the meantime. On a
- * conflict it starts again, unless the client specified a resourceVersion.
+ * conflict it starts again (contention.h), unless the client specified a resourceVersion.
  *
  * A linearizable read costs a round of messages between the masters, so the first attempt of a frequent kind of update
  * is optimistic and uses this master's own copy. If the leader accepts the condition, that copy was current. Any other
@@ -30,8 +30,6 @@
 #include "proto/codec/mp_memo.h"
 #include "proto/record/record.h"
 
-enum { MUTATE_TRIES = 20 };
-
 static void attempt_free(struct attempt *a)
 {
     object_unref(a->sealed);
@@ -47,6 +45,7 @@ static void attempt_free(struct attempt *a)
 static void mutation_free(void *state)
 {
     struct mutation *m = state;
+    contender_leave(&m->contender);
     attempt_free(&m->attempt);
     buf_free(&m->input);
     object_unref(m->final_version);
@@ -83,13 +82,13 @@ static bool mutate_tightens(struct request *r, const struct result *result)
 static void mutate_answer(struct request *r, const struct result *result)
 {
     struct mutation *m = r->state;
-    bool lost_race = result->http == 409 && !result_is_denial(result) && !m->has_version &&
-                     ++m->tries < MUTATE_TRIES;
     served_note_change(m->attempt.old, result->object, r->route.served);
     bool was_stale = m->is_optimistic &&
                      (result->http == 409 || result->http == 404 || result->http == 413) &&
                      !result_is_denial(result);
-    if (lost_race || was_stale)
+    if (!m->has_version && contender_retry(&m->contender, r, m->attempt.old, result, mutate_start))
+        attempt_free(&m->attempt);
+    else if (was_stale)
         mutate_start(r);
     else if (result->http >= 400)
         reply_refusal(r, r->route.name, result);
@@ -190,7 +189,7 @@ static void mutate_send(struct request *r, struct attempt *a, struct object_part
         write_command(r, status ? COMMAND_STATUS : COMMAND_UPDATE, r->route.name, &m->options);
     mutate_take_parts(r, a, parts, c, a->sealed);
     if (c->op == COMMAND_UPDATE) policy_types_check(r, c, a->old);
-    c->revision = a->old->revision;
+    contender_mark_command(&m->contender, a->old, c);
     c->keeps_generation = r->route.kind->custom &&
                           mutate_same_content(mutate_read(&a->old_doc), mutate_read(&a->next_doc));
     c->merges_finalizers = m->target == TARGET_FINALIZERS;
@@ -452,8 +451,7 @@ void serve_update(struct request *r)
     struct mp doc = mutate_read(&m->input);
     /* Kubernetes checks the name and namespace before it looks up the object. */
     if (!body_check_named(r, doc) || !body_check_path(r, doc)) return;
-    struct str version = mp_str(mp_path(doc, "metadata.resourceVersion"));
-    m->has_version = version.n && !str_is(version, "0");
+    m->has_version = mutate_names_version(doc);
     mutate_start(r);
 }
 

@@ -2,6 +2,7 @@
  * one. */
 #pragma once
 
+#include "api/write/contention.h"
 #include "api/write/owner_conversions.h"
 #include "api/write/write.h"
 #include "kube/admission/pod_security/pod_security.h"
@@ -33,7 +34,7 @@ struct mutation {
     /* The client specified a resourceVersion, so a conflict is not retried. */
     bool has_version;
     bool is_creation; /* The client asked to create the object, and expects 201. */
-    unsigned tries;
+    struct contender contender;
     bool has_started;
     /* The attempt is based on this master's own copy of the object, which no quorum has confirmed to be current. */
     bool is_optimistic;
@@ -56,6 +57,12 @@ struct mutation {
 static inline struct mp mutate_read(const struct buf *b)
 {
     return mp_whole(b->data, b->len);
+}
+
+static inline bool mutate_names_version(struct mp doc)
+{
+    struct str version = mp_str(mp_path(doc, "metadata.resourceVersion"));
+    return version.n && !str_is(version, "0");
 }
 
 /* Gives the request a new state. Once the caller has filled in the input, mutate_start begins an attempt. */

@@ -240,8 +240,7 @@ static bool mutate_next(struct request *r, struct attempt *a, struct mp old, str
 /* Some kinds require a resourceVersion in a PUT. */
 static bool mutate_check_has_version(struct request *r, struct mp next)
 {
-    struct str version = mp_str(mp_path(next, "metadata.resourceVersion"));
-    if (!r->route.kind->put_versioned || (version.n && !str_is(version, "0"))) return true;
+    if (!r->route.kind->put_versioned || mutate_names_version(next)) return true;
     const struct kind_version *served = r->route.served;
     reply_invalid_field(r, served->group, served->kind->resource, r->route.name,
                         "FieldValueInvalid", "metadata.resourceVersion",

@@ -69,6 +69,6 @@ void serve_patch(struct request *r)
                     m->how == MUTATE_JSON ? "an array of operations" : "an object");
         return;
     }
-    m->has_version = mp_str(mp_path(patch, "metadata.resourceVersion")).n > 0;
+    m->has_version = mutate_names_version(patch);
     mutate_start(r);
 }

@@ -112,23 +112,23 @@ static struct record_field text_or_null(const char *z)
 void command_encode(const struct command *c, struct buf *out)
 {
     char *const *condition = c->condition.all;
-    record_write(out, FIELD_ARRAY(NULL, FIELD_INT(NULL, COMMAND_WIRE), FIELD_INT(NULL, c->op),
-                                  FIELD_TEXT(NULL, c->kind->key), text_or_null(c->ns),
-                                  FIELD_TEXT(NULL, c->name), FIELD_TEXT(NULL, c->who),
-                                  FIELD_BYTES(NULL, &c->request, sizeof c->request),
-                                  FIELD_UINT(NULL, c->cause), doc_or_null(c->body),
-                                  doc_or_null(c->status), text_or_null(c->node),
-                                  text_or_null(condition[0]), text_or_null(condition[1]),
-                                  text_or_null(condition[2]), text_or_null(condition[3]),
-                                  FIELD_BYTES(NULL, &c->uid, c->has_uid ? sizeof c->uid : 0),
-                                  FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
-                                  FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
-                                  FIELD_BOOL(NULL, c->merges_finalizers),
-                                  FIELD_INT(NULL, c->created_s), doc_or_null(c->client),
-                                  text_or_null(c->api_version), FIELD_BOOL(NULL, c->is_unvalidated),
-                                  FIELD_BOOL(NULL, c->keeps_generation), doc_or_null(c->requester),
-                                  FIELD_UINT(NULL, c->admitted), FIELD_BOOL(NULL, c->can_restart),
-                                  FIELD_INT(NULL, c->sender), FIELD_UINT(NULL, c->node_epoch)));
+    record_write(
+        out,
+        FIELD_ARRAY(NULL, FIELD_INT(NULL, COMMAND_WIRE), FIELD_INT(NULL, c->op),
+                    FIELD_TEXT(NULL, c->kind->key), text_or_null(c->ns), FIELD_TEXT(NULL, c->name),
+                    FIELD_TEXT(NULL, c->who), FIELD_BYTES(NULL, &c->request, sizeof c->request),
+                    FIELD_UINT(NULL, c->cause), doc_or_null(c->body), doc_or_null(c->status),
+                    text_or_null(c->node), text_or_null(condition[0]), text_or_null(condition[1]),
+                    text_or_null(condition[2]), text_or_null(condition[3]),
+                    FIELD_BYTES(NULL, &c->uid, c->has_uid ? sizeof c->uid : 0),
+                    FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
+                    FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
+                    FIELD_BOOL(NULL, c->merges_finalizers), FIELD_INT(NULL, c->created_s),
+                    doc_or_null(c->client), text_or_null(c->api_version),
+                    FIELD_BOOL(NULL, c->is_unvalidated), FIELD_BOOL(NULL, c->keeps_generation),
+                    doc_or_null(c->requester), FIELD_UINT(NULL, c->admitted),
+                    FIELD_BOOL(NULL, c->can_restart), FIELD_INT(NULL, c->sender),
+                    FIELD_UINT(NULL, c->node_epoch), FIELD_UINT(NULL, c->trying_ms)));
 }
 
 static struct mp take(struct mp_iter *it)
@@ -213,7 +213,9 @@ static bool take_rest(struct command *c, struct mp_iter *it)
     if (!take_doc(it, &c->requester)) return false;
     c->admitted = (unsigned)mp_i64(take(it), 0) & REVIEW_BOTH;
     c->can_restart = mp_bool(take(it), false);
-    return take_sender(c, it) && c->propagation <= PROPAGATION_ORPHAN;
+    if (!take_sender(c, it)) return false;
+    c->trying_ms = (uint32_t)mp_i64(take(it), 0);
+    return c->propagation <= PROPAGATION_ORPHAN;
 }
 
 int command_decode(struct str bytes, struct command **out, struct error *err)

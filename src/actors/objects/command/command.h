@@ -127,6 +127,8 @@ struct command {
     struct uid uid;
     /* The command applies only if the object has this revision. 0 means no precondition. */
     uint64_t revision;
+    /* For how long the API has been repeating this write because others came first, or 0 (system/precedence.c). */
+    uint32_t trying_ms;
     int32_t grace_s; /* The grace period of a deletion, or -1 for the object's default. */
     enum propagation propagation;
     bool dry_run; /* The command is decided and answered, but nothing is written. */

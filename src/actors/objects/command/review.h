@@ -99,8 +99,9 @@ struct command_review {
      * decides this copy, so that the sender gets its original command back with the result. */
     struct command *admitted;
     bool is_mutated;
-    unsigned phases; /* The completed phases, as a mask of enum review_phase. */
-    unsigned rounds; /* The number of times that admission was restarted. */
+    unsigned phases;   /* The completed phases, as a mask of enum review_phase. */
+    unsigned rounds;   /* The number of times that admission was restarted. */
+    uint64_t began_ms; /* The time of the first review. */
     /* The number of rejections so far, for a command with outlasts_refusals set. */
     unsigned refusals;
     uint64_t retry_ms; /* The time at which the rejected command is retried. */

@@ -23,6 +23,7 @@ static struct command *command_full(void)
     c->propagation = PROPAGATION_ORPHAN;
     c->dry_run = c->merges_finalizers = true;
     c->created_s = 14;
+    c->trying_ms = 15;
     return c;
 }
 
@@ -81,7 +82,7 @@ static void an_encoded_command_keeps_every_field(void **state)
     command_free(there);
 }
 
-/* An older master sends all fields but the last two. */
+/* An older master sends all fields but the last one or three. */
 static struct command *forwarded(const char *user, const char *client, unsigned missing)
 {
     struct command *c = command_new(COMMAND_DELETE, kind_pod, istr_of("default"), STR("p"),
@@ -112,10 +113,11 @@ static void the_leader_learns_the_sender_also_from_an_older_master(void **state)
     } cases[] = {
         {"system:node:n", "{}", 0, SENDER_NODE, 7},
         {"ann", "{}", 0, SENDER_CLUSTER_ADMIN, 7},
-        {"system:node:n", "{}", 2, SENDER_NODE, EPOCH_NEVER_REVOKED},
-        {"ann", "{'groups':['a']}", 2, SENDER_USER, EPOCH_NEVER_REVOKED},
-        {"ann", "{'groups':['system:masters']}", 2, SENDER_SYSTEM_MASTERS, EPOCH_NEVER_REVOKED},
-        {"ann", "{'groups':['system:masters'],'actingGroups':['a']}", 2, SENDER_USER,
+        {"system:node:n", "{}", 1, SENDER_NODE, 7},
+        {"system:node:n", "{}", 3, SENDER_NODE, EPOCH_NEVER_REVOKED},
+        {"ann", "{'groups':['a']}", 3, SENDER_USER, EPOCH_NEVER_REVOKED},
+        {"ann", "{'groups':['system:masters']}", 3, SENDER_SYSTEM_MASTERS, EPOCH_NEVER_REVOKED},
+        {"ann", "{'groups':['system:masters'],'actingGroups':['a']}", 3, SENDER_USER,
          EPOCH_NEVER_REVOKED},
     };
     schema_init();
