@@ -7,6 +7,7 @@
 
 /* The maximum number of Update entries in managedFields, as in Kubernetes. */
 enum { UPDATERS_MAX = 10 };
+#define ANCIENT "ancient-changes"
 
 /* Fields that the system writes have no owner. */
 static bool managed_is_untracked_metadata(struct str name)
@@ -73,11 +74,13 @@ void managers_drop_empty(struct managers *m)
     m->count = kept;
 }
 
+/* The entry that collects old ones comes first, so that no second one gets its name. */
 static int updater_order(const void *x, const void *y)
 {
     const struct manager *a = *(const struct manager *const *)x,
                          *b = *(const struct manager *const *)y;
-    int order = str_cmp(a->time, b->time);
+    int order = str_is(b->name, ANCIENT) - str_is(a->name, ANCIENT);
+    if (!order) order = str_cmp(a->time, b->time);
     return order ? order : str_cmp(a->name, b->name);
 }
 
@@ -89,7 +92,7 @@ static bool merge_old_updater(struct managers *m, struct manager **merged, uint3
     for (uint32_t i = 0; i < *merged_count; i++) {
         struct manager *first = merged[i];
         if (!str_eq(first->api_version, old->api_version)) continue;
-        first->name = STR("ancient-changes");
+        first->name = STR(ANCIENT);
         first->time = old->time;
         first->subresource = (struct str){0};
         first->fields = fieldset_combine(m->arena, FIELDSET_UNION, &first->fields, &old->fields);

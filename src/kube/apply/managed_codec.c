@@ -59,6 +59,40 @@ static struct manager *managers_add(struct managers *m)
     return &m->items[m->count++];
 }
 
+/* An applier is the same manager in all API versions. */
+static int manager_identity_order(const struct manager *a, const struct manager *b)
+{
+    if (a->applies != b->applies) return a->applies ? -1 : 1;
+    int order = str_cmp(a->name, b->name);
+    if (!order) order = str_cmp(a->subresource, b->subresource);
+    return order || a->applies ? order : str_cmp(a->api_version, b->api_version);
+}
+
+static int manager_place_order(const void *x, const void *y)
+{
+    const struct manager *a = *(const struct manager *const *)x,
+                         *b = *(const struct manager *const *)y;
+    int order = manager_identity_order(a, b);
+    return order ? order : (a > b) - (a < b);
+}
+
+/* A client may rename entries so that several have one identity. As in Kubernetes, the last of them counts. */
+static void managers_drop_repeated(struct managers *m)
+{
+    if (m->count < 2) return;
+    struct manager **sorted = arena_array(m->arena, struct manager *, m->count);
+    bool *is_repeated = arena_array(m->arena, bool, m->count);
+    for (uint32_t i = 0; i < m->count; i++) sorted[i] = &m->items[i];
+    qsort(sorted, m->count, sizeof(struct manager *), manager_place_order);
+    for (uint32_t i = 0; i < m->count; i++)
+        is_repeated[sorted[i] - m->items] =
+            i + 1 < m->count && !manager_identity_order(sorted[i], sorted[i + 1]);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < m->count; i++)
+        if (!is_repeated[i]) m->items[kept++] = m->items[i];
+    m->count = kept;
+}
+
 static int managers_read_with(struct arena *a, struct mp list,
                               const struct managers_shortcut *shortcut, struct managers *out,
                               struct error *err)
@@ -69,8 +103,10 @@ static int managers_read_with(struct arena *a, struct mp list,
         return error_set(err, E_INVALID, "must be a list");
     for (struct mp_iter it = mp_items(list); !rc && mp_iter_next(&it);)
         rc = manager_read(a, it.value, shortcut, managers_add(&m), err);
-    if (!rc) *out = m;
-    return rc;
+    if (rc) return rc;
+    managers_drop_repeated(&m);
+    *out = m;
+    return 0;
 }
 
 int managers_read(struct arena *a, struct mp list, struct managers *out, struct error *err)
