@@ -307,6 +307,7 @@ static void create_mutated(struct request *r, struct mp doc)
 {
     struct creation *c = r->state;
     if (!body_check_path(r, doc)) return;
+    write_warn_repeated_owners(r, doc, true);
     buf_clear(&c->doc);
     mp_put(&c->doc, doc);
     ownership_take_admitted(r, doc, &c->managed);
@@ -340,6 +341,7 @@ static void create_decoded(struct request *r)
 {
     struct creation *c = r->state;
     struct buf stored = BUF_INIT;
+    write_warn_repeated_owners(r, create_read(&c->doc), false);
     version_to_stored(r->route.served, create_read(&c->doc), &stored);
     if (stored.len) {
         buf_free(&c->doc);

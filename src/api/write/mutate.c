@@ -262,6 +262,7 @@ static void mutate_mutated(struct request *r, struct mp doc)
         mutate_validate(r, doc);
         return;
     }
+    write_warn_repeated_owners(r, doc, true);
     ownership_take_admitted(r, doc, &m->attempt.managed);
     prepare_metadata(r->route.kind, doc, r->route.name, r->route.ns, &named);
     mutate_validate(r, mutate_read(&named));

@@ -316,6 +316,7 @@ static bool mutate_request_object(struct request *r, struct attempt *a, struct m
     buf_auto struct buf stored = BUF_INIT;
     struct mp doc = version_to_stored(r->route.served, next, &stored);
     if (!mutate_check_versions(r, a, doc) || !mutate_check_has_version(r, doc)) return false;
+    write_warn_repeated_owners(r, doc, m->how != MUTATE_REPLACE);
     struct pipeline pipeline = write_pipeline(r);
     pipeline.conforming = m->options.conforming;
     pipeline_begin_update(&pipeline, doc, mutate_read(&a->old_doc), r->route.ns, r->route.name,

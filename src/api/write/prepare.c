@@ -1,6 +1,7 @@
 #include "api/write/prepare.h"
 
 #include "base/mem.h"
+#include "kube/defaults/owner_references.h"
 #include "proto/codec/base64.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
@@ -20,22 +21,23 @@ static void prepare_secret_data(struct mp doc, struct record_list *out)
     }
 }
 
-/* Unless `data` is NULL, it replaces both the data and the stringData of the document. */
+/* Unless `data` is NULL, it replaces both the data and the stringData of the document. Likewise, `owners` replaces its owner references. */
 static void prepare_put(struct mp doc, struct str name, struct str ns, struct record_list *data,
-                        struct buf *out)
+                        const struct buf *owners, struct buf *out)
 {
     struct record_field metadata =
         FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_REMOVED("managedFields"),
                    FIELD_REMOVED("selfLink"), FIELD_REMOVED("clusterName"),
                    ns.p ? FIELD_TEXT("namespace", ns) : FIELD_REMOVED("namespace"),
-                   FIELD_IF(name.p, FIELD_TEXT("name", name)));
+                   FIELD_IF(name.p, FIELD_TEXT("name", name)),
+                   FIELD_IF(owners, FIELD_VALUE("ownerReferences", mp_read_buf(owners))));
     record_write(out, FIELD_EDIT(NULL, doc, metadata, FIELD_IF(data, FIELD_REMOVED("stringData")),
                                  FIELD_IF(data, FIELD_MAP("data", FIELD_PAIRS(data)))));
 }
 
 void prepare_names(struct mp doc, struct str name, struct str ns, struct buf *out)
 {
-    prepare_put(doc, name, ns, NULL, out);
+    prepare_put(doc, name, ns, NULL, NULL, out);
 }
 
 void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, struct str ns,
@@ -44,7 +46,10 @@ void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, s
     record_list_auto struct record_list data = {0};
     bool clear = kind == kind_secret && mp_get(doc, "stringData").type == MP_MAP;
     if (clear) prepare_secret_data(doc, &data);
-    prepare_put(doc, name, ns, clear ? &data : NULL, out);
+    buf_auto struct buf owners = BUF_INIT;
+    bool repeats =
+        owner_references_deduplicate(mp_path(doc, "metadata.ownerReferences"), &owners, NULL);
+    prepare_put(doc, name, ns, clear ? &data : NULL, repeats ? &owners : NULL, out);
 }
 
 void prepare_without_system_fields(struct mp doc, struct buf *out)

@@ -5,11 +5,11 @@
 #include "proto/schema/schema.h"
 
 /* Appends `doc` with this namespace and name, and without managedFields, selfLink and clusterName. If name.p is NULL,
- * the name is unchanged. A Secret's stringData is merged into its data. */
+ * the name is unchanged. A Secret's stringData is merged into its data, and repeated owner references are dropped. */
 void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, struct str ns,
                       struct buf *out);
-/* Like prepare_metadata, but leaves stringData alone. It is meant for an apply configuration, whose manager owns
- * stringData and not data. */
+/* Like prepare_metadata, but leaves stringData and owners alone. It is meant for an apply configuration, whose manager
+ * owns stringData and not data. */
 void prepare_names(struct mp doc, struct str name, struct str ns, struct buf *out);
 /* Appends a new object without the metadata that only the server sets. */
 void prepare_without_system_fields(struct mp doc, struct buf *out);

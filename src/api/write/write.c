@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "kube/admission/webhook/exemptions.h"
 #include "kube/crd/definition.h"
+#include "kube/defaults/owner_references.h"
 #include "kube/validation/validate.h"
 #include "kube/validation/without_effect.h"
 #include "net/tls/pki.h"
@@ -100,6 +101,19 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     exemptions_warn(r->route.kind, doc, &causes);
     for (size_t i = 0; i < causes.count; i++) reply_warn(r, str_of(causes.items[i].message));
     causes_free(&causes);
+}
+
+void write_warn_repeated_owners(struct request *r, struct mp doc, bool is_derived)
+{
+    buf_auto struct buf unique = BUF_INIT, uids = BUF_INIT;
+    if (!owner_references_deduplicate(mp_path(doc, "metadata.ownerReferences"), &unique, &uids))
+        return;
+    mem_auto char *text = mem_printf(
+        ".metadata.ownerReferences contains duplicate entries%s; API server dedups owner "
+        "references in 1.20+, and may reject such requests as early as 1.24; please fix your "
+        "requests; duplicate UID(s) observed: %.*s",
+        is_derived ? " after mutating admission happens" : "", STR_ARGS(buf_str(&uids)));
+    reply_warn(r, str_of(text));
 }
 
 bool write_report(struct request *r, struct mp doc, struct mp old, struct causes *errors,

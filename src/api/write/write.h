@@ -15,6 +15,9 @@ void write_warn_definition(struct request *r, const struct causes *warnings);
  * adds the audit annotations of Pod Security admission. It does nothing for subresources other than
  * ephemeralcontainers. */
 void write_warn(struct request *r, struct mp doc, struct mp old);
+/* Warns if the document repeats an owner reference. Kubernetes has another wording for a document that `is_derived`
+ * from the client's, by a patch or by admission. */
+void write_warn_repeated_owners(struct request *r, struct mp doc, bool is_derived);
 /* Reports the pipeline's verdict on an update, and frees the two lists. If there are errors, this responds with 422 and
  * returns false. */
 bool write_report(struct request *r, struct mp doc, struct mp old, struct causes *errors,

@@ -1,6 +1,6 @@
 /* Defaults that are computed from other fields, for kinds other than pods and workloads. */
-#include "base/map.h"
 #include "kube/defaults/adjust.h"
+#include "kube/defaults/owner_references.h"
 #include "kube/patch/patch.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
@@ -59,20 +59,11 @@ bool default_annotations(const struct default_scope *at, struct mp given, struct
     return true;
 }
 
-/* Removes duplicate owner references. */
 default_fn default_owners;
 bool default_owners(const struct default_scope *at, struct mp given, struct buf *out)
 {
     (void)at;
-    if (given.type != MP_ARRAY) return put_or_default(given, given, out);
-    struct map seen = {0};
-    record_list_auto struct record_list owners = {0};
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
-        if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen))
-            record_list_add(&owners, FIELD_VALUE(NULL, it.value));
-    record_write(out, FIELD_LIST(NULL, &owners));
-    map_free(&seen);
-    return true;
+    return owner_references_deduplicate(given, out, NULL) || put_or_default(given, given, out);
 }
 
 default_fn default_selector_of_template;
