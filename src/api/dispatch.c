@@ -16,6 +16,7 @@
 #include "api/auth/user_info.h"
 #include "api/connect/handlers.h"
 #include "api/discovery/handlers.h"
+#include "api/negotiation.h"
 #include "api/past/past.h"
 #include "api/past/recording.h"
 #include "api/read/handlers.h"
@@ -214,33 +215,6 @@ static bool dispatch_refresh_kinds(struct request *r)
     return group.n && memchr(group.p, '.', group.n) && dispatch_refresh(r);
 }
 
-/* Without a ?pretty parameter, JSON is indented only for interactive clients such as curl and browsers. */
-static bool dispatch_wants_pretty(struct request *r)
-{
-    static const char *const interactive[] = {"curl", "Wget", "Mozilla/5.0"};
-    static const char *const yes[] = {"1", "t", "T", "true", "TRUE", "True"};
-    struct str value = http_param(r->x, "pretty"), agent = http_header(r->x, "User-Agent");
-    for (size_t i = 0; value.n && i < COUNT_OF(yes); i++)
-        if (str_is(value, yes[i])) return true;
-    for (size_t i = 0; !value.n && i < COUNT_OF(interactive); i++)
-        if (str_starts(agent, interactive[i])) return true;
-    return false;
-}
-
-/* Negotiates the response format and stores it in r->form. Returns false if the client accepts none of the available
- * formats. */
-static bool dispatch_choose_form(struct request *r)
-{
-    struct str accept = http_header(r->x, "Accept"), include = http_param(r->x, "includeObject");
-    bool acceptable = (request_watches(r) ? accept_stream : accept_form)(accept, include, &r->form);
-    r->form.without_legacy = r->form.kind == FORM_TABLE && !legacy_setting_is_enabled(r->api);
-    secret_read_choose_form(r, request_watches(r));
-    r->form.pretty = dispatch_wants_pretty(r);
-    /* Custom resources have no protobuf field numbers. */
-    if (r->definition) r->form.protobuf = false;
-    return acceptable;
-}
-
 /* If the aggregated API server appears unavailable, the request is first restarted after a linearizable read, because
  * this master's view may be out of date. */
 static void dispatch_aggregated(struct request *r)
@@ -270,18 +244,9 @@ void dispatch_serve(struct request *r)
 {
     ACTIVITY_OF(request_activity(r));
     const struct plain_path *plain = r->plain;
-    bool acceptable = dispatch_choose_form(r);
     r->step = dispatch_serve;
-    if (dispatch_refuses_timeout(r)) return;
-    /* Some responses are not subject to content negotiation. Logs are plain text, connections may carry anything, and
-     * OpenAPI documents have their own media types. */
-    bool negotiated = r->route.type == ROUTE_RESOURCE && !r->route.connect.n &&
-                      !(r->route.sub && r->route.sub->streams);
-    if (negotiated && !acceptable)
-        reply_error(r, 406, NULL,
-                    "only the following media types are accepted: application/json, "
-                    "application/yaml, application/vnd.kubernetes.protobuf");
-    else if (r->route.type == ROUTE_RESOURCE)
+    if (!negotiation_choose_form(r) || dispatch_refuses_timeout(r)) return;
+    if (r->route.type == ROUTE_RESOURCE)
         dispatch_resource(r);
     else if (r->route.type == ROUTE_UNKNOWN && !authorize_unknown(r))
         return;

@@ -1,5 +1,6 @@
 #include "api/encoding/accept.h"
 
+#include <ctype.h>
 #include <strings.h>
 
 #define PROTOBUF "application/vnd.kubernetes.protobuf"
@@ -50,10 +51,33 @@ static bool accept_is_json(const struct media *m)
            accept_same(m->type, "*/*");
 }
 
-static bool accept_refused(const struct media *m)
+/* Returns the range's weight in thousandths. An unreadable one counts as 1. */
+static unsigned accept_weight(const struct media *m)
 {
     struct str q = media_param(m, "q");
-    return q.n && (str_is(q, "0") || str_starts(q, "0.000") || str_is(q, "0.0"));
+    if (!str_is(q, "0") && !str_starts(q, "0.")) return 1000;
+    unsigned weight = 0;
+    for (size_t i = 2; i < 5; i++)
+        weight = weight * 10 +
+                 (i < q.n && isdigit((unsigned char)q.p[i]) ? (unsigned)(q.p[i] - '0') : 0);
+    return weight;
+}
+
+/* Orders ranges by weight, and then by how specific they are. A refused range has the rank 0. */
+static unsigned accept_rank(const struct media *m)
+{
+    unsigned weight = accept_weight(m);
+    return weight ? weight * 3 + !str_starts(m->type, "*") + !str_ends(m->type, "*") : 0;
+}
+
+/* Returns whether Kubernetes would understand the parameters that accept_transform ignores or only partly reads. */
+static bool accept_is_exact(const struct media *m)
+{
+    struct str as = media_param(m, "as"), stream = media_param(m, "stream");
+    if (media_param(m, "sv").n || (stream.n && !str_is(stream, "watch"))) return false;
+    if (!as.p) return !media_param(m, "g").p && !media_param(m, "v").p;
+    return str_is(as, "Table") || str_is(as, "PartialObjectMetadata") ||
+           str_is(as, "PartialObjectMetadataList");
 }
 
 static bool accept_transform(const struct media *m, struct form *out)
@@ -76,44 +100,42 @@ static bool accept_transform(const struct media *m, struct form *out)
     return true;
 }
 
-static bool accept_protobuf(const struct media *m, struct form *out)
+/* Returns whether the range names a form that can be served. */
+static bool accept_range(const struct media *m, unsigned limits, struct form *out)
 {
-    if (!accept_same(m->type, PROTOBUF) || accept_refused(m) || !accept_transform(m, out) ||
-        out->kind == FORM_TABLE)
-        return false;
-    out->protobuf = true;
-    return true;
+    if ((limits & ACCEPT_EXACT && !accept_is_exact(m)) || !accept_transform(m, out)) return false;
+    out->yaml = accept_same(m->type, "application/yaml");
+    out->protobuf = accept_same(m->type, PROTOBUF);
+    if (out->yaml) return !(limits & ACCEPT_STREAM);
+    return out->protobuf ? out->kind != FORM_TABLE : accept_is_json(m);
 }
 
-static bool accept_choose(struct str accept, struct str include_object, bool takes_yaml,
-                          struct form *out)
+bool accept_form(struct str accept, struct str include_object, unsigned limits, struct form *out)
 {
-    struct form form = {.kind = FORM_OBJECT}, last = form;
-    struct media m;
-    bool found = accept_trim(accept).n == 0, yaml = false;
-    while (!found && media_next(&accept, &m)) {
-        yaml = takes_yaml && accept_same(m.type, "application/yaml");
-        found = (yaml || accept_is_json(&m)) && !accept_refused(&m) && accept_transform(&m, &form);
-        if (!found && !last.protobuf) accept_protobuf(&m, &last);
+    /* These are the best form in JSON or YAML, and the best one in protobuf. */
+    struct form text = {.kind = FORM_OBJECT}, binary = text, form;
+    unsigned text_rank = accept_trim(accept).n == 0, binary_rank = 0;
+    bool prefers_protobuf = false;
+    for (struct media m; media_next(&accept, &m);) {
+        unsigned rank = accept_rank(&m);
+        if (rank <= text_rank || !accept_range(&m, limits, &form)) continue;
+        if (!form.protobuf) {
+            text = form;
+            text_rank = rank;
+            prefers_protobuf = binary_rank >= rank;
+        } else if (rank > binary_rank) {
+            binary = form;
+            binary_rank = rank;
+            prefers_protobuf = true;
+        }
     }
-    if (!found && !last.protobuf) return false;
-    if (!found) form = last;
-    form.yaml = yaml;
-    form.prefers_protobuf = last.protobuf;
+    if (!text_rank && !binary_rank) return false;
+    form = text_rank ? text : binary;
+    form.prefers_protobuf = prefers_protobuf;
     if (form.kind == FORM_TABLE && str_is(include_object, "None")) form.include = INCLUDE_NONE;
     if (form.kind == FORM_TABLE && str_is(include_object, "Object")) form.include = INCLUDE_OBJECT;
     *out = form;
     return true;
-}
-
-bool accept_form(struct str accept, struct str include_object, struct form *out)
-{
-    return accept_choose(accept, include_object, true, out);
-}
-
-bool accept_stream(struct str accept, struct str include_object, struct form *out)
-{
-    return accept_choose(accept, include_object, false, out);
 }
 
 bool accept_plain(struct str accept)
@@ -123,7 +145,7 @@ bool accept_plain(struct str accept)
     while (media_next(&accept, &m))
         if ((accept_is_json(&m) || accept_same(m.type, "application/yaml") ||
              accept_same(m.type, PROTOBUF)) &&
-            !accept_refused(&m) && !media_param(&m, "as").p)
+            accept_weight(&m) && !media_param(&m, "as").p)
             return true;
     return false;
 }
@@ -152,12 +174,7 @@ const char *accept_aggregated(struct str accept)
 bool accept_gzip(struct str accept_encoding)
 {
     struct media coding;
-    while (media_next(&accept_encoding, &coding)) {
-        if (!accept_same(coding.type, "gzip")) continue;
-        struct str weight = media_param(&coding, "q");
-        for (size_t i = 0; i < weight.n; i++)
-            if (weight.p[i] != '0' && weight.p[i] != '.') return true;
-        return !weight.n;
-    }
+    while (media_next(&accept_encoding, &coding))
+        if (accept_same(coding.type, "gzip")) return accept_weight(&coding) > 0;
     return false;
 }

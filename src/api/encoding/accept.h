@@ -35,11 +35,14 @@ bool media_next(struct str *rest, struct media *out);
 /* Returns the parameter's value. Its `p` is NULL if the parameter is absent. */
 struct str media_param(const struct media *m, const char *name);
 
-/* Chooses the response format. Returns false if the client accepts no supported format, which calls for a 406. A
- * missing header accepts everything. */
-bool accept_form(struct str accept, struct str include_object, struct form *out);
-/* Works like accept_form, but for a watch, which cannot be served as YAML. */
-bool accept_stream(struct str accept, struct str include_object, struct form *out);
+enum accept_limit {
+    ACCEPT_STREAM = 1, /* The response is a watch, which cannot be served as YAML. */
+    ACCEPT_EXACT =
+        2, /* A range with incomplete or unknown values in its parameters matches nothing. */
+};
+/* Chooses the response format. `limits` is a mask of enum accept_limit. Returns false if the client accepts no
+ * supported format, which calls for a 406. A missing header accepts everything. */
+bool accept_form(struct str accept, struct str include_object, unsigned limits, struct form *out);
 
 /* Returns whether the client accepts a plain object, even if it prefers another form such as a Table. */
 bool accept_plain(struct str accept);

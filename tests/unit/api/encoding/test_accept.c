@@ -13,7 +13,7 @@
 
 static bool form_of(const char *accept, const char *include, struct form *out)
 {
-    return accept_form(str_of(accept), str_of(include), out);
+    return accept_form(str_of(accept), str_of(include), ACCEPT_EXACT, out);
 }
 
 static void kubectl_gets_tables(void **state)
@@ -52,8 +52,8 @@ static void protobuf_is_only_for_clients_that_accept_nothing_else(void **state)
     assert_true(f.protobuf);
     assert_true(form_of(partial, NULL, &f));
     assert_int_equal(f.kind, FORM_PARTIAL);
-    assert_true(accept_stream(STR("application/vnd.kubernetes.protobuf;stream=watch"),
-                              (struct str){0}, &f));
+    assert_true(accept_form(STR("application/vnd.kubernetes.protobuf;stream=watch"),
+                            (struct str){0}, ACCEPT_STREAM, &f));
     assert_true(f.protobuf);
     assert_true(accept_plain(STR("application/vnd.kubernetes.protobuf")));
 }
@@ -68,8 +68,9 @@ static void yaml_is_served_but_not_for_watches(void **state)
     assert_false(f.yaml);
     assert_true(form_of("application/yaml;q=0,*/*", NULL, &f));
     assert_false(f.yaml);
-    assert_false(accept_stream(STR("application/yaml"), (struct str){0}, &f));
-    assert_true(accept_stream(STR("application/yaml,application/json"), (struct str){0}, &f));
+    assert_false(accept_form(STR("application/yaml"), (struct str){0}, ACCEPT_STREAM, &f));
+    assert_true(
+        accept_form(STR("application/yaml,application/json"), (struct str){0}, ACCEPT_STREAM, &f));
     assert_false(f.yaml);
     assert_true(accept_plain(STR("application/yaml")));
 }
@@ -84,6 +85,25 @@ static void unsupported_forms_are_not_acceptable(void **state)
     assert_false(form_of("application/json;as=Table;v=v2;g=meta.k8s.io", NULL, &f));
     assert_false(form_of("application/json;q=0", NULL, &f));
     assert_false(form_of("text/plain", NULL, &f));
+    static const char *const inexact[] = {
+        "application/json;g=meta.k8s.io;v=v1", "application/json;stream=other",
+        "application/json;sv=v1", "application/json;as=PartialObjectMetadatas;g=meta.k8s.io;v=v1"};
+    for (size_t i = 0; i < sizeof inexact / sizeof *inexact; i++) {
+        assert_false(form_of(inexact[i], NULL, &f));
+        assert_true(accept_form(str_of(inexact[i]), (struct str){0}, 0, &f));
+    }
+}
+
+static void the_heaviest_and_most_specific_range_wins(void **state)
+{
+    (void)state;
+    struct form f;
+    assert_true(form_of("application/json;q=0.45,application/yaml;q=0.5", NULL, &f) && f.yaml);
+    assert_true(form_of("*/*,application/yaml", NULL, &f) && f.yaml);
+    assert_true(form_of("*/*,application/yaml;q=0.9", NULL, &f) && !f.yaml);
+    assert_true(form_of("application/vnd.kubernetes.protobuf,*/*", NULL, &f) && f.prefers_protobuf);
+    assert_true(form_of("application/json,application/vnd.kubernetes.protobuf", NULL, &f));
+    assert_false(f.prefers_protobuf);
 }
 
 static void partial_objects_are_served(void **state)
@@ -142,6 +162,7 @@ int main(void)
         cmocka_unit_test(protobuf_is_only_for_clients_that_accept_nothing_else),
         cmocka_unit_test(yaml_is_served_but_not_for_watches),
         cmocka_unit_test(unsupported_forms_are_not_acceptable),
+        cmocka_unit_test(the_heaviest_and_most_specific_range_wins),
         cmocka_unit_test(partial_objects_are_served),
         cmocka_unit_test(every_form_has_a_unique_id),
         cmocka_unit_test(current_clients_get_aggregated_discovery),
