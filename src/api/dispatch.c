@@ -171,6 +171,8 @@ static void dispatch_resource(struct request *r)
     bool reads = str_is(method, "GET") || str_is(method, "HEAD");
     uint32_t verb = dispatch_verb(r);
     handler *handle = route->connect.n ? serve_connect : dispatch_find(route, verb);
+    if (str_is(method, "HEAD") && !route->connect.n && !legacy_setting_is_enabled(r->api))
+        handle = NULL;
     if (dispatch_refuses_objects(r)) return;
     if (reads && !request_has_coverage(r, dispatch_resource)) return;
     if (verb && authorize_needs_refresh(r, verb) && dispatch_refresh(r)) return;

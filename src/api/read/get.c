@@ -5,6 +5,7 @@
 #include "api/read/list.h"
 #include "api/read/node_leases.h"
 #include "api/server/conversion.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/placeholder_crd.h"
 #include "api/server/reply.h"
 
@@ -54,6 +55,11 @@ static void get_crd_for_helm(struct request *r, struct fetch *objects)
 void serve_get(struct request *r)
 {
     uint64_t version;
+    if (request_flag(r, "export") && !legacy_setting_is_enabled(r->api)) {
+        reply_error(r, 400, NULL,
+                    "the export parameter, deprecated since v1.14, is no longer supported");
+        return;
+    }
     if (!list_version(r, &version)) return;
     const struct kind *defined = placeholder_crd_kind(r, r->route.name);
     if (defined && placeholder_crd_is_hidden_from(r))

@@ -109,7 +109,9 @@ static bool list_parse_page(struct request *r, struct listing *l)
         reply_error(r, 400, NULL, "invalid continue token: continue key is not valid");
         return false;
     }
-    if (!l->token.revision || !l->revision) return true;
+    struct str version = http_param(r->x, "resourceVersion");
+    if (!l->token.revision || !version.n || str_is(version, "0") || list_has_source_version(r))
+        return true;
     reply_error(r, 400, NULL, "specifying resource version is not allowed when using continue");
     return false;
 }
@@ -118,8 +120,8 @@ bool list_parse(struct request *r, struct listing *l)
 {
     int64_t limit, timeout;
     if (!list_number(r, "limit", &limit) || !list_number(r, "timeoutSeconds", &timeout) ||
-        !filter_parse(r, &l->filter) || !list_check(r) || !list_version(r, &l->revision) ||
-        !list_parse_page(r, l))
+        !filter_parse(r, &l->filter) || !list_check(r) || !list_parse_page(r, l) ||
+        !list_version(r, &l->revision))
         return false;
     l->limit = limit > 0 ? (uint64_t)limit : 0; /* 0 means no limit, as in Kubernetes. */
     l->moment = list_moment(r, l);

@@ -1,5 +1,6 @@
 #include "api/server/body.h"
 
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
@@ -118,6 +119,12 @@ bool body_read(struct request *r, const struct type *type, bool may_be_empty, st
     return false;
 }
 
+bool body_version_is(struct str given, const char *api_version)
+{
+    if (str_starts(given, "/") && !strchr(api_version, '/')) given.p++, given.n--;
+    return str_is(given, api_version);
+}
+
 bool body_check_type(struct request *r, struct mp doc, const char *api_version, const char *name)
 {
     struct str version = mp_str(mp_get(doc, "apiVersion")), kind = mp_str(mp_get(doc, "kind"));
@@ -126,7 +133,7 @@ bool body_check_type(struct request *r, struct mp doc, const char *api_version, 
                     STR_ARGS(kind), STR_ARGS(version), name);
         return false;
     }
-    if (version.n && !str_is(version, api_version)) {
+    if (version.n && !body_version_is(version, api_version)) {
         reply_error(r, 400, NULL,
                     "the API version in the data (%.*s) does not match the expected API version "
                     "(%s)",
@@ -140,6 +147,12 @@ bool body_check_kind(struct request *r, struct mp doc)
 {
     const struct kind_version *served = r->route.served;
     struct str kind = mp_str(mp_get(doc, "kind"));
+    if (served->kind->custom && !(kind.n && mp_str(mp_get(doc, "apiVersion")).n) &&
+        !legacy_setting_is_enabled(r->api)) {
+        reply_error(r, 400, NULL, "Object '%s' is missing: set apiVersion to %s and kind to %s",
+                    kind.n ? "apiVersion" : "Kind", served->api_version, served->kind->kind);
+        return false;
+    }
     if (!served->kind->custom || !kind.n || str_is(kind, served->kind->kind))
         return body_check_type(r, doc, served->api_version, served->kind->kind);
     /* Kubernetes decodes a body of any kind as a custom resource, so it reports a wrong kind as a validation error. */
@@ -160,6 +173,13 @@ bool body_check_named(struct request *r, struct mp doc)
                 "the name of the object (%.*s based on URL) was undeterminable: name must be "
                 "provided",
                 STR_ARGS(r->route.name));
+    return false;
+}
+
+bool body_check_scope(struct request *r)
+{
+    if (!r->route.kind->namespaced || r->route.ns.p) return true;
+    (r->route.kind->custom ? reply_no_such_path : reply_no_such_method)(r);
     return false;
 }
 

@@ -32,11 +32,15 @@ MUST_CHECK bool body_read(struct request *r, const struct type *type, bool may_b
                           struct buf *out);
 /* Parses the body as JSON or YAML, and records duplicate fields in r->repeated for body_check_structure. */
 MUST_CHECK int body_parse(struct request *r, bool yaml, struct buf *out, struct error *err);
-/* Checks that the document's apiVersion and kind, if present, match the route. */
+/* Returns whether the text names this API version. The core group may also be written with a slash, as in "/v1". */
+bool body_version_is(struct str given, const char *api_version);
+/* Checks that the document's apiVersion and kind, if present, match the route. A custom resource must have both. */
 bool body_check_kind(struct request *r, struct mp doc);
 /* Checks apiVersion and kind against the given values, for a body whose kind differs from the route's. */
 bool body_check_type(struct request *r, struct mp doc, const char *api_version, const char *kind);
 bool body_check_named(struct request *r, struct mp doc); /* Checks that metadata.name is set. */
+/* Checks that the path of a write to a collection has a namespace, if the kind needs one. */
+bool body_check_scope(struct request *r);
 /* Checks that metadata.namespace and metadata.name, if present, match the path. The name is only checked if the path
  * has one. */
 bool body_check_path(struct request *r, struct mp doc);

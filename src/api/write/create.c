@@ -406,9 +406,7 @@ void serve_create(struct request *r)
     struct creation *c = mem_new(struct creation);
     r->state = c;
     r->state_free = creation_free;
-    if (r->route.kind->namespaced && !r->route.ns.p)
-        reply_no_such_method(r);
-    else if (write_options_parse(r, &c->options) && ownership_check(r, false))
+    if (body_check_scope(r) && write_options_parse(r, &c->options) && ownership_check(r, false))
         create_begin(r);
 }
 

@@ -126,12 +126,8 @@ void serve_delete_collection(struct request *r)
     struct bulk_delete *s = mem_new(struct bulk_delete);
     r->state = s;
     r->state_free = bulk_free;
-    if (r->route.kind->namespaced && !r->route.ns.p) {
-        reply_no_such_method(r);
-        return;
-    }
-    if (!delete_options_parse(r, &s->options) || !filter_parse(r, &s->filter) ||
-        !list_number(r, "limit", &s->limit))
+    if (!body_check_scope(r) || !delete_options_parse(r, &s->options) ||
+        !filter_parse(r, &s->filter) || !list_number(r, "limit", &s->limit))
         return;
     fetch_start(r, r->route.kind, r->route.ns, (struct str){0}, FRESH_LINEARIZABLE, bulk_fetched);
 }

@@ -2,6 +2,7 @@
  * status.disruptionsAllowed of the budget is decremented, on the condition that the budget has not changed since it was
  * read. A budget without a status allows no disruptions. */
 #include "api/admission/admit.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/contention.h"
 #include "api/write/delete_options.h"
@@ -277,10 +278,15 @@ void serve_evict(struct request *r)
     r->state_free = eviction_free;
     if (!body_read(r, type_by_name("policy.v1.Eviction"), false, &body)) return;
     struct mp doc = mp_read_buf(&body);
-    struct str kind = mp_str(mp_get(doc, "kind"));
+    struct str kind = mp_str(mp_get(doc, "kind")), version = mp_str(mp_get(doc, "apiVersion"));
     prepare_names(doc, (struct str){0}, r->route.ns, &e->doc);
     if (kind.n && !str_is(kind, "Eviction"))
         reply_error(r, 400, NULL, "the object provided is not an Eviction");
+    else if (version.n && !str_is(version, "policy/v1") && !str_is(version, "policy/v1beta1") &&
+             !legacy_setting_is_enabled(r->api))
+        reply_error(r, 400, NULL,
+                    "no kind \"Eviction\" is registered for version \"%.*s\"; use policy/v1",
+                    STR_ARGS(version));
     else if (body_check_path(r, doc) && write_options_parse(r, &e->options.write))
         evict_start(r);
 }

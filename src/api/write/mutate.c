@@ -15,7 +15,6 @@
 #include "api/server/deprecated.h"
 #include "api/server/reply.h"
 #include "api/server/reply_withheld.h"
-#include "api/write/claim_status.h"
 #include "api/write/escalation.h"
 #include "api/write/handlers.h"
 #include "api/write/node_restriction.h"
@@ -205,7 +204,7 @@ static void mutate_store(struct request *r, struct mp admitted)
     struct mp whole = mutate_read(&a->next_doc), old = mutate_read(&a->old_doc);
     (void)admitted;
     if (!escalation_check(r, old, whole) || !signer_check(r, old, whole) ||
-        !node_restriction_check(r, a->old, whole) || !claim_status_check(r, old, whole))
+        !node_restriction_check(r, a->old, whole))
         return;
     if (object_split(r->route.kind, whole, &parts, &a->err)) {
         reply_error(r, 400, NULL, "%s", a->err.text);

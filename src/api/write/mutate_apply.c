@@ -17,7 +17,7 @@ static bool apply_check(struct request *r, struct mp doc)
     const struct mutation *m = r->state;
     const char *expected =
         m->target == TARGET_SCALE ? "autoscaling/v1" : r->route.served->api_version;
-    if (!str_is(version, expected))
+    if (!body_version_is(version, expected))
         reply_error(r, 400, NULL,
                     "Incorrect version specified in apply patch. Specified patch version: %.*s, "
                     "expected: %s",

@@ -4,6 +4,7 @@
 #include "api/encoding/scale.h"
 #include "api/encoding/versions.h"
 #include "api/server/reply.h"
+#include "api/write/claim_status.h"
 #include "api/write/mutate.h"
 #include "api/write/ownership.h"
 #include "api/write/prepare.h"
@@ -350,6 +351,7 @@ bool mutate_document(struct request *r, struct attempt *a, struct mp admitted)
     mutate_restrict(r, m->target, doc, old, &whole);
     buf_free(
         &a->request); /* The next copy can reuse its memory while that is still in the CPU's cache. */
+    if (!claim_status_check(r, old, mutate_read(&whole))) return false;
     const struct pipeline pipeline = write_pipeline(r);
     struct causes errors = {0}, warnings = {0};
     pipeline_finish_update(&pipeline, &whole, old, &errors, &warnings);

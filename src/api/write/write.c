@@ -85,6 +85,19 @@ static void write_warn_key_pair(struct request *r, struct mp secret)
     reply_warn(r, str_of(text));
 }
 
+static void write_warn_account(struct request *r, struct mp doc, struct mp old)
+{
+    static const char key[] = "kubernetes.io/enforce-mountable-secrets";
+    if (legacy_setting_is_enabled(r->api) ||
+        mp_get(mp_path(doc, "metadata.annotations"), key).type == MP_END ||
+        mp_get(mp_path(old, "metadata.annotations"), key).type != MP_END)
+        return;
+    mem_auto char *text = mem_printf("metadata.annotations[%s]: deprecated in v1.32+; prefer "
+                                     "separate namespaces to isolate access to mounted secrets",
+                                     key);
+    reply_warn(r, str_of(text));
+}
+
 void write_warn(struct request *r, struct mp doc, struct mp old)
 {
     struct causes causes = {0};
@@ -93,6 +106,7 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     pod_security_annotate(r);
     if (r->route.kind == kind_pod) return;
     if (r->route.kind == kind_secret) write_warn_key_pair(r, doc);
+    if (r->route.kind == kind_serviceaccount) write_warn_account(r, doc, old);
     if (validate_supports_everything) return;
     const char *unenforced = r->route.kind == kind_networkpolicy ? policy_warning_get() : NULL;
     if (unenforced) reply_warn(r, str_of(unenforced));

@@ -71,7 +71,7 @@ static int read_pseudo_header(struct http2_stream *st, struct str name, struct s
     struct http_exchange *x = st->x;
     if (str_is(name, ":method")) {
         x->method = http1_method(value);
-        return x->method ? 0 : 501;
+        return x->method ? 0 : 405;
     }
     if (str_is(name, ":path")) return http_add_target(x, value.p, value.n);
     if (str_is(name, ":authority")) {

@@ -13,6 +13,7 @@ struct http_refusal {
 static const struct http_refusal http_refusals[] = {
     {.status = 400, .reason = "BadRequest", .message = "the request is malformed"},
     {.status = 401, .reason = "Unauthorized", .message = "Unauthorized"},
+    {.status = 405, .reason = "MethodNotAllowed", .message = "the method is unknown"},
     {.status = 408, .reason = "Timeout", .message = "the request did not arrive in time"},
     {.status = 413, .reason = "RequestEntityTooLarge", .message = "the request body is too large"},
     {.status = 414,

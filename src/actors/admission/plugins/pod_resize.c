@@ -99,13 +99,25 @@ static bool node_is_large_enough(struct admission_request *r, const struct objec
     return false;
 }
 
+static bool node_runs_linux(struct admission_request *r, const struct object *node)
+{
+    struct mp system = mp_get(object_labels(node), "kubernetes.io/os");
+    if (system.type == MP_END || mp_is(system, "linux")) return true;
+    decision_forbidden(r->out, r->actor,
+                       "pod resize is only supported on linux nodes, node \"%s\" is \"%.*s\"",
+                       node->id->name, STR_ARGS(mp_str(system)));
+    r->out->result.cause = (struct result_cause){.reason = "UnsupportedPlatform", .field = ""};
+    return false;
+}
+
 bool admit_resize_on_node(struct admission_request *r)
 {
     istr name = r->actor->object->node;
     if (!name) return true;
     const struct object *node = world_get(r->world, kind_node, NULL, istr_str(name));
     if (!node) return admission_forbid(r, "node \"%s\" not found", name);
-    return node_supports_resize(r, node) && node_is_large_enough(r, node);
+    return node_runs_linux(r, node) && node_supports_resize(r, node) &&
+           node_is_large_enough(r, node);
 }
 
 /* Every update adds the defaults that the stored pod lacks. That alone must not count as a resize, because the state of

@@ -245,6 +245,10 @@ static void a_resize_must_suit_the_node_of_a_kubelet(void **state)
     request_patch(*state, "merge-patch", PODS "/p/resize",
                   "{\"spec\":{\"resources\":{\"requests\":{\"cpu\":\"2\"}}}}");
     assert_int_equal(last_response->status, 403);
+    request_patch(*state, "merge-patch", "/api/v1/nodes/n",
+                  "{\"metadata\":{\"labels\":{\"kubernetes.io/os\":\"windows\"}}}");
+    doc = resize_cpu(*state, "1");
+    assert_text(mp_at(mp_path(doc, "details.causes"), 0), "reason", "UnsupportedPlatform");
 }
 
 static void a_quota_counts_a_pod_until_it_has_shrunk(void **state)
