@@ -167,11 +167,12 @@ static struct doc *initial_status(const struct command *c, const struct doc *bod
                       FIELD_IF(pod_is_gated(spec), FIELD_ARRAY("conditions", gated)));
 }
 
-static struct doc *with_kept_status(const struct object *pod, struct doc *status)
+static struct doc *with_kept_status(const struct object *pod, const struct command *c)
 {
-    status = with_condition_of(pod, "PodScheduled", status);
-    status = with_condition_of(pod, "DisruptionTarget", status);
-    return with_claim_statuses(pod, with_qos_class(pod, status));
+    struct doc *status = with_condition_of(pod, "PodScheduled", doc_ref(c->status));
+    status = with_qos_class(pod, with_condition_of(pod, "DisruptionTarget", status));
+    /* Another client of the API has seen the statuses of claims, and may remove them. */
+    return c->api_version && c->sender != SENDER_NODE ? status : with_claim_statuses(pod, status);
 }
 
 void pod_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
@@ -187,7 +188,7 @@ void pod_decide(struct world *w, const struct actor *a, const struct command *c,
     switch (c->op) {
     case COMMAND_STATUS: {
         struct command merged = *c;
-        merged.status = c->status ? with_kept_status(a->object, doc_ref(c->status)) : NULL;
+        merged.status = c->status ? with_kept_status(a->object, c) : NULL;
         object_decide(w, a, &merged, now_ms, out);
         doc_unref(merged.status);
         break;
