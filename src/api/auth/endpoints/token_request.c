@@ -34,9 +34,10 @@ struct token_request {
     struct object *account;
     /* The pod that the token is bound to, and that pod's node. Either may be NULL. */
     struct object *pod, *node;
-    struct gate_query query; /* Reads the node, and the next two fields. */
+    struct gate_query query; /* Reads the node, and the next three fields. */
     uint64_t node_epoch;
     bool pod_needs_audience;
+    struct buf missing;        /* The object without which the pod's audiences are not all known. */
     bool has_default_audience; /* The client named no audience. */
     struct request *request;
     struct buf answer;
@@ -47,6 +48,7 @@ static void token_request_free(void *state)
     struct token_request *t = state;
     buf_free(&t->doc);
     buf_free(&t->answer);
+    buf_free(&t->missing);
     object_unref(t->account);
     object_unref(t->pod);
     object_unref(t->node);
@@ -145,7 +147,12 @@ static void token_check_audience(struct request *r, struct buf *why)
                                     .name = r->route.name};
     if (token_audiences(t).count > 1) {
         buf_puts(why, "node may only request 0 or 1 audiences");
-    } else if (!t->pod_needs_audience && authorize_is_denied(r, &any)) {
+    } else if (t->pod_needs_audience || !authorize_is_denied(r, &any)) {
+        return;
+    } else if (t->missing.len) {
+        buf_printf(why, "error validating audience \"%.*s\": %s not found", STR_ARGS(any.resource),
+                   t->missing.data);
+    } else {
         buf_printf(why,
                    "audience \"%.*s\" not found in pod spec volume, %s is not authorized to "
                    "request tokens for this audience",
@@ -154,17 +161,15 @@ static void token_check_audience(struct request *r, struct buf *why)
 }
 
 /* A node may only request tokens that are bound to its own pods, so that they become invalid with the pod. Returns the
- * reason for a rejection, or NULL if the token is allowed. */
-static const char *token_node_objection(struct request *r, struct mp reference,
-                                        const struct object *bound)
+ * reason for a rejection that the reference alone gives, or NULL. */
+static const char *token_node_objection(struct mp reference)
 {
-    struct str node = authorize_node(r);
-    if (!node.n) return NULL;
-    if (!bound || bound->id->kind != kind_pod) return "node requested token not bound to a pod";
+    struct str version = mp_str(mp_get(reference, "apiVersion"));
+    if (account_bound_kind(version, mp_str(mp_get(reference, "kind"))) != kind_pod ||
+        !mp_str(mp_get(reference, "name")).n)
+        return "node requested token not bound to a pod";
     if (!mp_str(mp_get(reference, "uid")).n)
         return "node requested token with a pod binding without a uid";
-    if (!str_eq(istr_str(bound->node), node))
-        return "node requested token bound to a pod scheduled on a different node";
     return NULL;
 }
 
@@ -179,10 +184,17 @@ static void token_issue(struct request *r, const struct object *bound)
     struct token_request *t = r->state;
     struct mp doc = mp_read_buf(&t->doc);
     buf_auto struct buf why = BUF_INIT;
-    const char *objection = token_node_objection(r, mp_path(doc, "spec.boundObjectRef"), bound);
-    if (!objection && r->sender == SENDER_NODE) token_check_audience(r, &why);
-    if (objection || why.len) {
-        authorize_refuse(r, r->route.name, objection ? objection : why.data);
+    struct str node = authorize_node(r);
+    if (node.n && !(t->pod && str_eq(istr_str(t->pod->node), node)))
+        buf_puts(&why, "node requested token bound to a pod scheduled on a different node");
+    else if (r->sender == SENDER_NODE)
+        token_check_audience(r, &why);
+    if (why.len) {
+        authorize_refuse(r, r->route.name, why.data);
+        return;
+    }
+    if (!t->account) {
+        reply_not_found(r);
         return;
     }
     buf_auto struct buf status = BUF_INIT;
@@ -197,7 +209,8 @@ static void token_read_node(struct gate_query *q, struct system *s)
     struct world *w = system_world(s);
     t->node = object_ref(world_get(w, kind_node, NULL, istr_str(t->pod->node)));
     t->node_epoch = node_epoch(w, istr_str(t->pod->node));
-    t->pod_needs_audience = pod_needs_audience(w, t->pod, mp_str(mp_at(token_audiences(t), 0)));
+    t->pod_needs_audience =
+        pod_needs_audience(w, t->pod, mp_str(mp_at(token_audiences(t), 0)), &t->missing);
 }
 
 static void token_node_found(struct gate_query *q, int status)
@@ -227,25 +240,30 @@ static struct mp token_reference(struct request *r)
 /* The bound object must have the given UID, if there is one, and a bound pod must run as this service account. */
 static void token_bound_found(struct request *r, struct fetch *f)
 {
-    struct token_request *t = r->state;
+    const struct token_request *t = r->state;
     struct mp ref = token_reference(r);
     struct str wanted = mp_str(mp_get(ref, "uid")), name = mp_str(mp_get(ref, "name"));
     struct object *o = f->count ? f->objects[0] : NULL;
     struct uid uid;
+    bool is_other = o && wanted.n && !(uid_parse(wanted, &uid) && uid_equal(&uid, &o->id->uid));
+    mem_auto char *why =
+        is_other ? mem_printf("the UID in the bound object reference (%.*s) does not match the UID "
+                              "in record. The object might have been deleted and then recreated",
+                              STR_ARGS(wanted))
+                 : NULL;
     if (!o)
         reply_missing(r, f->kind->resource, name);
-    else if (o->id->kind == kind_pod &&
-             !str_eq(mp_str(doc_path(o->body, "spec.serviceAccountName")), object_name(t->account)))
+    else if (is_other && r->sender == SENDER_NODE)
+        authorize_refuse(r, r->route.name, why);
+    else if (t->account && o->id->kind == kind_pod &&
+             !str_eq(mp_str(doc_path(o->body, "spec.serviceAccountName")), r->route.name))
         reply_error(r, 400, NULL,
                     "cannot bind token for serviceaccount \"%s\" to pod running with different "
                     "serviceaccount name.",
                     t->account->id->name);
-    else if (wanted.n && !(uid_parse(wanted, &uid) && uid_equal(&uid, &o->id->uid)))
-        reply_error(r, 409, NULL,
-                    "Operation cannot be fulfilled on %s \"%.*s\": the UID in the bound object "
-                    "reference (%.*s) does not match the UID in record. The object might have been "
-                    "deleted and then recreated",
-                    f->kind->resource, STR_ARGS(name), STR_ARGS(wanted));
+    else if (is_other)
+        reply_error(r, 409, NULL, "Operation cannot be fulfilled on %s \"%.*s\": %s",
+                    f->kind->resource, STR_ARGS(name), why);
     else if (o->id->kind == kind_pod && o->node)
         token_find_node(r, o);
     else
@@ -258,7 +276,10 @@ static void token_validated(struct request *r, struct mp doc)
     struct str version = mp_str(mp_get(ref, "apiVersion")), kind = mp_str(mp_get(ref, "kind"));
     struct str name = mp_str(mp_get(ref, "name"));
     const struct kind *bound = account_bound_kind(version, kind);
-    if (ref.type != MP_MAP)
+    const char *objection = r->sender == SENDER_NODE ? token_node_objection(ref) : NULL;
+    if (objection)
+        authorize_refuse(r, r->route.name, objection);
+    else if (ref.type != MP_MAP)
         token_issue(r, NULL);
     else if (!bound)
         reply_error(r, 400, NULL, "cannot bind token to object of type %.*s, Kind=%.*s",
@@ -336,19 +357,18 @@ static void token_mutated(struct request *r, struct mp doc)
 {
     struct token_request *t = r->state;
     if (!token_check_name(r, doc, "name", r->route.name) || !token_check_duration(r, doc)) return;
-    if (!t->account) {
-        /* A node is refused before it learns whether an account exists. */
-        if (r->sender == SENDER_NODE)
-            authorize_refuse(r, r->route.name,
-                             "node requested token for a service account that does not exist");
-        else
-            reply_not_found(r);
+    /* A node is refused before it learns whether an account exists. */
+    if (!t->account && r->sender != SENDER_NODE) {
+        reply_not_found(r);
         return;
     }
-    if (!token_check_uid(r, doc)) return;
+    if (t->account && !token_check_uid(r, doc)) return;
     t->has_default_audience = !mp_path(doc, "spec.audiences").count;
     token_complete(r, doc, true);
-    token_admit(r, REVIEW_VALIDATE, token_validated);
+    if (t->account)
+        token_admit(r, REVIEW_VALIDATE, token_validated);
+    else
+        token_validated(r, mp_read_buf(&t->doc));
 }
 
 static void token_found(struct request *r, struct fetch *f)

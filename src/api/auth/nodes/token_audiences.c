@@ -8,22 +8,33 @@ static bool names_audience(struct mp request, struct str audience)
     return request.type == MP_MAP && str_eq(mp_str(mp_get(request, "audience")), audience);
 }
 
-static struct str driver_of_volume(struct world *w, const struct object *pod, struct mp volume)
+static const struct object *find_or_note(struct world *w, const struct kind *kind, istr ns,
+                                         struct str name, const char *noun, struct buf *missing)
+{
+    const struct object *o = name.n ? world_get(w, kind, ns, name) : NULL;
+    if (!o && name.n && !missing->len) buf_printf(missing, "%s \"%.*s\"", noun, STR_ARGS(name));
+    return o;
+}
+
+static struct str driver_of_volume(struct world *w, const struct object *pod, struct mp volume,
+                                   struct buf *missing)
 {
     char name[CLAIM_NAME];
     if (!pod_claim_name(object_name(pod), volume, name))
         return mp_str(mp_path(volume, "csi.driver"));
-    const struct object *claim = world_get(w, kind_pvc, pod->id->ns, str_of(name));
+    const struct object *claim =
+        find_or_note(w, kind_pvc, pod->id->ns, str_of(name), "persistentvolumeclaim", missing);
     return volume_driver(claim ? volume_of_claim(w, claim) : NULL);
 }
 
 static bool volume_needs_audience(struct world *w, const struct object *pod, struct mp volume,
-                                  struct str audience)
+                                  struct str audience, struct buf *missing)
 {
     for (struct mp_iter it = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&it);)
         if (names_audience(mp_get(it.value, "serviceAccountToken"), audience)) return true;
-    struct str name = driver_of_volume(w, pod, volume);
-    const struct object *driver = name.n ? world_get(w, driver_kinds().driver, NULL, name) : NULL;
+    struct str name = driver_of_volume(w, pod, volume, missing);
+    const struct object *driver =
+        find_or_note(w, driver_kinds().driver, NULL, name, "csidriver.storage.k8s.io", missing);
     if (!driver) return false;
     for (struct mp_iter it = mp_items(doc_path(driver->body, "spec.tokenRequests"));
          mp_iter_next(&it);)
@@ -31,9 +42,10 @@ static bool volume_needs_audience(struct world *w, const struct object *pod, str
     return false;
 }
 
-bool pod_needs_audience(struct world *w, const struct object *pod, struct str audience)
+bool pod_needs_audience(struct world *w, const struct object *pod, struct str audience,
+                        struct buf *missing)
 {
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
-        if (volume_needs_audience(w, pod, it.value, audience)) return true;
+        if (volume_needs_audience(w, pod, it.value, audience, missing)) return true;
     return false;
 }

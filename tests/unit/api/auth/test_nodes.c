@@ -499,6 +499,16 @@ static void a_node_gets_tokens_for_its_pods_only(void **state)
         ask(c, "n1", "POST", ACCOUNTS "/used/token", "{\"spec\":{}}"), 403, "Forbidden",
         "serviceaccounts \"used\" is forbidden: node requested token not bound to a pod");
     assert_int_equal(status_of(c, "n1", "POST", ACCOUNTS "/default/token"), 403);
+    mem_auto char *stale = mem_printf(spec, "web", ",\"uid\":\"old\"");
+    assert_refused(ask(c, "n1", "POST", ACCOUNTS "/used/token", stale), 403, "Forbidden",
+                   "serviceaccounts \"used\" is forbidden: the UID in the bound object reference "
+                   "(old) does not match the UID in record. The object might have been deleted and "
+                   "then recreated");
+    ask(c, "root", "DELETE", ACCOUNTS "/used", NULL);
+    ask(c, "n1", "POST", ACCOUNTS "/used/token", loose);
+    assert_int_equal(last_response->status, 403);
+    ask(c, "n1", "POST", ACCOUNTS "/used/token", bound);
+    assert_int_equal(last_response->status, 404);
 }
 
 static void tokens_go_by_the_clock_of_the_majority(void **state)
