@@ -372,7 +372,17 @@ static bool dispatch_is_open(struct request *r)
     bool allows_anonymous = oidc_allows_anonymous(r->api->oidc, str_of(r->path));
     if (plain->open) return !plain->closable || r->user || allows_anonymous;
     return allows_anonymous && !r->user && !http_header(r->x, "Authorization").n &&
-           authorize_anonymous_path(r);
+           authorize_anonymous(r, 0);
+}
+
+/* Returns whether the request is served as the user system:anonymous. A client whose credentials were rejected is not,
+ * and neither is a request that no role allows, so that both still get 401. Logship's own paths are never open. */
+static bool dispatch_is_anonymous(struct request *r)
+{
+    if (r->user || !oidc_grants_anonymous(r->api->oidc)) return false;
+    const struct tls_peer *peer = http_peer(r->x);
+    return !peer->fingerprint[0] && !peer->rejection && !http_header(r->x, "Authorization").p &&
+           !str_starts(str_of(r->path), "/logship") && authorize_anonymous(r, dispatch_verb(r));
 }
 
 static void dispatch(struct request *r)
@@ -384,6 +394,7 @@ static void dispatch(struct request *r)
     }
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
     r->step = dispatch;
+    if (dispatch_is_anonymous(r)) r->user = istr_of("system:anonymous");
     if (!r->user && delegation_is_enabled(r->api))
         delegation_identify(r, token, dispatch_authenticated);
     else if (r->user || !bearer_identify(r, token, (struct mp){0}, dispatch_authenticated))
@@ -395,8 +406,8 @@ static bool dispatch_takes_any_body(const struct api *a, struct http_exchange *x
     enum { OPEN_BODY_MAX = 16 * 1024 };
     const struct plain_path *plain = plain_path_find(a, http_path(x));
     uint64_t length;
-    return plain && plain->takes_body && str_to_u64(http_header(x, "Content-Length"), &length) &&
-           length <= OPEN_BODY_MAX;
+    return ((plain && plain->takes_body) || oidc_grants_anonymous(a->oidc)) &&
+           str_to_u64(http_header(x, "Content-Length"), &length) && length <= OPEN_BODY_MAX;
 }
 
 int dispatch_admit(void *ctx, struct http_exchange *x)

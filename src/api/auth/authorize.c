@@ -303,11 +303,11 @@ bool authorize_path_is_denied(struct request *r)
     return authorize_is_denied(r, &a);
 }
 
-bool authorize_anonymous_path(struct request *r)
+bool authorize_anonymous(struct request *r, uint32_t verb)
 {
     char word[METHOD_TEXT];
     buf_auto struct buf groups = BUF_INIT;
-    struct rbac_access a = access_of_path(r, word);
+    struct rbac_access a = access_of_request(r, verb, word);
     record_write(&groups, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "system:unauthenticated")));
     const struct rbac_user anonymous = {.name = STR("system:anonymous"),
                                         .groups = mp_read_buf(&groups)};

@@ -36,8 +36,9 @@ bool authorize_path_or_advise(struct request *r, const char *advice);
 /* These return whether authorize and authorize_path would respond with 403. They never send a response. */
 bool authorize_is_denied(struct request *r, const struct rbac_access *a);
 bool authorize_path_is_denied(struct request *r);
-/* Returns whether a role gives unauthenticated clients access to the request's path. It never sends a response. */
-bool authorize_anonymous_path(struct request *r);
+/* Returns whether a role gives unauthenticated clients the access that the request needs. `verb` is
+ * as in access_of_request. It never sends a response. */
+bool authorize_anonymous(struct request *r, uint32_t verb);
 /* Authorizes a request for a resource that is not served, so that only clients that could use the resource learn that
  * it does not exist. */
 bool authorize_unknown(struct request *r);

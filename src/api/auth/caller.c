@@ -87,7 +87,7 @@ static void credential_of(struct request *r, struct buf *out)
         buf_puts(out, r->credential);
     else if (token.n && r->api->options.tls)
         buf_printf(out, "TokensFile=%u", auth_token_line(r->api->auth, token));
-    else if (peer)
+    else if (peer && peer->fingerprint[0])
         buf_printf(out, "X509SHA256=%s", peer->fingerprint);
 }
 

@@ -17,6 +17,10 @@ static uint32_t put_groups(struct request *r, const struct account_user *account
     }
     if (account) return account_put_groups(account->ns, out);
     if (token.n) return auth_put_token_groups(r->api->auth, token, out);
+    if (peer && !peer->fingerprint[0] && str_is(istr_str(r->user), "system:anonymous")) {
+        mp_put_z(out, "system:unauthenticated");
+        return 1;
+    }
     if (peer) return auth_put_peer_groups(peer, out);
     mp_put_z(out, "system:masters"); /* Without TLS, every client is the administrator. */
     return 1;
@@ -95,6 +99,7 @@ void user_info_put_writer(struct request *r, struct buf *out)
         return;
     }
     user_info_put_requester(r, &user);
+    if (peer && !peer->fingerprint[0]) peer = NULL;
     if (peer) buf_printf(&id, "X509SHA256=%s", peer->fingerprint);
     record_write(out,
                  FIELD_EDIT(NULL, mp_read_buf(&user),

@@ -315,7 +315,7 @@ static int read_authenticator(const struct section *top, size_t index,
     return rc;
 }
 
-/* Logship serves no other paths without credentials, so a file cannot open them. */
+/* A condition can only keep one of the public paths open. */
 static bool may_be_anonymous(struct str path)
 {
     static const char *const paths[] = {
@@ -339,11 +339,13 @@ static int read_anonymous(const struct section *top, struct authentication_confi
     for (size_t i = 0; !rc && i < count; i++) {
         rc = section_item(&s, "conditions", i, condition_fields, &condition);
         if (!rc && !may_be_anonymous(section_text(&condition, "path")))
-            rc = section_refuse(
-                &condition, "path",
-                "only health checks, /version and OpenID discovery can be anonymous");
+            rc = section_refuse(&condition, "path",
+                                "only health checks, /version and OpenID discovery can be "
+                                "conditions; for other paths, "
+                                "remove the conditions and bind a role to system:unauthenticated");
     }
     c->limits_anonymous = !enabled || count;
+    c->grants_anonymous = !c->limits_anonymous;
     c->anonymous_conditions = mp_get(s.map, "conditions");
     return rc;
 }

@@ -45,6 +45,8 @@ struct authentication_config {
     /* If this is set, anonymous clients may use only the paths in `anonymous_conditions`, a list of {path} maps. */
     bool limits_anonymous;
     struct mp anonymous_conditions;
+    /* The file enables anonymous clients without conditions, so they may do what their roles allow. */
+    bool grants_anonymous;
     /* The secret of the web UI's client, or NULL. It is not part of the file, but is set before the configuration is
      * shared. Settings that change both the issuers and the secret thus take effect together. */
     const char *web_ui_client_secret;

@@ -128,6 +128,11 @@ void oidc_tick(struct oidc *o)
     authentication_config_unref(config);
 }
 
+bool oidc_grants_anonymous(const struct oidc *o)
+{
+    return o && o->config && o->config->grants_anonymous;
+}
+
 bool oidc_allows_anonymous(const struct oidc *o, struct str path)
 {
     return !o || authentication_config_allows_anonymous(o->config, path);

@@ -26,3 +26,5 @@ bool oidc_identify(struct request *r, struct str token, struct mp audiences, acc
 bool oidc_admits_body(struct oidc *o, struct str token, struct str content_length);
 /* Returns whether the configuration lets clients without credentials use this path. */
 bool oidc_allows_anonymous(const struct oidc *o, struct str path);
+/* Returns whether the configuration lets clients without credentials do all that their roles allow. */
+bool oidc_grants_anonymous(const struct oidc *o);

@@ -153,7 +153,7 @@ static void the_source_decides_regardless_of_recorded_roles(void **state)
     decide("allowed: true");
     assert_int_equal(proceeded, 2);
     grant_to("system:unauthenticated", NULL, "verbs: [get], nonResourceURLs: [/metrics]");
-    assert_false(authorize_anonymous_path(hold("GET", "/metrics")));
+    assert_false(authorize_anonymous(hold("GET", "/metrics"), 0));
 }
 
 static void only_known_users_learn_why_a_review_failed(void **state)

@@ -40,16 +40,16 @@ static void strangers_need_a_role_even_if_authorization_is_off(void **state)
 {
     (void)state;
     struct request *r = hold("GET", "/openid/v1/jwks");
-    assert_false(authorize_anonymous_path(r));
+    assert_false(authorize_anonymous(r, 0));
     grant_to("system:unauthenticated", NULL, "verbs: [get], nonResourceURLs: [/openid/v1/jwks]");
-    assert_true(authorize_anonymous_path(r));
+    assert_true(authorize_anonymous(r, 0));
     assert_false(authorize_path(r));
     assert_document(mp_get(answer_to(r, 403), "details"), "{}");
     r = hold("GET", "/openid/v1/jwks");
     forget_roles();
-    assert_false(authorize_anonymous_path(r));
+    assert_false(authorize_anonymous(r, 0));
     turn_authorization_off();
-    assert_false(authorize_anonymous_path(r));
+    assert_false(authorize_anonymous(r, 0));
 }
 
 static struct request *of_node(const char *target)
