@@ -1,0 +1,187 @@
+/* Unusual requests that get the answer of Kubernetes. Texts have ' for ". */
+#include "api/local_http.h"
+
+#define CRDS  "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+#define LAMPS "/apis/example.com/v1/namespaces/default/lamps"
+#define LAMP  "'apiVersion':'example.com/v1','kind':'Lamp'"
+#define MERGE "Content-Type: application/merge-patch+json\r\n"
+#define APPLY "Content-Type: application/apply-patch+yaml\r\n"
+#define PROTO "Accept: application/vnd.kubernetes.protobuf"
+#define META  ";g=meta.k8s.io;v=v1\r\n"
+
+static struct mp ask(struct local_cluster *c, const char *method, const char *target,
+                     const char *headers, const char *text, int status)
+{
+    mem_auto char *json = mem_strdup(text);
+    for (char *p = json; (p = strchr(p, '\''));) *p = '"';
+    struct mp doc = request_with(c, method, target, headers, str_of(json));
+    if (last_response->status != status)
+        fail_msg("%s %s: %d %s", method, target, last_response->status, last_response->body.data);
+    return doc;
+}
+
+static bool warns_of(const char *text)
+{
+    return strstr(last_response->headers.data, text);
+}
+
+static void define_lamps(struct local_cluster *c)
+{
+    ask(c, "POST", CRDS, NULL,
+        "{'metadata':{'name':'lamps.example.com'},'spec':{'group':'example.com','scope':'"
+        "Namespaced',"
+        "'names':{'plural':'lamps','kind':'Lamp'},'versions':[{'name':'v1','served':true,'storage':"
+        "true,'schema':{'openAPIV3Schema':{'type':'object'}}}]}}",
+        201);
+    ask(c, "PATCH", CRDS "/lamps.example.com/status", MERGE,
+        "{'status':{'conditions':[{'type':'Established','status':'True'}]}}", 200);
+}
+
+static void disable_legacy_behavior(struct local_cluster *c)
+{
+    ask(c, "POST", "/api/v1/namespaces", NULL,
+        "{'metadata':{'name':'kube-system','labels':{'logship.io/legacy-behavior':'disabled'}}}",
+        201);
+}
+
+static void lax_answers_are_legacy_behavior(void **state)
+{
+    static const struct {
+        const char *method, *target, *headers, *body;
+        int legacy, current;
+    } cases[] = {
+        {"HEAD", PODS, NULL, "", 200, 405},
+        {"HEAD", "/livez", NULL, "", 200, 200},
+        {"HEAD", "/api", NULL, "", 200, 200},
+        {"GET", PODS "/p?export=true", NULL, "", 200, 400},
+        {"GET", PODS "/p?export=false", NULL, "", 200, 200},
+        {"GET", "/api/", "Accept: application\r\n", "", 200, 406},
+        {"GET", "/apis",
+         "Accept: application/json;as=APIGroupDiscoveryList;g=apidiscovery.k8s.io;v=v2\r\n", "",
+         200, 200},
+        {"GET", PODS, "Accept: application/json" META, "", 200, 406},
+        {"GET", PODS "?includeObject=All", "Accept: application/json;as=Table" META, "", 200, 400},
+        {"GET", LAMPS, PROTO "\r\n", "", 200, 406},
+        {"GET", LAMPS, PROTO ",application/json\r\n", "", 200, 200},
+        {"POST", LAMPS "?dryRun=All", NULL, "{'metadata':{'name':'l'}}", 201, 400},
+        {"POST", LAMPS "?dryRun=All", NULL, "{'kind':'Lamp','metadata':{'name':'l'}}", 201, 400},
+        {"POST", "/apis/example.com/v1/lamps", NULL, "{" LAMP ",'metadata':{'name':'l'}}", 404,
+         404},
+        {"DELETE", "/apis/example.com/v1/lamps", NULL, "", 404, 404},
+        {"DELETE", "/api/v1/pods", NULL, "", 405, 405},
+        {"POST", CONFIGMAPS "?dryRun=All", NULL, "{'apiVersion':'/v1','metadata':{'name':'m'}}",
+         201, 201},
+        {"POST", PODS "/p/eviction?dryRun=All", NULL, "{'apiVersion':'policy/v2'}", 201, 400},
+        {"POST", PODS "/p/eviction?dryRun=All", NULL, "{'apiVersion':'policy/v1beta1'}", 201, 201},
+    };
+    struct local_cluster *c = *state;
+    define_lamps(c);
+    ask(c, "POST", PODS, NULL,
+        "{'metadata':{'name':'p'},'spec':{'containers':[{'name':'c','image':'i'}]}}", 201);
+    for (int is_legacy = 1; is_legacy >= 0; is_legacy--) {
+        if (!is_legacy) disable_legacy_behavior(c);
+        for (size_t i = 0; i < COUNT_OF(cases); i++)
+            ask(c, cases[i].method, cases[i].target, cases[i].headers, cases[i].body,
+                is_legacy ? cases[i].legacy : cases[i].current);
+    }
+    ask(c, "POST", "/api/v1/namespaces/default/serviceaccounts", NULL,
+        "{'metadata':{'name':'a','annotations':{'kubernetes.io/enforce-mountable-secrets':''}}}",
+        201);
+    assert_true(warns_of("deprecated in v1.32+"));
+    ask(c, "PATCH", "/api/v1/namespaces/default/serviceaccounts/a", MERGE,
+        "{'metadata':{'labels':{'a':'b'}}}", 200);
+    assert_false(warns_of("deprecated in v1.32+"));
+}
+
+static void watches_use_the_format_that_the_client_can_read(void **state)
+{
+    struct local_cluster *c = *state;
+    define_lamps(c);
+    ask(c, "POST", LAMPS, NULL, "{" LAMP ",'metadata':{'name':'l'}}", 201);
+    ask(c, "GET", LAMPS "?watch=1", "Accept: application/yaml\r\n", "", 406);
+    assert_string_equal(last_response->type.data, "application/yaml");
+    assert_non_null(strstr(last_response->body.data, "application/json;stream=watch"));
+    struct response *w = request_begin(c, "GET", LAMPS "?watch=1",
+                                       PROTO ";as=PartialObjectMetadata" META, (struct str){0});
+    struct deadline until = deadline_new();
+    while (!w->body.len && !deadline_has_passed(until)) uv_run(&c->loop, UV_RUN_ONCE);
+    assert_string_equal(w->type.data, "application/vnd.kubernetes.protobuf;stream=watch");
+    assert_non_null(memmem(w->body.data, w->body.len, "k8s", sizeof "k8s"));
+    response_free(c, w);
+}
+
+#define OWNER     "{'apiVersion':'v1','kind':'Node','name':'n','uid':'1'}"
+#define REORDERED "{'uid':'1','name':'n','kind':'Node','apiVersion':'v1'}"
+#define RENAMED   "{'apiVersion':'v1','kind':'Node','name':'other','uid':'1'}"
+
+static void repeated_owner_references_are_dropped_with_a_warning(void **state)
+{
+    static const char *const kinds[][2] = {{CONFIGMAPS, "'kind':'ConfigMap'"}, {LAMPS, LAMP}};
+    struct local_cluster *c = *state;
+    define_lamps(c);
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+        mem_auto char *path = mem_printf("%s/o", kinds[i][0]);
+        mem_auto char *body =
+            mem_printf("{%s,'metadata':{'name':'o','ownerReferences':[" OWNER "," REORDERED "]}}",
+                       kinds[i][1]);
+        struct mp doc = ask(c, "POST", kinds[i][0], NULL, body, 201);
+        assert_int_equal(mp_path(doc, "metadata.ownerReferences").count, 1);
+        assert_int_equal(mp_path(doc, "metadata.managedFields").count, 1);
+        assert_true(warns_of("contains duplicate entries; API server"));
+        doc = ask(c, "PATCH", path, MERGE,
+                  "{'metadata':{'ownerReferences':[" OWNER "," RENAMED "," OWNER "]}}", 200);
+        assert_int_equal(mp_path(doc, "metadata.ownerReferences").count, 2);
+        assert_true(warns_of("after mutating admission happens") && warns_of("observed: 1\""));
+    }
+}
+
+static void of_managers_with_one_name_the_last_is_kept(void **state)
+{
+    struct local_cluster *c = *state;
+    ask(c, "PATCH", CONFIGMAPS "/m?fieldManager=a", APPLY,
+        "{'apiVersion':'v1','kind':'ConfigMap','data':{'a':'1'}}", 201);
+    ask(c, "PATCH", CONFIGMAPS "/m?fieldManager=b", APPLY,
+        "{'apiVersion':'v1','kind':'ConfigMap','data':{'b':'1'}}", 200);
+    struct mp doc =
+        ask(c, "PATCH", CONFIGMAPS "/m", "Content-Type: application/json-patch+json\r\n",
+            "[{'op':'replace','path':'/metadata/managedFields/1/manager','value':'a'}]", 200);
+    struct mp managers = mp_path(doc, "metadata.managedFields");
+    assert_int_equal(managers.count, 1);
+    assert_int_equal(mp_path(mp_at(managers, 0), "fieldsV1.f:data.f:b").type, MP_MAP);
+    ask(c, "PATCH", CONFIGMAPS "/m?fieldManager=a", APPLY,
+        "{'apiVersion':'v1','kind':'ConfigMap','data':{'b':'2'}}", 200);
+}
+
+static void a_status_write_gets_defaults_and_may_clear_claims(void **state)
+{
+    struct local_cluster *c = *state;
+    static const char *const bodies[] = {
+        "{'metadata':{'name':'default'}}",
+        "{'metadata':{'name':'default'},'status':{'conditions':[{'type':'A','status':'True'}]}}"};
+    for (size_t i = 0; i < COUNT_OF(bodies); i++)
+        assert_text(ask(c, "PUT", "/api/v1/namespaces/default/status", NULL, bodies[i], 200),
+                    "status.phase", "Active");
+    ask(c, "POST", PODS, NULL,
+        "{'metadata':{'name':'p'},'spec':{'containers':[{'name':'c','image':'i'}],'resourceClaims':"
+        "[{'name':'r','resourceClaimTemplateName':'t'}]}}",
+        201);
+    ask(c, "PATCH", PODS "/p/status", MERGE,
+        "{'status':{'resourceClaimStatuses':[{'name':'r','resourceClaimName':'x'}]}}", 200);
+    struct mp doc =
+        ask(c, "PATCH", PODS "/p/status", MERGE, "{'status':{'resourceClaimStatuses':null}}", 200);
+    assert_int_equal(mp_path(doc, "status.resourceClaimStatuses").type, MP_END);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(lax_answers_are_legacy_behavior),
+        TEST(watches_use_the_format_that_the_client_can_read),
+        TEST(repeated_owner_references_are_dropped_with_a_warning),
+        TEST(of_managers_with_one_name_the_last_is_kept),
+        TEST(a_status_write_gets_defaults_and_may_clear_claims),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
