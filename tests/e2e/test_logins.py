@@ -192,6 +192,22 @@ class Logins(WithProvider):
         advised(self.cluster, "CORRECT_FILE", "jwtt: there is no such field")
         self.assertIn("new:dev", self.who(token)["groups"])
 
+    def test_roles_of_the_anonymous_user_count_only_if_the_file_enables_it(self):
+        maps = "/api/v1/namespaces/default/configmaps"
+        self.cluster.create(binding("strangers", "cluster-admin", "system:unauthenticated"), None)
+        self.addCleanup(self.cluster.call, "DELETE", f"/apis/{RBAC}/v1/clusterrolebindings/strangers")
+        eventually(lambda: self.send(None, "GET", "/openid/v1/jwks")[0], equals=200)
+        self.assertEqual(self.send(None, "GET", maps)[0], 401)
+        self.addCleanup(lambda: eventually(lambda: self.send(None, "GET", maps)[0], equals=401))
+        self.addCleanup(self.configure)
+        self.configure(anonymous={"enabled": True})
+        eventually(lambda: self.send(None, "GET", maps)[0], equals=200)
+        self.assertEqual(self.who(None), {"username": "system:anonymous", "groups": ["system:unauthenticated"]})
+        self.assertEqual(self.send(None, "POST", maps, {"metadata": {"name": "by-a-stranger"}})[0], 201)
+        self.assertEqual([self.send("wrong", "GET", maps)[0], self.send(None, "GET", "/logship/log")[0]], [401, 401])
+        self.cluster.call("DELETE", f"/apis/{RBAC}/v1/clusterrolebindings/strangers")
+        eventually(lambda: self.send(None, "GET", maps)[0], equals=401)
+
     def make_kubeconfig(self, *args, check=True):
         return self.cluster.logship("kubeconfig", "--kubeconfig", self.cluster.kubeconfig, *args, check=check)
 
