@@ -77,6 +77,10 @@ static bool select_field(struct cel_run *run, const struct cel_node *n, struct c
         *out = no_key(run, name);
         return false;
     }
+    if (of.kind == CEL_NULL) {
+        *out = no_key(run, name);
+        return false;
+    }
     if (!cel_is_mapping(of)) {
         *out = cel_fail(run, "type '%s' does not support field selection", cel_kind_name(of.kind));
         return false;
@@ -97,7 +101,8 @@ static struct cel_value eval_access(struct cel_run *run, const struct cel_node *
     if (optional) of = *of.items;
     bool found = n->op == CEL_OP_INDEX ? look_up(run, of, key, &v) : select_field(run, n, of, &v);
     if (run->stopped) return stopped(run);
-    bool has_parts = cel_is_mapping(of) || of.kind == CEL_LIST;
+    bool has_parts =
+        cel_is_mapping(of) || of.kind == CEL_LIST || (of.kind == CEL_NULL && n->op != CEL_OP_INDEX);
     if (n->is_test) return has_parts ? cel_bool(found) : v;
     if (!optional && !n->optional) return v;
     if (!found && !has_parts) return v;
