@@ -1,18 +1,16 @@
 #include "api/server/body.h"
 
+#include "api/server/field_faults.h"
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
+#include "base/utf8_cut.h"
 #include "kube/crd/served.h"
 #include "kube/protobuf/protobuf.h"
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
 #include "proto/record/record.h"
-
-/* The cause reasons for duplicate fields. A cause with any other reason is an unknown field. */
-#define REPEATED     "FieldValueDuplicate"
-#define REPEATED_KEY "DuplicateKey" /* YAML duplicates have a line number instead of a path. */
 
 static void options_refuse(struct request *r, const char *param, struct str value,
                            const char *supported)
@@ -207,14 +205,6 @@ bool body_check_path(struct request *r, struct mp doc)
     return false;
 }
 
-/* Truncates the text to at most `most` bytes, without splitting a UTF-8 character. */
-static struct str body_cut(struct str s, size_t most)
-{
-    if (s.n <= most) return s;
-    while (most && (s.p[most] & 0xc0) == 0x80) most--;
-    return (struct str){s.p, most};
-}
-
 void body_refuse_config(struct request *r, const char *why)
 {
     buf_auto struct buf message = BUF_INIT;
@@ -233,55 +223,31 @@ static void body_refuse_undeclared(struct request *r, const struct causes *unkno
     body_refuse_config(r, why.data);
 }
 
-/* Adds the body's duplicate fields to `faults`, which already lists the unknown ones. */
-static void body_add_repeated(const struct request *r, struct causes *faults)
+static bool body_report_faults(struct request *r, const struct write_options *o,
+                               const struct causes *faults)
 {
-    if (!r->repeated.len) return;
-    for (struct str rest = buf_str(&r->repeated); rest.n;) {
-        struct mp note = mp_read(rest.p, rest.n);
-        bool yaml = note.type == MP_ARRAY;
-        struct str name = mp_str(yaml ? mp_at(note, 1) : note);
-        mem_auto char *field = mem_strndup(name.p, name.n);
-        if (yaml)
-            causes_add(faults, REPEATED_KEY, field, "line %lld",
-                       (long long)mp_i64(mp_at(note, 0), 0));
-        else
-            causes_add(faults, REPEATED, field, "duplicate field");
-        rest = (struct str){rest.p + note.raw.n, rest.n - note.raw.n};
-    }
-}
-
-static void body_put_fault(const struct cause *fault, size_t most, struct buf *out)
-{
-    struct str field = body_cut(str_of(fault->field), most);
-    if (strcmp(fault->reason, REPEATED_KEY) == 0)
-        buf_printf(out, "%s: key \"%.*s\" already set in map", fault->message, STR_ARGS(field));
-    else
-        buf_printf(out, "%s field \"%.*s\"",
-                   strcmp(fault->reason, REPEATED) == 0 ? "duplicate" : "unknown", STR_ARGS(field));
-}
-
-static bool body_report_faults(struct request *r, enum strictness how, const struct causes *faults)
-{
+    enum strictness how = o->unknown_fields;
     if (how == FIELDS_OWNED && faults->count) {
         body_refuse_undeclared(r, faults);
         return false;
     }
     if (how == FIELDS_STRICT && faults->count) {
         buf_auto struct buf message = BUF_INIT;
-        for (size_t i = 0; i < faults->count; i++) {
-            if (i) buf_puts(&message, ", ");
-            body_put_fault(&faults->items[i], SIZE_MAX, &message);
-        }
-        reply_error(r, 400, NULL,
-                    "%s in version \"%s\" cannot be handled as a %s: strict decoding error: %s",
-                    r->route.kind->kind, r->route.served->version, r->route.kind->kind,
-                    message.data);
+        field_faults_put_all(faults, &message);
+        if (o->applied && r->repeated.len)
+            reply_error(r, 400, NULL,
+                        "error strict decoding YAML: error converting YAML to JSON: %s",
+                        message.data);
+        else
+            reply_error(r, 400, NULL,
+                        "%s in version \"%s\" cannot be handled as a %s: strict decoding error: %s",
+                        r->route.kind->kind, r->route.served->version, r->route.kind->kind,
+                        message.data);
         return false;
     }
     for (size_t i = 0; i < faults->count && how == FIELDS_WARN && i < 16; i++) {
         buf_auto struct buf quoted = BUF_INIT;
-        body_put_fault(&faults->items[i], 200, &quoted);
+        field_fault_put(&faults->items[i], 200, &quoted);
         reply_warn(r, buf_str(&quoted));
     }
     return true;
@@ -301,7 +267,8 @@ static void body_refuse_structure(struct request *r, bool patched, const char *w
     buf_auto struct buf message = BUF_INIT;
     struct str body = http_body(r->x);
     buf_puts(&message, "Invalid value: ");
-    json_write_str(body_cut(body, SHOWN_MAX), &message);
+    if (body.n > SHOWN_MAX) body.n = utf8_whole_length(body.p, SHOWN_MAX);
+    json_write_str(body, &message);
     buf_printf(&message, ": %s", why);
     reply_invalid_field(r, "", "", (struct str){0}, "FieldValueInvalid", "patch", message.data);
 }
@@ -313,12 +280,16 @@ bool body_check_structure(struct request *r, const struct write_options *o, stru
     struct error err = {0};
     int rc =
         served_prune_changes(r->route.served, doc, o->conforming, o->applied, out, &unknown, &err);
-    if (o->unknown_fields != FIELDS_OWNED) body_add_repeated(r, &unknown);
+    if (o->unknown_fields != FIELDS_OWNED && (unknown.count || r->repeated.len)) {
+        bool is_typed_json = !r->route.kind->custom && str_is(body_media(r), "application/json");
+        field_faults_complete(&unknown, buf_str(&r->repeated),
+                              is_typed_json ? doc : (struct mp){0});
+    }
     bool good = rc == 0;
     if (rc)
         body_refuse_structure(r, o->patched, err.text);
     else
-        good = body_report_faults(r, o->unknown_fields, &unknown);
+        good = body_report_faults(r, o, &unknown);
     causes_free(&unknown);
     return good;
 }

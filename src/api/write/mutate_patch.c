@@ -1,4 +1,6 @@
 /* Reads a PATCH request, which mutate.c then carries out. */
+#include "api/server/field_faults.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "api/write/handlers.h"
@@ -69,6 +71,9 @@ void serve_patch(struct request *r)
                     m->how == MUTATE_JSON ? "an array of operations" : "an object");
         return;
     }
+    if (m->how == MUTATE_APPLY) field_faults_note_as_yaml(http_body(r->x), &r->repeated);
+    if (m->how == MUTATE_JSON && !legacy_setting_is_enabled(r->api))
+        field_faults_note_json_patch(patch, &r->repeated);
     m->has_version = mutate_names_version(patch);
     mutate_start(r);
 }

@@ -98,6 +98,26 @@ static void write_warn_account(struct request *r, struct mp doc, struct mp old)
     reply_warn(r, str_of(text));
 }
 
+/* A built-in kind rejects a finalizer without a domain, but a custom resource may have one. */
+static void write_warn_finalizers(struct request *r, struct mp doc, struct mp old)
+{
+    enum { CHECKED_MAX = 64 };
+    struct mp given = mp_path(doc, "metadata.finalizers");
+    if (legacy_setting_is_enabled(r->api) || given.count > CHECKED_MAX) return;
+    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+        struct str name = mp_str(it.value);
+        if (!name.n || memchr(name.p, '/', name.n) || str_is(name, "kubernetes") ||
+            str_is(name, "orphan") || str_is(name, "foregroundDeletion") ||
+            mp_list_has(mp_path(old, "metadata.finalizers"), name))
+            continue;
+        mem_auto char *text = mem_printf(
+            "metadata.finalizers: \"%.*s\": prefer a domain-qualified finalizer name%s to avoid "
+            "accidental conflicts with other finalizer writers",
+            STR_ARGS(name), memchr(name.p, '.', name.n) ? " including a path (/)" : "");
+        reply_warn(r, str_of(text));
+    }
+}
+
 void write_warn(struct request *r, struct mp doc, struct mp old)
 {
     struct causes causes = {0};
@@ -107,6 +127,7 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     if (r->route.kind == kind_pod) return;
     if (r->route.kind == kind_secret) write_warn_key_pair(r, doc);
     if (r->route.kind == kind_serviceaccount) write_warn_account(r, doc, old);
+    if (r->route.kind->custom) write_warn_finalizers(r, doc, old);
     if (validate_supports_everything) return;
     const char *unenforced = r->route.kind == kind_networkpolicy ? policy_warning_get() : NULL;
     if (unenforced) reply_warn(r, str_of(unenforced));

@@ -110,6 +110,45 @@ static void watches_use_the_format_that_the_client_can_read(void **state)
     response_free(c, w);
 }
 
+static void faults_of_fields_are_worded_and_ordered_as_in_kubernetes(void **state)
+{
+    static const struct {
+        const char *method, *target, *headers, *body, *ending;
+    } cases[] = {
+        {"POST", PODS, NULL,
+         "{'z':1,'z':2,'spec':{'containers':[{'name':'a','name':'b','x':1}]},'a':1}",
+         "error: unknown field \"z\", duplicate field \"spec.containers[0].name\", unknown field "
+         "\"spec.containers[0].x\", unknown field \"a\""},
+        {"POST", CONFIGMAPS, "Content-Type: application/yaml\r\n", "z: 1\nz: 2\na: 1\n",
+         "error: yaml: unmarshal errors:\n  line 2: key \"z\" already set in map, unknown field "
+         "\"a\", unknown field \"z\""},
+        {"PATCH", CONFIGMAPS "/c000", MERGE, "{'z':1,'z':2,'a':1}",
+         "error: duplicate field \"z\", unknown field \"a\", unknown field \"z\""},
+        {"PATCH", CONFIGMAPS "/c000", "Content-Type: application/json-patch+json\r\n",
+         "[{'op':'add','path':'/a','value':1,'x':1},{'op':'add','op':'add','path':'/a','value':1}]",
+         "error: json patch unknown field \"[0].x\", json patch duplicate field \"[1].op\", "
+         "unknown field \"a\""},
+        {"PATCH", CONFIGMAPS "/c000", APPLY,
+         "\n{\n\t'apiVersion': 'v1',\n\t'kind': 'ConfigMap',\n\t'kind': 'ConfigMap'\n}",
+         "YAML to JSON: yaml: unmarshal errors:\n  line 5: key \"kind\" already set in map"},
+    };
+    struct local_cluster *c = *state;
+    create_configmaps(c, 1);
+    define_lamps(c);
+    disable_legacy_behavior(c);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        mem_auto char *target =
+            mem_printf("%s?fieldValidation=Strict&fieldManager=m", cases[i].target);
+        struct mp doc = ask(c, cases[i].method, target, cases[i].headers, cases[i].body, 400);
+        if (!str_ends(mp_str(mp_get(doc, "message")), cases[i].ending))
+            fail_msg("%s", last_response->body.data);
+    }
+    ask(c, "POST", LAMPS, NULL, "{" LAMP ",'metadata':{'name':'l','finalizers':['bare']}}", 201);
+    assert_true(warns_of("prefer a domain-qualified finalizer name to avoid"));
+    ask(c, "PATCH", LAMPS "/l", MERGE, "{'metadata':{'finalizers':['bare','a.io/b']}}", 200);
+    assert_false(warns_of("finalizer"));
+}
+
 #define OWNER     "{'apiVersion':'v1','kind':'Node','name':'n','uid':'1'}"
 #define REORDERED "{'uid':'1','name':'n','kind':'Node','apiVersion':'v1'}"
 #define RENAMED   "{'apiVersion':'v1','kind':'Node','name':'other','uid':'1'}"
@@ -179,6 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(lax_answers_are_legacy_behavior),
         TEST(watches_use_the_format_that_the_client_can_read),
+        TEST(faults_of_fields_are_worded_and_ordered_as_in_kubernetes),
         TEST(repeated_owner_references_are_dropped_with_a_warning),
         TEST(of_managers_with_one_name_the_last_is_kept),
         TEST(a_status_write_gets_defaults_and_may_clear_claims),
