@@ -4,6 +4,7 @@
 #include "base/metric_text.h"
 #include "node/agent/agent_pod.h"
 #include "node/volumes/volume_usage.h"
+#include "node/volumes/volumes.h"
 
 #include <inttypes.h>
 
@@ -93,7 +94,7 @@ static void put_volume_counts(const struct agent *a, struct buf *text)
     const struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
         for (struct mp_iter it = mp_items(doc_path(p->brief.body, "spec.volumes"));
-             mp_iter_next(&it);) {
+             volumes_next_used(doc_root(p->brief.body), &it);) {
             unsigned plugin = volume_plugin_of(it.value);
             desired[plugin] += !agent_pod_is_finished(p);
             actual[plugin] += p->worker.sandbox == SANDBOX_READY;

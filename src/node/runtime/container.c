@@ -392,7 +392,8 @@ static int launch_again(struct launch *l, struct container_made *out, const char
                         struct error *err)
 {
     const struct image_volume_request volumes = {l->p, &l->v, l->spec, launch_volume_image, l};
-    int rc = launch_image(l, l->spec, &l->image, reason, err);
+    int rc = volumes_make_rest(&l->v.volumes, l->spec, err);
+    if (rc == 0) rc = launch_image(l, l->spec, &l->image, reason, err);
     if (rc == 0) volumes_release(&l->v.volumes, l->name);
     if (rc == 0) rc = image_volumes_mount(&volumes, reason, err);
     if (rc == 0) rc = launch_create(l, out, reason, err);

@@ -61,7 +61,7 @@ size_t runtime_pod_claims(const struct runtime_pod *p, struct claim_stats **out)
     *out = NULL;
     pod_environment_open(p, &v);
     for (struct mp_iter it = mp_items(doc_path(p->brief->body, "spec.volumes"));
-         mp_iter_next(&it);) {
+         volumes_next_used(v.context.body, &it);) {
         struct claim_stats one = {0};
         struct str volume = mp_str(mp_get(it.value, "name"));
         if (!pod_claim_name(str_of(p->brief->name), it.value, one.name)) continue;
@@ -110,7 +110,8 @@ void runtime_pod_disks(const struct runtime_pod *p, struct pod_disks *out)
     struct pod_environment v;
     struct mp spec = doc_path(p->brief->body, "spec");
     pod_environment_open(p, &v);
-    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(mp_get(spec, "volumes"));
+         volumes_next_used(v.context.body, &it);) {
         struct fs_usage usage;
         bool ephemeral;
         if (volume_measure(&v.volumes, it.value, &usage, &ephemeral))

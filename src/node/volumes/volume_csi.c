@@ -13,7 +13,8 @@
 static bool claim_is_readonly(const struct volumes *v, const char *claim)
 {
     char name[CLAIM_NAME];
-    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes"));
+         volumes_next_used(v->pod->body, &it);) {
         struct volume other = volume_read(it.value);
         if (pod_claim_name(v->pod->name, it.value, name) && strcmp(name, claim) == 0 &&
             !volume_is_readonly(&other))

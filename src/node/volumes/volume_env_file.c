@@ -42,6 +42,8 @@ int volumes_read_env_file(const struct volumes *v, struct str volume, struct str
     struct volume vol;
     if (!volume_find(v, volume, &vol) || !str_is(vol.type, "emptyDir"))
         return error_set(err, E_INVALID, "the pod has no such emptyDir volume");
+    if (!volume_is_used(v->pod->body, volume))
+        return error_set(err, E_NOTFOUND, "no container mounts the volume");
     mem_auto char *dir = volume_host_path(v, &vol);
     int root = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (root < 0) return error_set(err, E_IO, "the volume cannot be opened: %s", strerror(errno));

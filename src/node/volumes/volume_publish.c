@@ -133,7 +133,8 @@ static int publish_one(const struct volumes *v, const struct volume *vol, struct
 int volumes_publish(const struct volumes *v, struct error *err)
 {
     int result = 0;
-    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes"));
+         volumes_next_used(v->pod->body, &it);) {
         struct volume vol = volume_read(it.value);
         struct error own = {0};
         int rc = name_check_dns_label(vol.name) ? 0 : publish_one(v, &vol, &own);

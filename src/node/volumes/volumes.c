@@ -11,6 +11,7 @@
 #include "node/host/tree_walk.h"
 #include "node/volumes/volume_usage.h"
 #include "node/volumes/volumes_internal.h"
+#include "proto/object/named.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
 
@@ -38,6 +39,38 @@ bool volume_find(const struct volumes *v, struct str name, struct volume *out)
         *out = volume_read(it.value);
         if (str_eq(out->name, name)) return !name_check_dns_label(name);
     }
+    return false;
+}
+
+static bool container_uses(struct mp container, struct str volume)
+{
+    return named_item(mp_get(container, "volumeMounts"), volume).type != MP_END ||
+           named_item(mp_get(container, "volumeDevices"), volume).type != MP_END;
+}
+
+static bool any_uses(struct mp containers, struct str volume)
+{
+    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)
+        if (container_uses(it.value, volume)) return true;
+    return false;
+}
+
+static bool is_needed_to_start(struct mp pod, struct str volume)
+{
+    return any_uses(mp_path(pod, "spec.containers"), volume) ||
+           any_uses(mp_path(pod, "spec.initContainers"), volume);
+}
+
+bool volume_is_used(struct mp pod, struct str name)
+{
+    return is_needed_to_start(pod, name) ||
+           any_uses(mp_path(pod, "spec.ephemeralContainers"), name);
+}
+
+bool volumes_next_used(struct mp pod, struct mp_iter *it)
+{
+    while (mp_iter_next(it))
+        if (volume_is_used(pod, mp_str(mp_get(it->value, "name")))) return true;
     return false;
 }
 
@@ -119,6 +152,14 @@ static int set_up_failed(struct error *err, int rc, struct str name)
     return error_wrap(err, rc, "MountVolume.SetUp failed for volume \"%.*s\" ", STR_ARGS(name));
 }
 
+static int set_up(const struct volumes *v, const struct volume *vol, struct error *err)
+{
+    uint64_t began_ms = clock_now_ms();
+    int rc = make_one(v, vol, err);
+    volume_count_setup(vol->spec, rc, clock_now_ms() - began_ms);
+    return rc < 0 ? set_up_failed(err, rc, vol->name) : rc;
+}
+
 int volumes_make(const struct volumes *v, struct error *err)
 {
     mem_auto char *volumes = mem_printf("%s/volumes", v->memory);
@@ -128,10 +169,19 @@ int volumes_make(const struct volumes *v, struct error *err)
     struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes"));
     while (rc == 0 && mp_iter_next(&it)) {
         struct volume vol = volume_read(it.value);
-        uint64_t began_ms = clock_now_ms();
-        rc = make_one(v, &vol, err);
-        volume_count_setup(it.value, rc, clock_now_ms() - began_ms);
-        if (rc < 0) set_up_failed(err, rc, vol.name);
+        if (is_needed_to_start(v->pod->body, vol.name)) rc = set_up(v, &vol, err);
+    }
+    return rc;
+}
+
+int volumes_make_rest(const struct volumes *v, struct mp container, struct error *err)
+{
+    int rc = 0;
+    struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes"));
+    while (rc == 0 && mp_iter_next(&it)) {
+        struct volume vol = volume_read(it.value);
+        if (container_uses(container, vol.name) && !is_needed_to_start(v->pod->body, vol.name))
+            rc = set_up(v, &vol, err);
     }
     return rc;
 }
@@ -153,7 +203,8 @@ int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err)
 {
     int result = 0;
     struct volume_pass pass = {0};
-    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes"));
+         volumes_next_used(v->pod->body, &it);) {
         struct volume vol = volume_read(it.value);
         struct error own = {0};
         if (!volume_has_files(&vol) || name_check_dns_label(vol.name) || awaits_masters(v, &vol))
@@ -245,7 +296,8 @@ int64_t volumes_measure(const struct volumes *v, char **over)
 {
     int64_t sum = 0, limit;
     *over = NULL;
-    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes"));
+         volumes_next_used(v->pod->body, &it);) {
         struct volume vol = volume_read(it.value);
         if (!volume_is_on_disk(&vol) || name_check_dns_label(vol.name)) continue;
         mem_auto char *path = volume_host_path(v, &vol);

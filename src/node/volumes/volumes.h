@@ -31,9 +31,15 @@ struct volumes {
     const char *kubelet;
 };
 
-/* Creates all of the pod's volumes that do not exist yet, so it can be called again after a failure. The error is
- * worded like the kubelet's: `MountVolume.SetUp failed for volume "x" : ...`. */
+/* Advances an iterator over spec.volumes to the next volume that some container names in its volumeMounts or
+ * volumeDevices. Like a kubelet, the node neither sets up the other volumes nor waits for them. */
+bool volumes_next_used(struct mp pod, struct mp_iter *it);
+
+/* Creates the volumes of the pod's init and regular containers that do not exist yet, so it can be called again after a
+ * failure. The error is worded like the kubelet's: `MountVolume.SetUp failed for volume "x" : ...`. */
 int volumes_make(const struct volumes *v, struct error *err);
+/* Creates the volumes of this container that volumes_make leaves out, which only an ephemeral container can have. */
+MUST_CHECK int volumes_make_rest(const struct volumes *v, struct mp container, struct error *err);
 /* Writes changes of ConfigMaps, Secrets, annotations and labels to the volumes, and renews tokens, trust bundles and
  * certificates. *next_s is set to the Unix time of the next renewal, or to 0 if there is none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);

@@ -25,6 +25,8 @@ struct volume {
 /* Parses an element of spec.volumes. */
 struct volume volume_read(struct mp spec);
 bool volume_find(const struct volumes *v, struct str name, struct volume *out);
+/* Returns whether some container of the pod mounts the volume, or has it as a device. */
+bool volume_is_used(struct mp pod, struct str name);
 /* Returns whether the volume is written with volume_files_write, which is true for configMap, secret, downwardAPI and
  * projected volumes. */
 bool volume_has_files(const struct volume *vol);

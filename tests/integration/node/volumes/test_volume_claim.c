@@ -371,6 +371,31 @@ static void the_claim_of_an_older_agent_is_published_once_the_masters_answer(voi
     api_close(&s);
 }
 
+#define UNUSED(more)                                                                               \
+    "{\"spec\":{\"volumes\":[{\"name\":\"unused-secret\",\"secret\":{\"secretName\":\"absent\"}}," \
+    "{\"name\":\"unused\",\"persistentVolumeClaim\":{\"claimName\":\"data\"}}]" more "}}"
+
+static void a_volume_is_skipped_until_a_container_uses_it(void **state)
+{
+    (void)state;
+    static const struct answer table[] = {
+        {GET_CLAIM, 200, BOUND}, {GET_PV, 200, ON_DEMAND("n1", "pvc-1", "Bound")}, {0}};
+    struct fixture s;
+    int64_t next_s;
+    api_open(&s, UNUSED(""), table);
+    fixture_set(&s, UNUSED(""), "[[\"secrets\",\"absent\",null]]");
+    fixture_make(&s);
+    assert_int_equal(volumes_refresh(&s.v, &next_s, &s.err), 0);
+    assert_int_equal(volumes_publish(&s.v, &s.err), 0);
+    assert_int_equal(calls.len, 0);
+    fixture_set(&s, UNUSED(",\"ephemeralContainers\":[{\"volumeMounts\":[{\"name\":\"unused\"}]}]"),
+                "[]");
+    struct mp debugger = mp_at(mp_path(s.pod.body, "spec.ephemeralContainers"), 0);
+    assert_int_equal(volumes_make_rest(&s.v, debugger, &s.err), 0);
+    assert_true(files_exists(fixture_path(&s, "memory/volumes/unused")));
+    api_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -384,6 +409,7 @@ int main(void)
         cmocka_unit_test(devices_are_mounted_or_given_as_they_are),
         cmocka_unit_test(claims_are_published_under_the_name_of_their_volume),
         cmocka_unit_test(the_claim_of_an_older_agent_is_published_once_the_masters_answer),
+        cmocka_unit_test(a_volume_is_skipped_until_a_container_uses_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

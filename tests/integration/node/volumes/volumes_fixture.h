@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "node/volumes/volumes.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #include <sched.h>
 #include <setjmp.h>
@@ -32,10 +33,31 @@ static inline void fixture_json(struct buf *out, const char *json)
     if (json_parse(json, strlen(json), out, &err) < 0) fail_msg("%s in %s", err.text, json);
 }
 
+/* Adds an init container that mounts all volumes, except those whose names begin with "unused". */
+static inline void fixture_mount_all(struct buf *body)
+{
+    struct buf buf_auto given = *body;
+    struct mp pod = mp_read_buf(&given), spec = mp_get(pod, "spec");
+    record_list_auto struct record_list mounts = {0};
+    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
+        if (!str_starts(mp_str(mp_get(it.value, "name")), "unused"))
+            record_list_add(&mounts, RECORD(FIELD_COPY("name", it.value)));
+    struct mp first = mp_at(mp_get(spec, "containers"), 0);
+    struct record_field user =
+        RECORD(FIELD_COPY("securityContext", first), FIELD_LIST("volumeMounts", &mounts));
+    *body = (struct buf)BUF_INIT;
+    record_write(
+        body, RECORD(FIELD_OTHERS(pod),
+                     FIELD_MAP("spec", FIELD_OTHERS(spec),
+                               FIELD_ARRAY("initContainers",
+                                           FIELD_ITEMS_OF(mp_get(spec, "initContainers")), user))));
+}
+
 /* needs: as the masters send them: [["secrets", "name", {...}]] */
 static inline void fixture_set(struct fixture *s, const char *body, const char *needs)
 {
     fixture_json(&s->body, body);
+    fixture_mount_all(&s->body);
     fixture_json(&s->needs, needs);
     s->pod.body = mp_read(s->body.data, s->body.len);
     s->pod.needs = mp_read(s->needs.data, s->needs.len);
