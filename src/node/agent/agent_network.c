@@ -100,11 +100,13 @@ static void other_address_update(struct agent *a)
     struct interface interface;
     char text[IP_TEXT];
     struct ip ip;
-    a->info.other_address = NULL;
-    if (!ip_parse(str_of(a->network.address), &ip) || !interface_find(ip, &interface)) return;
-    for (unsigned i = 0; i < pods->range_count; i++)
+    istr other = NULL;
+    bool known = ip_parse(str_of(a->network.address), &ip) && interface_find(ip, &interface);
+    for (unsigned i = 0; known && i < pods->range_count; i++)
         if (pods->ranges[i].first.size == interface.other.size)
-            a->info.other_address = istr_of(ip_text(interface.other, text));
+            other = istr_of(ip_text(interface.other, text));
+    a->info.other_address = other;
+    runtime_set_other_address(a->runtime, other);
 }
 
 /* Determines the node's address, and moves the node's server to it. Returns false if the address did not change. */

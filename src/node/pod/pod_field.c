@@ -7,6 +7,8 @@
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
+#include <stdio.h>
+
 /* --- ConfigMaps and Secrets --- */
 
 struct node_message_need pod_need_find(struct mp needs, const char *kind, struct str name)
@@ -47,6 +49,23 @@ bool pod_need_value(struct mp needs, const char *kind, struct str name, struct s
 }
 
 /* --- fields --- */
+
+static void join_addresses(char *out, size_t size, const char *first, const char *more)
+{
+    snprintf(out, size, "%s%s%s", first ? first : "", more && more[0] ? "," : "", more ? more : "");
+    for (char *space = out; (space = strchr(space, ' '));) *space = ',';
+}
+
+struct pod_addresses pod_addresses_of(struct mp spec, const char *host_ip,
+                                      const char *other_host_ip, const char *ip,
+                                      const char *more_ips)
+{
+    struct pod_addresses a;
+    bool host = mp_bool(mp_get(spec, "hostNetwork"), false);
+    join_addresses(a.host, sizeof a.host, host_ip, other_host_ip);
+    join_addresses(a.pod, sizeof a.pod, host ? host_ip : ip, host ? other_host_ip : more_ips);
+    return a;
+}
 
 /* Decodes the character at *i and advances past it. The text must be valid UTF-8. */
 static uint32_t rune_next(struct str text, size_t *i)
@@ -149,7 +168,7 @@ bool pod_field(const struct pod_context *p, struct str path, struct buf *out)
         {.path = "spec.serviceAccountName",
          .value = mp_str(mp_path(p->body, "spec.serviceAccountName"))},
         {.path = "status.hostIP", .value = str_of(p->host_ip)},
-        {.path = "status.hostIPs", .value = str_of(p->host_ip)},
+        {.path = "status.hostIPs", .value = str_of(p->host_ips ? p->host_ips : p->host_ip)},
         {.path = "status.podIP", .value = str_of(p->pod_ip)},
         {.path = "status.podIPs", .value = str_of(p->pod_ips ? p->pod_ips : p->pod_ip)},
     };

@@ -11,6 +11,16 @@ struct node_amounts {
     int64_t cpu_milli, memory, storage;
 };
 
+/* The lists status.hostIPs and status.podIPs, separated by commas. The pod's status and its containers both get them
+ * from here, so that they cannot disagree. */
+struct pod_addresses {
+    char host[128], pod[240];
+};
+/* `other_host_ip` may be NULL. `ip` and `more_ips`, which is separated by spaces, are the sandbox's addresses. */
+struct pod_addresses pod_addresses_of(struct mp spec, const char *host_ip,
+                                      const char *other_host_ip, const char *ip,
+                                      const char *more_ips);
+
 /* Everything about a pod that is needed to resolve its references. */
 struct pod_context {
     /* The pod object, and the ConfigMaps and Secrets that it uses, as sent in struct node_message. */
@@ -22,8 +32,8 @@ struct pod_context {
     const char *node, *host_ip;
     /* The pod's address, which is the node's if the pod uses hostNetwork. */
     const char *pod_ip;
-    /* All of the pod's addresses, separated by commas, or NULL if pod_ip is the only one. */
-    const char *pod_ips;
+    /* The lists of struct pod_addresses. Each is NULL if host_ip or pod_ip is the only address. */
+    const char *host_ips, *pod_ips;
     /* The node's allocatable resources. A reference such as limits.cpu resolves to these if the container has no
      * limit. */
     struct node_amounts allocatable;

@@ -1,6 +1,7 @@
 #include "node/pod/pod_status.h"
 
 #include "base/mem.h"
+#include "node/pod/pod_field.h"
 #include "node/pod/pod_totals.h"
 #include "node/pod/shutdown_plan.h"
 #include "proto/object/condition.h"
@@ -402,17 +403,12 @@ static void list_containers(const struct pod_info *f, struct mp specs, unsigned 
 
 /* --- the pod --- */
 
-/* Adds the pod's addresses to `ips`. Returns the first address, or NULL if the pod has none. */
-static const char *list_addresses(const struct pod_info *f, struct mp spec, struct record_list *ips)
+/* Adds a list of struct pod_addresses to `ips`, and returns its first address. */
+static struct str list_addresses(const char *addresses, struct record_list *ips)
 {
-    bool host = mp_bool(mp_get(spec, "hostNetwork"), false);
-    const char *ip = host ? f->host_ip : f->worker->ip;
-    if (!ip[0] || (host && f->worker->sandbox == SANDBOX_NONE)) return NULL;
-    record_list_add(ips, RECORD(FIELD_TEXT("ip", ip)));
-    struct str more = str_of(host ? f->other_host_ip : f->worker->more_ips), next;
-    while (more.n && str_split(&more, ' ', &next))
-        record_list_add(ips, RECORD(FIELD_TEXT("ip", next)));
-    return ip;
+    for (struct str rest = str_of(addresses), ip; rest.n && str_split(&rest, ',', &ip);)
+        record_list_add(ips, RECORD(FIELD_TEXT("ip", ip)));
+    return (struct str){addresses, strcspn(addresses, ",")};
 }
 
 static const char *reported_phase(const struct pod_info *f)
@@ -437,7 +433,12 @@ void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t 
     list_containers(f, mp_get(spec, "initContainers"), 0, main, &inits);
     list_containers(f, mp_get(spec, "containers"), main, extra, &mains);
     list_containers(f, mp_get(spec, "ephemeralContainers"), extra, w->count, &ephemerals);
-    const char *ip = list_addresses(f, spec, &ips);
+    const struct pod_addresses addresses =
+        pod_addresses_of(spec, f->host_ip, f->other_host_ip, w->ip, w->more_ips);
+    record_list_auto struct record_list host_ips = {0};
+    bool awaits_host = w->sandbox == SANDBOX_NONE && mp_bool(mp_get(spec, "hostNetwork"), false);
+    struct str ip = list_addresses(awaits_host ? "" : addresses.pod, &ips);
+    struct str host_ip = list_addresses(addresses.host, &host_ips);
     bool over = pod_worker_is_over(w) && !f->holds_devices;
     buf_auto struct buf allocated = BUF_INIT, resources = BUF_INIT;
     pod_totals_put_allocated(spec, &allocated);
@@ -448,9 +449,7 @@ void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t 
                FIELD_LIST("conditions", &conditions),
                OMIT_EMPTY(FIELD_LIST("containerStatuses", &mains)),
                OMIT_EMPTY(FIELD_LIST("ephemeralContainerStatuses", &ephemerals)),
-               FIELD_TEXT("hostIP", f->host_ip),
-               FIELD_ARRAY("hostIPs", RECORD(FIELD_TEXT("ip", f->host_ip)),
-                           FIELD_IF(f->other_host_ip, RECORD(FIELD_TEXT("ip", f->other_host_ip)))),
+               FIELD_TEXT("hostIP", host_ip), FIELD_LIST("hostIPs", &host_ips),
                OMIT_EMPTY(FIELD_TEXT("podIP", ip)), OMIT_EMPTY(FIELD_LIST("podIPs", &ips)),
                OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
                FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("message", w->failed_message))),

@@ -11,16 +11,17 @@
 #include "proto/object/named.h"
 #include "proto/record/record.h"
 
-#include <stdio.h>
-
 enum { SERVICES_MS = 10000 };
 
-void pod_environment_addresses(struct pod_environment *v, const char *ip, const char *more)
+void pod_environment_addresses(const struct runtime *r, struct pod_environment *v, const char *ip,
+                               const char *more)
 {
-    snprintf(v->ips, sizeof v->ips, "%s%s%s", ip, more[0] ? "," : "", more);
-    for (char *space = v->ips; (space = strchr(space, ' '));) *space = ',';
-    v->context.pod_ip = ip;
-    v->context.pod_ips = v->ips;
+    struct pod_context *c = &v->context;
+    c->pod_ip = ip[0] ? ip : c->host_ip;
+    v->addresses =
+        pod_addresses_of(mp_get(c->body, "spec"), c->host_ip, r->other_address, c->pod_ip, more);
+    c->host_ips = v->addresses.host;
+    c->pod_ips = v->addresses.pod;
 }
 
 char *pod_logs_entry(const struct runtime_pod *p)
@@ -44,7 +45,6 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
                 .uid = str_of(b->uid),
                 .node = r->node,
                 .host_ip = r->address,
-                .pod_ip = b->ip,
                 .allocatable = r->allocatable,
                 .read_file = volumes_read_env_file,
                 .volumes = &v->volumes,
@@ -56,7 +56,7 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
         .storage = mem_printf("%s/storage", r->dir),
         .kubelet = r->files.volumes ? mem_printf("%s/pods/%s", r->files.root, b->uid) : NULL,
     };
-    pod_environment_addresses(v, b->ip[0] ? b->ip : r->address, b->more_ips);
+    pod_environment_addresses(r, v, b->ip, b->more_ips);
     v->volumes = (struct volumes){
         .pod = &v->context,
         .api = r->api,

@@ -226,6 +226,11 @@ void runtime_set_address(struct runtime *r, istr address)
     r->address = address;
 }
 
+void runtime_set_other_address(struct runtime *r, istr address)
+{
+    r->other_address = address;
+}
+
 static struct containerd_options runtime_containerd(struct runtime *r)
 {
     pthread_mutex_lock(&r->lock);

@@ -53,6 +53,8 @@ const char *runtime_version(const struct runtime *r);
 const char *runtime_name(const struct runtime *r);
 /* Sets the node's IP address, which the node agent may learn only from the masters. */
 void runtime_set_address(struct runtime *r, istr address);
+/* Sets the node's address in the other IP family, or NULL if it has none. */
+void runtime_set_other_address(struct runtime *r, istr address);
 /* Sets the node's pod network, which the node agent may learn only from the masters. The address of the DNS server for
  * pods is derived from it. */
 int runtime_set_network(struct runtime *r, const struct pod_network *network, struct error *err);

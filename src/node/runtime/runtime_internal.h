@@ -20,7 +20,8 @@
 struct runtime {
     struct cri *cri;
     char *dir, *node, *version, *name, *resolv_conf;
-    _Atomic istr address; /* The node's IP address. */
+    /* The node's IP address, and its address in the other family or NULL. */
+    _Atomic istr address, other_address;
     /* The address of the node's DNS server for pods, or NULL if there is none. */
     _Atomic istr cluster_dns;
     pthread_mutex_t lock; /* Protects containerd.network. */
@@ -58,7 +59,7 @@ struct pod_environment {
     struct volumes volumes;
     struct sandbox_offer sandbox; /* It is set only while a sandbox or container is created. */
     char *dir, *log_dir, *disk, *memory, *storage, *kubelet;
-    char ips[240];
+    struct pod_addresses addresses;
     struct buf services;
 };
 void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v);
@@ -69,8 +70,9 @@ char *pod_logs_entry(const struct runtime_pod *p);
  * that it last fetched for this pod. */
 MUST_CHECK int pod_environment_read_services(const struct runtime_pod *p, struct pod_environment *v,
                                              struct error *err);
-/* Sets the pod's addresses. `more` holds any additional addresses, separated by spaces. */
-void pod_environment_addresses(struct pod_environment *v, const char *ip, const char *more);
+/* Sets the pod's addresses from those of its sandbox. `more` holds any additional ones, separated by spaces. */
+void pod_environment_addresses(const struct runtime *r, struct pod_environment *v, const char *ip,
+                               const char *more);
 void pod_environment_close(struct pod_environment *v);
 
 /* Returns the spec of the named regular, init or ephemeral container, or MP_END if there is none. */

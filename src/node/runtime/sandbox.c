@@ -186,7 +186,7 @@ static int hosts_write(const struct runtime_pod *p, const struct pod_sandbox_mad
     struct pod_environment v;
     struct buf buf_auto machine = BUF_INIT, text = BUF_INIT;
     pod_environment_open(p, &v);
-    pod_environment_addresses(&v, made->ip[0] ? made->ip : p->runtime->address, made->more_ips);
+    pod_environment_addresses(p->runtime, &v, made->ip, made->more_ips);
     path_read_optional("/etc/hosts", &machine);
     pod_hosts_file(&v.context, buf_str(&machine), p->runtime->offer.cluster_domain, &text);
     mem_auto char *file = mem_printf("%s/hosts", v.dir);

@@ -107,11 +107,15 @@ static void downward_api_gives_fields_of_the_pod(void **state)
         {"spec.nodeName", "n1"},
         {"spec.serviceAccountName", "robot"},
         {"status.hostIP", "192.0.2.1"},
-        {"status.hostIPs", "192.0.2.1"},
+        {"status.hostIPs", "192.0.2.1,2001:db8::1"},
         {"status.podIP", "10.0.0.9"},
         {"status.podIPs", "10.0.0.9,fd00::9"},
     };
-    p.pod_ips = "10.0.0.9,fd00::9";
+    struct pod_addresses a = pod_addresses_of(json_of(*state, "{'hostNetwork':true}"), "192.0.2.1",
+                                              "2001:db8::1", "", "");
+    assert_string_equal(a.pod, "192.0.2.1,2001:db8::1");
+    a = pod_addresses_of((struct mp){0}, "192.0.2.1", "2001:db8::1", "10.0.0.9", "fd00::9");
+    p.host_ips = a.host, p.pod_ips = a.pod;
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
         struct buf buf_auto value = BUF_INIT;
         assert_true(pod_field(&p, str_of(fields[i][0]), &value));
