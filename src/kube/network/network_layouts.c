@@ -12,7 +12,8 @@ const struct record_layout network_node_layout =
 const struct record_layout network_service_layout = LAYOUT_ARRAY(
     network_service, MEMBER(network_service, spec, "spec"), MEMBER(network_service, ports, "ports"),
     MEMBER(network_service, balancers, "balancers", .optional = true),
-    MEMBER(network_service, announced, "announced", .optional = true));
+    MEMBER(network_service, announced, "announced", .optional = true),
+    MEMBER(network_service, has_other_proxy, "other proxy", .empty = RECORD_EMPTY_OMITTED));
 
 const struct record_layout network_slice_layout = LAYOUT_ARRAY(
     network_slice, MEMBER(network_slice, service, "service"),
@@ -20,7 +21,8 @@ const struct record_layout network_slice_layout = LAYOUT_ARRAY(
     MEMBER(network_slice, node_names, "nodes"), MEMBER_BINARY(network_slice, packed, "endpoints"),
     MEMBER(network_slice, entry_list, "details"),
     MEMBER(network_slice, cluster, "cluster", .empty = RECORD_EMPTY_OMITTED),
-    MEMBER(network_slice, is_fallback, "fallback", .empty = RECORD_EMPTY_OMITTED));
+    MEMBER(network_slice, is_fallback, "fallback", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(network_slice, is_headless, "headless", .empty = RECORD_EMPTY_OMITTED));
 
 const struct record_layout network_endpoint_layout = LAYOUT_ARRAY(
     network_endpoint, MEMBER(network_endpoint, index, "index"),

@@ -94,6 +94,8 @@ struct network_service {
     struct mp ports;
     struct mp balancers; /* The value of status.loadBalancer.ingress. */
     bool announced;      /* The nodes announce the addresses in `balancers`. */
+    /* Another proxy forwards the Service's traffic. A node that does not know this member forwards it too. */
+    bool has_other_proxy;
 };
 /* The body of a pod record. Only pods that have their own network and have not finished have one. */
 struct network_pod {
@@ -175,6 +177,7 @@ struct network_slice {
      * are ready. A node that does not know these members treats the endpoints of all clusters equally. */
     struct str cluster;
     bool is_fallback;
+    bool is_headless; /* The slice has the label that hides it from the forwarding of Services. */
     /* The number of endpoints and the index of the next one. network_slice_read initializes this iteration state, along
      * with `records` and `record`. */
     uint32_t endpoint_count, next;

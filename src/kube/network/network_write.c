@@ -111,6 +111,11 @@ static struct network_port port_of(struct mp port, const char *number)
                                  .port = mp_i64(mp_get(port, number), 0)};
 }
 
+static bool has_label(const struct object *o, const char *key)
+{
+    return mp_get(object_labels(o), key).type == MP_STR;
+}
+
 static void put_service(const struct object *o, struct buf *out)
 {
     buf_auto struct buf spec = BUF_INIT;
@@ -127,6 +132,7 @@ static void put_service(const struct object *o, struct buf *out)
         .ports = record_list_end(&ports),
         .balancers = status_path(o->status, "loadBalancer.ingress"),
         .announced = status_condition_is_true(o->status, LOAD_BALANCER_CONDITION),
+        .has_other_proxy = has_label(o, "service.kubernetes.io/service-proxy-name"),
     };
     record_write(out, FIELD_STRUCT(NULL, &network_service_layout, &service));
 }
@@ -201,6 +207,7 @@ static void put_slice(const struct object *o, struct buf *out)
         .node_names = record_list_end(&nodes.names),
         .packed = buf_str(&packed),
         .entry_list = record_list_end(&records),
+        .is_headless = has_label(o, "service.kubernetes.io/headless"),
     };
     if (clusterset_is_imported(o)) {
         slice.cluster = mp_str(mp_get(object_labels(o), CLUSTERSET_SOURCE_LABEL));

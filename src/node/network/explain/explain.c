@@ -168,6 +168,13 @@ static enum explain_result put_other(struct explaining *x, const struct frontend
     const struct view_service *s = view_find_cluster_ip(x->view, key->ip);
     const struct target to = {key->ip, key->port};
     char text[IP_TEXT];
+    if (s && s->has_other_proxy) {
+        buf_printf(x->out,
+                   "LOST unless another proxy forwards it: %s is the cluster IP of Service %s/%s, "
+                   "which has the label service.kubernetes.io/service-proxy-name\n",
+                   ip_text(key->ip, text), s->ns, s->name);
+        return EXPLAIN_LOST;
+    }
     if (s) {
         buf_printf(x->out,
                    "REFUSED: %s is the cluster IP of Service %s/%s, which has no %s port %u\n",

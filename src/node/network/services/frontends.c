@@ -185,7 +185,7 @@ void frontends_put(struct frontends *f, struct view_service *s)
 {
     struct candidate *old = s->user[VIEW_USER_SERVICES];
     struct candidates now = {.f = f, .about = {.view = f->view, .self = f->self, .service = s}};
-    if (s->exists && s->type == SERVICE_CLUSTER_IP) candidates_add_all(&now);
+    if (s->exists && s->type == SERVICE_CLUSTER_IP && !s->has_other_proxy) candidates_add_all(&now);
     candidates_drop(f, old);
     s->user[VIEW_USER_SERVICES] = now.candidates;
 }

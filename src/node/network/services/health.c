@@ -220,7 +220,8 @@ void health_init(struct health *h, uv_loop_t *loop, struct view *view)
 
 void health_put(struct health *h, const struct view_service *s)
 {
-    uint16_t port = s->exists && s->spec.external_local ? s->spec.health_port : 0;
+    bool is_forwarded = s->exists && !s->has_other_proxy;
+    uint16_t port = is_forwarded && s->spec.external_local ? s->spec.health_port : 0;
     if (!port && !h->ports.count) return;
     mem_auto char *key = mem_printf("%s/%s", s->ns, s->name);
     struct health_port *p = map_get(&h->ports, key, strlen(key));

@@ -125,7 +125,7 @@ static void endpoints_each(const struct target_search *q, endpoint_fn *each, voi
     list_each(it, &q->service->slices)
     {
         const struct view_slice *slice = container_of(it, struct view_slice, link);
-        if (slice->is_fallback != q->fallback) continue;
+        if (slice->is_headless || slice->is_fallback != q->fallback) continue;
         uint16_t port = slice->ip_size == q->ip_size ? slice_port(q, slice) : 0;
         for (unsigned i = 0; port && i < slice->endpoint_count; i++)
             each(q, &slice->endpoints[i], port, arg);
@@ -275,7 +275,7 @@ unsigned targets_count_here(struct view *v, const struct view_service *s)
     list_each(it, &s->slices)
     {
         const struct view_slice *slice = container_of(it, struct view_slice, link);
-        for (unsigned i = 0; i < slice->endpoint_count; i++)
+        for (unsigned i = 0; !slice->is_headless && i < slice->endpoint_count; i++)
             target_add(&q, &slice->endpoints[i], 0, &all);
     }
     targets_sort(&all);

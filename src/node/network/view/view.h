@@ -77,6 +77,7 @@ struct view_slice {
     /* The cluster that has the endpoints if the slice is imported, and NULL otherwise. */
     istr cluster;
     bool is_fallback; /* The endpoints get connections only while no others are ready. */
+    bool is_headless; /* Only DNS and Ingresses use the endpoints. */
 };
 enum view_service_type { SERVICE_CLUSTER_IP, SERVICE_HEADLESS, SERVICE_EXTERNAL_NAME };
 enum { VIEW_USER_SERVICES, VIEW_USER_DNS, VIEW_USER_POLICIES, VIEW_USERS };
@@ -92,6 +93,7 @@ struct view_service {
     struct service_spec spec;
     struct ip *balancer_ips; /* The addresses from status.loadBalancer. */
     bool announced;          /* The nodes must announce balancer_ips on the local network. */
+    bool has_other_proxy; /* The node does not forward the Service, but DNS and Ingresses use it. */
     struct view_port *ports;
     unsigned balancer_ip_count, port_count;
     struct list slices;

@@ -88,6 +88,7 @@ bool view_parse_service(struct view_service *s, struct mp body)
     s->ports = parse_ports(service.ports, &s->port_count);
     s->balancer_ips = parse_balancer_ips(service.balancers, &s->balancer_ip_count);
     s->announced = service.announced;
+    s->has_other_proxy = service.has_other_proxy;
     s->exists = true;
     return true;
 }
@@ -160,6 +161,7 @@ bool view_parse_slice(struct view_slice *s, struct mp body, struct str *service)
     s->ip_size = slice.ip_size;
     s->cluster = slice.cluster.n ? istr_get(slice.cluster) : NULL;
     s->is_fallback = slice.is_fallback;
+    s->is_headless = slice.is_headless;
     s->ports = parse_ports(slice.ports, &s->port_count);
     parse_endpoints(s, slice);
     return true;

@@ -350,6 +350,24 @@ static void other_clusters_get_connections_only_while_no_local_endpoint_is_ready
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.3.8:8080");
 }
 
+static void labels_hide_services_and_slices_from_forwarding(void **state)
+{
+    struct fixture *s = *state;
+    service_put(s, "web", "10.96.0.9", "");
+    remote_slice_put(s, ",'service.kubernetes.io/headless':''", "[" READY("10.9.0.1", "far") "]");
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "refuse");
+    remote_slice_put(s, "", "[" READY("10.9.0.1", "far") "]");
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.9.0.1:8080");
+    view_put_object(s->view, "services", "shop", "web",
+                    "{'metadata':{'labels':{'service.kubernetes.io/service-proxy-name':''}},'spec':"
+                    "{'clusterIP':'10.96.0.9','ports':[{'port':80,'nodePort':30080}]}}");
+    fixture_settle(s);
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "nothing");
+    assert_leads(s, PATH_INSIDE, "192.0.2.1", 30080, "nothing");
+    /* DNS answers from the same entry. */
+    assert_int_equal(view_find_service(s->view, STR("shop"), STR("web"))->type, SERVICE_CLUSTER_IP);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -361,6 +379,7 @@ int main(void)
         TEST(policy_local_takes_endpoints_of_this_node_or_machine),
         TEST(a_node_port_that_is_its_own_local_endpoint_is_left_alone),
         TEST(hints_count_if_all_endpoints_have_them),
+        TEST(labels_hide_services_and_slices_from_forwarding),
         TEST(nobody_takes_a_cluster_ip_over),
         TEST(the_nodes_own_server_answers_for_cluster_dns),
         TEST(the_api_is_reached_at_the_shared_address_of_a_relayed_node),
