@@ -77,15 +77,11 @@ void agent_resize_take(struct agent_pod *p, struct doc *desired)
     }
 }
 
-/* Orders deferred resizes by descending pod priority, and then by the longest wait. */
 static int compare_deferred(const void *x, const void *y)
 {
     const struct agent_pod *a = *(struct agent_pod *const *)x, *b = *(struct agent_pod *const *)y;
-    int64_t of_a = mp_i64(doc_path(a->desired, "spec.priority"), 0);
-    int64_t of_b = mp_i64(doc_path(b->desired, "spec.priority"), 0);
-    if (of_a != of_b) return of_a > of_b ? -1 : 1;
-    int64_t a_since = a->info.resize_pending.since_s, b_since = b->info.resize_pending.since_s;
-    return (a_since > b_since) - (a_since < b_since);
+    return resize_compare_deferred(doc_path(a->desired, "spec"), a->info.resize_pending.since_s,
+                                   doc_path(b->desired, "spec"), b->info.resize_pending.since_s);
 }
 
 void agent_resize_retry(struct agent *a)

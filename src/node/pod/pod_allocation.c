@@ -1,6 +1,7 @@
 #include "node/pod/pod_allocation.h"
 
 #include "proto/object/edit.h"
+#include "proto/object/pod.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
@@ -27,6 +28,19 @@ void allocation_add_pod(struct allocation *sum, struct mp spec)
 bool resize_is_deferred(const struct resize_pending *pending)
 {
     return pending->reason && strcmp(pending->reason, "Deferred") == 0;
+}
+
+static bool is_guaranteed(struct mp spec)
+{
+    return strcmp(pod_qos_class(spec), "Guaranteed") == 0;
+}
+
+int resize_compare_deferred(struct mp a, int64_t a_since_s, struct mp b, int64_t b_since_s)
+{
+    int64_t of_a = mp_i64(mp_get(a, "priority"), 0), of_b = mp_i64(mp_get(b, "priority"), 0);
+    if (of_a != of_b) return of_a > of_b ? -1 : 1;
+    int by_class = is_guaranteed(b) - is_guaranteed(a);
+    return by_class ? by_class : (a_since_s > b_since_s) - (a_since_s < b_since_s);
 }
 
 /* Like the kubelet's messages, ours state CPU in millicores and memory in bytes. */

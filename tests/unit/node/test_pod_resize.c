@@ -153,6 +153,25 @@ static void a_resize_waits_if_the_node_has_no_room(void **state)
     }
 }
 
+static void deferred_resizes_go_by_priority_class_and_age(void **state)
+{
+    (void)state;
+#define WITH(priority, limit)                                                                      \
+    "{\"priority\":" priority ",\"containers\":[{\"resources\":{\"requests\":{\"cpu\":\"1\","      \
+    "\"memory\":\"1Mi\"},\"limits\":{\"cpu\":\"" limit "\",\"memory\":\"1Mi\"}}}]}"
+    static const struct {
+        const char *spec;
+        int64_t since_s;
+    } order[] = {
+        {WITH("1", "2"), 4}, {WITH("0", "1"), 3}, {WITH("0", "2"), 1}, {WITH("0", "2"), 2}};
+    buf_auto struct buf first = BUF_INIT, second = BUF_INIT;
+    for (size_t i = 1; i < COUNT_OF(order); i++) {
+        struct mp a = parsed(order[i - 1].spec, &first), b = parsed(order[i].spec, &second);
+        assert_true(resize_compare_deferred(a, order[i - 1].since_s, b, order[i].since_s) < 0);
+        assert_true(resize_compare_deferred(b, order[i].since_s, a, order[i - 1].since_s) > 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +181,7 @@ int main(void)
         cmocka_unit_test(only_the_resource_with_the_policy_restarts_the_container),
         cmocka_unit_test(a_container_that_was_starting_is_resized_afterwards),
         cmocka_unit_test(a_resize_waits_if_the_node_has_no_room),
+        cmocka_unit_test(deferred_resizes_go_by_priority_class_and_age),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
