@@ -4,9 +4,8 @@
 
 #include "base/clock.h"
 #include "node/api/api_calls.h"
-#include "proto/record/record.h"
+#include "node/api/claim_resize.h"
 #include "proto/scalar/names.h"
-#include "proto/scalar/quantity.h"
 
 /* The number of expansion checks to skip after the driver has rejected a size with a permanent error. */
 enum { INFEASIBLE_LOOKS = 30 };
@@ -19,59 +18,11 @@ struct expansion {
     struct buf claim;
 };
 
-static int64_t bytes_in(struct mp quantity)
-{
-    int64_t bytes = 0;
-    (void)quantity_value(mp_str(quantity), &bytes);
-    return bytes;
-}
-
-static bool is_about_resizing(struct mp condition)
-{
-    struct mp type = mp_get(condition, "type");
-    return mp_is(type, "Resizing") || mp_is(type, "FileSystemResizePending") ||
-           mp_is(type, "NodeResizeError") || mp_is(type, "ControllerResizeError");
-}
-
-/* Lists the claim's new conditions. If `error` is set, it replaces the NodeResizeError condition. Otherwise all
- * conditions about resizing are dropped. */
-static void list_claim_conditions(struct record_list *list, struct mp claim, const char *error)
-{
-    for (struct mp_iter it = mp_items(mp_path(claim, "status.conditions")); mp_iter_next(&it);) {
-        bool drop = error ? mp_is(mp_get(it.value, "type"), "NodeResizeError")
-                          : is_about_resizing(it.value);
-        if (!drop) record_list_add(list, FIELD_VALUE(NULL, it.value));
-    }
-    if (!error) return;
-    record_list_add(list,
-                    RECORD(FIELD_TEXT("type", "NodeResizeError"), FIELD_TEXT("status", "True"),
-                           FIELD_TIME("lastTransitionTime", clock_wall_s()),
-                           FIELD_TEXT("message", error)));
-}
-
-/* Writes the resize state to the claim's status. A NULL `state` reports that the claim now has the size of its volume.
- * The masters reject the update if the claim has changed since it was read. */
 static int claim_report(struct expansion *e, const char *state, const char *error,
                         struct error *err)
 {
-    struct mp claim = mp_read_buf(&e->claim);
-    struct buf buf_auto b = BUF_INIT;
-    record_list_auto struct record_list conditions = {0};
-    list_claim_conditions(&conditions, claim, error);
-    struct record_field status = FIELD_MAP(
-        "status",
-        NULL_IF_EMPTY(
-            FIELD_MAP("allocatedResourceStatuses", OMIT_EMPTY(FIELD_TEXT("storage", state)))),
-        FIELD_IF(!state, FIELD_MAP("capacity", FIELD_TEXT("storage", mp_path(e->job->volume_spec,
-                                                                             "capacity.storage")))),
-        FIELD_IF(error || !state, FIELD_LIST("conditions", &conditions)));
-    record_write(
-        &b, RECORD(FIELD_MAP("metadata", FIELD_TEXT("resourceVersion",
-                                                    mp_path(claim, "metadata.resourceVersion"))),
-                   status));
-    mem_auto char *path = mem_printf("%s/status", e->path);
-    buf_clear(&e->claim);
-    return api_write(e->job->csi->options.api, "PATCH", path, buf_str(&b), &e->claim, err);
+    return claim_resize_report(e->job->csi->options.api, e->path, &e->claim, state,
+                               mp_path(e->job->volume_spec, "capacity.storage"), error, err);
 }
 
 static int call_expand(struct csi_job *j, int64_t bytes, struct error *err)
@@ -119,18 +70,16 @@ static int expansion_run(struct expansion *e, struct error *err)
     struct csi_job *j = e->job;
     struct mp claim = mp_read_buf(&e->claim);
     struct str state = mp_str(mp_path(claim, "status.allocatedResourceStatuses.storage"));
-    int64_t shown = bytes_in(mp_path(claim, "status.capacity.storage"));
-    int64_t asked = bytes_in(mp_path(claim, "spec.resources.requests.storage"));
+    int64_t shown = claim_resize_bytes(mp_path(claim, "status.capacity.storage"));
     bool exempt = mp_get(mp_path(claim, "metadata.annotations"),
                          "volume.kubernetes.io/node-expansion-not-required")
                       .type == MP_STR;
     if (!j->volume->bytes || exempt ||
         !mp_list_has(mp_path(claim, "status.accessModes"), STR("ReadWriteMany")))
         j->volume->bytes = shown;
-    bool due = asked > shown || shown > j->volume->bytes || str_starts(state, "NodeResize");
-    if (!due || str_starts(state, "ControllerResize")) return 0;
+    if (!claim_resize_is_due(claim, shown > j->volume->bytes)) return 0;
     int rc = csi_job_read_volume(j, err);
-    int64_t bytes = bytes_in(mp_path(j->volume_spec, "capacity.storage"));
+    int64_t bytes = claim_resize_bytes(mp_path(j->volume_spec, "capacity.storage"));
     if (rc < 0 || bytes <= j->volume->bytes) return rc;
     if (bytes == j->volume->refused_bytes && clock_now_ms() < j->volume->infeasible_ms) return 0;
     bool reports = bytes > shown;

@@ -12,7 +12,7 @@
 
 #include <stdio.h>
 
-enum { API_MS = 10000 };
+enum { API_MS = 10000, EXPAND_S = 30 };
 
 /* --- teardown --- */
 
@@ -247,8 +247,10 @@ int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *
     struct pod_environment v;
     pod_environment_open(p, &v);
     int rc = volumes_refresh(&v.volumes, next_s, err);
+    bool may_grow = volumes_expand(&v.volumes, p->event, p->ctx);
     pod_environment_close(&v);
     int retry_s = node_files_publish(p, unpublished);
+    if (may_grow && (!retry_s || retry_s > EXPAND_S)) retry_s = EXPAND_S;
     int64_t due_s = clock_wall_s() + retry_s;
     if (retry_s && (!*next_s || due_s < *next_s)) *next_s = due_s;
     return rc;

@@ -55,7 +55,8 @@ static int read_claim(const struct volumes *v, struct str name, bool ephemeral, 
     return 0;
 }
 
-static int read_volume(const struct volumes *v, struct mp claim, struct buf *pv, struct error *err)
+int volume_read_of_claim(const struct volumes *v, struct mp claim, struct buf *pv,
+                         struct error *err)
 {
     struct str name = mp_str(mp_path(claim, "spec.volumeName"));
     if (name_check_dns_subdomain(name))
@@ -79,7 +80,7 @@ int volume_read_bound(const struct volumes *v, const struct volume *vol, struct 
     struct buf buf_auto claim = BUF_INIT;
     (void)pod_claim_name(v->pod->name, vol->spec, name);
     int rc = fetch_claim(v, str_of(name), &claim, err);
-    return rc < 0 ? rc : read_volume(v, mp_read_buf(&claim), pv, err);
+    return rc < 0 ? rc : volume_read_of_claim(v, mp_read_buf(&claim), pv, err);
 }
 
 /* Checks the volume's node affinity. The scheduler enforces it too, but a pod that sets nodeName bypasses the
@@ -114,7 +115,7 @@ int volume_make_claim(const struct volumes *v, const struct volume *vol, struct 
     if ((lstat(path, &st) == 0 && S_ISLNK(st.st_mode)) || mount_points_has(path)) return 0;
     struct buf buf_auto claim = BUF_INIT, pv = BUF_INIT;
     int rc = read_claim(v, str_of(name), ephemeral, &claim, err);
-    if (rc == 0) rc = read_volume(v, mp_read_buf(&claim), &pv, err);
+    if (rc == 0) rc = volume_read_of_claim(v, mp_read_buf(&claim), &pv, err);
     if (rc < 0) {
         return error_wrap(err, rc, "error processing PVC %.*s/%s", STR_ARGS(ns), name);
     }

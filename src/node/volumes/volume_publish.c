@@ -93,6 +93,16 @@ static int claim_place(const struct volumes *v, const struct volume *vol, struct
     return 0;
 }
 
+bool volume_is_noted_local(const struct volumes *v, const struct volume *vol)
+{
+    mem_auto char *path = note_path(v, vol);
+    struct buf buf_auto note = BUF_INIT;
+    struct place place = {0};
+    struct error err = {0};
+    return path_exists(path) && claim_place(v, vol, &note, &place, &err) == 0 &&
+           place.plugin == plugin_find(STR("local"));
+}
+
 /* --- publishing --- */
 
 static int publish_at(const struct volumes *v, const struct volume *vol, const struct place *place,

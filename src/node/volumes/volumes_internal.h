@@ -62,6 +62,11 @@ int volume_make_claim(const struct volumes *v, const struct volume *vol, struct 
 /* Fetches the PersistentVolume of a claim that the pod already uses, even if the claim is being deleted. */
 MUST_CHECK int volume_read_bound(const struct volumes *v, const struct volume *vol, struct buf *pv,
                                  struct error *err);
+/* Fetches the PersistentVolume that is bound to this PersistentVolumeClaim. */
+MUST_CHECK int volume_read_of_claim(const struct volumes *v, struct mp claim, struct buf *pv,
+                                    struct error *err);
+/* Returns whether volume_note_claim was given a PersistentVolume of the type `local`. */
+bool volume_is_noted_local(const struct volumes *v, const struct volume *vol);
 /* Stores what volumes_publish needs to know about the PersistentVolume of a claim. */
 int volume_note_claim(const struct volumes *v, const struct volume *vol, struct mp pv,
                       struct error *err);

@@ -371,6 +371,55 @@ static void the_claim_of_an_older_agent_is_published_once_the_masters_answer(voi
     api_close(&s);
 }
 
+static void note_event(void *ctx, const char *container, bool warning, const char *reason,
+                       const char *text)
+{
+    (void)container, (void)warning, (void)text;
+    buf_puts(ctx, reason);
+}
+
+#define GROWING(state)                                                                             \
+    "{\"metadata\":{\"uid\":\"u1\"},\"spec\":{\"volumeName\":\"pvc-1\"},\"status\":{\"capacity\":" \
+    "{\"storage\":\"1Gi\"},\"allocatedResourceStatuses\":{\"storage\":\"" state "\"}}}"
+
+static void expect_expansion(struct fixture *s, const char *claim, const char *event,
+                             const char *written)
+{
+    const struct answer table[] = {{GET_CLAIM, 200, claim},
+                                   {"PATCH */data/status", 200, claim},
+                                   {GET_PV, 200, PV("\"capacity\":{\"storage\":\"2Gi\"}")},
+                                   {0}};
+    struct buf buf_auto events = BUF_INIT;
+    answers = table;
+    buf_clear(&calls);
+    assert_true(volumes_expand(&s->v, note_event, &events));
+    assert_string_equal(events.len ? events.data : "", event);
+    assert_non_null(strstr(calls.data, written));
+    assert_int_equal(strstr(calls.data, "2Gi") != NULL, strstr(written, "2Gi") != NULL);
+    answers = NULL;
+}
+
+static void a_static_local_volume_is_expanded(void **state)
+{
+    (void)state;
+    struct fixture s;
+    api_open(&s, CLAIM_POD(""), NULL);
+    assert_int_equal(make_from(&s, ON_DEMAND("n1", "pvc-1", "Bound"), "{}"), 0);
+    assert_false(volumes_expand(&s.v, note_event, NULL));
+    volumes_remove(&s.v);
+    assert_int_equal(make_from(&s, PV(LOCAL("")), "{}"), 0);
+    expect_expansion(&s, GROWING("ControllerResizeInProgress"), "", GET_CLAIM);
+    expect_expansion(&s, GROWING("NodeResizePending"), "FileSystemResizeSuccessful",
+                     "\"capacity\":{\"storage\":\"2Gi\"}");
+    if (may_mount()) { /* A file system that cannot grow leaves the claim at its size. */
+        const char *place = fixture_path(&s, "memory/volumes/d");
+        assert_int_equal(
+            unlink(place) | mkdir(place, 0700) | mount("none", place, "tmpfs", 0, NULL), 0);
+        expect_expansion(&s, GROWING("NodeResizePending"), "VolumeResizeFailed", "NodeResizeError");
+    }
+    api_close(&s);
+}
+
 #define UNUSED(more)                                                                               \
     "{\"spec\":{\"volumes\":[{\"name\":\"unused-secret\",\"secret\":{\"secretName\":\"absent\"}}," \
     "{\"name\":\"unused\",\"persistentVolumeClaim\":{\"claimName\":\"data\"}}]" more "}}"
@@ -410,6 +459,7 @@ int main(void)
         cmocka_unit_test(claims_are_published_under_the_name_of_their_volume),
         cmocka_unit_test(the_claim_of_an_older_agent_is_published_once_the_masters_answer),
         cmocka_unit_test(a_volume_is_skipped_until_a_container_uses_it),
+        cmocka_unit_test(a_static_local_volume_is_expanded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
