@@ -47,6 +47,11 @@ class Fields(KubectlMixin):
         self.assertEqual(done.returncode, 1)
         self.assertIn("spec.schedulingGroup: Forbidden: pods are placed one by one; hold them back", done.stderr)
 
+    def test_options_for_windows_only_warn(self):
+        windows = {"securityContext": {"windowsOptions": {"runAsUserName": "a"}}}
+        told = self.apply({**POD, "spec": {"containers": POD["spec"]["containers"], **windows}}).stderr
+        self.assertIn("Warning: securityContext.windowsOptions are kept, but have no effect", told)
+
     def test_writers_of_templates_are_warned(self):
         self.assertNotIn("Warning", self.apply(deployment({})).stderr)
         told = self.apply(deployment({"schedulingGroup": {"podGroupName": "g"}})).stderr

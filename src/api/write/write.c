@@ -124,14 +124,13 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     if (r->route.sub && r->route.sub->target != TARGET_EPHEMERAL_CONTAINERS) return;
     pod_security_warn(r, doc, old);
     pod_security_annotate(r);
-    if (r->route.kind == kind_pod) return;
     if (r->route.kind == kind_secret) write_warn_key_pair(r, doc);
     if (r->route.kind == kind_serviceaccount) write_warn_account(r, doc, old);
     if (r->route.kind->custom) write_warn_finalizers(r, doc, old);
     if (validate_supports_everything) return;
     const char *unenforced = r->route.kind == kind_networkpolicy ? policy_warning_get() : NULL;
     if (unenforced) reply_warn(r, str_of(unenforced));
-    write_warn_template(r, doc);
+    if (r->route.kind != kind_pod) write_warn_template(r, doc);
     without_effect_find(r->route.kind, doc, &causes);
     exemptions_warn(r->route.kind, doc, &causes);
     for (size_t i = 0; i < causes.count; i++) reply_warn(r, str_of(causes.items[i].message));

@@ -6,6 +6,7 @@
 #include "kube/aggregation/api_service.h"
 #include "proto/object/ingress_annotations.h"
 #include "proto/object/ip_address.h"
+#include "proto/object/pod.h"
 #include "proto/schema/schema_tables.h"
 
 /* Returns whether the document needs the row's warning, and appends to `shown` the text that replaces {} in the
@@ -13,14 +14,14 @@
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
 static find_fn find_built_in_api, find_volume_type, find_foreign_annotations, find_class_parameters,
-    find_selinux_mount, find_managed_address, find_service_cidr;
+    find_selinux_mount, find_managed_address, find_service_cidr, find_windows_options;
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
 
 /* Each row either names a field or has a `find` function for a more complex condition. */
 static const struct part {
-    const char *kind;
+    const char *kind; /* The rows for pods also apply to pod templates. */
     /* The path of the object that has the field. If the path goes through a list, all its items are searched. */
     const char *object;
     const char *field;
@@ -34,6 +35,16 @@ static const struct part {
      .find = find_built_in_api,
      .message = "spec.service is kept, but gets no requests: the masters serve this group and "
                 "version themselves. Of the built-in groups, only metrics.k8s.io can be replaced"},
+    {.kind = "pods",
+     .find = find_windows_options,
+     .message =
+         "securityContext.windowsOptions are kept, but have no effect: nodes run Linux only"},
+    {.kind = "pods",
+     .object = "spec.securityContext",
+     .field = "seLinuxChangePolicy",
+     .only = "MountOption",
+     .message = "seLinuxChangePolicy is kept, but volumes are not mounted with the label of their "
+                "pod: use Recursive"},
     {.kind = "podsecuritypolicies.policy",
      .object = "",
      .field = "spec",
@@ -214,22 +225,40 @@ static bool find_field(const struct part *p, struct mp at, const char *path, str
     return true;
 }
 
+static bool find_windows_options(struct mp doc, struct buf *shown)
+{
+    static const struct part options = {.field = "windowsOptions"};
+    struct mp spec = mp_get(doc, "spec");
+    return find_field(&options, spec, "securityContext", shown) ||
+           find_field(&options, spec, "containers.securityContext", shown) ||
+           find_field(&options, spec, "initContainers.securityContext", shown) ||
+           find_field(&options, spec, "ephemeralContainers.securityContext", shown);
+}
+
 static void tell(const struct part *p, const struct buf *shown, struct causes *out)
 {
     const char *gap = strstr(p->message, "{}");
     int before = (int)(gap ? (size_t)(gap - p->message) : strlen(p->message));
     causes_add(out, "WithoutEffect", p->field ? p->field : "", "%.*s%s%s", before, p->message,
-               gap ? shown->data : "", gap ? gap + 2 : "");
+               gap && shown->len ? shown->data : "", gap ? gap + 2 : "");
+}
+
+static void check_part(const struct part *p, struct mp doc, struct causes *out)
+{
+    buf_auto struct buf shown = BUF_INIT;
+    if (p->find ? p->find(doc, &shown) : find_field(p, doc, p->object, &shown))
+        tell(p, &shown, out);
+}
+
+static void check_kind(const struct kind *kind, struct mp doc, struct causes *out)
+{
+    for (size_t i = 0; i < COUNT_OF(parts); i++)
+        if (strcmp(parts[i].kind, kind->key) == 0) check_part(&parts[i], doc, out);
 }
 
 void without_effect_find(const struct kind *kind, struct mp doc, struct causes *out)
 {
-    for (size_t i = 0; i < COUNT_OF(parts); i++) {
-        const struct part *p = &parts[i];
-        if (strcmp(p->kind, kind->key) != 0) continue;
-        buf_auto struct buf shown = BUF_INIT;
-        buf_puts(&shown, "");
-        if (p->find ? p->find(doc, &shown) : find_field(p, doc, p->object, &shown))
-            tell(p, &shown, out);
-    }
+    struct mp template = pod_template_in(kind, doc);
+    check_kind(kind, doc, out);
+    if (template.type == MP_MAP) check_kind(kind_pod, template, out);
 }

@@ -1,8 +1,8 @@
 /* Finds the fields and objects that the API accepts and stores, but that nothing acts on yet.
  *
  * A client that writes such an object gets a warning, because Logship will store objects that Kubernetes would reject
- * or modify, or will not do something that Kubernetes would do. Pods are not covered here. A pod that needs something
- * the nodes do not support is rejected instead (validate_support). */
+ * or modify, or will not do something that Kubernetes would do. A pod that cannot run without something that the nodes
+ * do not support is rejected instead (validate_support). */
 #pragma once
 
 #include "proto/schema/causes.h"

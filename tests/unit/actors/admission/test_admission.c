@@ -370,11 +370,10 @@ static void what_no_node_can_do_is_refused(void **state)
             "'rbd':{'image':'d'}}]}}"),
         " more"));
     fixture_create(s, kind_pod, POD("q", ""));
-    assert_int_equal(
-        fixture_edit(s, kind_pod, "q", "spec.ephemeralContainers",
-                     "[{'name':'d','securityContext':{'windowsOptions':{'runAsUserName':'a'}}}]")
-            .http,
-        422);
+    assert_int_equal(fixture_edit(s, kind_pod, "q", "spec.ephemeralContainers",
+                                  "[{'name':'d','lifecycle':{'stopSignal':'SIGINT'}}]")
+                         .http,
+                     422);
     assert_int_equal(
         fixture_edit(s, kind_pod, "q", "spec.ephemeralContainers", "[{'name':'d'}]").http, 200);
     fixture_close(s);

@@ -31,8 +31,6 @@ static void each_refusal_names_the_field(void **state)
     } rows[] = {
         {POD(GOOD ",'os':{'name':'windows'}"), "spec.os.name|"},
         {POD(GOOD ",'schedulingGroup':{'podGroupName':'a'}"), "spec.schedulingGroup|"},
-        {POD(GOOD ",'securityContext':{'windowsOptions':{'runAsUserName':'a'}}"),
-         "spec.securityContext.windowsOptions|"},
         {POD_C("'lifecycle':{'stopSignal':'SIGINT'}"), "spec.containers[0].lifecycle.stopSignal|"},
         {POD_V("'gitRepo':{'repository':'a'}"), "spec.volumes[0].gitRepo|"},
         {POD_V("'flocker':{'datasetName':'a'}"), "spec.volumes[0].flocker|"},
@@ -48,7 +46,7 @@ static void what_means_as_usual_is_accepted(void **state)
     static const char *const pods[] = {
         POD(GOOD),
         POD(GOOD ",'hostUsers':true,'os':{'name':'linux'},'resourceClaims':[],'securityContext':{"
-                 "'windowsOptions':{},'supplementalGroupsPolicy':'Merge'}"),
+                 "'windowsOptions':{'runAsUserName':'a'},'supplementalGroupsPolicy':'Merge'}"),
         POD_C("'restartPolicy':'Always','securityContext':{'procMount':'Default','windowsOptions':"
               "{}},'volumeMounts':[{'name':'v','mountPath':'/m','recursiveReadOnly':"
               "'IfPossible'}]"),

@@ -66,6 +66,8 @@ static void volumes_that_nodes_cannot_mount_are_named(void **state)
     assert_told("persistentvolumes", "{'spec':{'local':{'path':'/a'}}}", "");
 }
 
+#define WINDOWS "'securityContext':{'windowsOptions':{'runAsUserName':'a'}}"
+
 /* Each of these has one warning. */
 static void every_other_part_without_effect_is_found(void **state)
 {
@@ -78,6 +80,9 @@ static void every_other_part_without_effect_is_found(void **state)
         {"podsecuritypolicies.policy", "{'spec':{'privileged':false}}"},
         {"serviceaccounts", "{'metadata':{'annotations':{"
                             "'kubernetes.io/enforce-mountable-secrets':'true'}}}"},
+        {"pods", "{'spec':{'securityContext':{'seLinuxChangePolicy':'MountOption'}}}"},
+        {"pods", "{'spec':{" WINDOWS ",'containers':[{},{" WINDOWS "}]}}"},
+        {"deployments.apps", "{'spec':{'template':{'spec':{'initContainers':[{" WINDOWS "}]}}}}"},
         {"secrets", "{'type':'bootstrap.kubernetes.io/token'}"},
         {"flowschemas.flowcontrol.apiserver.k8s.io", "{'spec':{'matchingPrecedence':1}}"},
         {"prioritylevelconfigurations.flowcontrol.apiserver.k8s.io", "{'spec':{'type':'Exempt'}}"},
