@@ -6,7 +6,7 @@ const struct record_layout network_node_layout =
     LAYOUT_ARRAY(network_node, MEMBER(network_node, addresses, "addresses"),
                  MEMBER(network_node, ranges, "ranges"), MEMBER(network_node, zone, "zone"),
                  MEMBER(network_node, is_proxy, "proxy", .optional = true),
-                 MEMBER(network_node, is_ready, "ready", .optional = true),
+                 MEMBER(network_node, may_announce, "ready", .optional = true),
                  MEMBER(network_node, is_kubelet, "kubelet", .empty = RECORD_EMPTY_OMITTED));
 
 const struct record_layout network_service_layout = LAYOUT_ARRAY(

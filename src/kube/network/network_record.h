@@ -86,7 +86,8 @@ struct network_node {
     struct mp addresses, ranges;
     struct str zone;
     /* Whether the node is a proxy for Ingresses, and whether it is Ready. */
-    bool is_proxy, is_ready;
+    bool is_proxy;
+    bool may_announce; /* The node is ready, and is not excluded from load balancers. */
     bool is_kubelet;
 };
 struct network_service {

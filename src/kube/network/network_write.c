@@ -34,6 +34,17 @@ bool node_is_ingress_proxy(const struct object *node)
     return mp_is(mp_get(object_labels(node), INGRESS_NODE_LABEL), "true");
 }
 
+/* As in Kubernetes, any value of the label excludes the node, unless it is a boolean that is false. */
+static bool node_may_announce(const struct object *o)
+{
+    static const char *const no[] = {"false", "False", "FALSE", "f", "F", "0"};
+    struct mp label =
+        mp_get(object_labels(o), "node.kubernetes.io/exclude-from-external-load-balancers");
+    bool is_included = label.type != MP_STR;
+    for (size_t i = 0; i < COUNT_OF(no); i++) is_included |= mp_is(label, no[i]);
+    return is_included && status_condition_is_true(o->status, "Ready");
+}
+
 static void put_node(const struct object *o, struct buf *out)
 {
     record_list_auto struct record_list addresses = {0}, ranges = {0};
@@ -47,7 +58,7 @@ static void put_node(const struct object *o, struct buf *out)
         .ranges = texts_of(doc_path(o->body, "spec.podCIDRs"), NULL, &ranges),
         .zone = mp_str(mp_get(object_labels(o), "topology.kubernetes.io/zone")),
         .is_proxy = node_is_ingress_proxy(o),
-        .is_ready = status_condition_is_true(o->status, "Ready"),
+        .may_announce = node_may_announce(o),
         .is_kubelet = node_runs_kubelet(o),
     };
     record_write(out, FIELD_STRUCT(NULL, &network_node_layout, &node));
@@ -116,11 +127,31 @@ static bool has_label(const struct object *o, const char *key)
     return mp_get(object_labels(o), key).type == MP_STR;
 }
 
+/* The older annotation for source ranges is meant for the provider of the load balancer, so it applies only to the
+ * addresses that the nodes announce. */
+static void put_service_spec(const struct object *o, bool announced, struct buf *out)
+{
+    buf_auto struct buf edited = BUF_INIT;
+    record_list_auto struct record_list ranges = {0};
+    struct mp spec = doc_path(o->body, "spec");
+    struct str rest = mp_str(
+                   mp_get(doc_path(o->body, "metadata.annotations"), SOURCE_RANGES_ANNOTATION)),
+               range;
+    if (announced && rest.n && !mp_get(spec, "loadBalancerSourceRanges").count) {
+        while (str_split(&rest, ',', &range)) record_list_add(&ranges, FIELD_TEXT(NULL, range));
+        record_write(&edited,
+                     RECORD(FIELD_OTHERS(spec), FIELD_LIST("loadBalancerSourceRanges", &ranges)));
+        spec = mp_read_buf(&edited);
+    }
+    service_spec_write(spec, out);
+}
+
 static void put_service(const struct object *o, struct buf *out)
 {
     buf_auto struct buf spec = BUF_INIT;
     record_list_auto struct record_list ports = {0};
-    service_spec_write(doc_path(o->body, "spec"), &spec);
+    bool announced = status_condition_is_true(o->status, LOAD_BALANCER_CONDITION);
+    put_service_spec(o, announced, &spec);
     for (struct mp_iter it = mp_items(doc_path(o->body, "spec.ports")); mp_iter_next(&it);) {
         struct network_port port = port_of(it.value, "port");
         port.node_port = (uint16_t)mp_i64(mp_get(it.value, "nodePort"), 0);
@@ -131,7 +162,7 @@ static void put_service(const struct object *o, struct buf *out)
         .spec = mp_whole(spec.data, spec.len),
         .ports = record_list_end(&ports),
         .balancers = status_path(o->status, "loadBalancer.ingress"),
-        .announced = status_condition_is_true(o->status, LOAD_BALANCER_CONDITION),
+        .announced = announced,
         .has_other_proxy = has_label(o, "service.kubernetes.io/service-proxy-name"),
     };
     record_write(out, FIELD_STRUCT(NULL, &network_service_layout, &service));

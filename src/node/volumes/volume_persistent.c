@@ -70,9 +70,18 @@ static int link_to(const struct volumes *v, struct str name, struct mp spec, con
 
 /* --- mounts --- */
 
+/* Returns an array of options, or the older annotation, which takes precedence and separates them by commas. */
+static struct mp mount_options_of(struct mp pv)
+{
+    struct mp older =
+        mp_get(mp_path(pv, "metadata.annotations"), "volume.beta.kubernetes.io/mount-options");
+    return older.type == MP_STR ? older : mp_path(pv, "spec.mountOptions");
+}
+
 static void put_options(struct mp options, bool readonly, struct buf *out)
 {
     buf_puts(out, readonly ? "ro" : "rw");
+    if (mp_str(options).n) buf_printf(out, ",%.*s", STR_ARGS(options.s));
     for (struct mp_iter it = mp_items(options); mp_iter_next(&it);) {
         struct str option = mp_str(it.value);
         if (option.n) buf_printf(out, ",%.*s", STR_ARGS(option));
@@ -156,7 +165,7 @@ static int make_local(const struct volumes *v, const struct volume *vol, struct 
     }
     if (S_ISBLK(st.st_mode) && !raw) {
         struct buf buf_auto flags = BUF_INIT;
-        put_options(mp_get(spec, "mountOptions"), readonly, &flags);
+        put_options(mount_options_of(pv), readonly, &flags);
         rc = mount_from(path, type.n ? type : STR("auto"), &flags, dir, err);
         return rc < 0 || readonly ? rc : volume_apply_fs_group(v->pod->body, dir, err);
     }
@@ -175,8 +184,7 @@ int volume_make_persistent(const struct volumes *v, const struct volume *vol, st
                          "this node supports volumeMode Block for local and csi volumes only");
     }
     if ((s = mp_get(spec, "nfs")).type == MP_MAP) {
-        return volume_make_nfs(v, vol->name, s, mp_get(spec, "mountOptions"),
-                               volume_is_readonly(vol), err);
+        return volume_make_nfs(v, vol->name, s, mount_options_of(pv), volume_is_readonly(vol), err);
     }
     if ((s = mp_get(spec, "hostPath")).type == MP_MAP) {
         struct str host = mp_str(mp_get(s, "path"));

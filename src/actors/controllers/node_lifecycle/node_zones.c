@@ -20,12 +20,21 @@ static uint64_t eviction_pause_ms(const struct node_lifecycle *l)
     return l->times.node_grace_ms / 4;
 }
 
+/* As in Kubernetes, the deprecated label takes precedence. */
+static struct str topology_label(struct mp labels, const char *deprecated, const char *current)
+{
+    struct mp value = mp_get(labels, deprecated);
+    return mp_str(value.type == MP_STR ? value : mp_get(labels, current));
+}
+
 static struct node_zone *zone_of(struct node_lifecycle *l, const struct object *node)
 {
     struct mp labels = object_labels(node);
     if (mp_get(labels, "node.kubernetes.io/exclude-disruption").type != MP_END) return NULL;
-    struct str region = mp_str(mp_get(labels, "topology.kubernetes.io/region")),
-               zone = mp_str(mp_get(labels, "topology.kubernetes.io/zone"));
+    struct str region = topology_label(labels, "failure-domain.beta.kubernetes.io/region",
+                                       "topology.kubernetes.io/region"),
+               zone = topology_label(labels, "failure-domain.beta.kubernetes.io/zone",
+                                     "topology.kubernetes.io/zone");
     mem_auto char *name = mem_printf("%.*s/%.*s", STR_ARGS(region), STR_ARGS(zone));
     struct node_zone *z = map_get(&l->zones, name, strlen(name));
     if (z) return z;

@@ -23,7 +23,7 @@ istr announce_node(const struct view *v, const struct view_service *s, struct ip
     istr chosen = NULL;
     for (size_t i = 0; (n = view_next_node(v, &i));) {
         uint64_t score = XXH3_64bits_withSeed(n->name, strlen(n->name), seed);
-        if (!n->is_ready || (chosen && score <= best)) continue;
+        if (!n->may_announce || (chosen && score <= best)) continue;
         if (s->spec.external_local && !has_endpoint(s, n->name)) continue;
         best = score;
         chosen = n->name;

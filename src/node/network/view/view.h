@@ -36,8 +36,8 @@ struct view_node {
     struct ip *ips;          /* The node's internal and external addresses. */
     struct ip_range *ranges; /* The node's pod CIDRs. */
     unsigned ip_count, range_count;
-    bool is_proxy; /* The node runs the proxy for Ingresses. */
-    bool is_ready;
+    bool is_proxy;     /* The node runs the proxy for Ingresses. */
+    bool may_announce; /* The node may announce the addresses of load balancers. */
     bool is_kubelet;
     bool gone;
 };

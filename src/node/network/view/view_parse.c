@@ -58,7 +58,7 @@ bool view_parse_node(struct view_node *n, struct mp body)
     n->ranges = network_ranges_read(node.ranges, &n->range_count);
     n->zone = istr_get(node.zone);
     n->is_proxy = node.is_proxy;
-    n->is_ready = node.is_ready;
+    n->may_announce = node.may_announce;
     n->is_kubelet = node.is_kubelet;
     return true;
 }

@@ -252,6 +252,16 @@ static void nfs_is_mounted_with_its_options(void **state)
     mem_auto char *claimed =
         mem_printf("-t nfs -o rw,nfsvers=4.1,hard -- nas:/x y %s/memory/volumes/d\n", s.dir);
     expect_text(fixture_path(&s, "mounted"), claimed);
+    volumes_remove(&s.v);
+    static const char older[] =
+        "{\"metadata\":{\"annotations\":{\"volume.beta.kubernetes.io/"
+        "mount-options\":\"soft,sync\"}},"
+        "\"spec\":{\"claimRef\":{\"uid\":\"u1\"},\"mountOptions\":[\"hard\"],"
+        "\"nfs\":{\"server\":\"nas\",\"path\":\"/\"}}}";
+    assert_int_equal(make_from(&s, older, "{}"), 0);
+    mem_auto char *annotated =
+        mem_printf("-t nfs -o rw,soft,sync -- nas:/ %s/memory/volumes/d\n", s.dir);
+    expect_text(fixture_path(&s, "mounted"), annotated);
     fixture_set(
         &s,
         "{\"spec\":{\"volumes\":[{\"name\":\"n\",\"nfs\":{\"server\":\"fd00::1\",\"path\":\"/"

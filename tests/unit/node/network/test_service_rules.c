@@ -1,4 +1,5 @@
 /* From Services and their endpoints to elements of the kernel's maps. */
+#include "node/network/announce/announce.h"
 #include "node/network/rules_model.h"
 
 static const struct network_self self = {
@@ -234,6 +235,44 @@ static void load_balancers_admit_their_source_ranges(void **state)
     assert_null(strstr(range + 1, "admitted4")); /* the second range is in the first */
 }
 
+#define BALANCER(conditions)                                                                       \
+    "{'metadata':{'annotations':{'service.beta.kubernetes.io/load-balancer-source-ranges':"        \
+    "'10.1.0.0/16, 198.51.100.0/24'}},'spec':{'type':'LoadBalancer','clusterIP':'10.96.0.9',"      \
+    "'ports':[{'port':80}]},'status':{'loadBalancer':{'ingress':[{'ip':'203.0.113.5'}]},"          \
+    "'conditions':[" conditions "]}}"
+
+static void the_annotation_for_source_ranges_guards_announced_addresses(void **state)
+{
+    struct fixture *s = *state;
+    view_put_object(s->view, "services", "shop", "web", BALANCER(""));
+    fixture_settle(s);
+    assert_null(model_find(&s->kernel, SET_GUARDED, "203.0.113.5", IPPROTO_TCP, 80));
+    view_put_object(s->view, "services", "shop", "web",
+                    BALANCER("{'type':'logship.io/Announced','status':'True'}"));
+    fixture_settle(s);
+    assert_non_null(model_find(&s->kernel, SET_GUARDED, "203.0.113.5", IPPROTO_TCP, 80));
+    mem_auto char *text = model_text(&s->kernel);
+    assert_non_null(strstr(text, "admitted4 c6336400cb007105"));
+}
+
+static void an_excluded_node_announces_no_address(void **state)
+{
+    struct fixture *s = *state;
+    static const char *const values[] = {"", "true", "false"};
+    view_put_object(s->view, "services", "shop", "web", BALANCER(""));
+    const struct view_service *web = view_find_service(s->view, STR("shop"), STR("web"));
+    for (size_t i = 0; i < COUNT_OF(values); i++) {
+        mem_auto char *json =
+            mem_printf("{'metadata':{'labels':{'node.kubernetes.io/"
+                       "exclude-from-external-load-balancers':'%s'}},"
+                       "'status':{'conditions':[{'type':'Ready','status':'True'}]}}",
+                       values[i]);
+        view_put_object(s->view, "nodes", "", "n1", json);
+        assert_ptr_equal(announce_node(s->view, web, web->balancer_ips[0]),
+                         i == 2 ? istr_of("n1") : NULL);
+    }
+}
+
 /* --- any sequence of changes --- */
 
 static unsigned pick(unsigned n)
@@ -385,6 +424,8 @@ int main(void)
         TEST(the_api_is_reached_at_the_shared_address_of_a_relayed_node),
         TEST(a_change_of_one_endpoint_needs_few_elements),
         TEST(load_balancers_admit_their_source_ranges),
+        TEST(the_annotation_for_source_ranges_guards_announced_addresses),
+        TEST(an_excluded_node_announces_no_address),
         TEST(any_sequence_of_changes_ends_like_a_fresh_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
