@@ -132,6 +132,7 @@ class Schema:
                                                  "restored_part": "", "body": json.dumps(body)})
                         for name, body in custom_kinds.read(directory).items()]
         self.objects += read_table(directory, "bootstrap_objects.tsv")
+        self.well_known_keys = list(read_table(directory, "well_known_keys.tsv"))
         self.reach()
 
     # ---- types and their protobuf numbers
@@ -707,6 +708,22 @@ class Writer:
         self.array("const struct schema_bootstrap_object schema_bootstrap_objects", entries)
         self.put(f"const unsigned schema_bootstrap_object_count = {len(entries)};")
 
+    def warned_keys(self):
+        entries, kinds = [], [self.schema.kinds[key]["kind"] for key in self.keys]
+        for row in self.schema.well_known_keys:
+            if row["treatment"] != "warned" or row["test"]:  # A row with a test has code of its own.
+                continue
+            if row["on"] not in kinds or row["type"] not in ("label", "annotation"):
+                row.fail("a warning needs one kind, and either the type label or annotation")
+            harmless = row["values"][1:].split(",") if row["values"].startswith("!") else []
+            only = c_text(row["values"]) if row["values"] and not harmless else "NULL"
+            for key in row["keys"].split(","):
+                entries.append(f"{{&schema_kinds[{kinds.index(row['on'])}], \"metadata.{row['type']}s\", "
+                               f"{c_text(key)}, {{{', '.join(map(c_text, harmless)) or 'NULL'}}}, {only}, "
+                               f"{c_text(key + ' is kept, but ' + row['text'])}}}")
+        self.array("const struct warned_key schema_warned_keys", entries)
+        self.put(f"const unsigned schema_warned_key_count = {len(entries)};")
+
     @staticmethod
     def api_version(group, version):
         return f"{group}/{version}" if group else version
@@ -728,7 +745,7 @@ class Writer:
     def write(self):
         self.put("/* Made by tools/schemagen.py from src/proto/schema; do not edit. */")
         self.put('#include "proto/scalar/names.h"\n#include "proto/schema/schema_levels.h"')
-        self.put('#include "proto/schema/schema_tables.h"\n')
+        self.put('#include "proto/schema/schema_tables.h"\n#include "proto/schema/warned_keys.h"\n')
         self.functions()
         self.types()
         self.levels()
@@ -736,6 +753,7 @@ class Writer:
         self.lookups()
         self.roles()
         self.objects()
+        self.warned_keys()
         return "\n".join(self.out) + "\n"
 
 

@@ -1,4 +1,5 @@
 """Reads the parts of a Markdown page that the style checks look at. Line numbers are preserved."""
+import csv
 import pathlib
 import re
 import subprocess
@@ -10,6 +11,11 @@ CODE_BLOCK = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 def tracked(*patterns: str) -> list[str]:
     listing = subprocess.run(["git", "ls-files", *patterns], cwd=TOP, stdout=subprocess.PIPE, text=True, check=True)
     return listing.stdout.splitlines()
+
+
+def schema_table(name: str) -> list[dict[str, str]]:
+    with open(TOP / "src/proto/schema" / name, encoding="utf-8") as file:
+        return list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE, restval=""))
 
 
 def blank(found: re.Match[str]) -> str:

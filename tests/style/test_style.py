@@ -2,6 +2,8 @@
 import unittest
 
 import changelog
+import fields
+import keys
 import manual
 import results
 import words
@@ -58,6 +60,25 @@ class Manual(unittest.TestCase):
 
     def test_a_page_that_the_index_does_not_list(self):
         self.assertEqual(self.found("", index=""), ["does not list docs/use/a.md"])
+
+
+class Keys(unittest.TestCase):
+    def test_an_honored_key_needs_a_test_that_exists(self):
+        for test, count in (("style/test_style.py:test_a_good_page", 0), ("style/test_style.py:test_absent", 1),
+                            ("style/test_style.py", 1), ("", 1)):
+            row = {"keys": "a", "treatment": "honored", "text": "b", "test": test}
+            self.assertEqual(len([*keys.violations([row])]), count, test)
+
+
+class Fields(unittest.TestCase):
+    def test_only_paths_count_as_reading(self):
+        self.assertEqual(fields.names_in('get("a.b"); /* "c" */ puts("d e"); f(\'"\', "g");'), {"a", "b", "g"})
+
+    def test_a_field_is_read_where_its_parent_is(self):
+        types = {"Kind": {"spec": "Spec", "status": "Spec"}, "Spec": {"a": "string", "b": "string", "c": "Inner"},
+                 "Inner": {"d": "string"}}
+        readers = {"spec": {"node"}, "a": {"node"}, "b": {"api"}}
+        self.assertEqual(fields.unread(types, ["Kind"], readers, set()), {("Spec", "b"), ("Spec", "c")})
 
 
 class Changelog(unittest.TestCase):

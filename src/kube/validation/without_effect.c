@@ -1,5 +1,5 @@
 /* The table of fields and objects that are stored but have no effect. When you implement one of them, delete its row
- * here and its line in docs/reference/unsupported.md. */
+ * here and its line in docs/reference/unsupported.md. Labels and annotations are in well_known_keys.tsv. */
 #include "kube/validation/without_effect.h"
 
 #include "base/mem.h"
@@ -8,6 +8,7 @@
 #include "proto/object/ip_address.h"
 #include "proto/object/pod.h"
 #include "proto/schema/schema_tables.h"
+#include "proto/schema/warned_keys.h"
 
 /* Returns whether the document needs the row's warning, and appends to `shown` the text that replaces {} in the
  * message. */
@@ -16,7 +17,6 @@ typedef bool find_fn(struct mp doc, struct buf *shown);
 static find_fn find_built_in_api, find_volume_type, find_foreign_annotations, find_class_parameters,
     find_selinux_mount, find_managed_address, find_service_cidr, find_windows_options;
 
-#define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
 
 /* Each row either names a field or has a `find` function for a more complex condition. */
@@ -50,12 +50,6 @@ static const struct part {
      .field = "spec",
      .message =
          "pod security policies are kept, but not evaluated: pods that violate them are accepted"},
-    {.kind = "serviceaccounts",
-     .object = "metadata.annotations",
-     .field = "kubernetes.io/enforce-mountable-secrets",
-     .only = "true",
-     .message = "kubernetes.io/enforce-mountable-secrets is kept, but not evaluated: pods of this "
-                "account can use all Secrets of the namespace"},
     {.kind = "secrets",
      .object = "",
      .field = "type",
@@ -74,23 +68,7 @@ static const struct part {
     {.kind = "services",
      .object = "spec",
      .field = "topologyKeys",
-     .message = "topologyKeys are kept, but have no effect: " HINTS},
-    {.kind = "services",
-     .object = "metadata.annotations",
-     .field = "service.kubernetes.io/topology-mode",
-     .harmless = {"Disabled", "disabled"},
-     .message = "service.kubernetes.io/topology-mode is kept, but has no effect: " HINTS},
-    {.kind = "services",
-     .object = "metadata.annotations",
-     .field = "service.kubernetes.io/topology-aware-hints",
-     .harmless = {"Disabled", "disabled"},
-     .message = "service.kubernetes.io/topology-aware-hints is kept, but has no effect: " HINTS},
-    {.kind = "services",
-     .object = "metadata.annotations",
-     .field = "service.alpha.kubernetes.io/tolerate-unready-endpoints",
-     .only = "true",
-     .message = "service.alpha.kubernetes.io/tolerate-unready-endpoints is kept, but has no "
-                "effect: use spec.publishNotReadyAddresses"},
+     .message = "topologyKeys are kept, but have no effect: use spec.trafficDistribution"},
     {.kind = "ingresses.networking.k8s.io",
      .object = "spec.rules.http.paths.backend",
      .field = "resource",
@@ -197,7 +175,7 @@ static bool find_class_parameters(struct mp doc, struct buf *shown)
 
 static bool needs_no_warning(const struct part *p, struct mp value)
 {
-    bool empty = value.type == MP_END || value.type == MP_NIL ||
+    bool empty = value.type == MP_END || value.type == MP_NIL || mp_is(value, "") ||
                  ((value.type == MP_ARRAY || value.type == MP_MAP) && !value.count);
     if (empty || (p->only && !mp_is(value, p->only))) return true;
     for (unsigned i = 0; i < 2; i++)
@@ -254,6 +232,16 @@ static void check_kind(const struct kind *kind, struct mp doc, struct causes *ou
 {
     for (size_t i = 0; i < COUNT_OF(parts); i++)
         if (strcmp(parts[i].kind, kind->key) == 0) check_part(&parts[i], doc, out);
+    for (unsigned i = 0; i < schema_warned_key_count; i++) {
+        const struct warned_key *k = &schema_warned_keys[i];
+        if (k->kind != kind) continue;
+        const struct part p = {.object = k->map,
+                               .field = k->key,
+                               .harmless = {k->harmless[0], k->harmless[1]},
+                               .only = k->only,
+                               .message = k->message};
+        check_part(&p, doc, out);
+    }
 }
 
 void without_effect_find(const struct kind *kind, struct mp doc, struct causes *out)

@@ -59,6 +59,21 @@ static void a_static_pod_has_no_resource_claims(void **state)
     assert_non_null(strstr(err.text, "may not reference resourceClaims"));
 }
 
+static void a_static_pod_says_where_it_comes_from(void **state)
+{
+    (void)state;
+    const struct str text = STR("{apiVersion: v1, kind: Pod, metadata: {name: a}, "
+                                "spec: {containers: [{name: a, image: a}]}}");
+    struct manifest manifest;
+    struct error err = {0};
+    schema_init();
+    assert_int_equal(manifest_read(text, "n1", "a.yaml", &manifest, &err), 0);
+    struct mp notes = doc_path(manifest.body, "metadata.annotations");
+    assert_true(mp_is(mp_get(notes, "kubernetes.io/config.hash"), manifest.hash));
+    assert_true(mp_is(mp_get(notes, "kubernetes.io/config.source"), "file"));
+    manifest_free(&manifest);
+}
+
 static void huge_pages_are_counted_for_each_size(void **state)
 {
     (void)state;
@@ -130,6 +145,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(env_files_have_quoted_values),
         cmocka_unit_test(a_static_pod_has_no_resource_claims),
+        cmocka_unit_test(a_static_pod_says_where_it_comes_from),
         cmocka_unit_test(huge_pages_are_counted_for_each_size),
         cmocka_unit_test(pods_keep_distinct_ranges_of_user_ids),
         cmocka_unit_test(user_namespaces_need_the_handler_and_the_kernel),

@@ -346,6 +346,14 @@ static void a_volume_of_many_nodes_grows_on_each(void **state)
     api_put(PV_PATH, "{'spec':{'capacity':{'storage':'2Mi'}}}");
     api_put(CLAIM_PATH, "{'status':{'capacity':{'storage':'2Mi'}}}"); /* by another node */
     eventually(files_exists(text("%s/store/volumes/data/expanded.n1", node.dir)));
+    api_put(
+        CLAIM_PATH,
+        "{'metadata':{'annotations':{'volume.kubernetes.io/node-expansion-not-required':'true'}},"
+        "'status':{'capacity':{'storage':'3Mi'}}}");
+    api_put(PV_PATH, "{'spec':{'capacity':{'storage':'3Mi'}}}");
+    unsigned looks = calls(0, "NodeGetVolumeStats");
+    eventually(calls(0, "NodeGetVolumeStats") > looks + 3);
+    assert_int_equal(calls(0, "NodeExpandVolume"), 1);
     pod_close(&s);
     expect_clean();
 }

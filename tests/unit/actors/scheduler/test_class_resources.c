@@ -42,6 +42,8 @@ static int devices_of(struct sched_fixture *p, const char *name)
         world_get(p->fixture->world, kind_resourceclaim, pod->id->ns, named);
     assert_non_null(claim);
     assert_true(resource_claim_is_owned_by(claim, pod));
+    struct mp notes = doc_path(claim->body, "metadata.annotations");
+    assert_true(mp_is(mp_get(notes, "resource.kubernetes.io/extended-resource-claim"), "true"));
     assert_int_equal(resource_claim_is_reserved_for(claim, pod),
                      resource_claim_is_allocated(claim));
     return (int)status_path(claim->status, "allocation.devices.results").count;

@@ -2,6 +2,7 @@
 #include "kube/validation/without_effect.h"
 
 #include "proto/document_helper.h"
+#include "proto/schema/warned_keys.h"
 
 /* `want`: a line for each message. */
 static void assert_told(const char *key, const char *object, const char *want)
@@ -112,6 +113,21 @@ static void every_other_part_without_effect_is_found(void **state)
     }
 }
 
+static void each_warned_key_is_found_unless_its_value_is_harmless(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < schema_warned_key_count; i++) {
+        const struct warned_key *k = &schema_warned_keys[i];
+        const char *values[] = {k->only ? k->only : "x", k->harmless[0] ? k->harmless[0] : ""};
+        for (int harmless = 0; harmless < 2; harmless++) {
+            mem_auto char *told = mem_printf("%s\n", k->message);
+            mem_auto char *object = mem_printf("{'metadata':{'%s':{'%s':'%s'}}}",
+                                               strchr(k->map, '.') + 1, k->key, values[harmless]);
+            assert_told(k->kind->key, object, harmless ? "" : told);
+        }
+    }
+}
+
 static void fields_of_devices_that_are_honored_have_no_warning(void **state)
 {
     (void)state;
@@ -137,6 +153,7 @@ int main(void)
         cmocka_unit_test(annotations_of_an_ingress_count_for_its_own_controller),
         cmocka_unit_test(volumes_that_nodes_cannot_mount_are_named),
         cmocka_unit_test(every_other_part_without_effect_is_found),
+        cmocka_unit_test(each_warned_key_is_found_unless_its_value_is_harmless),
         cmocka_unit_test(fields_of_devices_that_are_honored_have_no_warning),
     };
     return cmocka_run_group_tests(tests, setup, NULL);

@@ -30,6 +30,8 @@ static void labels_say_what_is_enforced_audited_and_warned_of(void **state)
                   "baseline:v1.25 privileged:latest baseline:v1.25", "");
     assert_policy("{" L "enforce':'baseline'," L "warn':'restricted'," L "audit':'baseline'}",
                   "baseline:latest baseline:latest restricted:latest", "");
+    assert_policy("{" L "warn':'baseline'," L "warn-version':'v1.26'," L "audit-version':'v1.27'}",
+                  "privileged:latest privileged:v1.27 baseline:v1.26", "");
     assert_policy("{" L "enforce':'restricted'," L "warn':'privileged'}",
                   "restricted:latest privileged:latest privileged:latest", "");
 }
