@@ -186,7 +186,8 @@ class Storage(unittest.TestCase):
         for name in ("app", "forced"):
             self.create("PersistentVolumeClaim", name, claim_spec())
             self.create("Pod", name,
-                        {**pod_spec("echo runs", claimed(name)), "nodeSelector": {"kubernetes.io/hostname": "n2"}})
+                        {**pod_spec("echo runs", claimed(name), volumeMounts=mounts(name)),
+                         "nodeSelector": {"kubernetes.io/hostname": "n2"}})
         self.told("app", f"CSI driver {NAME}: NodeStageVolume failed with Internal")
         self.assertIn("secrets=key:***", c.kubectl("describe", "pod", "app").stdout)
         driver.fault("NodeStageVolume", None)

@@ -27,6 +27,12 @@ def mount(name, path, **more):
     return {"name": name, "mountPath": path, **more}
 
 
+def may_grow_mounted_ext4():
+    """The kernel requires CAP_SYS_RESOURCE, which root lacks in many containers."""
+    with open("/proc/self/status") as status:
+        return any(line.startswith("CapEff:") and int(line.split()[1], 16) >> 24 & 1 for line in status)
+
+
 @unittest.skipIf(os.geteuid() != 0, "containers need root")
 @unittest.skipIf([n for n in NEEDED if not shutil.which(n)], "containerd, umoci or busybox is not installed")
 class PodVolumes(unittest.TestCase):
@@ -163,10 +169,42 @@ class PodVolumes(unittest.TestCase):
         raw["spec"]["containers"][0]["volumeDevices"] = [{"name": "disk", "devicePath": "/dev/disk"}]
         self.apply(raw)
         self.assertEqual(self.lines("raw", 1)[0].split(), ["53", "ef"])  # ext4's magic number
-        self.apply(pod("formatted", "ls /disk; sleep 1000", [mount("disk", "/disk")],
-                       self.claim_of("formatted", volumeMode="Filesystem", local=local)))
-        self.assertEqual(self.lines("formatted", 1), ["lost+found"])
+        volumes = self.claim_of("formatted", volumeMode="Filesystem", local=local)
+        claim = "/api/v1/namespaces/default/persistentvolumeclaims/formatted"
+        eventually(lambda: self.cluster.get(claim)["status"]["phase"], equals="Bound")
+        os.truncate(file, 8 << 20)
+        subprocess.run(["losetup", "-c", device], check=True)
+        for path, patch in (("/api/v1/persistentvolumes/formatted", {"spec": {"capacity": {"storage": "8Mi"}}}),
+                            (f"{claim}/status",
+                             {"status": {"allocatedResourceStatuses": {"storage": "NodeResizePending"}}})):
+            status, answer = self.cluster.call("PATCH", path, patch,
+                                               headers={"Content-Type": "application/merge-patch+json"})
+            self.assertEqual(status, 200, answer)
+        self.apply(pod("formatted", "ls /disk; df -k /disk | tail -1; sleep 1000", [mount("disk", "/disk")], volumes))
+        listing, space = self.lines("formatted", 2)
+        self.assertEqual(listing, "lost+found")
+        status = self.cluster.get(claim)["status"]
+        if may_grow_mounted_ext4():
+            self.assertGreater(int(space.split()[1]), 4096, status)
+            self.assertEqual(status["capacity"], {"storage": "8Mi"})
+        else:
+            self.assertIn("resize2fs: Permission denied", status["conditions"][0]["message"])
+            self.assertEqual(status["capacity"], {"storage": "1Mi"})
         self.k("delete", "pod", "raw", "formatted")
+
+    def test_a_volume_is_set_up_when_a_container_uses_it(self):
+        self.apply(pod("lazy", "echo runs; sleep 1000", [], [{"name": "tls", "secret": {"secretName": "absent"}},
+                                                             {"name": "late", "emptyDir": {"medium": "Memory"}}]))
+        self.assertEqual(self.lines("lazy", 1), ["runs"])
+        debugger = {"name": "debug", "image": "busybox", "imagePullPolicy": "IfNotPresent",
+                    "command": ["grep", "tmpfs /late ", "/proc/mounts"], "volumeMounts": [mount("late", "/late")]}
+        path = "/api/v1/namespaces/default/pods/lazy"
+        self.cluster.call("PATCH", f"{path}/ephemeralcontainers", {"spec": {"ephemeralContainers": [debugger]}},
+                          headers={"Content-Type": "application/merge-patch+json"})
+        ended = eventually(lambda: [each["state"]["terminated"]["exitCode"] for each in
+                                    self.cluster.get(path)["status"].get("ephemeralContainerStatuses", [])
+                                    if "terminated" in each["state"]])
+        self.assertEqual(ended, [0])
 
     def test_what_cannot_be_mounted_is_an_event(self):
         self.apply(pod("waits", "sleep 1000", [mount("conf", "/conf")],

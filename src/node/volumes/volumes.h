@@ -43,10 +43,10 @@ MUST_CHECK int volumes_make_rest(const struct volumes *v, struct mp container, s
 /* Writes changes of ConfigMaps, Secrets, annotations and labels to the volumes, and renews tokens, trust bundles and
  * certificates. *next_s is set to the Unix time of the next renewal, or to 0 if there is none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
-/* Grows the file systems of the pod's writable static `local` volumes that have been enlarged, and updates their claims.
- * Returns whether the pod has such volumes, in which case the caller repeats the call periodically. */
 typedef void volumes_event_fn(void *ctx, const char *container, bool warning, const char *reason,
                               const char *text);
+/* Grows the file systems of the pod's writable static `local` volumes that have been enlarged, and updates their
+ * claims. Returns whether the pod has such volumes, in which case the caller repeats the call periodically. */
 bool volumes_expand(const struct volumes *v, volumes_event_fn *event, void *ctx);
 /* Unmounts and removes the pod's volumes. The data of persistent volumes is kept, and CSI drivers unmount their volumes
  * in the background. It uses only `disk`, `memory`, `kubelet`, `csi` and the pod's UID. */

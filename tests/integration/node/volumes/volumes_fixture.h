@@ -44,7 +44,8 @@ static inline void fixture_mount_all(struct buf *body)
             record_list_add(&mounts, RECORD(FIELD_COPY("name", it.value)));
     struct mp first = mp_at(mp_get(spec, "containers"), 0);
     struct record_field user =
-        RECORD(FIELD_COPY("securityContext", first), FIELD_LIST("volumeMounts", &mounts));
+        RECORD(FIELD_COPY("securityContext", first), FIELD_COPY("resources", first),
+               FIELD_LIST("volumeMounts", &mounts));
     *body = (struct buf)BUF_INIT;
     record_write(
         body, RECORD(FIELD_OTHERS(pod),
