@@ -23,6 +23,7 @@ static void node_free(struct watched_node *n)
 {
     node_unlink(n);
     map_free(&n->pods);
+    map_free(&n->tolerating);
     mem_free(n);
 }
 
@@ -71,6 +72,7 @@ void node_enter_term(struct watched_node *n)
     if (n->term == l->term) return;
     n->term = l->term;
     if (n->since_ms) n->since_ms = l->clock_ms;
+    map_free(&n->tolerating);
     if (n->object) node_await(n);
     n->marks_pods = !n->ready;
     n->cleared_in = 0;
@@ -102,11 +104,12 @@ void node_pod_changed(struct node_lifecycle *l, const struct object *before, str
         if (is_new && !n->object && !n->since_ms)
             n->since_ms = lifecycle_clock(l, controller_now_ms(l->reconciler.system));
         bool is_deleted = after->deleted_s && before && !before->deleted_s;
-        if ((is_new && (!n->object || n->since_ms)) || ((is_new || is_deleted) && is_abandoned(n)))
-            node_enqueue(n, revision);
+        bool may_be_due = n->since_ms && (is_new || (before && before->body != after->body));
+        if (may_be_due || ((is_new || is_deleted) && is_abandoned(n))) node_enqueue(n, revision);
     } else if (!after && before->node) {
         struct watched_node *n = node_find_or_make(l, before->node);
         map_del(&n->pods, &before->id->uid, sizeof before->id->uid);
+        map_del(&n->tolerating, &before->id->uid, sizeof before->id->uid);
         node_release(n);
     }
 }
@@ -128,6 +131,7 @@ void node_object_changed(struct node_lifecycle *l, struct watched_node *n, bool 
     n->object = after;
     update_ready(n);
     bool loses_pods = after ? node_has_no_execute(after) : n->pods.count > 0;
+    if (!loses_pods || !after) map_free(&n->tolerating);
     if (!loses_pods)
         n->since_ms = 0;
     else if (!n->since_ms || existed != (after != NULL))

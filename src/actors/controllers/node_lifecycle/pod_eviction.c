@@ -65,6 +65,25 @@ static void evict_one(struct watched_node *n, const struct object *pod)
                                            "Taint manager: deleting due to NoExecute taint"));
 }
 
+/* Returns the monotonic time at which the pod must be evicted, or UINT64_MAX if it may stay. A toleration counts from
+ * when it first limits this pod, which may be long after the node got its first taint. */
+static uint64_t eviction_due_ms(struct watched_node *n, const struct object *pod)
+{
+    const struct uid *uid = &pod->id->uid;
+    int64_t tolerated_s = pod->deleted_s ? -1 : node_tolerated_s(n->object, pod);
+    if (tolerated_s < 0 || tolerated_s > UINT32_MAX) {
+        map_del(&n->tolerating, uid, sizeof *uid);
+        return UINT64_MAX;
+    }
+    uintptr_t since_ms = (uintptr_t)map_get(&n->tolerating, uid, sizeof *uid);
+    if (!since_ms) {
+        since_ms = n->controller->clock_ms;
+        map_put(&n->tolerating, uid, sizeof *uid,
+                (void *)since_ms); // NOLINT(performance-no-int-to-ptr)
+    }
+    return lifecycle_due_ms(n->controller, since_ms + (uint64_t)tolerated_s * 1000);
+}
+
 void node_evict_pods(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
@@ -75,18 +94,11 @@ void node_evict_pods(struct watched_node *n)
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
     for (size_t i = 0; i < count && !batch_is_full(n); i++) {
-        if (pods[i]->deleted_s) continue;
-        int64_t tolerated_s = node_tolerated_s(n->object, pods[i]);
-        if (tolerated_s < 0) continue;
-        uint64_t due = lifecycle_due_ms(l, n->since_ms + (uint64_t)tolerated_s * 1000);
-        if (l->now_ms < due) {
-            work_item_requeue_at(n->item, due);
-        } else if (rate_limit_take(&l->evictions, l->now_ms)) {
+        uint64_t due_ms = eviction_due_ms(n, pods[i]);
+        if (due_ms <= l->now_ms && rate_limit_take(&l->evictions, l->now_ms))
             evict_one(n, pods[i]);
-        } else {
-            work_item_requeue_at(n->item, l->now_ms + RETRY_MS / 10);
-            return;
-        }
+        else if (due_ms != UINT64_MAX)
+            work_item_requeue_at(n->item, due_ms > l->now_ms ? due_ms : l->now_ms + RETRY_MS / 10);
     }
 }
 

@@ -528,6 +528,39 @@ static void beta_labels_follow_the_stable_ones(void **state)
     fixture_close(s);
 }
 
+static void a_toleration_counts_from_when_it_applies_to_the_pod(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&quick);
+    fixture_create_node(s, "n1");
+    fixture_edit(s, kind_node, "n1", "spec.taints", "[{'key':'old','effect':'NoExecute'}]");
+    fixture_create(
+        s, kind_pod,
+        "{'metadata':{'name':'resident'},'spec':{'nodeName':'n1','tolerations':[{'key':'old',"
+        "'operator':'Exists'},{'key':'new','operator':'Exists','effect':'NoExecute','"
+        "tolerationSeconds':3}]}}");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'patient'},'spec':{'nodeName':'n1','tolerations':[{'"
+                   "operator':'Exists',"
+                   "'effect':'NoExecute','tolerationSeconds':2305843009213693952}]}}");
+    fixture_run(s, 10000);
+    fixture_edit(s, kind_node, "n1", "spec.taints",
+                 "[{'key':'old','effect':'NoExecute'},{'key':'new','effect':'NoExecute'}]");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'newcomer'},'spec':{'nodeName':'n1','tolerations':[{'"
+                   "operator':'Exists',"
+                   "'effect':'NoExecute','tolerationSeconds':3}]}}");
+    fixture_run(s, 2500);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 3);
+    fixture_run(s, 1000);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 1);
+    fixture_edit(s, kind_pod, "patient", "spec.tolerations",
+                 "[{'operator':'Exists','effect':'NoExecute','tolerationSeconds':1}]");
+    fixture_run(s, 1500);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 0);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -552,6 +585,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_starts_tolerations_again),
         cmocka_unit_test(the_rate_of_evictions_is_limited),
         cmocka_unit_test(beta_labels_follow_the_stable_ones),
+        cmocka_unit_test(a_toleration_counts_from_when_it_applies_to_the_pod),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
