@@ -1,11 +1,16 @@
 /* Writes status.hard and status.used of ResourceQuotas, from the usage that admission tracks
- * (actors/admission/quotas/quota.h). */
+ * (actors/admission/quotas/quota.h).
+ *
+ * As in Kubernetes, a deleted pod stops counting after twice its grace period. The pods of a lost node would otherwise
+ * keep their replacements from being created. */
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/admission.h"
+#include "actors/controllers/common/ages.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/pod.h"
 
 struct quota_controller {
     struct reconciler reconciler;
@@ -29,7 +34,31 @@ static struct doc *status_now(const struct quota *q)
     return RECORD_DOC(FIELD_VALUE("hard", hard), FIELD_MAP("used", FIELD_PAIRS(&used)));
 }
 
-static void quota_reconcile(struct reconciler *r, struct work_item *item)
+static bool is_terminating(const struct object *pod)
+{
+    return pod && pod->deleted_s && !pod_is_finished(pod);
+}
+
+static void queue_if_terminating(struct work_queue *q, const struct object *pod, uint64_t cause)
+{
+    if (is_terminating(pod) &&
+        quotas_namespace(admission_quotas(system_world(q->system)->admission), pod->id->ns))
+        work_queue_add(q, kind_pod, pod->id->ns, object_name(pod), cause);
+}
+
+static void write_off_pod(struct reconciler *r, struct work_item *item)
+{
+    const struct object *pod = world_get(r->world, kind_pod, item->ns, work_item_name(item));
+    if (!is_terminating(pod)) return;
+    uint64_t left_ms = controller_age_left_ms(r->system, pod, pod->deleted_s - pod->grace_s,
+                                              2 * (int64_t)pod->grace_s);
+    if (left_ms)
+        work_item_requeue_at(item, r->queue.now_ms + left_ms);
+    else
+        quotas_write_off(admission_quotas(r->world->admission), pod);
+}
+
+static void write_status(struct reconciler *r, struct work_item *item)
 {
     enum { STEP_OBJECTS = 32 };
     struct quotas *all = admission_quotas(r->world->admission);
@@ -50,6 +79,25 @@ static void quota_reconcile(struct reconciler *r, struct work_item *item)
     work_item_send(item, command);
 }
 
+static void quota_reconcile(struct reconciler *r, struct work_item *item)
+{
+    (item->kind == kind_pod ? write_off_pod : write_status)(r, item);
+}
+
+static void queue_with_pods(struct work_queue *q, const struct object *quota, uint64_t cause)
+{
+    work_queue_add(q, kind_quota, quota->id->ns, object_name(quota), cause);
+    work_queue_scan(q, kind_pod, quota->id->ns, queue_if_terminating, 0);
+}
+
+static void quota_changed(struct reconciler *r, const struct change *change)
+{
+    const struct kind *kind = change_object(change)->id->kind;
+    if (kind == kind_pod) queue_if_terminating(&r->queue, change->after, change->revision);
+    if (kind == kind_quota && !change->before)
+        queue_with_pods(&r->queue, change->after, change->revision);
+}
+
 static void use_changed(struct quota_observer *observer, struct quota *q)
 {
     struct quota_controller *c = container_of(observer, struct quota_controller, observer);
@@ -59,7 +107,7 @@ static void use_changed(struct quota_observer *observer, struct quota *q)
 
 static void quota_add_all(struct reconciler *r)
 {
-    work_queue_add_all(&r->queue, kind_quota);
+    work_queue_scan(&r->queue, kind_quota, NULL, queue_with_pods, 0);
 }
 
 static void quota_init(struct reconciler *r, const struct controller_times *times)
@@ -82,6 +130,7 @@ static const struct reconciler_type quota_type = {
     .size = sizeof(struct quota_controller),
     .init = quota_init,
     .free = quota_end,
+    .changed = quota_changed,
     .add_all = quota_add_all,
     .reconcile = quota_reconcile,
 };

@@ -96,9 +96,14 @@ static struct doc *counted_body(const struct object *o)
     return resized ? resize_held_body(o, o->body) : quota_body_with_status(o, o->body);
 }
 
+static bool is_overdue(const struct quotas *all, const struct object *pod)
+{
+    return pod->deleted_s && map_get(&all->overdue, &pod->id->uid, sizeof pod->id->uid);
+}
+
 static void quota_use(struct quota *q, const struct object *o, int sign)
 {
-    bool finished = o->id->kind == kind_pod && pod_is_finished(o);
+    bool finished = o->id->kind == kind_pod && (pod_is_finished(o) || is_overdue(q->ns->all, o));
     struct doc *counted = counted_body(o);
     struct mp body = doc_root(counted);
     const struct object *owner =
@@ -329,18 +334,18 @@ static struct quota *quota_object_changed(struct quotas *all, const struct chang
     return NULL;
 }
 
-static void quota_namespace_changed(struct quotas *all, struct quota_namespace *qn,
-                                    const struct change *c, const struct quota *but)
+/* Adds or subtracts the usage of a version of an object, which may be NULL, in all quotas except `but`. */
+static void quota_namespace_use(struct quota_namespace *qn, const struct object *o, int sign,
+                                const struct quota *but)
 {
-    const struct object *any = c->after ? c->after : c->before;
+    if (!o) return;
     list_each(it, &qn->quotas)
     {
         struct quota *q = container_of(it, struct quota, link);
-        if ((but && q == but) || !quota_counts(q, any->id->kind) || !quota_has_counted(q, any))
+        if ((but && q == but) || !quota_counts(q, o->id->kind) || !quota_has_counted(q, o))
             continue;
-        if (c->before) quota_use(q, c->before, -1);
-        if (c->after) quota_use(q, c->after, 1);
-        quota_notify(all, q);
+        quota_use(q, o, sign);
+        quota_notify(qn->all, q);
     }
 }
 
@@ -395,15 +400,29 @@ void quotas_changed(struct quotas *all, const struct change *c)
     quota_release_folded(all, any);
     const struct quota *born = any->id->kind == kind_quota ? quota_object_changed(all, c) : NULL;
     struct quota_namespace *qn = quotas_namespace(all, any->id->ns);
-    if (qn && !same_use(c->before, c->after)) quota_namespace_changed(all, qn, c, born);
+    if (qn && !same_use(c->before, c->after)) {
+        quota_namespace_use(qn, c->before, -1, born);
+        quota_namespace_use(qn, c->after, 1, born);
+    }
+    if (!c->after && any->deleted_s) map_del(&all->overdue, &any->id->uid, sizeof any->id->uid);
     if (!qn || any->id->kind != kind_pod) return;
     quota_namespace_overlap(qn, c->before, -1);
     quota_namespace_overlap(qn, c->after, 1);
 }
 
+void quotas_write_off(struct quotas *all, const struct object *pod)
+{
+    struct quota_namespace *qn = quotas_namespace(all, pod->id->ns);
+    if (!qn || is_overdue(all, pod)) return;
+    quota_namespace_use(qn, pod, -1, NULL);
+    map_put(&all->overdue, &pod->id->uid, sizeof pod->id->uid, all);
+    quota_namespace_use(qn, pod, 1, NULL);
+}
+
 static void quotas_clear(struct quotas *all)
 {
     struct quota_namespace *qn;
+    map_free(&all->overdue);
     for (size_t i = 0; (qn = map_next(&all->namespaces, &i));) {
         quota_namespace_free_holds(qn);
         list_each_safe(it, &qn->quotas) quota_free(container_of(it, struct quota, link));

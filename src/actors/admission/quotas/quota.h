@@ -66,7 +66,8 @@ struct quotas {
     struct world *world;
     struct map namespaces;
     struct list recounts;
-    bool need_status; /* A quota has no effect until somebody writes its status.hard. */
+    struct map overdue; /* The UIDs of the pods for which quotas_write_off was called. */
+    bool need_status;   /* A quota has no effect until somebody writes its status.hard. */
     struct quota_observer *observer; /* The observer of all quotas, or NULL. */
 };
 
@@ -87,6 +88,8 @@ void quotas_restored(struct quotas *q);
 void quotas_count(struct quotas *q, size_t objects);
 /* Returns whether the usage of a quota that limits this command is incomplete, so that it cannot be decided yet. */
 bool quotas_are_counting(const struct quotas *q, const struct command *c);
+/* Makes a deleted pod count as finished from now on. Only the leader does this, because it depends on the time. */
+void quotas_write_off(struct quotas *q, const struct object *pod);
 /* Drops the references to the most recently measured pod bodies. */
 void quotas_forget(struct quotas *q);
 

@@ -184,6 +184,31 @@ static void a_replica_set_reports_a_full_quota_until_there_is_room(void **state)
     fixture_close(s);
 }
 
+static void a_pod_that_never_ends_stops_counting_after_twice_its_grace_period(void **state)
+{
+    (void)state;
+    static const char spec[] = "'spec':{'nodeName':'lost','terminationGracePeriodSeconds':5}";
+    struct fixture *s = fixture_open(NULL);
+    mem_auto char *old = mem_printf("{'metadata':{'name':'old'},%s}", spec);
+    mem_auto char *next = mem_printf("{'metadata':{'name':'next'},%s}", spec);
+    fixture_create(s, kind_pod, old);
+    fixture_delete(s, kind_pod, "old");
+    quota(s, "'pods':'1','count/pods':'9'");
+    fixture_advance(s, 8000);
+    assert_int_equal(fixture_try_create(s, kind_pod, next).http, 403);
+    fixture_advance(s, 3000);
+    assert_used(s, "q", "pods", "0");
+    assert_used(s, "q", "count/pods", "1");
+    fixture_create(s, kind_pod, next);
+    fixture_send(s, fixture_command_on(COMMAND_CONFIRM_GONE, kind_pod, "old"));
+    assert_used(s, "q", "pods", "1");
+    fixture_delete(s, kind_pod, "next");
+    fixture_fail_over(s);
+    fixture_advance(s, 11000);
+    assert_used(s, "q", "pods", "0");
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -192,6 +217,7 @@ int main(void)
         cmocka_unit_test(a_failed_entry_releases_what_it_held),
         cmocka_unit_test(counts_equal_those_of_a_new_master),
         cmocka_unit_test(a_replica_set_reports_a_full_quota_until_there_is_room),
+        cmocka_unit_test(a_pod_that_never_ends_stops_counting_after_twice_its_grace_period),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
