@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 /* The first failed pod on a node is deleted immediately. Further ones are deleted with a backoff of 1, 2, 4 ...
- * seconds, up to 15 minutes. The backoff is reset after half an hour without a failure. */
+ * seconds, up to 15 minutes. The backoff is reset after half an hour without a failure, and when the spec changes. */
 enum { RETRY_MS = 1000, RETRY_MAX_MS = 15 * 60 * 1000, RETRY_FORGET_MS = 30 * 60 * 1000 };
 
 #define GENERATION_LABEL "pod-template-generation"
@@ -83,6 +83,8 @@ static struct daemon_counts count_node(const struct daemon_view *v, enum daemon_
  * check. */
 static bool may_retry(struct daemon_turn *t, struct daemon_node *n)
 {
+    if (n->failed_generation != t->object->generation) n->retry_ms = n->failures = 0;
+    n->failed_generation = t->object->generation;
     if (t->now_ms < n->retry_ms) {
         delay_queue_add_at(&n->set->looks, &n->look, n->retry_ms);
         return false;

@@ -46,6 +46,7 @@ struct daemon_node {
     struct daemon_counts counted;
     /* The state of the backoff with which failed pods on this node are replaced. */
     uint32_t failures;
+    uint32_t failed_generation; /* The set's generation at the last failure. */
     uint64_t retry_ms;
 };
 

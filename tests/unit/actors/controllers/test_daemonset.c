@@ -461,6 +461,26 @@ static void an_ended_pod_that_a_finalizer_keeps_is_replaced(void **state)
     sched_close(&p);
 }
 
+static void a_corrected_template_ends_the_backoff(void **state)
+{
+    (void)state;
+    struct sched_fixture p = sched_open();
+    struct fixture *s = p.fixture;
+    create_nodes(&p, 0, 1);
+    create_set(s, "", "");
+    for (unsigned i = 0; i < 5; i++) {
+        while (!fixture_count_pods(s, "n0", true)) run(&p, 100);
+        fixture_set_status(s, kind_pod, world_first(s->world, kind_pod, NULL)->name,
+                           "{'phase':'Failed'}");
+    }
+    run(&p, 1000);
+    assert_int_equal(fixture_count_pods(s, "n0", true), 0);
+    edit(&p, "spec.template.spec.containers", "[{'name':'c','image':'two'}]");
+    run(&p, 1000);
+    assert_int_equal(fixture_count_pods(s, "n0", true), 1);
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -479,6 +499,7 @@ int main(void)
         cmocka_unit_test(heartbeats_cost_nothing),
         cmocka_unit_test(surge_pods_keep_the_node_name_of_the_template),
         cmocka_unit_test(an_ended_pod_that_a_finalizer_keeps_is_replaced),
+        cmocka_unit_test(a_corrected_template_ends_the_backoff),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
