@@ -44,9 +44,11 @@ static void on_answer(struct command *command, const struct result *r)
         recorder_event(replica_recorder(s), s->owner.object, "Normal", "SuccessfulDelete",
                        "Deleted pod: %s", command->name);
     }
-    if (p->deletes && result_calls_for_backoff(r) && s->owner.object)
+    if (p->deletes && result_calls_for_backoff(r) && s->owner.object) {
+        replica_set_failure(s, r->message);
         recorder_event(replica_recorder(s), s->owner.object, "Warning", "FailedDelete",
                        "Error deleting: %s", r->message);
+    }
     backoff_note(p->deletes ? &s->delete_backoff : &s->claim_backoff, r, c->now_ms);
     s->has_claim_conflict |= !p->deletes && r->http == 409 && !r->is_futile;
     if (s->owner.object && r->http < 400)

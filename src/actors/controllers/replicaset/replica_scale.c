@@ -12,8 +12,7 @@ enum {
     STEP_PODS = 32,
 };
 
-/* Records why pods cannot be created, or clears the failure if `why` is NULL. */
-static void set_failure(struct replica_set *s, const char *why)
+void replica_set_failure(struct replica_set *s, const char *why)
 {
     mem_free(s->failure);
     s->failure = why ? mem_strdup(why) : NULL;
@@ -30,7 +29,7 @@ static void create_failed(struct replica_set *s, const struct result *r)
         /* The codes 429, 503 and 504 do not count as failures, because they are transient and say nothing about the
          * pod. */
         s->failures++;
-        set_failure(s, r->message);
+        replica_set_failure(s, r->message);
         if (s->owner.object)
             recorder_event(replica_recorder(s), s->owner.object, "Warning", "FailedCreate",
                            "Error creating: %s", r->message);
@@ -45,7 +44,7 @@ static void create_done(struct command *command, const struct result *r)
         create_failed(s, r);
     } else {
         s->failures = 0;
-        set_failure(s, NULL);
+        replica_set_failure(s, NULL);
         if (s->owner.object && s->events_left) {
             s->events_left--;
             recorder_event(replica_recorder(s), s->owner.object, "Normal", "SuccessfulCreate",
@@ -171,6 +170,6 @@ unsigned replica_scale(struct replica_set *s, unsigned budget)
         return create_missing(s, wanted - active - s->creating, budget);
     if (active > wanted + s->deleting && !s->creating)
         return delete_extra(s, active - wanted, budget);
-    if (active == wanted) set_failure(s, NULL);
+    if (active == wanted) replica_set_failure(s, NULL);
     return 0;
 }

@@ -6,7 +6,7 @@
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 
-/* Lists the set's existing conditions, adding ReplicaFailure while pods cannot be created and dropping it once this
+/* Lists the set's existing conditions, adding ReplicaFailure while pods cannot be created or deleted, and dropping it once this
  * leader has seen the failure end. An existing ReplicaFailure keeps the message of the first failure. */
 static void list_conditions(const struct replica_set *s, struct record_list *list)
 {
@@ -20,9 +20,11 @@ static void list_conditions(const struct replica_set *s, struct record_list *lis
     }
     if (!s->failure || has_failure) return;
     record_list_add(
-        list, RECORD(FIELD_TEXT("type", "ReplicaFailure"), FIELD_TEXT("status", "True"),
-                     FIELD_TIME("lastTransitionTime", controller_wall_s(s->controller->system)),
-                     FIELD_TEXT("reason", "FailedCreate"), FIELD_TEXT("message", s->failure)));
+        list,
+        RECORD(FIELD_TEXT("type", "ReplicaFailure"), FIELD_TEXT("status", "True"),
+               FIELD_TIME("lastTransitionTime", controller_wall_s(s->controller->system)),
+               FIELD_TEXT("reason", s->active > s->replicas ? "FailedDelete" : "FailedCreate"),
+               FIELD_TEXT("message", s->failure)));
 }
 
 static struct doc *status_now(struct replica_set *s)

@@ -52,7 +52,8 @@ struct replica_set {
     uint32_t failures;       /* The number of consecutive failed creations. */
     /* `failure` is valid, because this leader has attempted a creation or has found that none is needed. */
     bool tried;
-    char *failure; /* The reason why pods cannot be created, or NULL if there is no failure. */
+    char *
+        failure; /* The reason why pods cannot be created or deleted, or NULL if there is no failure. */
     struct replica_backoff {
         /* The number of consecutive attempts in which admission rejected a command. */
         uint32_t refusals;
@@ -153,6 +154,8 @@ void replica_send(struct replica_set *s, const struct object *pod, struct comman
 /* --- replica_scale.c --- */
 /* Creates or deletes up to `budget` pods, and returns the number of commands sent. */
 unsigned replica_scale(struct replica_set *s, unsigned budget);
+/* Records why pods cannot be created or deleted, or clears the failure if `why` is NULL. */
+void replica_set_failure(struct replica_set *s, const char *why);
 void replica_forget_ranking(struct replica_set *s);
 
 /* Writes the set's status if it has changed, subject to a rate limit (replica_status.c). */

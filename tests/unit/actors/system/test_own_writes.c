@@ -46,8 +46,13 @@ static void a_refused_scale_down_backs_off(void **state)
     assert_int_equal(fixture_count_pods(s, NULL, true), 1);
     assert_in_range(a.total, 3, 10);
     assert_true(has_event(s, "FailedDelete"));
+    struct mp failure =
+        status_condition(fixture_get(s, kind_replicaset, "web")->status, "ReplicaFailure");
+    assert_true(mp_is(mp_get(failure, "reason"), "FailedDelete"));
     allow_for(s, &a, 52000);
     assert_int_equal(fixture_count_pods(s, NULL, true), 0);
+    assert_int_equal(
+        status_path(fixture_get(s, kind_replicaset, "web")->status, "conditions").count, 0);
     fixture_close(s);
 }
 
