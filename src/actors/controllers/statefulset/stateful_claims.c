@@ -87,6 +87,11 @@ bool stateful_claims_prepare(struct stateful_set *s, int64_t ordinal)
         const struct object *claim = find_claim(s, it.value, ordinal);
         if (!claim) create_claim(s, it.value, ordinal);
         /* A claim that is being deleted will be recreated, since its removal queues the set again. */
+        if (claim && claim->deleted_s)
+            recorder_event(
+                s->controller->recorder, s->object, "Warning", "FailedCreate",
+                "Pod %s cannot start until its claim %s, which is being deleted, is gone", pod,
+                claim->id->name);
         ready &= claim && !claim->deleted_s &&
                  (!deletes(s->object, "whenScaled") || !is_left_over(claim, pod));
     }
@@ -108,9 +113,14 @@ static void own_claim(struct stateful_set *s, const struct object *claim, const 
 {
     const struct object *const both[] = {s->object, pod};
     struct mp controller = body_controller(claim->body);
-    if (controller.type != MP_END && !reference_names(controller, s->object) &&
-        !reference_names(controller, pod))
+    if (owner && controller.type != MP_END && !reference_names(controller, s->object) &&
+        !reference_names(controller, pod)) {
+        recorder_event(
+            s->controller->recorder, s->object, "Warning", "ConflictingController",
+            "the retention policy does not delete the claim %s, because another controller owns it",
+            claim->id->name);
         owner = NULL;
+    }
     struct doc *body = doc_ref(claim->body);
     for (unsigned i = 0; i < 2; i++) {
         if (both[i] == owner || !body_has_owner(claim->body, both[i])) continue;

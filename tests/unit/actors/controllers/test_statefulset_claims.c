@@ -128,6 +128,26 @@ static void a_set_owns_a_claim_only_as_its_controller(void **state)
     fixture_close(s);
 }
 
+static void claims_that_the_set_cannot_use_or_delete_are_reported(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    fixture_create(
+        s, kind_pvc,
+        "{'metadata':{'name':'data-web-0','ownerReferences':[{'apiVersion':'a.test/v1','kind':'Db',"
+        "'name':'db','uid':'11111111-2222-4333-8444-555555555555','controller':true}]},'spec':{}}");
+    fixture_create(s, kind_pvc,
+                   "{'metadata':{'name':'data-web-1','finalizers':['a.b/c']},'spec':{}}");
+    fixture_delete(s, kind_pvc, "data-web-1");
+    create_set(s, 2, CLAIMS RETENTION("Retain", "Delete"));
+    fixture_run(s, 1000);
+    assert_pods(s, "web-0:one");
+    assert_true(has_event(s, "ConflictingController", "data-web-0"));
+    assert_true(has_event(s, "FailedCreate", "data-web-1, which is being deleted"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -136,6 +156,7 @@ int main(void)
         cmocka_unit_test(claims_can_go_with_their_pods),
         cmocka_unit_test(claims_can_go_with_their_set),
         cmocka_unit_test(a_set_owns_a_claim_only_as_its_controller),
+        cmocka_unit_test(claims_that_the_set_cannot_use_or_delete_are_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
