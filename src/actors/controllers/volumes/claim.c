@@ -154,13 +154,17 @@ static void claim_with_needs(const struct binder_work *w, struct str name)
     }
     if (volume && doc_path(volume->body, "spec.claimRef").type != MP_MAP) {
         claim_needs_auto needs = claim_needs_of(w->object);
-        const char *unmet = claim_needs_unmet(&needs, volume);
+        const char *unmet = volume->deleted_s ? "the volume is marked for deletion"
+                                              : claim_needs_unmet(&needs, volume);
         if (!unmet) {
             claim_bind(w, volume);
             return;
         }
         binder_record_event(w, "Warning", "VolumeMismatch",
                             "Cannot bind to requested volume \"%s\": %s", volume->id->name, unmet);
+    } else if (volume) {
+        binder_record_event(w, "Warning", "FailedBinding",
+                            "volume \"%s\" already bound to a different claim.", volume->id->name);
     }
     wait_lists_add(&w->binder->for_volume, name, w->object);
     claim_is_pending(w);

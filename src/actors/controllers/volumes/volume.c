@@ -70,6 +70,13 @@ static void tell_mismatch(const struct binder_work *w, const struct object *clai
         "Cannot bind PersistentVolume to requested PersistentVolumeClaim \"%s\" due to "
         "incompatible volumeMode.",
         claim->id->name);
+    struct binder_work of_claim = *w;
+    of_claim.object = claim;
+    binder_record_event(
+        &of_claim, "Warning", "VolumeMismatch",
+        "Cannot bind PersistentVolume \"%s\" to requested PersistentVolumeClaim due to "
+        "incompatible volumeMode.",
+        w->object->id->name);
 }
 
 static const struct object *claim_of(const struct binder_work *w, struct mp ref)

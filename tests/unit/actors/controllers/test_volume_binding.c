@@ -192,6 +192,27 @@ static void a_claim_gets_the_default_class_later(void **state)
     fixture_close(s);
 }
 
+static void a_claim_is_told_why_it_cannot_have_the_volume_that_it_names(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    create_volume(s, "taken", "1Gi", "");
+    create_claim(s, "first", "1Gi", "");
+    fixture_advance(s, 200);
+    create_volume(s, "leaving", "1Gi", "");
+    fixture_edit(s, kind_pv, "leaving", "metadata.finalizers", "['a.b/c']");
+    fixture_delete(s, kind_pv, "leaving");
+    create_claim(s, "a", "1Gi", "'volumeName':'taken',");
+    create_claim(s, "b", "1Gi", "'volumeName':'leaving',");
+    fixture_advance(s, 200);
+    assert_true(
+        was_told(s, "a", "FailedBinding", "volume \"taken\" already bound to a different claim."));
+    assert_true(
+        was_told(s, "b", "VolumeMismatch",
+                 "Cannot bind to requested volume \"leaving\": the volume is marked for deletion"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -202,6 +223,7 @@ int main(void)
         cmocka_unit_test(a_released_volume_ends_by_its_policy),
         cmocka_unit_test(a_claim_without_its_volume_is_lost),
         cmocka_unit_test(a_claim_gets_the_default_class_later),
+        cmocka_unit_test(a_claim_is_told_why_it_cannot_have_the_volume_that_it_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
