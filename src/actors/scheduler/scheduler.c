@@ -1,7 +1,7 @@
 /* Keeps the scheduler's state in step with the world: which pods are pending, and which pods run on which node. */
 #include "actors/scheduler/scheduler_internal.h"
 
-#include "actors/admission/plugins/switches.h"
+#include "actors/admission/admission.h"
 #include "actors/controllers/common/controller.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
@@ -223,7 +223,7 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
     placer_init(&s->placer);
     s->placer.strategy = strategy;
     s->placer.nodes.ignores_readiness =
-        system_get_options(system)->disabled_plugins & ADMIT_READY_NODE;
+        admission_is_disabled(system_world(system)->admission, ADMIT_READY_NODE);
     preemption_init(&s->preemption, &s->placer);
     queue_init(&s->queue);
     pod_finder_init(&s->finder, system_world(system), &s->subscriber);
