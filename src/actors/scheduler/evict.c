@@ -154,9 +154,9 @@ unsigned evict_for(struct scheduler *s, struct pending *p)
     return sent + 1;
 }
 
-/* Returns whether the pod could run on the node if `holder` were not there. */
+/* Returns whether the pod could run on the node if the holders of its claims were not there. */
 static bool fits_in_place_of(struct scheduler *s, const struct pod_view *pod, uint32_t node,
-                             const struct pod_view *holder)
+                             struct object *const *holders)
 {
     const struct node_table *t = &s->placer.nodes;
     const struct demands *d = topology_demands(&s->placer.topology, pod);
@@ -165,29 +165,45 @@ static bool fits_in_place_of(struct scheduler *s, const struct pod_view *pod, ui
     struct pod_view then = *pod;
     freed.problem = NULL;
     then.volumes = &freed;
-    node_row_count(&row, holder, -1);
+    for (uint32_t i = 0; i < freed.holder_count; i++)
+        node_row_count(&row, pod_resident(s, holders[i]).pod, -1);
     bool fits = fit_allowed(&row, &then) && fit_room(&row, &then);
     extended_free(&row.extended_used);
     return fits && !(d && demands_obstacle(d, node));
 }
 
-unsigned evict_holder(struct scheduler *s, struct pending *p)
+/* Finds the pods that hold the pod's claims. Returns false unless they run on one node and have a lower priority. */
+static bool find_holders(struct scheduler *s, const struct pod_view *pod, struct object **out)
+{
+    for (uint32_t i = 0; i < pod->volumes->holder_count; i++) {
+        out[i] = object_of(s, pod->volumes->holders[i]);
+        if (!out[i] || !out[i]->node || out[i]->node != out[0]->node ||
+            pod_resident(s, out[i]).pod->priority >= pod->priority)
+            return false;
+    }
+    return true;
+}
+
+unsigned evict_holders(struct scheduler *s, struct pending *p)
 {
     const struct pod_view *pod = pending_view(s, p);
-    struct object *holder =
-        pod->volumes && pod->volumes->holder ? object_of(s, pod->volumes->holder) : NULL;
-    if (!holder || !holder->node || !pod->preempts) return 0;
-    uint32_t node = (uint32_t)node_table_index(&s->placer.nodes, holder->node);
-    struct resident like = pod_resident(s, holder);
-    struct resident *victim = residents_find(&s->preemption.residents, node, &like);
-    if (victim->state != RESIDENT_RUNNING || like.pod->priority >= pod->priority ||
-        !fits_in_place_of(s, pod, node, like.pod))
-        return 0;
-    preemption_choose(&s->preemption, node, victim);
-    object_ref(holder);
-    victim_evict(s, holder, p, holder->node);
-    object_unref(holder);
-    return 1;
+    struct object *holders[HOLDERS_MAX] = {0};
+    uint32_t count = pod->volumes && pod->preempts ? pod->volumes->holder_count : 0;
+    if (!count || !find_holders(s, pod, holders)) return 0;
+    uint32_t node = (uint32_t)node_table_index(&s->placer.nodes, holders[0]->node);
+    if (!fits_in_place_of(s, pod, node, holders)) return 0;
+    unsigned sent = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct resident like = pod_resident(s, holders[i]);
+        struct resident *victim = residents_find(&s->preemption.residents, node, &like);
+        if (victim->state != RESIDENT_RUNNING) continue;
+        preemption_choose(&s->preemption, node, victim);
+        object_ref(holders[i]);
+        victim_evict(s, holders[i], p, holders[i]->node);
+        object_unref(holders[i]);
+        sent++;
+    }
+    return sent;
 }
 
 unsigned evict_again(struct scheduler *s, struct pending *p)

@@ -160,7 +160,7 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
                   controller_now_ms(s->system) - counts->attempt_began_ms);
     queue_block(&s->queue, group);
     report_queue_group(s, group);
-    return moved + evict_holder(s, p);
+    return moved + evict_holders(s, p);
 }
 
 /* Returns the pause between two retries of the blocked groups. There is none while retries are cheap.

@@ -141,9 +141,9 @@ void coverage_forget(struct scheduler *s);
  * victims' node, or bound immediately if only nominations were in its way. Returns the number of commands sent, or 0 if
  * preemption would not help. */
 unsigned evict_for(struct scheduler *s, struct pending *p);
-/* Handles a pod that is unschedulable only because a pod of lower priority holds its ReadWriteOncePod claim, by
- * evicting that pod. Returns the number of commands sent. */
-unsigned evict_holder(struct scheduler *s, struct pending *p);
+/* Handles a pod that is unschedulable only because pods of lower priority hold its ReadWriteOncePod claims, by
+ * evicting those pods. Returns the number of commands sent. */
+unsigned evict_holders(struct scheduler *s, struct pending *p);
 /* Retries a pod that already has a nominated node. The pod is bound, continues to wait for its victims, or loses the
  * nomination. Returns the number of commands sent. */
 unsigned evict_again(struct scheduler *s, struct pending *p);

@@ -80,12 +80,16 @@ static void add_delayed(const struct volume_source *from, struct pod_volumes *v,
 
 static void add_holder(struct pod_volumes *v, const struct claim_user *user)
 {
-    if (v->holder && v->holder != user->created_revision) volumes_problem(v, TAKEN);
-    v->holder = user->created_revision;
+    for (uint32_t i = 0; i < v->holder_count; i++)
+        if (v->holders[i] == user->created_revision) return;
+    if (v->holder_count == HOLDERS_MAX)
+        volumes_problem(v, TAKEN);
+    else
+        v->holders[v->holder_count++] = user->created_revision;
 }
 
-/* If the claim is ReadWriteOncePod, records in v->holder another unfinished pod that holds it, because that pod is
- * bound to a node or has had one chosen. A second holder sets v->problem, because evicting one pod would not help. */
+/* If the claim is ReadWriteOncePod, records the other unfinished pods that hold it, because they are bound to a node or
+ * have had one chosen. */
 static void add_holders(const struct volume_source *from, struct pod_volumes *v,
                         const struct object *pod, const struct object *claim)
 {
@@ -196,8 +200,9 @@ static struct digest volumes_digest(const struct pod_volumes *v)
 {
     struct digest sum =
         digest_of(v->problem ? v->problem : "", v->problem ? strlen(v->problem) : 0);
-    if (v->holder) {
-        struct digest_part parts[] = {{&sum, sizeof sum}, {&v->holder, sizeof v->holder}};
+    if (v->holder_count) {
+        struct digest_part parts[] = {{&sum, sizeof sum},
+                                      {v->holders, v->holder_count * sizeof *v->holders}};
         sum = digest_of_parts(parts, 2);
     }
     for (uint32_t i = 0; i < v->count; i++) {
@@ -220,8 +225,8 @@ void volumes_read(const struct volume_source *from, const struct object *pod,
     *out = (struct pod_volumes){.index = from->drivers};
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
         add_volume(from, out, pod, it.value);
-    if (out->problem) out->holder = 0;
-    if (out->holder) volumes_problem(out, TAKEN);
+    if (out->problem) out->holder_count = 0;
+    if (out->holder_count) volumes_problem(out, TAKEN);
     out->digest = volumes_digest(out);
 }
 

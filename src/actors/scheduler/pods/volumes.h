@@ -7,13 +7,16 @@
 #include "actors/scheduler/pods/delayed_claims.h"
 #include "actors/scheduler/pods/pod_view.h"
 
+enum { HOLDERS_MAX = 8 };
+
 struct pod_volumes {
     /* The reason why the pod cannot run on any node yet, such as 'persistentvolumeclaim "x" not found', or NULL if
      * there is none. */
     char *problem;
-    /* If the only problem is that another pod holds a ReadWriteOncePod claim, this is the revision that created that
-     * pod. Otherwise it is 0. */
-    uint64_t holder;
+    /* If the only problem is that other pods hold ReadWriteOncePod claims, these are the revisions that created those
+     * pods. Otherwise there are none. */
+    uint64_t holders[HOLDERS_MAX];
+    uint32_t holder_count;
     /* References to the bodies of the pod's PersistentVolumes that are restricted to certain nodes. */
     struct doc **places;
     uint32_t count;

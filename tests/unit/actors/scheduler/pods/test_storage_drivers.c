@@ -233,6 +233,34 @@ static void a_driver_may_keep_pods_from_nodes_that_lack_it(void **state)
     sched_close(&p);
 }
 
+static void the_users_of_several_claims_are_preempted_only_together(void **state)
+{
+    (void)state;
+    for (int is_equal = 0; is_equal < 2; is_equal++) {
+        struct sched_fixture p = sched_open();
+        add_node(&p, "n1");
+        register_driver(&p, "n1", 2);
+        fixture_create(p.fixture, kind_priorityclass, "{'metadata':{'name':'high'},'value':9}");
+        add_bound_claim(&p, "one", "disks.example", "ReadWriteOncePod");
+        add_bound_claim(&p, "two", "disks.example", "ReadWriteOncePod");
+        add_pod(&p, "a", "one", "");
+        add_pod(&p, "b", "two", is_equal ? "'priorityClassName':'high'," : "");
+        sched_advance(&p, 500);
+        sched_create_pod(&p, "both",
+                         "'priorityClassName':'high','volumes':[{'name':'v','persistentVolumeClaim'"
+                         ":{'claimName':'one'}},"
+                         "{'name':'w','persistentVolumeClaim':{'claimName':'two'}}]");
+        sched_advance(&p, 3000);
+        assert_int_equal(sched_count_events(&p, "a", "Preempted"), !is_equal);
+        assert_int_equal(sched_count_events(&p, "b", "Preempted"), !is_equal);
+        remove_pod(&p, "a");
+        remove_pod(&p, "b");
+        sched_advance(&p, 2000);
+        assert_string_equal(sched_node_of(&p, "both"), "n1");
+        sched_close(&p);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +270,7 @@ int main(void)
         cmocka_unit_test(a_new_volume_goes_where_its_driver_has_room),
         cmocka_unit_test(a_driver_may_keep_pods_from_nodes_that_lack_it),
         cmocka_unit_test(a_more_important_pod_takes_a_claim_for_one_pod),
+        cmocka_unit_test(the_users_of_several_claims_are_preempted_only_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
