@@ -21,7 +21,7 @@ class Contention(ClusterTest):
 
     def test_a_thousand_patches_through_three_masters(self):
         self.cluster.create(config_map("shared"))
-        connections = [self.cluster.connect(1 + i % 3, timeout=120) for i in range(999)]
+        connections = [self.cluster.connect(1 + i % 3, timeout=120) for i in range(1000)]
         for connection in connections:
             self.addCleanup(connection.close)
             connection.connect()

@@ -5,6 +5,9 @@
 
 /* TRYING_MAX_MS is the default timeout of a request in Kubernetes. */
 enum { TURN_MS = 1000, TRYING_MAX_MS = 60 * 1000 };
+/* A member of a line gives up its seat, so that one busy object does not hold up its clients' other writes. Seats also
+ * limit memory, so this applies only to so many members, and only to those with small bodies. */
+enum { UNSEATED_MAX = 2048, UNSEATED_BODY_MAX = 16 * 1024 };
 
 struct contention_line {
     struct api *api;
@@ -49,6 +52,8 @@ static void contender_join(struct contender *c, struct request *r, uint64_t obje
     c->task.run = contender_run;
     list_init(&c->link);
     list_init(&c->task.link);
+    if (line->members <= UNSEATED_MAX && http_body(r->x).n <= UNSEATED_BODY_MAX)
+        request_release_seat(r);
 }
 
 void contender_leave(struct contender *c)
