@@ -22,8 +22,9 @@ struct contender {
 /* Makes the command conditional on `base`, the version from which it was computed. */
 void contender_mark_command(const struct contender *c, const struct object *base,
                             struct command *command);
-/* Handles the result of a command that was conditional on `base`. If another write may have come first, it returns true,
- * and either calls `again` in a later turn of the loop or responds with a timeout. Otherwise the result is final. */
+/* Handles the result of a command that was conditional on `base`. If another write may have come first, it returns
+ * true, and either calls `again` in a later turn of the loop or responds with a timeout. Otherwise the result is
+ * final. */
 bool contender_retry(struct contender *c, struct request *r, const struct object *base,
                      const struct result *result, request_handler *again);
 /* Leaves the line, if the request is in one. The handler must call this before it frees its state. */

@@ -21,7 +21,8 @@ static void prepare_secret_data(struct mp doc, struct record_list *out)
     }
 }
 
-/* Unless `data` is NULL, it replaces both the data and the stringData of the document. Likewise, `owners` replaces its owner references. */
+/* Unless `data` is NULL, it replaces both the data and the stringData of the document. Likewise, `owners` replaces
+ * its owner references. */
 static void prepare_put(struct mp doc, struct str name, struct str ns, struct record_list *data,
                         const struct buf *owners, struct buf *out)
 {

@@ -249,7 +249,7 @@ static void a_namespace_is_labelled_with_its_name(void **state)
     (void)state;
     assert_defaulted("namespaces", "{'metadata':{'name':'a','labels':{'team':'b'}}}",
                      "{'metadata':{'name':'a','labels':{'team':'b','kubernetes.io/"
-                     "metadata.name':'a'}},'spec':{}}");
+                     "metadata.name':'a'}},'spec':{},'status':{'phase':'Active'}}");
 }
 
 static void allocatable_is_the_capacity(void **state)

@@ -436,6 +436,9 @@ static void a_request_that_is_too_large_or_too_slow_is_refused(void **state)
     struct answer *large = answer_of(&c, client_ask(&c, "POST", "/large", &body));
     client_wait(&c, &large->closed, "the refusal");
     assert_int_equal(large->status, 413);
+    struct answer *unknown = answer_of(&c, client_ask(&c, "UNKNOWN", "/", NULL));
+    client_wait(&c, &unknown->closed, "the refusal");
+    assert_int_equal(unknown->status, 405);
     nghttp2_nv head[] = {FIELD(":method", "POST"), FIELD(":scheme", "http"),
                          FIELD(":authority", "h"), FIELD(":path", "/slow")};
     struct answer *slow =
