@@ -18,9 +18,9 @@ struct mirrored_subset {
     struct list link;
     struct mp ready, unready; /* The lists of addresses, which point into the source. */
     struct buf key;           /* The bytes of both lists. */
-    struct buf ports; /* The ports of all these subsets, without the header of their list. */
+    struct record_list ports; /* The ports of all these subsets. */
     struct map port_names;
-    unsigned port_count, count;
+    unsigned count;
     struct slice_endpoint *endpoints[]; /* The references to the endpoints. */
 };
 
@@ -71,12 +71,12 @@ static void add_addresses(struct mirror_slices *m, struct mirrored_subset *s, st
 /* The names of a slice's ports must be unique, and a subset without ports stands for all ports. */
 static bool subset_can_take(const struct mirrored_subset *s, struct mp ports)
 {
-    if (!s->port_count || !ports.count) return false;
+    if (!s->ports.count || !ports.count) return false;
     for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (!name.n || map_get(&s->port_names, name.p, name.n)) return false;
     }
-    return s->port_names.count == s->port_count;
+    return s->port_names.count == s->ports.count;
 }
 
 static void subset_gather(struct mirror_slices *m, struct mp subset)
@@ -98,26 +98,24 @@ static void subset_gather(struct mirror_slices *m, struct mp subset)
         buf_append(&s->key, key.data, key.len);
         map_put(&m->by_addresses, s->key.data, s->key.len, s);
     }
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it); s->port_count++) {
+    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&s->port_names, name.p, name.n, s);
-        buf_append(&s->ports, it.value.raw.p, it.value.raw.n);
+        record_list_add(&s->ports, FIELD_VALUE(NULL, it.value));
     }
 }
 
 static void subset_end_gathering(struct mirrored_subset *s)
 {
     buf_free(&s->key);
-    buf_free(&s->ports);
+    record_list_free(&s->ports);
     map_free(&s->port_names);
 }
 
 static void subset_add(struct mirror_slices *m, struct mirrored_subset *s)
 {
-    struct buf buf_auto all = BUF_INIT, ports = BUF_INIT;
-    mp_put_array(&all, s->port_count);
-    buf_append(&all, s->ports.data, s->ports.len);
-    slice_put_ports(&ports, mp_read_buf(&all));
+    buf_auto struct buf ports = BUF_INIT;
+    slice_put_ports(&ports, record_list_end(&s->ports));
     add_addresses(m, s, s->ready, true, buf_str(&ports));
     add_addresses(m, s, s->unready, false, buf_str(&ports));
     size_t given = (size_t)s->ready.count + s->unready.count;
@@ -247,7 +245,7 @@ static bool wants_mirror(const struct object *endpoints, const struct object *se
 {
     static const char skip[] = "endpointslice.kubernetes.io/skip-mirror",
                       election[] = "control-plane.alpha.kubernetes.io/leader";
-    if (!endpoints || endpoints->deleted_s || !service || service->deleted_s) return false;
+    if (!endpoints || !service) return false;
     return !doc_path(service->body, "spec.selector").count &&
            !mp_is(mp_get(object_labels(endpoints), skip), "true") &&
            mp_get(doc_path(endpoints->body, "metadata.annotations"), election).type == MP_END;
@@ -289,8 +287,7 @@ static void mirror_changed(struct reconciler *r, const struct change *change)
     if (kind == kind_endpointslice)
         index_slice(mirror_of(r), change);
     else if (kind == kind_endpoints ||
-             (kind == kind_service &&
-              (!before || !after || before->body != after->body || after->deleted_s)))
+             (kind == kind_service && (!before || !after || before->body != after->body)))
         work_queue_add(&r->queue, kind_endpoints, any->id->ns, object_name(any), change->revision);
 }
 

@@ -244,12 +244,12 @@ static void service_free_if_unused(struct service *s)
     if (!s->object && !s->pod_by_uid.count && !s->slices.stored.count) service_free(s);
 }
 
-/* The controller manages only Services that have a selector and are not being deleted. Users write the Endpoints of
- * Services without a selector. */
+/* Users write the Endpoints of Services without a selector. A deleted Service is still managed, because it gets traffic
+ * for as long as a finalizer keeps it. */
 static bool service_is_managed(const struct object *service)
 {
     struct mp selector = service ? doc_path(service->body, "spec.selector") : (struct mp){0};
-    return selector.type == MP_MAP && selector.count && !service->deleted_s;
+    return selector.type == MP_MAP && selector.count;
 }
 
 static void service_update(struct service *s, struct object *after)

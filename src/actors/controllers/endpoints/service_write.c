@@ -68,6 +68,7 @@ static void endpoints_write(struct service *s, struct work_item *item)
             work_item_send(item, command_on(COMMAND_DELETE, old, r->queue.user, item->cause));
         return;
     }
+    if (!old && s->object->deleted_s) return;
     struct doc *body = endpoints_next_body(s, old);
     s->endpoints_revision = old && !body ? old->revision : 0;
     if (!body) return;

@@ -76,7 +76,11 @@ static void slice_write(struct slice_set *set, struct slice *s, const struct sli
     const struct object *old = s->object;
     struct doc *body = s->count ? slice_doc(job, s) : NULL;
     if (!old) {
-        if (body) slice_create(job, body);
+        /* The garbage collector may be deleting the slices of a deleted owner. */
+        if (body && !job->owner->deleted_s)
+            slice_create(job, body);
+        else
+            doc_unref(body);
     } else if (!body) {
         work_item_send(job->item,
                        command_on_version(COMMAND_DELETE, old, job->user, old->revision));

@@ -362,6 +362,32 @@ static void slices_are_deleted_with_their_service(void **state)
     fixture_close(s);
 }
 
+static void a_deleted_service_follows_its_pods_but_gets_no_new_slices(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_create_node(s, "n1");
+    serve(s, 1, 8080, true);
+    fixture_create(s, kind_service, service);
+    fixture_edit(s, kind_service, "web", "metadata.finalizers", "['a.b/c']");
+    fixture_advance(s, 500);
+    fixture_delete(s, kind_service, "web");
+    serve(s, 2, 8080, true);
+    fixture_advance(s, 500);
+    assert_int_equal(slices_of(s).endpoints, 2);
+    struct mp subset = mp_at(doc_path(fixture_get(s, kind_endpoints, "web")->body, "subsets"), 0);
+    assert_int_equal(mp_get(subset, "addresses").count, 2);
+    struct command *c = fixture_command_on(COMMAND_DELETE, kind_service, "web");
+    c->propagation = PROPAGATION_FOREGROUND;
+    fixture_send(s, c);
+    fixture_advance(s, 500);
+    serve(s, 3, 8080, true);
+    fixture_advance(s, 500);
+    assert_int_equal(slices_of(s).count, 0);
+    assert_false(system_has_work(s->system));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -377,6 +403,7 @@ int main(void)
         cmocka_unit_test(hints_follow_the_services_traffic_distribution),
         cmocka_unit_test(a_changed_or_deleted_slice_is_restored),
         cmocka_unit_test(slices_are_deleted_with_their_service),
+        cmocka_unit_test(a_deleted_service_follows_its_pods_but_gets_no_new_slices),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -180,6 +180,22 @@ static void addresses_beyond_the_limit_are_reported(void **state)
     fixture_close(s);
 }
 
+static void a_service_keeps_its_mirrors_until_it_is_gone(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_create(s, kind_service, service);
+    fixture_create(s, kind_endpoints, endpoints);
+    fixture_edit(s, kind_service, "db", "metadata.finalizers", "['a.b/c']");
+    fixture_delete(s, kind_service, "db");
+    fixture_advance(s, 200);
+    assert_int_equal(mirrors(s, NULL), 2);
+    fixture_edit(s, kind_service, "db", "metadata.finalizers", "[]");
+    fixture_advance(s, 200);
+    assert_int_equal(mirrors(s, NULL), 0);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +205,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_writes_missing_slices),
         cmocka_unit_test(subsets_with_the_same_addresses_share_a_slice),
         cmocka_unit_test(addresses_beyond_the_limit_are_reported),
+        cmocka_unit_test(a_service_keeps_its_mirrors_until_it_is_gone),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
