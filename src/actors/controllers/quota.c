@@ -63,7 +63,7 @@ static void write_status(struct reconciler *r, struct work_item *item)
     enum { STEP_OBJECTS = 32 };
     struct quotas *all = admission_quotas(r->world->admission);
     const struct quota *q = quotas_find(all, item->ns, work_item_name(item));
-    if (!q || q->object->deleted_s) return;
+    if (!q) return;
     while (q->recount) {
         quotas_count(all, STEP_OBJECTS);
         if (work_item_yields(item)) return;

@@ -41,7 +41,7 @@ static void disruption_reconcile(struct reconciler *r, struct work_item *item)
         return;
     }
     const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
-    if (!o || o->deleted_s) return;
+    if (!o) return;
     budget_write_status(map_get(&disruption_of(r)->budgets, &o->id->uid, sizeof o->id->uid), item);
 }
 

@@ -48,22 +48,35 @@ struct pod_change {
     const struct uid *uid;
     struct object *after;
     uint64_t revision;
+    const struct budget *selecting; /* A budget that selects `after`, or NULL. */
+    bool has_several;               /* Another budget selects it too. */
 };
 
 static void on_pod_match(void *ctx, struct selector_index_entry *entry)
 {
-    const struct pod_change *change = ctx;
+    struct pod_change *change = ctx;
     struct budget *b = container_of(entry, struct budget, entry);
     bool selected = change->after && selector_matches(b->selector, object_labels(change->after));
+    /* The index may name a budget twice, once for each version of the pod. */
+    change->has_several |= selected && change->selecting && change->selecting != b;
+    if (selected) change->selecting = b;
     budget_pod_changed(b, change->uid, selected ? change->after : NULL, change->revision);
 }
 
 void disruption_pod_changed(struct disruption *c, const struct object *before, struct object *after,
                             uint64_t revision)
 {
-    struct pod_change change = {&(after ? after : before)->id->uid, after, revision};
+    struct pod_change change = {
+        .uid = &(after ? after : before)->id->uid, .after = after, .revision = revision};
     pod_finder_changed(&c->finder, before, after);
     selector_index_each_changed(&c->index, before, after, on_pod_match, &change);
+    /* The existing pods that a new leader receives have been reported before. */
+    if (change.has_several && !c->reconciler.subscriber.behind &&
+        (!before || before->body != after->body))
+        recorder_event(
+            c->recorder, after, "Warning", "MultiplePodDisruptionBudgets",
+            "several PodDisruptionBudgets select this pod, so it cannot be evicted; change "
+            "their selectors so that only one does");
 }
 
 /* --- budgets --- */

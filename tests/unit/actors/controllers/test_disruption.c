@@ -328,6 +328,33 @@ static void a_disruption_that_does_not_happen_is_taken_back(void **state)
     fixture_close(s);
 }
 
+static void a_budget_that_a_finalizer_keeps_still_counts(void **state)
+{
+    (void)state;
+    struct fixture *s = open_fixture();
+    budget(s, "'minAvailable':1");
+    fixture_edit(s, kind_budget, "b", "metadata.finalizers", "['a.b/c']");
+    fixture_delete(s, kind_budget, "b");
+    pod(s, "one");
+    pod(s, "two");
+    assert_counts(s, (struct counts){2, 2, 1, 1});
+    fixture_close(s);
+}
+
+static void a_pod_with_two_budgets_is_reported(void **state)
+{
+    (void)state;
+    struct fixture *s = open_fixture();
+    budget(s, "'minAvailable':1");
+    pod(s, "one");
+    fixture_create(s, kind_budget,
+                   "{'metadata':{'name':'all'},'spec':{'minAvailable':1,'selector':{}}}");
+    pod(s, "two");
+    fixture_advance(s, 100);
+    assert_int_equal(count_events(s, "MultiplePodDisruptionBudgets"), 1);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +367,8 @@ int main(void)
         cmocka_unit_test(a_granted_eviction_counts_until_it_is_carried_out),
         cmocka_unit_test(a_new_leader_updates_the_status),
         cmocka_unit_test(a_disruption_that_does_not_happen_is_taken_back),
+        cmocka_unit_test(a_budget_that_a_finalizer_keeps_still_counts),
+        cmocka_unit_test(a_pod_with_two_budgets_is_reported),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);

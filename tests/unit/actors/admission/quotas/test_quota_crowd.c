@@ -209,6 +209,18 @@ static void a_pod_that_never_ends_stops_counting_after_twice_its_grace_period(vo
     fixture_close(s);
 }
 
+static void a_quota_that_a_finalizer_keeps_still_shows_its_usage(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    quota(s, "'pods':'5'");
+    fixture_edit(s, kind_quota, "q", "metadata.finalizers", "['a.b/c']");
+    fixture_delete(s, kind_quota, "q");
+    fixture_create(s, kind_pod, "{'metadata':{'name':'p'},'spec':{}}");
+    assert_used(s, "q", "pods", "1");
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +230,7 @@ int main(void)
         cmocka_unit_test(counts_equal_those_of_a_new_master),
         cmocka_unit_test(a_replica_set_reports_a_full_quota_until_there_is_room),
         cmocka_unit_test(a_pod_that_never_ends_stops_counting_after_twice_its_grace_period),
+        cmocka_unit_test(a_quota_that_a_finalizer_keeps_still_shows_its_usage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
