@@ -80,6 +80,15 @@ static void ephemeral_reconcile(struct reconciler *r, struct work_item *item)
     }
 }
 
+static void ephemeral_answered(struct reconciler *r, struct work_item *item,
+                               const struct command *command, const struct result *result)
+{
+    const struct object *pod = world_get(r->world, kind_pod, item->ns, work_item_name(item));
+    if (pod && result->http >= 400 && result->http != 409)
+        recorder_event(ephemeral_of(r)->recorder, pod, "Warning", "FailedBinding",
+                       "ephemeral volume: create PVC %s: %s", command->name, result->message);
+}
+
 static void queue_if_ephemeral(struct work_queue *q, const struct object *pod, uint64_t cause)
 {
     if (has_ephemeral(pod)) work_queue_add(q, kind_pod, pod->id->ns, object_name(pod), cause);
@@ -130,6 +139,7 @@ static const struct reconciler_type ephemeral_type = {
     .free = ephemeral_free,
     .changed = ephemeral_changed,
     .add_all = ephemeral_add_all,
-    .reconcile = ephemeral_reconcile};
+    .reconcile = ephemeral_reconcile,
+    .answered = ephemeral_answered};
 const struct controller ephemeral_claims_controller = {.name = "ephemeral-volume",
                                                        .reconciler = &ephemeral_type};

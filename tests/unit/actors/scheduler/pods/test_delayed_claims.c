@@ -1,4 +1,5 @@
 /* Claims that get their volume with their pod's node (WaitForFirstConsumer). */
+#include "actors/recorded_events.h"
 #include "actors/scheduler_fixture.h"
 #include "actors/volume_fixture.h"
 
@@ -259,6 +260,21 @@ static void a_pod_can_have_claims_of_its_own(void **state)
     sched_close(&p);
 }
 
+static void a_pod_is_told_why_its_own_claim_is_refused(void **state)
+{
+    (void)state;
+    struct sched_fixture p = open_with_nodes(1);
+    fixture_create(p.fixture, kind_quota,
+                   "{'metadata':{'name':'q'},'spec':{'hard':{'persistentvolumeclaims':'0'}}}");
+    sched_create_pod(
+        &p, "a",
+        "'volumes':[{'name':'v','ephemeral':{'volumeClaimTemplate':{'spec':{'accessModes':"
+        "['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}}}}}}]");
+    sched_advance(&p, 300);
+    assert_int_equal(events_about(p.fixture, "a", "FailedBinding"), 1);
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +287,7 @@ int main(void)
         cmocka_unit_test(a_claim_can_be_for_one_pod),
         cmocka_unit_test(a_pod_is_placed_again_after_a_while),
         cmocka_unit_test(a_pod_can_have_claims_of_its_own),
+        cmocka_unit_test(a_pod_is_told_why_its_own_claim_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
