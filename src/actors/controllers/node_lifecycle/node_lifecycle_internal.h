@@ -27,11 +27,10 @@ struct watched_node {
     struct list by_heartbeat;
     /* The node's work item. It is set only while the node is being reconciled. */
     struct work_item *item;
-    uint64_t
-        heartbeat_ms; /* This time and those of the next two fields are read from lifecycle_clock. */
+    uint64_t heartbeat_ms; /* The times in this and the next two fields are of lifecycle_clock. */
     /* The time since which this leader has seen the Node tainted NoExecute or missing, or 0 if it is neither. */
     uint64_t since_ms;
-    /* Maps the UID of each pod that tolerates the node's taints only for a while to the time at which that while began. */
+    /* Maps the UID of each pod with a limited toleration of the node's taints to the time from which it counts. */
     struct map tolerating;
     /* The node's zone, or NULL if the node is excluded from the counts of ready and lost nodes. */
     struct node_zone *zone;

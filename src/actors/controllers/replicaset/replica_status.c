@@ -6,8 +6,8 @@
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 
-/* Lists the set's existing conditions, adding ReplicaFailure while pods cannot be created or deleted, and dropping it once this
- * leader has seen the failure end. An existing ReplicaFailure keeps the message of the first failure. */
+/* Lists the set's existing conditions, adding ReplicaFailure while pods cannot be created or deleted, and dropping it
+ * once this leader has seen the failure end. An existing ReplicaFailure keeps the message of the first failure. */
 static void list_conditions(const struct replica_set *s, struct record_list *list)
 {
     bool has_failure = false;
