@@ -2,6 +2,7 @@
 import concurrent.futures
 import json
 import threading
+import time
 
 from cluster import ClusterTest, config_map
 from webhook_server import WebhookServer, configuration
@@ -19,6 +20,12 @@ class Contention(ClusterTest):
         status, answer = self.cluster.call("PATCH", f"{MAPS}/{name}", {"data": {key: value}}, master, MERGE, timeout=90)
         self.assertEqual(status, 200, answer)
 
+    def register(self, name, answer, **more):
+        hook = WebhookServer(self, **{name: answer}).webhook(name, operations=["UPDATE"], timeoutSeconds=30, **more)
+        self.cluster.create(configuration("Mutating", name, hook), namespace=None)
+        self.addCleanup(self.cluster.call, "DELETE",
+                        f"/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/{name}")
+
     def test_a_thousand_patches_through_three_masters(self):
         self.cluster.create(config_map("shared"))
         connections = [self.cluster.connect(1 + i % 3, timeout=120) for i in range(1000)]
@@ -30,8 +37,14 @@ class Contention(ClusterTest):
         self.assertEqual({connection.getresponse().status for connection in connections}, {200})
         self.assertEqual(len(self.cluster.get(f"{MAPS}/shared")["data"]), len(connections))
 
-    def test_the_leaders_clients_do_not_starve_those_of_a_follower(self):
-        self.cluster.create(config_map("busy"))
+    def test_quick_writes_on_the_leader_do_not_starve_slow_ones_on_a_follower(self):
+        def dawdle(_):
+            time.sleep(0.1)
+            return {"allowed": True}
+
+        self.cluster.create(config_map("busy", slow=""))
+        self.register("slow", dawdle,
+                      matchConditions=[{"name": "slow", "expression": "object.data.slow != oldObject.data.slow"}])
         leader = int(self.cluster.leader()[1:])
         done = threading.Event()
 
@@ -44,7 +57,7 @@ class Contention(ClusterTest):
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             writers = [pool.submit(keep_patching, f"k{i}") for i in range(8)]
             try:
-                for count in range(30):
+                for count in range(3):
                     self.patch("busy", "slow", str(count), leader % 3 + 1)
             finally:
                 done.set()
@@ -59,10 +72,7 @@ class Contention(ClusterTest):
             return {"allowed": True}
 
         self.cluster.create(config_map("noted"))
-        hook = WebhookServer(self, note=note).webhook("note", operations=["UPDATE"], timeoutSeconds=30)
-        self.cluster.create(configuration("Mutating", "note", hook), namespace=None)
-        self.addCleanup(self.cluster.call, "DELETE",
-                        "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/note")
+        self.register("note", note)
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
             list(pool.map(lambda key: self.patch("noted", key, "", 1), "abc"))
         self.assertEqual(set(self.cluster.get(f"{MAPS}/noted")["data"]), {"a", "b", "c", "saw-a", "saw-b", "saw-c"})
