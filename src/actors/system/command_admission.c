@@ -245,17 +245,18 @@ static bool admission_begin_again(struct command *c)
     struct system *s = c->review->system;
     uint64_t trying_ms = s->options.host->monotonic_ms(s->options.host) - c->review->began_ms;
     admission_reset(c->review);
-    if (c->api_version && c->op == COMMAND_DELETE && trying_ms < s->options.review_ms) {
+    bool is_deletion = c->api_version && c->op == COMMAND_DELETE;
+    if (is_deletion && trying_ms < s->options.review_ms) {
         if (command_revision_fits(c, c->actor->object)) precedence_claim(s, c, trying_ms);
         return true;
     }
-    if (++c->review->rounds <= ROUNDS_MAX) return true;
+    if (!is_deletion && ++c->review->rounds <= ROUNDS_MAX) return true;
     if (c->outlasts_refusals) {
         admission_retry_later(s, c);
         return false;
     }
     command_refuse(
-        c, 409, "Conflict",
+        c, is_deletion ? 429 : 409, is_deletion ? "TooManyRequests" : "Conflict",
         "the object kept changing while admission webhooks were reviewing it; try again");
     return false;
 }

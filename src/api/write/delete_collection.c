@@ -21,7 +21,7 @@ struct bulk_delete {
     struct object **candidates;
     size_t candidate_count, filtered;
     uint64_t revision;
-    struct result worst; /* The first failure other than NotFound. */
+    struct result worst; /* The first failure for an object that still exists. */
 };
 
 static void bulk_free(void *state)
@@ -49,13 +49,22 @@ static void bulk_reply(struct request *r)
 
 static void bulk_continue(struct request *r);
 
+/* Returns whether another client has removed the listed object. It may also have created a new one with that name,
+ * which then fails the precondition that bulk_continue has added. */
+static bool bulk_is_gone(const struct bulk_delete *s, const struct result *result)
+{
+    return result->http == 404 ||
+           (str_is(str_of(result->reason), "Conflict") && !result_is_denial(result) &&
+            !s->options.has_uid && !s->options.revision);
+}
+
 static void bulk_answer(struct command *c, const struct result *result)
 {
     struct request *r = c->data;
     struct bulk_delete *s = r->state;
     s->in_flight--;
     if (r->x) request_pass_notes(r, result->notes, str_of(c->name), c->dry_run);
-    if (result->http >= 400 && result->http != 404 && !s->worst.http) {
+    if (result->http >= 400 && !bulk_is_gone(s, result) && !s->worst.http) {
         s->worst = *result;
         s->worst.object = NULL;
         s->worst.notes = doc_ref(result->notes);

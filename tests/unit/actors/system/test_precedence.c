@@ -90,6 +90,17 @@ static void a_deletion_outlasts_changes_during_its_reviews(void **state)
     fixture_settle(s);
     assert_int_equal(deletion.http, 200);
     assert_int_equal(other.http, 404);
+    reply_to(s, new_map("m"));
+    c = of_client(s, fixture_command_on(COMMAND_DELETE, kind_configmap, "m"));
+    c->requester = fixture_doc("{'user':{'username':'ann'}}");
+    submit(s, c, &deletion);
+    for (unsigned round = 0; round < 6; round++) {
+        assert_int_equal(deletion.http, 0);
+        reply_to(s, set_map("m", 10 + round));
+        s->now_ms += 10000;
+        system_reviewed(s->system, take(&a));
+    }
+    assert_int_equal(deletion.http, 429);
 }
 
 int main(void)

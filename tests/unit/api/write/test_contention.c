@@ -142,6 +142,26 @@ static void neither_a_stalled_write_nor_a_departed_client_blocks_the_line(void *
     assert_int_equal(c->api->contention_lines.count, 0);
 }
 
+static void replace_object_first(struct gate *g, struct command *command, struct inbox *home)
+{
+    struct local_cluster *c = container_of(g, struct local_cluster, gate);
+    system_send(c->system, command_new(COMMAND_DELETE, command->kind, command->ns,
+                                       str_of(command->name), command->who));
+    local_create(c, command->kind, command->ns, command->name, doc_empty(), NULL);
+    local_turn(&c->check);
+    local_command(g, command, home);
+}
+
+static void deleting_a_collection_leaves_a_replaced_object_without_a_conflict(void **state)
+{
+    struct local_cluster *c = *state;
+    create_configmaps(c, 1);
+    c->gate.command = replace_object_first;
+    request(c, "DELETE", CONFIGMAPS, NULL);
+    assert_int_equal(last_response->status, 200);
+    assert_int_equal(item_count(request(c, "GET", CONFIGMAPS, NULL)), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
 int main(void)
@@ -149,6 +169,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(every_kind_of_unconditional_write_succeeds),
         TEST(concurrent_evictions_share_one_budget),
+        TEST(deleting_a_collection_leaves_a_replaced_object_without_a_conflict),
         TEST(neither_a_stalled_write_nor_a_departed_client_blocks_the_line),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
