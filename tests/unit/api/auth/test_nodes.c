@@ -504,6 +504,18 @@ static void a_node_gets_tokens_for_its_pods_only(void **state)
                    "serviceaccounts \"used\" is forbidden: the UID in the bound object reference "
                    "(old) does not match the UID in record. The object might have been deleted and "
                    "then recreated");
+    doc = ask(
+        c, "root", "POST", PODS,
+        "{\"metadata\":{\"name\":\"csi\"},\"spec\":{\"nodeName\":\"n1\",\"serviceAccountName\":"
+        "\"used\",\"containers\":[{\"name\":\"c\",\"image\":\"i\"}],\"volumes\":[{\"name\":\"v\","
+        "\"csi\":{\"driver\":\"gone\"}}]}}");
+    mem_auto char *for_driver =
+        mem_printf("{\"spec\":{\"audiences\":[\"a\"],\"boundObjectRef\":{\"apiVersion\":\"v1\","
+                   "\"kind\":\"Pod\",\"name\":\"csi\",\"uid\":\"%.*s\"}}}",
+                   STR_ARGS(mp_str(mp_path(doc, "metadata.uid"))));
+    assert_refused(ask(c, "n1", "POST", ACCOUNTS "/used/token", for_driver), 403, "Forbidden",
+                   "serviceaccounts \"used\" is forbidden: error validating audience \"a\": "
+                   "csidriver.storage.k8s.io \"gone\" not found");
     ask(c, "root", "DELETE", ACCOUNTS "/used", NULL);
     ask(c, "n1", "POST", ACCOUNTS "/used/token", loose);
     assert_int_equal(last_response->status, 403);
