@@ -49,7 +49,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     struct arena *memory = arena_new();
     const struct structural *s;
     const struct jsonpath *path;
-    crd_schema_check(root, "s", &causes);
+    struct checker c = {.causes = &causes};
+    crd_schema_check(&c, root, memory);
+    buf_free(&c.path);
+    buf_free(&c.quoted);
     int rc = structural_compile(memory, root, &s, &err);
     assert(rc == 0 || causes.count || err.text[0]);
     if (rc == 0) fuzz_object(s, object);

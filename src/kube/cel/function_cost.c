@@ -173,6 +173,8 @@ static uint64_t new_list_estimate(enum cel_cost rule, const struct cel_arg_estim
     const struct cel_value *last = args[count - 1].constant;
     bool is_int = last && last->kind == CEL_INT && last->i >= 0;
     if (rule == CEL_COST_FLATTEN && count == 2) depth = is_int ? (uint64_t)last->i : UINT64_MAX;
+    /* A negative depth fails before any work. */
+    if (rule == CEL_COST_FLATTEN && last && last->kind == CEL_INT && last->i < 0) depth = 0;
     /* This is lists.range(n), whose result has n items. */
     if (rule == CEL_COST_NEW_LIST && args[0].type->kind != CEL_LIST)
         size = is_int ? (uint64_t)last->i : UINT64_MAX;

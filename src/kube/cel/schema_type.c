@@ -104,9 +104,20 @@ static void add_identity(struct cel_fields *f)
     cel_fields_add(f, STR("metadata"), object_of(&metadata));
 }
 
-static bool is_identity(struct str name)
+static bool has_type(const struct structural *s, const char *name, enum structural_type type)
 {
-    return str_is(name, "apiVersion") || str_is(name, "kind") || str_is(name, "metadata");
+    const struct structural_property *p = structural_property(s, str_of(name));
+    return p && p->schema->type == type;
+}
+
+/* Returns whether a schema declares all that add_identity adds, in which case rules see its own declarations. */
+static bool declares_identity(const struct structural *s)
+{
+    const struct structural *metadata = structural_field(s, STR("metadata"));
+    return has_type(s, "apiVersion", STRUCTURAL_STRING) && has_type(s, "kind", STRUCTURAL_STRING) &&
+           has_type(s, "metadata", STRUCTURAL_OBJECT) &&
+           has_type(metadata, "name", STRUCTURAL_STRING) &&
+           has_type(metadata, "generateName", STRUCTURAL_STRING);
 }
 
 static struct sized convert_object(struct arena *a, const struct structural *s, bool is_root)
@@ -116,10 +127,11 @@ static struct sized convert_object(struct arena *a, const struct structural *s, 
     uint64_t smallest = 2;
     lookup_auto struct lookup required =
         lookup_texts(s->rules ? s->rules->required : (struct mp){0});
-    if (is_root) add_identity(&f);
+    bool adds_identity = is_root && !declares_identity(s);
+    if (adds_identity) add_identity(&f);
     for (uint32_t i = 0; i < s->property_count; i++) {
         const struct structural_property *p = &s->properties[i];
-        if (is_root && is_identity(p->name)) continue;
+        if (adds_identity && structural_is_object_field(p->name)) continue;
         struct sized field = convert(a, p->schema, p->schema->embedded);
         if (!field.type) continue;
         cel_fields_add(&f, p->name, field.type);

@@ -29,8 +29,8 @@ static enum scalar scalar_type(const struct structural *s)
 
 static bool is_map(const struct structural *s)
 {
-    return s->type == STRUCTURAL_OBJECT && (s->additional || s->additional_any) &&
-           !s->property_count;
+    return s->type == STRUCTURAL_OBJECT &&
+           (s->additional || s->additional_any || s->additional_none) && !s->property_count;
 }
 
 static bool is_object(const struct structural *s)
@@ -112,11 +112,6 @@ static unsigned add_object_fields(struct field *out)
     return 3;
 }
 
-static bool is_object_field(struct str name)
-{
-    return str_is(name, "apiVersion") || str_is(name, "kind") || str_is(name, "metadata");
-}
-
 /* The type records scalar defaults because server-side apply needs the defaults of the keys that identify list items.
  * Documents get their defaults from structural_default instead. */
 static void add_defaults(struct arena *memory, const struct structural *s, struct type *t)
@@ -140,7 +135,7 @@ static const struct type *build_type(struct arena *memory, const struct structur
     struct field *fields = arena_array(memory, struct field, s->property_count + 3);
     unsigned count = is_root ? add_object_fields(fields) : 0;
     for (uint32_t i = 0; i < s->property_count; i++) {
-        if (is_root && is_object_field(s->properties[i].name)) continue;
+        if (is_root && structural_is_object_field(s->properties[i].name)) continue;
         build_field(memory, s->properties[i].schema, s->properties[i].name, name, &fields[count++]);
     }
     qsort(fields, count, sizeof *fields, by_name);

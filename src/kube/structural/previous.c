@@ -55,3 +55,26 @@ void previous_end(struct previous *p)
     map_free(&p->parts);
     arena_free(p->memory);
 }
+
+bool previous_is_same(const struct structural *schema, struct mp value, struct mp old)
+{
+    bool keyed = schema && schema->list == STRUCTURAL_MAP && value.type == MP_ARRAY;
+    if (!schema || (!keyed && value.type != MP_MAP) || old.type != value.type)
+        return mp_same(value, old);
+    if (value.count != old.count) return false;
+    if (str_eq(value.raw, old.raw)) return true;
+    struct previous before;
+    struct map matched = {0};
+    previous_begin(&before, schema, old);
+    /* Parts cannot be matched if one lacks its keys or repeats those of another. */
+    bool is_matched = before.parts.count == old.count, same = is_matched;
+    for (struct mp_iter it = mp_items(value); same && mp_iter_next(&it);) {
+        struct mp part = previous_of(&before, &it);
+        same = previous_is_same(keyed ? schema->items : structural_field(schema, it.key), it.value,
+                                part);
+        if (same && keyed) same = !map_put(&matched, part.raw.p, part.raw.n, &matched);
+    }
+    map_free(&matched);
+    previous_end(&before);
+    return is_matched ? same : mp_same(value, old);
+}

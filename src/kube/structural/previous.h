@@ -20,3 +20,7 @@ void previous_begin(struct previous *p, const struct structural *schema, struct 
  * there was none. */
 struct mp previous_of(const struct previous *p, const struct mp_iter *part);
 void previous_end(struct previous *p);
+
+/* Returns whether an update leaves a value unchanged. The order of a list of type map does not count. `schema` may be
+ * NULL. */
+bool previous_is_same(const struct structural *schema, struct mp value, struct mp old);

@@ -70,13 +70,17 @@ struct structural {
     bool preserve_unknown;
     /* x-kubernetes-embedded-resource is set, so the value has its own apiVersion, kind and metadata. */
     bool embedded;
-    bool additional_any; /* The schema has `additionalProperties: true`. */
+    bool additional_any;  /* The schema has `additionalProperties: true`. */
+    bool additional_none; /* The schema has `additionalProperties: false`. */
     bool map_atomic;
     enum structural_list list;
     struct mp list_keys;     /* The field names in x-kubernetes-list-map-keys. */
     struct mp default_value; /* The default value, or MP_END if there is none. */
     bool has_defaults;       /* This schema or a nested one has a default. */
     bool has_int_or_string;  /* This schema or a nested one has x-kubernetes-int-or-string. */
+    /* A default here may have unknown fields, because this schema or a nested one is embedded, or has a default below
+     * additionalProperties. */
+    bool has_loose_defaults;
     uint32_t property_count;
     const struct structural_property *properties; /* The properties, sorted by name. */
     /* For each value of a cheap hash, the index of a property whose name may have it. This spares most searches. */
@@ -94,6 +98,17 @@ int structural_compile(struct arena *memory, struct mp schema, const struct stru
                        struct error *err);
 /* Returns the property with this name, or NULL if there is none. */
 const struct structural_property *structural_property(const struct structural *s, struct str name);
+/* Returns the schema of an object's field, or NULL if it has none. `s` may be NULL. */
+static inline const struct structural *structural_field(const struct structural *s, struct str name)
+{
+    const struct structural_property *p = s ? structural_property(s, name) : NULL;
+    return p ? p->schema : s ? s->additional : NULL;
+}
+/* Returns whether every API object has a field with this name. */
+static inline bool structural_is_object_field(struct str name)
+{
+    return str_is(name, "metadata") || str_is(name, "apiVersion") || str_is(name, "kind");
+}
 
 /* Returns whether one of the enum values has exactly the same encoding as `value`. A false result is not conclusive,
  * because an equal map may have its keys in a different order. */
@@ -119,6 +134,9 @@ struct mp structural_pruned(const struct structural *s, struct mp doc, struct st
                             enum prune_part part, struct causes *unknown, struct buf *out);
 struct mp structural_defaulted(const struct structural *s, struct mp doc, struct str conforming,
                                struct buf *out);
+/* Works like structural_defaulted for a caller that prunes afterwards, because a default may have unknown fields. */
+struct mp structural_filled(const struct structural *s, struct mp doc, struct str conforming,
+                            struct buf *out);
 
 /* Returns the string format with this name, such as "date-time", or NULL if Kubernetes does not check that format. The
  * formats are defined in structural_format.c. */

@@ -65,6 +65,7 @@ static int compile_properties(struct compiler *c, const struct lookup *schema, s
         int rc = compile_node(c, it.value, &p->schema);
         if (rc) return rc;
         s->has_defaults |= p->schema->has_defaults;
+        s->has_loose_defaults |= p->schema->has_loose_defaults;
         s->has_int_or_string |= p->schema->has_int_or_string;
     }
     qsort(list, s->property_count, sizeof *list, by_name);
@@ -83,6 +84,7 @@ static int compile_nested(struct compiler *c, struct mp schema, struct structura
     if (schema.type != MP_MAP) return 0;
     int rc = compile_node(c, schema, out);
     if (!rc) s->has_defaults |= (*out)->has_defaults;
+    if (!rc) s->has_loose_defaults |= (*out)->has_loose_defaults;
     if (!rc) s->has_int_or_string |= (*out)->has_int_or_string;
     return rc;
 }
@@ -219,10 +221,12 @@ static int compile_node(struct compiler *c, struct mp schema, const struct struc
     compile_attributes(&keywords, s);
     struct mp additional = lookup_get(&keywords, "additionalProperties");
     s->additional_any = mp_bool(additional, false);
+    s->additional_none = !mp_bool(additional, true);
     int rc = compile_properties(c, &keywords, s);
     if (!rc) rc = compile_nested(c, additional, s, &s->additional);
     if (!rc) rc = compile_nested(c, lookup_get(&keywords, "items"), s, &s->items);
     if (!rc) rc = compile_rules(c, &keywords, s);
+    s->has_loose_defaults |= s->embedded || (s->additional && s->additional->has_defaults);
     c->depth--;
     if (!rc) *out = s;
     return rc;

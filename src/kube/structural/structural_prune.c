@@ -8,7 +8,7 @@
 struct pruner {
     struct rewrite w;
     struct causes *unknown; /* Collects the unknown fields. It may be NULL. */
-    bool drops_nulls;
+    enum prune_part part;
 };
 
 /* The last step of the path to a value. The path is formatted only for an unknown field. */
@@ -36,11 +36,6 @@ static struct prune_scope prune_scope(const struct structural *s)
     return (struct prune_scope){s, s && s->embedded, s && s->preserve_unknown};
 }
 
-static bool prune_is_object_field(struct str key)
-{
-    return str_is(key, "metadata") || str_is(key, "apiVersion") || str_is(key, "kind");
-}
-
 enum prune_fate {
     PRUNE_DROP,  /* The field is unknown and is removed. */
     PRUNE_KEEP,  /* The field is kept with all of its content. */
@@ -54,20 +49,21 @@ static enum prune_fate prune_field(const struct prune_scope *at, struct str key,
     const struct structural *s = at->schema;
     const struct structural_property *named = s ? structural_property(s, key) : NULL;
     *nested = named ? named->schema : NULL;
-    if (at->object && prune_is_object_field(key)) return PRUNE_KEEP;
+    if (at->object && structural_is_object_field(key)) return PRUNE_KEEP;
     if (named) return PRUNE_ENTER;
     *nested = s ? s->additional : NULL;
     if (*nested) return PRUNE_ENTER;
     if (at->open) return PRUNE_KEEP;
-    /* As in Kubernetes, `additionalProperties: true` allows any field, but prunes all fields within its value. */
-    return s && s->additional_any ? PRUNE_ENTER : PRUNE_DROP;
+    /* As in Kubernetes, `additionalProperties: true` allows any field, but prunes all fields within its value. With
+     * `false`, the field stays for validation to reject it. */
+    return s && (s->additional_any || s->additional_none) ? PRUNE_ENTER : PRUNE_DROP;
 }
 
 /* Go clients write null for a list or map that is not set. A null field is therefore dropped if the schema does not
  * allow null. If the schema has a default, the null stays so that defaulting replaces it. */
 static bool prune_is_dropped_null(const struct pruner *p, const struct structural *s)
 {
-    return rewrite_is_at_null(&p->w) && p->drops_nulls && s && !s->nullable &&
+    return rewrite_is_at_null(&p->w) && p->part == PRUNE_OBJECT && s && !s->nullable &&
            s->default_value.type == MP_END;
 }
 
@@ -112,7 +108,8 @@ static void prune_kept(struct pruner *p, const struct prune_scope *at,
                        const struct prune_step *step)
 {
     struct mp v;
-    if (mp_next(&p->w.at, &v) && step->above && at->object && str_is(step->key, "metadata"))
+    if (mp_next(&p->w.at, &v) && step->above && at->object && p->part != PRUNE_DEFAULT &&
+        str_is(step->key, "metadata"))
         prune_metadata(p, step, v);
 }
 
@@ -160,8 +157,7 @@ struct mp structural_pruned(const struct structural *s, struct mp doc, struct st
 {
     if (!doc.raw.n) return doc;
     size_t start = out->len;
-    struct pruner p = {
-        .w = rewrite_begin(doc, out), .unknown = unknown, .drops_nulls = part == PRUNE_OBJECT};
+    struct pruner p = {.w = rewrite_begin(doc, out), .unknown = unknown, .part = part};
     struct prune_scope root = prune_scope(s);
     root.object |= part != PRUNE_DEFAULT;
     prune_value(&p, root, NULL, conforming);
@@ -179,6 +175,24 @@ void structural_prune(const struct structural *s, struct mp doc, enum prune_part
 
 static void default_value(struct rewrite *w, const struct structural *s, struct str known);
 
+struct mp structural_filled(const struct structural *s, struct mp doc, struct str conforming,
+                            struct buf *out)
+{
+    if (!s->has_defaults || !doc.raw.n) return doc;
+    size_t start = out->len;
+    struct rewrite w = rewrite_begin(doc, out);
+    default_value(&w, s, conforming);
+    return rewrite_end(&w, doc, start);
+}
+
+/* Appends the schema's default, with the defaults of its parts. */
+static void default_put(const struct structural *s, struct buf *out)
+{
+    if (structural_filled(s, s->default_value, (struct str){0}, out).raw.p ==
+        s->default_value.raw.p)
+        mp_put(out, s->default_value);
+}
+
 static void default_field(struct rewrite *w, const struct structural *s, struct str known)
 {
     struct str text;
@@ -188,7 +202,7 @@ static void default_field(struct rewrite *w, const struct structural *s, struct 
     } else if (rewrite_is_at_null(w) && !s->nullable && s->default_value.type != MP_END) {
         const char *null = w->at.p++;
         rewrite_drop(w, null);
-        structural_default(s, s->default_value, w->out);
+        default_put(s, w->out);
     } else {
         default_value(w, s, known);
     }
@@ -211,7 +225,7 @@ static void default_map(struct rewrite *w, const struct structural *s,
         if (present[i] || p->schema->default_value.type == MP_END) continue;
         rewrite_drop(w, w->at.p);
         mp_put_str(w->out, p->name);
-        structural_default(p->schema, p->schema->default_value, w->out);
+        default_put(p->schema, w->out);
         pairs++;
     }
     rewrite_end_map(w, map, pairs);
@@ -232,11 +246,12 @@ static void default_value(struct rewrite *w, const struct structural *s, struct 
 struct mp structural_defaulted(const struct structural *s, struct mp doc, struct str conforming,
                                struct buf *out)
 {
-    if (!s->has_defaults || !doc.raw.n) return doc;
+    if (!s->has_loose_defaults) return structural_filled(s, doc, conforming, out);
+    buf_auto struct buf filled = BUF_INIT;
+    if (structural_filled(s, doc, conforming, &filled).raw.p == doc.raw.p) return doc;
     size_t start = out->len;
-    struct rewrite w = rewrite_begin(doc, out);
-    default_value(&w, s, conforming);
-    return rewrite_end(&w, doc, start);
+    structural_prune(s, mp_read_buf(&filled), PRUNE_APPLIED, NULL, out);
+    return mp_whole(out->data + start, out->len - start);
 }
 
 void structural_default(const struct structural *s, struct mp doc, struct buf *out)

@@ -12,6 +12,9 @@ struct structural_walk {
      * if there was no previous value, or if this walk does not compare. */
     struct mp old;
     bool omits_paths; /* The walk only finds out whether there is an error. */
+    /* A list of type set or map was found to have duplicates. If the object had any before an update, all lists may
+     * have them. */
+    bool has_duplicates, allows_duplicates;
     /* The number of checks that have applied, which ranks failing subschemas (structural_subschemas.c). */
     uint64_t matches;
     /* The work done so far: one unit for each value visited, plus the cost of checks such as patterns and enums. It is
@@ -58,6 +61,7 @@ void report_too_long(struct structural_walk *w, int64_t most);
 void report_wrong_type(struct structural_walk *w, const char *wanted, struct mp value);
 void report_wrong_format(struct structural_walk *w, const char *format, struct mp value);
 void report_out_of_range(struct structural_walk *w, const char *type, const char *format);
+void report_forbidden_property(struct structural_walk *w, struct str name);
 void report_required(struct structural_walk *w, struct str field);
 void report_unsupported(struct structural_walk *w, struct mp value, struct mp choices);
 void report_duplicate(struct structural_walk *w, struct mp value);

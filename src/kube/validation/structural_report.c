@@ -99,6 +99,15 @@ void report_out_of_range(struct structural_walk *w, const char *type, const char
                format, report_path(w));
 }
 
+void report_forbidden_property(struct structural_walk *w, struct str name)
+{
+    buf_auto struct buf shown = BUF_INIT;
+    causes_put_text(name, &shown);
+    causes_add(w->causes, "FieldValueInvalid", report_path(w),
+               "Invalid value: %s: %s.%.*s in body is a forbidden property", shown.data,
+               report_path(w), STR_ARGS(name));
+}
+
 void report_required(struct structural_walk *w, struct str field)
 {
     size_t mark = path_field(&w->path, field);

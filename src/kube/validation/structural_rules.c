@@ -6,7 +6,6 @@
 #include "kube/validation/structural_internal.h"
 #include "proto/codec/lookup.h"
 
-#include <float.h>
 #include <inttypes.h>
 #include <math.h>
 
@@ -65,8 +64,18 @@ static void check_width(struct structural_walk *w, const struct structural *s, d
 {
     if (s->width == STRUCTURAL_INT32 && (d < INT32_MIN || d > INT32_MAX))
         report_out_of_range(w, "integer", "int32");
-    if (s->width == STRUCTURAL_FLOAT && fabs(d) > FLT_MAX)
+    /* A smaller number rounds to the largest float. */
+    if (s->width == STRUCTURAL_FLOAT && fabs(d) >= 0x1.ffffffp127)
         report_out_of_range(w, "number", "float");
+}
+
+/* A decimal factor such as 0.1 has no exact binary form, so the quotient needs to be only nearly whole. */
+static bool is_multiple(struct mp v, double factor)
+{
+    double d = number_value(v), quotient = d / factor;
+    if (fmod(d, factor) == 0) return true;
+    if (v.type != MP_DOUBLE && factor == trunc(factor)) return false;
+    return fabs(quotient - round(quotient)) < 2e-9 * fabs(quotient);
 }
 
 static void check_number(struct structural_walk *w, const struct structural_rules *r, struct mp v)
@@ -80,7 +89,7 @@ static void check_number(struct structural_walk *w, const struct structural_rule
         report_invalid(w, v, "should be greater than %s%s",
                        r->exclusive_minimum ? "" : "or equal to ",
                        put_limit(v, r->minimum, &limit));
-    if (r->multiple_of > 0 && fmod(d, r->multiple_of) != 0)
+    if (r->multiple_of > 0 && !is_multiple(v, r->multiple_of))
         report_invalid(w, v, "should be a multiple of %s", put_limit(v, r->multiple_of, &limit));
 }
 
@@ -154,25 +163,12 @@ static void put_item_key(const struct structural *s, struct mp item, struct buf 
     mp_end_map(out, mark, pairs);
 }
 
-/* Returns whether the list already had duplicate items before the update, in which case duplicates remain allowed. */
-static bool had_duplicates(const struct structural_walk *w, const struct structural *s)
-{
-    struct causes found = {0};
-    struct structural_walk before = {.causes = &found};
-    if (w->old.type != MP_ARRAY) return false;
-    structural_check_list_keys(&before, s, w->old);
-    size_t count = found.count;
-    causes_free(&found);
-    buf_free(&before.path);
-    return count > 0;
-}
-
 void structural_check_list_keys(struct structural_walk *w, const struct structural *s,
                                 struct mp list)
 {
     struct map seen = {0};
     unsigned i = 0;
-    bool has_duplicates = false;
+    if (w->allows_duplicates) return;
     mem_auto struct buf *keys = mem_zalloc((list.count + 1) * sizeof *keys);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
         if (s->list == STRUCTURAL_MAP)
@@ -180,8 +176,7 @@ void structural_check_list_keys(struct structural_walk *w, const struct structur
         else
             mp_put(&keys[i], it.value);
         if (!map_put(&seen, keys[i].data, keys[i].len, keys)) continue;
-        if (!has_duplicates && had_duplicates(w, s)) break;
-        has_duplicates = true;
+        w->has_duplicates = true;
         size_t mark = path_index(&w->path, i);
         report_duplicate(w, mp_read_buf(&keys[i]));
         path_cut(&w->path, mark);

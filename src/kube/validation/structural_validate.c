@@ -63,9 +63,11 @@ static void walk_fields(struct structural_walk *w, const struct structural *s, s
     struct previous old;
     previous_begin(&old, s, w->old);
     for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-        const struct structural_property *p = structural_property(s, it.key);
-        const struct structural *below = p ? p->schema : s->additional;
-        if (below) walk_part(w, below, &it, 0, &old);
+        const struct structural *below = structural_field(s, it.key);
+        if (below)
+            walk_part(w, below, &it, 0, &old);
+        else if (s->additional_none)
+            report_forbidden_property(w, it.key);
     }
     previous_end(&old);
 }
@@ -111,8 +113,9 @@ static void check_next(struct structural_walk *w, const struct structural *s, st
     for (uint32_t i = 0; v.type == MP_ARRAY && i < v.count; i++) check_next(w, s->items, c);
     for (uint32_t i = 0; v.type == MP_MAP && i < v.count; i++) {
         if (!mp_take_short_str(c, &key.s)) mp_next(c, &key);
-        const struct structural_property *p = structural_property(s, key.s);
-        check_next(w, p ? p->schema : s->additional, c);
+        const struct structural *below = structural_field(s, key.s);
+        if (!below && s->additional_none) report_forbidden_property(w, key.s);
+        check_next(w, below, c);
     }
     v.raw = (struct str){start, (size_t)(c->p - start)};
     if (!type_fits(s->type, v)) report_wrong_type(w, type_name(s->type), v);
@@ -132,7 +135,8 @@ void structural_check_value(struct structural_walk *w, const struct structural *
     /* The errors in an unchanged value would be dropped, so it need not be checked. */
     if (w->old.type != MP_END && str_eq(v.raw, w->old.raw)) return;
     check_value(w, s, v);
-    if (w->causes->count == before || w->old.type == MP_END || !mp_same(v, w->old)) return;
+    if (w->causes->count == before || w->old.type == MP_END || !previous_is_same(s, v, w->old))
+        return;
     causes_cut(w->causes, before);
 }
 
@@ -156,6 +160,16 @@ static bool can_have_rules(const struct causes *causes)
     return !causes_full(causes);
 }
 
+static bool has_duplicates(const struct structural *s, struct mp doc)
+{
+    struct causes unused = {0};
+    struct structural_walk w = {.causes = &unused, .omits_paths = true};
+    structural_check_value(&w, s, doc);
+    causes_free(&unused);
+    buf_free(&w.path);
+    return w.has_duplicates;
+}
+
 bool structural_validate(const struct structural *s, struct mp doc, struct mp old, const char *path,
                          struct causes *causes)
 {
@@ -166,9 +180,23 @@ bool structural_validate(const struct structural *s, struct mp doc, struct mp ol
     /* Most documents are valid, so paths are built only in a second pass, after errors were found. */
     if (causes->count > before) {
         causes_cut(causes, before);
-        w = (struct structural_walk){.causes = causes, .old = old, .path = w.path};
+        bool allows = w.has_duplicates && old.type != MP_END && has_duplicates(s, old);
+        w = (struct structural_walk){
+            .causes = causes, .old = old, .path = w.path, .allows_duplicates = allows};
         validate(&w, s, doc, path);
     }
     buf_free(&w.path);
     return w.work <= WORK_MAX && can_have_rules(causes);
+}
+
+void structural_validate_identity(const struct structural *root, struct mp doc,
+                                  struct causes *causes)
+{
+    static const char *const names[] = {"apiVersion", "kind"};
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        const struct structural_property *p = structural_property(root, str_of(names[i]));
+        struct mp value = p && p->schema->rules ? mp_get(doc, names[i]) : (struct mp){0};
+        if (value.type != MP_END)
+            structural_validate(p->schema, value, (struct mp){0}, names[i], causes);
+    }
 }

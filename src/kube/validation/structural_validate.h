@@ -12,3 +12,7 @@
  * enum. It is also the case if the work limit or the limit on causes has been reached. */
 bool structural_validate(const struct structural *s, struct mp doc, struct mp old, const char *path,
                          struct causes *causes);
+/* Checks the apiVersion and kind of an updated object. The old object always has the same values, so it must not excuse
+ * their errors. */
+void structural_validate_identity(const struct structural *root, struct mp doc,
+                                  struct causes *causes);

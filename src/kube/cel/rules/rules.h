@@ -41,9 +41,10 @@ void cel_rules_collect_expressions(struct mp schema, struct map *out);
 void cel_rules_check(const struct cel_rules *rules, struct mp object, struct mp old,
                      struct causes *errors, struct causes *warnings);
 
-/* Checks each default value in the schema against the rules. `path` is the location of the schema within its CRD. */
-void cel_rules_check_defaults(const struct cel_rules *rules, const char *path,
-                              struct causes *wrong);
+/* Checks each default value in the schema against the rules, except those below additionalProperties. The fields of
+ * the errors are relative to the schema. If `fills` is set, a default gets the defaults of its own fields first, and is
+ * not checked as its own previous value. */
+void cel_rules_check_defaults(const struct cel_rules *rules, bool fills, struct causes *wrong);
 
 /* Resolves a rule's fieldPath against the schema, and appends it as error messages show it: ".a['b']" becomes "a[b]" if
  * a is a map. Returns E_INVALID if the path is malformed or refers to no field. */

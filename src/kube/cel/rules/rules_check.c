@@ -10,6 +10,7 @@ enum { MESSAGE_MAX = 5120 };
 /* One value on the path from the root to the value being checked, together with its previous value. */
 struct level {
     struct level *above;
+    const struct structural *schema; /* check_level sets this. */
     /* The new and the previous value. `old` is MP_END if there is none. */
     struct mp value, old;
     enum { NOT_COMPARED, SAME, CHANGED } state;
@@ -26,12 +27,13 @@ static void check_level(struct checker *c, const struct cel_rules *r, struct lev
 
 /* Compares two objects while ignoring their metadata, of which rules see only the immutable name. An object that
  * already violates a rule at its root can therefore still get labels and lose its finalizers. */
-static bool same_but_for_metadata(struct mp object, struct mp old)
+static bool same_but_for_metadata(const struct structural *s, struct mp object, struct mp old)
 {
     if (object.type != MP_MAP || old.type != MP_MAP) return mp_same(object, old);
     struct lookup lookup_auto before = lookup_map(old);
     for (struct mp_iter it = mp_items(object); mp_iter_next(&it);)
-        if (!str_is(it.key, "metadata") && !mp_same(it.value, lookup_value(&before, it.key)))
+        if (!str_is(it.key, "metadata") &&
+            !previous_is_same(structural_field(s, it.key), it.value, lookup_value(&before, it.key)))
             return false;
     return object.count == old.count;
 }
@@ -39,7 +41,8 @@ static bool same_but_for_metadata(struct mp object, struct mp old)
 static bool is_same(const struct level *at)
 {
     if (at->old.type == MP_END) return false;
-    return at->above ? mp_same(at->value, at->old) : same_but_for_metadata(at->value, at->old);
+    return at->above ? previous_is_same(at->schema, at->value, at->old)
+                     : same_but_for_metadata(at->schema, at->value, at->old);
 }
 
 /* Returns whether the update left this value, or any value that encloses it, unchanged. */
@@ -245,6 +248,7 @@ static void check_values(struct checker *c, const struct cel_rules *r, struct le
 static void check_level(struct checker *c, const struct cel_rules *r, struct level *at)
 {
     if (at->value.type == MP_END || at->value.type == MP_NIL) return;
+    at->schema = r->schema;
     /* Without oldSelf, the parts of an unchanged value need not be matched with previous values. Their rules still
      * run, because they count toward the cost limit and may warn. */
     if (!r->uses_old && str_eq(at->value.raw, at->old.raw)) {
@@ -270,33 +274,36 @@ void cel_rules_check(const struct cel_rules *rules, struct mp object, struct mp 
     buf_free(&c.path);
 }
 
-static void check_defaults(struct checker *c, const struct cel_rules *r, const char *step)
+static void check_defaults(struct checker *c, const struct cel_rules *r, bool fills)
 {
     if (!r || c->ended) return;
-    size_t mark = *step ? path_field(&c->path, str_of(step)) : c->path.len;
-    size_t here = c->path.len;
-    if (r->schema->default_value.type > MP_NIL) {
+    size_t mark = c->path.len, before = c->errors->count;
+    struct mp value = r->schema->default_value;
+    if (value.type != MP_END) {
         buf_auto struct buf filled = BUF_INIT;
-        structural_default(r->schema, r->schema->default_value, &filled);
         path_field(&c->path, STR("default"));
-        check_level(c, r, &(struct level){.value = mp_read_buf(&filled)});
-        path_cut(&c->path, here);
+        if (fills)
+            value = structural_defaulted(r->schema, value, (struct str){0}, &filled);
+        else if (r->uses_old)
+            check_level(c, r, &(struct level){.value = value, .old = value});
+        if (c->errors->count == before) check_level(c, r, &(struct level){.value = value});
+        path_cut(&c->path, mark);
     }
     for (uint32_t i = 0; i < r->field_count; i++) {
         path_field(&c->path, STR("properties"));
         path_key(&c->path, r->fields[i].name);
-        check_defaults(c, r->fields[i].rules, "");
-        path_cut(&c->path, here);
+        check_defaults(c, r->fields[i].rules, fills);
+        path_cut(&c->path, mark);
     }
-    check_defaults(c, r->items, "items");
-    check_defaults(c, r->additional, "additionalProperties");
+    path_field(&c->path, STR("items"));
+    check_defaults(c, r->items, fills);
     path_cut(&c->path, mark);
 }
 
-void cel_rules_check_defaults(const struct cel_rules *rules, const char *path, struct causes *wrong)
+void cel_rules_check_defaults(const struct cel_rules *rules, bool fills, struct causes *wrong)
 {
     struct checker c = {.run = cel_run_new(CEL_COST_OBJECT), .errors = wrong, .warnings = wrong};
-    check_defaults(&c, rules, path);
+    check_defaults(&c, rules, fills);
     cel_run_free(c.run);
     buf_free(&c.path);
 }

@@ -1,6 +1,6 @@
 /* Validation rules for CustomResourceDefinitions: names, group, scope and immutable fields. */
 #include "base/mem.h"
-#include "kube/crd/definition.h"
+#include "kube/crd/conditions.h"
 #include "kube/validation/checker.h"
 #include "kube/validation/rules/rules_crd_schema.h"
 #include "proto/object/condition.h"
@@ -64,38 +64,20 @@ static void crd_group(struct checker *c, struct mp root, struct mp spec)
         check_invalid_str(c, "metadata.name", name, "must be spec.names.plural+\".\"+spec.group");
 }
 
-#define APPROVAL      "api-approved.kubernetes.io"
-#define APPROVAL_RULE "protected groups must have approval annotation \"" APPROVAL "\""
-#define APPROVAL_SEE  ", see https://github.com/kubernetes/enhancements/pull/1111"
-
-enum approval { APPROVAL_MISSING, APPROVAL_WRONG, APPROVAL_VALID };
-
-/* Classifies the api-approved.kubernetes.io annotation. A valid value is a URL or starts with "unapproved". */
-static enum approval crd_approval(struct mp root)
-{
-    struct str given = mp_str(mp_get(mp_path(root, "metadata.annotations"), APPROVAL));
-    if (!given.n) return APPROVAL_MISSING;
-    const char *sep = memmem(given.p, given.n, "://", 3);
-    bool url = sep && sep > given.p && sep + 3 < given.p + given.n;
-    return url || str_starts(given, "unapproved") ? APPROVAL_VALID : APPROVAL_WRONG;
-}
-
 /* A CRD in a k8s.io or kubernetes.io group needs an approval annotation. v1beta1 does not require the annotation, and
  * an update may leave it missing or invalid if it already was. */
 static void crd_approved(struct checker *c, struct mp root, struct str group)
 {
-    bool is_protected = str_ends(group, ".k8s.io") || str_ends(group, ".kubernetes.io") ||
-                        str_is(group, "k8s.io") || str_is(group, "kubernetes.io");
-    enum approval now = crd_approval(root);
-    if (!is_protected || c->beta || (check_is_update(c) && now == crd_approval(c->old_root)))
-        return;
-    struct mp given = mp_get(mp_path(root, "metadata.annotations"), APPROVAL);
-    if (now == APPROVAL_MISSING)
-        check_required(c, "metadata.annotations[" APPROVAL "]", APPROVAL_RULE APPROVAL_SEE);
-    else if (now == APPROVAL_WRONG)
-        check_invalid(c, "metadata.annotations[" APPROVAL "]", given,
-                      APPROVAL_RULE
-                      " with either a URL or a reason starting with \"unapproved\"" APPROVAL_SEE);
+    static const char field[] = "metadata.annotations[" CRD_APPROVAL_ANNOTATION "]";
+    buf_auto struct buf why = BUF_INIT;
+    struct mp annotations = mp_path(root, "metadata.annotations");
+    struct mp old = mp_path(c->old_root, "metadata.annotations");
+    enum crd_approval now = crd_approval_of(group, annotations, &why);
+    if (c->beta || (check_is_update(c) && now == crd_approval_of(group, old, NULL))) return;
+    if (now == CRD_APPROVAL_MISSING)
+        check_required(c, field, why.data);
+    else if (now == CRD_APPROVAL_INVALID)
+        check_invalid(c, field, mp_get(annotations, CRD_APPROVAL_ANNOTATION), why.data);
 }
 
 static void crd_scope_and_conversion(struct checker *c, struct mp spec)
@@ -113,6 +95,13 @@ static void crd_scope_and_conversion(struct checker *c, struct mp spec)
         mp_path(spec, "conversion.webhook.clientConfig").type != MP_MAP)
         check_required(c, "spec.conversion.webhook.clientConfig",
                        "required when strategy is set to Webhook");
+    static const char *const of_webhook[] = {"clientConfig", "conversionReviewVersions"};
+    for (size_t i = 0; i < COUNT_OF(of_webhook) && !crd_schema_is_lax(c); i++) {
+        struct mp given = mp_get(mp_path(spec, "conversion.webhook"), of_webhook[i]);
+        mem_auto char *field = mem_printf("spec.conversion.webhook.%s", of_webhook[i]);
+        if (!mp_is(strategy, "Webhook") && !check_empty(given))
+            check_forbidden(c, field, "should not be set when strategy is not set to Webhook");
+    }
     if (mp_str(strategy).n && !check_among(mp_str(strategy), strategies))
         check_unsupported(c, "spec.conversion.strategy", mp_str(strategy), strategies);
     if (mp_bool(mp_get(spec, "preserveUnknownFields"), false))

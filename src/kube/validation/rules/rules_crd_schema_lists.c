@@ -1,9 +1,11 @@
-/* Validates x-kubernetes-list-type, x-kubernetes-list-map-keys, x-kubernetes-map-type and default values in a CRD
- * schema. */
+/* Validates x-kubernetes-list-type, x-kubernetes-list-map-keys and x-kubernetes-map-type in a CRD schema. */
+#include "base/mem.h"
 #include "kube/validation/rules/rules_crd_schema.h"
-#include "kube/validation/structural_validate.h"
 #include "proto/codec/lookup.h"
-#include "proto/schema/field_path.h"
+
+#define LIST_TYPE "x-kubernetes-list-type"
+#define LIST_KEYS "x-kubernetes-list-map-keys"
+#define MAP_TYPE  "x-kubernetes-map-type"
 
 static bool has_repeated_names(struct mp names)
 {
@@ -13,101 +15,91 @@ static bool has_repeated_names(struct mp names)
     return false;
 }
 
-static void check_map_keys(struct crd_schema_walk *w, struct mp schema, struct mp keys)
+static void check_map_key(struct checker *c, struct str name, struct mp property, bool is_required)
 {
-    struct mp items = mp_get(schema, "items");
-    lookup_auto struct lookup properties = lookup_map(mp_get(items, "properties"));
-    lookup_auto struct lookup required = lookup_texts(mp_get(items, "required"));
-    unsigned i = 0;
-    if (keys.type != MP_ARRAY || !keys.count) {
-        crd_schema_required(w, "x-kubernetes-list-map-keys",
-                            "must not be empty if x-kubernetes-list-type is map");
+    struct mp type = mp_get(property, "type");
+    size_t mark = path_field(&c->path, STR("items.properties"));
+    path_key(&c->path, name);
+    if ((mp_is(type, "array") || mp_is(type, "object")) && !crd_schema_is_lax(c))
+        check_invalid(c, "type", type,
+                      "must be a scalar type if parent array's " LIST_TYPE " is map");
+    if (!is_required && mp_get(property, "default").type <= MP_NIL)
+        check_required(c, "default",
+                       "this property is in " LIST_KEYS
+                       ", so it must have a default or be a required property");
+    if (mp_bool(mp_get(property, "nullable"), false))
+        check_forbidden(c, "nullable",
+                        "this property is in " LIST_KEYS ", so it cannot be nullable");
+    path_cut(&c->path, mark);
+}
+
+static void check_map_keys(struct checker *c, struct mp items, struct mp keys)
+{
+    if (check_empty(keys))
+        check_required(c, LIST_KEYS, "must not be empty if " LIST_TYPE " is map");
+    if (items.type != MP_MAP) {
+        check_required(c, "items", "must have a schema if " LIST_TYPE " is map");
         return;
     }
-    if (!mp_is(mp_get(items, "type"), "object"))
-        crd_schema_invalid(w, "items.type", mp_get(items, "type"),
-                           "must be object if parent array's x-kubernetes-list-type is map");
+    if (!mp_is(mp_get(items, "type"), "object")) {
+        check_invalid(c, "items.type", mp_get(items, "type"),
+                      "must be object if parent array's " LIST_TYPE " is map");
+        return;
+    }
     if (has_repeated_names(keys))
-        crd_schema_invalid(w, "x-kubernetes-list-map-keys", keys,
-                           "must not contain duplicate entries");
-    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it); i++) {
-        buf_auto struct buf field = BUF_INIT;
-        struct mp property = lookup_value(&properties, mp_str(it.value));
-        if (property.type != MP_MAP) {
-            buf_printf(&field, "x-kubernetes-list-map-keys[%u]", i);
-            crd_schema_invalid(w, field.data, it.value,
-                               "entries must all be names of item properties");
-        } else if (lookup_find(&required, mp_str(it.value)) == LOOKUP_NONE &&
-                   mp_get(property, "default").type <= MP_NIL) {
-            buf_printf(&field, "items.properties[%.*s].default", STR_ARGS(it.value.s));
-            crd_schema_required(w, field.data,
-                                "this property is in x-kubernetes-list-map-keys, so it must have a "
-                                "default or be a required property");
-        }
-        if (!mp_bool(mp_get(property, "nullable"), false)) continue;
-        buf_clear(&field);
-        buf_printf(&field, "items.properties[%.*s].nullable", STR_ARGS(it.value.s));
-        crd_schema_forbidden(
-            w, field.data,
-            "this property is in x-kubernetes-list-map-keys, so it cannot be nullable");
+        check_invalid(c, LIST_KEYS, keys, "must not contain duplicate entries");
+    lookup_auto struct lookup properties = lookup_map(mp_get(items, "properties"));
+    lookup_auto struct lookup required = lookup_texts(mp_get(items, "required"));
+    bool are_known = true;
+    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
+        struct str name = mp_str(it.value);
+        struct mp property = lookup_value(&properties, name);
+        are_known &= property.type == MP_MAP;
+        if (property.type == MP_MAP)
+            check_map_key(c, name, property, lookup_find(&required, name) != LOOKUP_NONE);
     }
+    if (!are_known)
+        check_invalid(c, LIST_KEYS, keys, "entries must all be names of item properties");
 }
 
-static void check_list_type(struct crd_schema_walk *w, struct mp schema, struct mp list)
+/* The items of a set are compared and owned as a whole. Lists are atomic by default, but objects are not. */
+static void check_set_items(struct checker *c, struct mp items)
 {
-    struct mp type = mp_get(schema, "type");
-    if (!mp_is(list, "atomic") && !mp_is(list, "set") && !mp_is(list, "map"))
-        crd_schema_unsupported(w, "x-kubernetes-list-type", list, "\"atomic\", \"map\", \"set\"");
-    if (!mp_str(type).n)
-        crd_schema_required(w, "type", "must be array if x-kubernetes-list-type is specified");
-    else if (!mp_is(type, "array"))
-        crd_schema_invalid(w, "type", type, "must be array if x-kubernetes-list-type is specified");
-    if (mp_is(list, "atomic") || !mp_bool(mp_path(schema, "items.nullable"), false)) return;
-    buf_auto struct buf why = BUF_INIT;
-    buf_printf(&why, "cannot be nullable when x-kubernetes-list-type is %.*s", STR_ARGS(list.s));
-    crd_schema_forbidden(w, "items.nullable", why.data);
+    static const char why[] = "must be atomic as item of a list with " LIST_TYPE "=set";
+    struct mp type = mp_get(items, "type"), list = mp_get(items, LIST_TYPE);
+    if (mp_is(type, "array") && list.type == MP_STR && !mp_is(list, "atomic"))
+        check_invalid(c, "items." LIST_TYPE, list, why);
+    if (mp_is(type, "object") && !mp_is(mp_get(items, MAP_TYPE), "atomic"))
+        check_invalid(c, "items." MAP_TYPE, mp_get(items, MAP_TYPE), why);
 }
 
-void crd_schema_check_lists(struct crd_schema_walk *w, struct mp schema)
+static void check_list_type(struct checker *c, struct mp schema, struct mp list)
 {
-    struct mp list = mp_get(schema, "x-kubernetes-list-type");
-    struct mp keys = mp_get(schema, "x-kubernetes-list-map-keys");
-    struct mp map = mp_get(schema, "x-kubernetes-map-type");
-    if (list.type == MP_STR) check_list_type(w, schema, list);
+    static const char *const types[] = {"atomic", "set", "map", NULL};
+    struct mp items = mp_get(schema, "items");
+    if (!check_among(list.s, types)) check_unsupported(c, LIST_TYPE, list.s, types);
+    crd_schema_need_type(c, schema, "array", "must be array if " LIST_TYPE " is specified");
+    if (mp_is(list, "set") && !crd_schema_is_lax(c)) check_set_items(c, items);
+    if (mp_is(list, "atomic") || !mp_bool(mp_get(items, "nullable"), false)) return;
+    mem_auto char *why =
+        mem_printf("cannot be nullable when " LIST_TYPE " is %.*s", STR_ARGS(list.s));
+    check_forbidden(c, "items.nullable", why);
+}
+
+void crd_schema_check_lists(struct checker *c, struct mp schema)
+{
+    static const char *const map_types[] = {"atomic", "granular", NULL};
+    static const char needs_map[] = "must be map if " LIST_KEYS " is non-empty";
+    struct mp list = mp_get(schema, LIST_TYPE), keys = mp_get(schema, LIST_KEYS);
+    struct mp map = mp_get(schema, MAP_TYPE);
+    if (list.type == MP_STR) check_list_type(c, schema, list);
     if (mp_is(list, "map"))
-        check_map_keys(w, schema, keys);
-    else if (keys.type == MP_ARRAY && keys.count)
-        crd_schema_required(w, "x-kubernetes-list-type",
-                            "must be map if x-kubernetes-list-map-keys is non-empty");
+        check_map_keys(c, mp_get(schema, "items"), keys);
+    else if (!check_empty(keys) && list.type == MP_STR)
+        check_invalid(c, LIST_TYPE, list, needs_map);
+    else if (!check_empty(keys))
+        check_required(c, LIST_TYPE, needs_map);
     if (map.type != MP_STR) return;
-    if (!mp_is(map, "atomic") && !mp_is(map, "granular"))
-        crd_schema_unsupported(w, "x-kubernetes-map-type", map, "\"atomic\", \"granular\"");
-    if (!mp_is(mp_get(schema, "type"), "object"))
-        crd_schema_invalid(w, "type", mp_get(schema, "type"),
-                           "must be object if x-kubernetes-map-type is specified");
-}
-
-void crd_schema_check_default(struct crd_schema_walk *w, struct mp schema)
-{
-    size_t before = w->causes->count;
-    struct arena *memory = arena_new();
-    const struct structural *s;
-    struct mp value = mp_get(schema, "default");
-    buf_auto struct buf pruned = BUF_INIT, defaulted = BUF_INIT;
-    struct error err = {0};
-    if (structural_compile(memory, schema, &s, &err)) {
-        crd_schema_invalid(w, "default", value, err.text);
-    } else {
-        size_t mark = path_field(&w->path, STR("default"));
-        struct causes unknown = {0};
-        structural_prune(s, value, PRUNE_DEFAULT, &unknown, &pruned);
-        structural_default(s, mp_read_buf(&pruned), &defaulted);
-        structural_validate(s, mp_read_buf(&defaulted), (struct mp){0}, path_text(&w->path),
-                            w->causes);
-        path_cut(&w->path, mark);
-        if (unknown.count) crd_schema_invalid(w, "default", value, "must not have unknown fields");
-        causes_free(&unknown);
-    }
-    arena_free(memory);
-    w->default_causes += w->causes->count - before;
+    if (!check_among(map.s, map_types)) check_unsupported(c, MAP_TYPE, map.s, map_types);
+    crd_schema_need_type(c, schema, "object", "must be object if " MAP_TYPE " is specified");
 }

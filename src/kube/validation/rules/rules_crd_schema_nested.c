@@ -2,41 +2,43 @@
  * affects pruning or defaulting. The "skeleton" is the enclosing schema without these four keywords. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_crd_schema.h"
-#include "proto/schema/field_path.h"
 
-/* The keywords that are not allowed inside allOf, anyOf, oneOf or not. */
+/* The keywords that are not allowed inside allOf, anyOf, oneOf or not, and what they must be instead. */
 static const struct {
-    const char *field, *why;
+    const char *field, *wanted;
 } skeleton_only[] = {
-    {.field = "additionalProperties", .why = "must be undefined to be structural"},
-    {.field = "default", .why = "must be undefined to be structural"},
-    {.field = "description", .why = "must be empty to be structural"},
-    {.field = "nullable", .why = "must be false to be structural"},
-    {.field = "title", .why = "must be empty to be structural"},
-    {.field = "type", .why = "must be empty to be structural"},
-    {.field = "x-kubernetes-embedded-resource", .why = "must be false to be structural"},
-    {.field = "x-kubernetes-int-or-string", .why = "must be false to be structural"},
-    {.field = "x-kubernetes-list-map-keys", .why = "must be empty to be structural"},
-    {.field = "x-kubernetes-list-type", .why = "must be undefined to be structural"},
-    {.field = "x-kubernetes-map-type", .why = "must be undefined to be structural"},
-    {.field = "x-kubernetes-preserve-unknown-fields", .why = "must be false to be structural"},
-    {.field = "x-kubernetes-validations", .why = "must be empty to be structural"},
+    {.field = "additionalProperties", .wanted = "undefined"},
+    {.field = "default", .wanted = "undefined"},
+    {.field = "description", .wanted = "empty"},
+    {.field = "nullable", .wanted = "false"},
+    {.field = "title", .wanted = "empty"},
+    {.field = "type", .wanted = "empty"},
+    {.field = "x-kubernetes-embedded-resource", .wanted = "false"},
+    {.field = "x-kubernetes-int-or-string", .wanted = "false"},
+    {.field = "x-kubernetes-list-map-keys", .wanted = "empty"},
+    {.field = "x-kubernetes-list-type", .wanted = "undefined"},
+    {.field = "x-kubernetes-map-type", .wanted = "undefined"},
+    {.field = "x-kubernetes-preserve-unknown-fields", .wanted = "false"},
+    {.field = "x-kubernetes-validations", .wanted = "empty"},
 };
 
-static bool is_set(struct mp v)
+static const char *const list_keywords[] = {"anyOf", "allOf", "oneOf"};
+
+static bool is_set(const struct checker *c, const char *keyword, struct mp v)
 {
+    if (v.type <= MP_NIL) return false;
+    if (strcmp(keyword, "default") == 0 && !crd_schema_is_lax(c)) return true;
     if (v.type == MP_BOOL) return v.b;
-    if (v.type == MP_STR) return v.s.n > 0;
-    return v.type > MP_NIL;
+    return (v.type != MP_STR && v.type != MP_ARRAY) || !check_empty(v);
 }
 
-/* Returns whether the schema is exactly {type: TYPE}. A schema with x-kubernetes-int-or-string may list {type: integer}
- * and {type: string} in anyOf, for tools that do not know that extension. */
 static bool is_type_only(struct mp schema, const char *type)
 {
     return schema.count == 1 && mp_is(mp_get(schema, "type"), type);
 }
 
+/* Returns whether an anyOf is exactly {type: integer} and {type: string}, which spells out x-kubernetes-int-or-string
+ * for tools that do not know that extension. It may stand in the skeleton, or in the first schema of its allOf. */
 static bool is_int_or_string(struct mp subschemas)
 {
     return subschemas.type == MP_ARRAY && subschemas.count == 2 &&
@@ -44,86 +46,118 @@ static bool is_int_or_string(struct mp subschemas)
            is_type_only(mp_at(subschemas, 1), "string");
 }
 
-static void nested_schema(struct crd_schema_walk *w, struct mp nested, struct mp skeleton);
+enum nesting { NESTING_NONE, NESTING_FIRST_OF_ALL, NESTING_OTHER };
 
-/* Every property that a nested schema restricts must also be defined in the skeleton, that is, outside of allOf, anyOf,
- * oneOf and not. */
-static void nested_properties(struct crd_schema_walk *w, struct mp nested, struct mp skeleton)
+static void nested_schema(struct checker *c, struct mp nested, enum nesting nesting);
+
+/* Checks the schema under a keyword that takes a single one. */
+static void nested_single(struct checker *c, struct mp schema, const char *keyword)
 {
-    size_t mark = path_field(&w->path, STR("properties"));
+    struct mp nested = mp_get(schema, keyword);
+    if (nested.type != MP_MAP) return;
+    size_t mark = path_field(&c->path, str_of(keyword));
+    nested_schema(c, nested, NESTING_OTHER);
+    path_cut(&c->path, mark);
+}
+
+static void nested_subschemas(struct checker *c, struct mp schema, enum nesting nesting)
+{
+    for (size_t k = 0; k < COUNT_OF(list_keywords); k++) {
+        struct str keyword = str_of(list_keywords[k]);
+        struct mp list = mp_get_str(schema, keyword);
+        if (str_is(keyword, "anyOf") && is_int_or_string(list) &&
+            (nesting != NESTING_OTHER || crd_schema_is_lax(c)))
+            continue;
+        unsigned i = 0;
+        for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
+            bool is_first = nesting == NESTING_NONE && !i && str_is(keyword, "allOf");
+            size_t mark = path_field(&c->path, keyword);
+            path_index(&c->path, i);
+            nested_schema(c, it.value, is_first ? NESTING_FIRST_OF_ALL : NESTING_OTHER);
+            path_cut(&c->path, mark);
+        }
+    }
+    nested_single(c, schema, "not");
+}
+
+static void nested_schema(struct checker *c, struct mp nested, enum nesting nesting)
+{
+    for (size_t i = 0; i < COUNT_OF(skeleton_only); i++) {
+        const char *keyword = skeleton_only[i].field;
+        if (!is_set(c, keyword, mp_get(nested, keyword))) continue;
+        mem_auto char *why = mem_printf("must be %s to be structural", skeleton_only[i].wanted);
+        check_forbidden(c, keyword, why);
+    }
+    if (!crd_schema_is_lax(c)) crd_schema_check_keywords(c, nested);
     for (struct mp_iter it = mp_items(mp_get(nested, "properties")); mp_iter_next(&it);) {
-        size_t inner = path_key(&w->path, it.key);
-        struct mp named = mp_get_str(mp_get(skeleton, "properties"), it.key);
-        if (named.type != MP_MAP) named = mp_get(skeleton, "additionalProperties");
-        if (named.type != MP_MAP && !mp_bool(named, false))
-            causes_add(w->causes, "FieldValueRequired", path_text(&w->path),
-                       "Required value: because it is not defined outside of allOf, anyOf, oneOf "
-                       "and not");
-        else
-            nested_schema(w, it.value, named);
-        path_cut(&w->path, inner);
+        size_t mark = path_field(&c->path, STR("properties"));
+        path_key(&c->path, it.key);
+        if (str_is(it.key, "metadata") && !crd_schema_is_lax(c))
+            check_forbidden(c, "", "must not be specified in a nested context");
+        nested_schema(c, it.value, NESTING_OTHER);
+        path_cut(&c->path, mark);
     }
-    path_cut(&w->path, mark);
+    nested_single(c, nested, "items");
+    nested_subschemas(c, nested, nesting);
 }
 
-static void nested_list(struct crd_schema_walk *w, const char *field, struct mp list,
-                        struct mp skeleton)
+void crd_schema_check_nested(struct checker *c, struct mp schema)
 {
-    unsigned i = 0;
-    size_t mark = path_field(&w->path, str_of(field));
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
-        size_t inner = path_index(&w->path, i);
-        nested_schema(w, it.value, skeleton);
-        path_cut(&w->path, inner);
+    nested_subschemas(c, schema, NESTING_NONE);
+}
+
+/* --- fields that only a nested schema names --- */
+
+/* The checker's path follows the skeleton, and `at` follows the nested schema. */
+static void complete_schema(struct checker *c, struct buf *at, struct mp nested,
+                            const struct structural *skeleton);
+
+static void complete_subschemas(struct checker *c, struct buf *at, struct mp schema,
+                                const struct structural *skeleton)
+{
+    size_t mark = path_field(at, STR("not"));
+    complete_schema(c, at, mp_get(schema, "not"), skeleton);
+    path_cut(at, mark);
+    for (size_t k = 0; k < COUNT_OF(list_keywords); k++) {
+        unsigned i = 0;
+        for (struct mp_iter it = mp_items(mp_get(schema, list_keywords[k])); mp_iter_next(&it);) {
+            path_field(at, str_of(list_keywords[k]));
+            path_index(at, i++);
+            complete_schema(c, at, it.value, skeleton);
+            path_cut(at, mark);
+        }
     }
-    path_cut(&w->path, mark);
 }
 
-static void nested_subschemas(struct crd_schema_walk *w, struct mp schema, struct mp skeleton)
+static void complete_schema(struct checker *c, struct buf *at, struct mp nested,
+                            const struct structural *skeleton)
 {
-    bool int_or_string = mp_bool(mp_get(skeleton, "x-kubernetes-int-or-string"), false);
-    struct mp any = mp_get(schema, "anyOf"), all = mp_get(schema, "allOf");
-    struct mp not = mp_get(schema, "not");
-    if (!int_or_string || !is_int_or_string(any)) nested_list(w, "anyOf", any, skeleton);
-    nested_list(w, "allOf", all, skeleton);
-    nested_list(w, "oneOf", mp_get(schema, "oneOf"), skeleton);
-    if (not .type != MP_MAP) return;
-    size_t mark = path_field(&w->path, STR("not"));
-    nested_schema(w, not, skeleton);
-    path_cut(&w->path, mark);
-}
-
-/* Charges the size of the skeleton to the search budget. Once the budget is used up, it reports one error and returns
- * false. Each nested schema searches the skeleton for its fields, so validating a large schema could otherwise take
- * very long. */
-static bool nested_is_affordable(struct crd_schema_walk *w, struct mp skeleton)
-{
-    enum { BYTES_MAX = 64 * 1024 * 1024 };
-    if (w->bytes_searched > BYTES_MAX) return false;
-    w->bytes_searched += skeleton.raw.n;
-    if (w->bytes_searched > BYTES_MAX)
-        causes_add(w->causes, "FieldValueForbidden", path_text(&w->path),
-                   "Forbidden: the schema has too many nested restrictions");
-    return w->bytes_searched <= BYTES_MAX;
-}
-
-static void nested_schema(struct crd_schema_walk *w, struct mp nested, struct mp skeleton)
-{
-    if (!nested_is_affordable(w, skeleton)) return;
-    for (size_t i = 0; i < COUNT_OF(skeleton_only); i++)
-        if (is_set(mp_get(nested, skeleton_only[i].field)))
-            crd_schema_forbidden(w, skeleton_only[i].field, skeleton_only[i].why);
-    nested_properties(w, nested, skeleton);
-    struct mp items = mp_get(nested, "items"), named = mp_get(skeleton, "items");
-    if (items.type == MP_MAP) {
-        size_t mark = path_field(&w->path, STR("items"));
-        nested_schema(w, items, named);
-        path_cut(&w->path, mark);
+    if (nested.type != MP_MAP) return;
+    if (!skeleton) {
+        mem_auto char *why = mem_printf("because it is defined in %s", path_text(at));
+        check_required(c, "", why);
+        return;
     }
-    nested_subschemas(w, nested, skeleton);
+    complete_subschemas(c, at, nested, skeleton);
+    size_t mark = path_field(&c->path, STR("items")), own = path_field(at, STR("items"));
+    complete_schema(c, at, mp_get(nested, "items"), skeleton->items);
+    path_cut(&c->path, mark);
+    path_cut(at, own);
+    for (struct mp_iter it = mp_items(mp_get(nested, "properties")); mp_iter_next(&it);) {
+        const struct structural_property *p = structural_property(skeleton, it.key);
+        path_field(&c->path, STR("properties"));
+        path_key(&c->path, it.key);
+        path_field(at, STR("properties"));
+        path_key(at, it.key);
+        complete_schema(c, at, it.value, p ? p->schema : NULL);
+        path_cut(&c->path, mark);
+        path_cut(at, own);
+    }
 }
 
-void crd_schema_check_nested(struct crd_schema_walk *w, struct mp schema)
+void crd_schema_check_complete(struct checker *c, struct mp schema, const struct structural *root)
 {
-    nested_subschemas(w, schema, schema);
+    buf_auto struct buf at = BUF_INIT;
+    buf_puts(&at, path_text(&c->path));
+    complete_subschemas(c, &at, schema, root);
 }

@@ -33,9 +33,8 @@ static void version_scale(struct checker *c, const char *at, struct mp scale)
                                                          : i == 1 ? ".status"
                                                                   : "either .spec or .status");
         if (!good)
-            check_invalid(c, field, value, why);
-        else if (memchr(s.p, '[', s.n))
-            check_invalid(c, field, value, "should not contain arrays");
+            check_invalid(c, field, value,
+                          s.p[0] == '.' ? why : "must be a simple json path starting with .");
     }
 }
 
@@ -82,22 +81,26 @@ static struct mp version_old_schema(struct mp old_versions, struct str name)
 /* Compiles the CEL rules of a schema, and checks the schema's defaults against them. Expressions that the stored CRD
  * already has are exempt from the restrictions on new ones, so that a CRD stays valid when the server becomes
  * stricter. */
-static void version_rules(struct checker *c, const char *field, struct mp schema,
-                          struct mp old_versions)
+static void version_rules(struct checker *c, struct mp schema, const struct structural *s,
+                          struct arena *memory, bool is_changed, struct mp old_versions)
 {
     struct map stored = {0};
-    struct arena *memory = arena_new();
-    const struct structural *s;
+    struct causes ignored = {0}, of_defaults = {0};
     const struct cel_rules_options terms = {CEL_VERSION_NEW, true, &stored};
     cel_rules_collect_expressions(old_versions, &stored);
     size_t before = c->causes->count;
-    const struct cel_rules *rules =
-        structural_compile(memory, schema, &s, NULL) == 0
-            ? cel_rules_compile(memory, schema, s, &terms, field, c->causes)
-            : NULL;
-    if (rules && c->causes->count == before) cel_rules_check_defaults(rules, field, c->causes);
+    const struct cel_rules *rules = cel_rules_compile(
+        memory, schema, s, &terms, path_text(&c->path), is_changed ? c->causes : &ignored);
+    if (rules && c->causes->count == before) cel_rules_check_defaults(rules, false, &of_defaults);
+    /* Earlier versions checked a default together with the defaults of its fields. */
+    if (of_defaults.count && crd_schema_is_lax(c)) {
+        causes_cut(&of_defaults, 0);
+        cel_rules_check_defaults(rules, true, &of_defaults);
+    }
+    crd_schema_report(c, &of_defaults);
+    causes_free(&of_defaults);
+    causes_free(&ignored);
     map_free(&stored);
-    arena_free(memory);
 }
 
 static void version_schema(struct checker *c, const char *at, struct mp version,
@@ -105,14 +108,20 @@ static void version_schema(struct checker *c, const char *at, struct mp version,
 {
     struct mp schema = mp_path(version, "schema.openAPIV3Schema");
     struct mp old = version_old_schema(old_versions, mp_str(mp_get(version, "name")));
-    mem_auto char *field = mem_printf("spec.versions%s.schema.openAPIV3Schema", at);
-    size_t before = c->causes->count;
+    bool is_changed = old.type != MP_MAP || !mp_same(schema, old);
+    struct arena *memory = arena_new();
+    const struct structural *s = NULL;
+    size_t mark = c->path.len;
+    buf_printf(&c->path, "%s.schema.openAPIV3Schema", at);
     if (schema.type != MP_MAP)
-        causes_add(c->causes, "FieldValueRequired", field, "Required value: schemas are required");
+        check_required(c, "", "schemas are required");
     else
-        crd_schema_check(schema, field, c->causes);
-    if (c->causes->count == before && !(old.type == MP_MAP && mp_same(schema, old)))
-        version_rules(c, field, schema, old_versions);
+        s = crd_schema_check(c, schema, memory);
+    /* The ratchet must see the errors of the stored defaults to excuse them. */
+    if (s && (is_changed || c->ratchet))
+        version_rules(c, schema, s, memory, is_changed, old_versions);
+    path_cut(&c->path, mark);
+    arena_free(memory);
 }
 
 /* With a status subresource, Kubernetes validates the status against the status part of the schema alone. The root of
@@ -139,7 +148,8 @@ static void version_check_root(struct checker *c, const char *at, struct mp sche
                       "only [Description Type Format Title Maximum ExclusiveMaximum Minimum "
                       "ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems UniqueItems "
                       "MultipleOf Required Items Properties ExternalDocs Example "
-                      "XPreserveUnknownFields] fields are allowed at the root of the schema if the "
+                      "XPreserveUnknownFields XValidations] fields are allowed at the root of the "
+                      "schema if the "
                       "status subresource is enabled");
         return;
     }
@@ -154,6 +164,11 @@ static void version_warning(struct checker *c, const char *at, struct mp version
         check_invalid(c, field, text, "can only be set for deprecated versions");
     if (!text.s.n || text.s.n > WARNING_MAX)
         check_invalid(c, field, text, "must be between 1 and 256 bytes long");
+    bool is_printable = true;
+    for (size_t i = 0; i < text.s.n; i++)
+        is_printable &= (unsigned char)text.s.p[i] >= ' ' && text.s.p[i] != 0x7f;
+    if (!is_printable && !crd_schema_is_lax(c))
+        check_invalid(c, field, text, "must only contain printable UTF-8 characters");
 }
 
 /* Returns the schema of the field at a path such as ".spec.color", or MP_END if there is no such field. */

@@ -436,6 +436,56 @@ static void many_values_of_an_enum_are_checked_within_the_limit(void **state)
     assert_invalid(schema.data, in.data, "");
 }
 
+#define KEYED(more)                                                                                \
+    "{'type':'array','x-kubernetes-list-type':'map','x-kubernetes-list-map-keys':['k']," more      \
+    "'items':" OBJECT("'k':{'type':'integer'},'v':{'type':'integer'}") "}"
+
+static void reordering_a_keyed_list_is_no_change(void **state)
+{
+    (void)state;
+    const char *schema = OBJECT("'a':" KEYED("'maxItems':1,")), *old = "{'a':[{'k':1},{'k':2}]}";
+    assert_update(schema, old, "{'a':[{'k':2},{'k':1}]}", "");
+    assert_update(schema, old, "{'a':[{'k':2},{'k':1,'v':1}]}", "a ");
+    assert_update(schema, old, "{'a':[{'k':2},{'k':2}]}", "a a[1] ");
+}
+
+static void duplicates_in_one_list_excuse_those_in_another(void **state)
+{
+    (void)state;
+    assert_update(OBJECT("'a':" KEYED("") ",'b':" KEYED("")), "{'a':[{'k':1},{'k':1}]}",
+                  "{'b':[{'k':2},{'k':2}]}", "");
+}
+
+static void a_closed_object_refuses_fields(void **state)
+{
+    (void)state;
+    const char *schema = OF_A("'type':'object','additionalProperties':false");
+    assert_pruned(schema, "{'a':{'b':1}}", "{'a':{'b':1}}", "");
+    assert_invalid(
+        schema, "{'a':{'b':1}}",
+        "a|FieldValueInvalid|Invalid value: \"b\": a.b in body is a forbidden property\n");
+}
+
+static void decimal_numbers_may_be_rounded(void **state)
+{
+    (void)state;
+    const char *schema = OF_A("'type':'number','multipleOf':0.1");
+    assert_invalid(schema, "{'a':0.3}", "");
+    assert_invalid(
+        schema, "{'a':0.25}",
+        "a|FieldValueInvalid|Invalid value: 0.25: a in body should be a multiple of 0.1\n");
+    assert_invalid(OF_A("'type':'number','format':'float'"), "{'a':3.4028235e38}", "");
+}
+
+static void a_default_brings_no_unknown_metadata(void **state)
+{
+    (void)state;
+    schema_init();
+    assert_defaulted(OF_A("'type':'object','x-kubernetes-embedded-resource':true,'properties':{"
+                          "'metadata':{'type':'object','default':{'name':'n','unknown':1}}}"),
+                     "{'a':{}}", "{'a':{'metadata':{'name':'n'}}}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -459,6 +509,11 @@ int main(void)
         cmocka_unit_test(many_required_names_are_checked_within_the_limit),
         cmocka_unit_test(many_values_of_an_enum_are_checked_within_the_limit),
         cmocka_unit_test(the_work_of_a_schema_is_bounded),
+        cmocka_unit_test(reordering_a_keyed_list_is_no_change),
+        cmocka_unit_test(duplicates_in_one_list_excuse_those_in_another),
+        cmocka_unit_test(a_closed_object_refuses_fields),
+        cmocka_unit_test(decimal_numbers_may_be_rounded),
+        cmocka_unit_test(a_default_brings_no_unknown_metadata),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -258,6 +258,44 @@ static void an_unchanged_schema_is_exempt_from_the_cost_limit(void **state)
     assert_causes(WITH_RULES(EXPENSIVE), WITH_RULES(EXPENSIVE), "");
 }
 
+#define WITH_PROPERTIES(properties)                                                                \
+    GOOD("{'name':'v1','served':true,'storage':true,'schema':{'openAPIV3Schema':{"                 \
+         "'type':'object','properties':{" properties "}}}}")
+#define STORED_MISTAKES                                                                            \
+    "'kind':{'type':'integer'},'a':{'type':'object','default':{},'properties':{'n':{"              \
+    "'type':'integer','default':1}},'x-kubernetes-validations':[{'rule':'self.n > 0'}]}"
+
+static void a_stored_schema_may_keep_its_mistakes(void **state)
+{
+    (void)state;
+    const char *stored = WITH_PROPERTIES(STORED_MISTAKES);
+    assert_causes(stored, stored, "");
+    assert_causes(WITH_PROPERTIES(STORED_MISTAKES ",'b':{'type':'string'}"), stored, "");
+    assert_causes(WITH_PROPERTIES(STORED_MISTAKES ",'apiVersion':{'type':'integer'}"), stored,
+                  "spec.versions[0].schema.openAPIV3Schema.properties[apiVersion].type|"
+                  "FieldValueInvalid|Invalid value: \"integer\": must be string\n");
+}
+
+static void a_scale_path_may_have_an_index(void **state)
+{
+    (void)state;
+    assert_causes(GOOD(VERSION(",'subresources':{'scale':{'specReplicasPath':'.spec.r[0]',"
+                               "'statusReplicasPath':'.status.r'}}")),
+                  NULL, "");
+}
+
+static void rules_see_the_metadata_that_an_embedded_resource_declares(void **state)
+{
+    (void)state;
+    assert_causes(
+        WITH_PROPERTIES(
+            "'a':{'type':'object','x-kubernetes-embedded-resource':true,'properties':{"
+            "'apiVersion':{'type':'string'},'kind':{'type':'string'},'metadata':{'type':'object',"
+            "'properties':{'name':{'type':'string'},'generateName':{'type':'string'},'uid':{"
+            "'type':'string'}}}},'x-kubernetes-validations':[{'rule':'has(self.metadata.uid)'}]}"),
+        NULL, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +311,9 @@ int main(void)
         cmocka_unit_test(stored_rules_may_use_more_than_new_ones),
         cmocka_unit_test(established_names_and_stored_versions_are_kept),
         cmocka_unit_test(an_unchanged_schema_is_exempt_from_the_cost_limit),
+        cmocka_unit_test(a_stored_schema_may_keep_its_mistakes),
+        cmocka_unit_test(a_scale_path_may_have_an_index),
+        cmocka_unit_test(rules_see_the_metadata_that_an_embedded_resource_declares),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,13 +13,25 @@ static void a_bad_pattern_and_deep_schemas_are_refused(void **state)
     arena_free(memory);
 }
 
-static void assert_schema(const char *schema, const char *want)
+static struct buf schema_errors(const char *schema, bool is_legacy)
 {
-    struct buf doc buf_auto = doc_of(schema), text buf_auto = BUF_INIT;
+    struct buf doc buf_auto = doc_of(schema), text = BUF_INIT;
     struct causes causes = {0};
-    crd_schema_check(doc_mp(&doc), "s", &causes);
+    struct checker c = {.causes = &causes, .is_legacy = is_legacy};
+    struct arena *memory = arena_new();
+    buf_puts(&c.path, "s");
+    crd_schema_check(&c, doc_mp(&doc), memory);
+    arena_free(memory);
+    buf_free(&c.path);
+    buf_free(&c.quoted);
     causes_print(&causes, &text);
     causes_free(&causes);
+    return text;
+}
+
+static void assert_schema(const char *schema, const char *want)
+{
+    struct buf text buf_auto = schema_errors(schema, false);
     if (strcmp(text.data, want) != 0)
         fail_msg("\n%s\ngot:\n%s\nwant:\n%s", schema, text.data, want);
 }
@@ -67,8 +79,8 @@ static void nested_schemas_cannot_have_skeleton_keywords(void **state)
         "s.allOf[0].type|FieldValueForbidden|Forbidden: must be empty to be structural\n"
         "s.allOf[0].properties[a].default|FieldValueForbidden|Forbidden: must be undefined "
         "to be structural\n"
-        "s.allOf[0].properties[b]|FieldValueRequired|Required value: because it is not "
-        "defined outside of allOf, anyOf, oneOf and not\n");
+        "s.properties[b]|FieldValueRequired|Required value: because it is defined in "
+        "s.allOf[0].properties[b]\n");
 }
 
 static void unsupported_keywords_are_forbidden(void **state)
@@ -82,8 +94,7 @@ static void unsupported_keywords_are_forbidden(void **state)
         "set to true since the runtime complexity becomes quadratic\n");
     assert_schema(
         "{'type':'object','additionalProperties':false}",
-        "s.additionalProperties|FieldValueForbidden|Forbidden: additionalProperties cannot "
-        "be set to false\n");
+        "s.additionalProperties|FieldValueForbidden|Forbidden: must not be used at the root\n");
     assert_schema(OBJECT("'metadata':{'type':'object','properties':{'labels':{'type':'object'}}}"),
                   "s.properties[metadata]|FieldValueForbidden|Forbidden: must not specify anything "
                   "other than name and generateName, but metadata is implicitly specified\n");
@@ -94,7 +105,7 @@ static void a_default_must_fit_its_schema(void **state)
     (void)state;
     assert_schema(OF_A("'type':'integer','default':'x'"),
                   "s.properties[a].default|FieldValueTypeInvalid|Invalid value: \"string\": "
-                  "s.properties[a].default in body must be of type integer: \"string\"\n");
+                  "default in body must be of type integer: \"string\"\n");
     assert_schema(
         OF_A("'type':'object','default':{'x':1}"),
         "s.properties[a].default|FieldValueInvalid|Invalid value: {\"x\":1}: must not have "
@@ -110,8 +121,8 @@ static void list_keys_must_be_required_or_have_defaults(void **state)
         "s.properties[a].items.properties[n].default|FieldValueRequired|Required value: "
         "this property is in x-kubernetes-list-map-keys, so it must have a default or be a "
         "required property\n"
-        "s.properties[a].x-kubernetes-list-map-keys[1]|FieldValueInvalid|Invalid value: "
-        "\"m\": entries must all be names of item properties\n");
+        "s.properties[a].x-kubernetes-list-map-keys|FieldValueInvalid|Invalid value: "
+        "[\"n\",\"m\"]: entries must all be names of item properties\n");
     assert_schema(
         OF_A("'type':'array','x-kubernetes-list-type':'map','x-kubernetes-list-map-keys':['n'],"
              "'items':{'type':'object','nullable':true,'required':['n'],'properties':{'n':{"
@@ -127,9 +138,9 @@ static void each_wrong_default_is_reported(void **state)
     (void)state;
     assert_schema(OBJECT("'a':{'type':'integer','default':'x'},'b':{'type':'string','default':1}"),
                   "s.properties[a].default|FieldValueTypeInvalid|Invalid value: \"string\": "
-                  "s.properties[a].default in body must be of type integer: \"string\"\n"
+                  "default in body must be of type integer: \"string\"\n"
                   "s.properties[b].default|FieldValueTypeInvalid|Invalid value: \"integer\": "
-                  "s.properties[b].default in body must be of type string: \"integer\"\n");
+                  "default in body must be of type string: \"integer\"\n");
 }
 
 static void validation_rules_are_checked_for_their_form(void **state)
@@ -159,6 +170,68 @@ static void validation_rules_are_checked_for_their_form(void **state)
         "must be empty to be structural\n");
 }
 
+#define TEXT "{'type':'string'}"
+#define EMBEDDED(properties)                                                                       \
+    OF_A("'type':'object','x-kubernetes-embedded-resource':true,'properties':{" properties "}")
+#define LIST(type, more) "'type':'array','x-kubernetes-list-type':'" type "'," more
+
+static void what_kubernetes_accepts_is_accepted(void **state)
+{
+    (void)state;
+    static const char *const schemas[] = {
+        "{'x-kubernetes-preserve-unknown-fields':true}",
+        OF_A("'type':'object','properties':{'b':" TEXT "},'additionalProperties':true"),
+        OF_A("'type':'object','properties':{},'additionalProperties':" TEXT),
+        OF_A("'type':'object','additionalProperties':false"),
+        OF_A("'type':'object','oneOf':[{'properties':{'undeclared':{'minimum':1}}}]"),
+        OF_A("'type':'object','additionalProperties':{'type':'string','default':1}"),
+        OF_A("'type':'string','id':'','definitions':{}"),
+        OF_A("'type':'string','allOf':[{'anyOf':[{'type':'integer'}," TEXT "]}]"),
+        EMBEDDED("'metadata':" OBJECT("'namespace':" TEXT)),
+        EMBEDDED(
+            "'metadata':" OBJECT("'labels':" OBJECT("'a.b/c':{'type':'string','default':'d'}"))),
+        EMBEDDED("'metadata':{'type':'object','default':{'labels':{'k':'v'},'unknown':1}}"),
+    };
+    for (size_t i = 0; i < COUNT_OF(schemas); i++) assert_schema(schemas[i], "");
+}
+
+static void some_mistakes_are_accepted_with_legacy_behavior(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *schema, *field;
+    } cases[] = {
+        {.schema = OF_A(LIST("set", "'items':{'type':'object'}")),
+         .field = "s.properties[a].items.x-kubernetes-map-type|"},
+        {.schema = OF_A(LIST("map", "'x-kubernetes-list-map-keys':['k'],'items':{'type':'object',"
+                                    "'required':['k'],'properties':{'k':{'type':'object'}}}")),
+         .field = "s.properties[a].items.properties[k].type|"},
+        {.schema = OF_A("'x-kubernetes-int-or-string':true,"
+                        "'x-kubernetes-preserve-unknown-fields':true"),
+         .field = "s.properties[a].x-kubernetes-preserve-unknown-fields|"},
+        {.schema = OF_A("'type':'string','not':{'items':[{}]}"),
+         .field = "s.properties[a].not.items|"},
+        {.schema = OF_A("'type':'object','not':{'properties':{'metadata':{}}}"),
+         .field = "s.properties[a].not.properties[metadata]|"},
+        {.schema = OBJECT("'kind':{'type':'integer'}"), .field = "s.properties[kind].type|"},
+        {.schema = OBJECT("'kind':{'type':'string','default':'K'}"),
+         .field = "s.properties[kind].default|"},
+        {.schema = OBJECT("'metadata':{'type':'object','description':'d'}"),
+         .field = "s.properties[metadata]|"},
+        {.schema = EMBEDDED("'kind':{'type':'string','default':'no kind'}"),
+         .field = "s.properties[a].properties[kind].default|"},
+        {.schema = OF_A("'type':'object','default':{},'required':['b'],'properties':{'b':"
+                        "{'type':'integer','default':1}}"),
+         .field = "s.properties[a].default.b|"},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        buf_auto struct buf strict = schema_errors(cases[i].schema, false);
+        buf_auto struct buf lax = schema_errors(cases[i].schema, true);
+        if (!str_starts(buf_str(&strict), cases[i].field) || lax.len)
+            fail_msg("%s\n%s\n%s", cases[i].schema, strict.data, lax.data);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +244,8 @@ int main(void)
         cmocka_unit_test(each_wrong_default_is_reported),
         cmocka_unit_test(list_keys_must_be_required_or_have_defaults),
         cmocka_unit_test(validation_rules_are_checked_for_their_form),
+        cmocka_unit_test(what_kubernetes_accepts_is_accepted),
+        cmocka_unit_test(some_mistakes_are_accepted_with_legacy_behavior),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
