@@ -5,22 +5,16 @@
 #include "kube/crd/definition.h"
 #include "kube/structural/structural.h"
 
-static const struct structural *filter_schema_of(const struct structural *s, struct str name)
-{
-    const struct structural_property *p = s ? structural_property(s, name) : NULL;
-    return p ? p->schema : s ? s->additional : NULL;
-}
-
 static struct mp filter_find_default(const void *schema, bool status, struct mp value,
                                      const char *path)
 {
-    const struct structural *s = status ? filter_schema_of(schema, STR("status")) : schema;
+    const struct structural *s = status ? structural_field(schema, STR("status")) : schema;
     struct str rest = str_of(path), name;
     while (str_split(&rest, '.', &name)) {
         if (!s || value.type != MP_MAP) return (struct mp){0};
         value = mp_get_str(value, name);
         bool declared = structural_property(s, name) != NULL;
-        s = filter_schema_of(s, name);
+        s = structural_field(s, name);
         if (value.type == MP_END && declared) value = s->default_value;
     }
     return value;
@@ -43,7 +37,7 @@ bool filter_parse(struct request *r, struct filter *out)
     }
     if (f.fields && r->route.kind->custom)
         field_selector_use_defaults(f.fields, filter_find_default,
-                                    definition_of(r->route.kind)->structural);
+                                    definition_read_defaults(definition_of(r->route.kind)));
     *out = f;
     return true;
 }

@@ -133,7 +133,7 @@ static int check_texts(struct mp doc, const char *path, bool labels, struct erro
 static int read_object(const struct definition_version *to, const struct object *o, struct mp doc,
                        struct object **out, struct error *err)
 {
-    buf_auto struct buf metadata = BUF_INIT, whole = BUF_INIT, pruned = BUF_INIT, filled = BUF_INIT;
+    buf_auto struct buf metadata = BUF_INIT, whole = BUF_INIT, pruned = BUF_INIT;
     struct object_parts parts;
     int rc = check_identity(to, o, doc, err);
     if (!rc) rc = check_texts(doc, "metadata.labels", true, err);
@@ -144,9 +144,8 @@ static int read_object(const struct definition_version *to, const struct object 
     edit_map(doc_path(o->body, "metadata"), taken, 2, &metadata);
     edit_put(&whole, doc, "metadata", buf_str(&metadata));
     structural_prune(to->structural, mp_read_buf(&whole), PRUNE_OBJECT, NULL, &pruned);
-    structural_default(to->structural, mp_read_buf(&pruned), &filled);
-    if (!mp_valid(filled.data, filled.len)) return error_set(err, E_INVALID, "it is too deep");
-    rc = object_split(&to->kind, mp_read_buf(&filled), &parts, err);
+    if (!mp_valid(pruned.data, pruned.len)) return error_set(err, E_INVALID, "it is too deep");
+    rc = object_split(&to->kind, mp_read_buf(&pruned), &parts, err);
     if (rc) return rc;
     *out = object_with_documents(o, conversion_set_api_version(parts.body, to), parts.status);
     return 0;

@@ -35,9 +35,9 @@ struct conversion_review {
     size_t count;
 };
 void conversion_review_put(const struct conversion_review *c, struct buf *json);
-/* Reads the webhook's response and sets out[0..count) to new references to the converted objects, which are pruned and
- * defaulted for their new version. Only the labels and annotations are taken from the metadata in the response. On
- * failure, `out` holds no references, and the error text is worded to follow "conversion webhook for VERSION,
- * Kind=KIND". */
+/* Reads the webhook's response and sets out[0..count) to new references to the converted objects, which are pruned for
+ * their new version, but get none of its defaults. Only the labels and annotations are taken from the metadata in the
+ * response. On failure, `out` holds no references, and the error text is worded to follow "conversion webhook for
+ * VERSION, Kind=KIND". */
 MUST_CHECK int conversion_review_read(const struct conversion_review *c, struct str json,
                                       struct object **out, struct error *err);

@@ -96,6 +96,13 @@ static inline const struct definition_version *definition_of(const struct kind *
 {
     return (const struct definition_version *)k; /* `kind` is the first member of the struct. */
 }
+/* Returns the schema whose defaults a stored object gets when it is read in the version `v` without a call to a
+ * webhook. They are those of the stored version, which is taken to be the current storage version if there is no
+ * webhook. */
+static inline const struct structural *definition_read_defaults(const struct definition_version *v)
+{
+    return (v->definition->webhook.type == MP_MAP ? v : v->definition->storage)->structural;
+}
 static inline const char *const *definition_selectable(const struct kind *k)
 {
     return k->custom ? definition_of(k)->selectable : NULL;

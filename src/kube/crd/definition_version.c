@@ -97,13 +97,13 @@ static void build_subresources(struct definition_builder *b, struct definition_v
     };
     v->has_scale = v->scale.spec_replicas && v->scale.status_replicas;
     v->kind.has_status = status.type == MP_MAP;
+    if (v->kind.has_status)
+        subs[v->kind.subresource_count++] = (struct subresource){
+            "status", "", "", v->kind.kind, verbs, v->served.type, TARGET_STATUS, false};
     if (v->has_scale)
         subs[v->kind.subresource_count++] = (struct subresource){
             "scale",      "autoscaling", "v1", "Scale", verbs, type_by_name("autoscaling.v1.Scale"),
             TARGET_SCALE, false};
-    if (v->kind.has_status)
-        subs[v->kind.subresource_count++] = (struct subresource){
-            "status", "", "", v->kind.kind, verbs, v->served.type, TARGET_STATUS, false};
 }
 
 /* ---- selectable fields */
@@ -139,7 +139,7 @@ static int build_schema(struct definition_builder *b, struct definition_version 
     v->schema = mp_path(given, "schema.openAPIV3Schema");
     int rc = structural_compile(b->d->memory, v->schema, &v->structural, b->err);
     if (rc) return rc;
-    if (v->structural->type != STRUCTURAL_OBJECT)
+    if (v->structural->type != STRUCTURAL_OBJECT && !v->structural->preserve_unknown)
         return error_set(b->err, E_INVALID, "the type of the schema must be object");
     const char *name = build_concat(b, v->served.api_version, ".");
     v->served.type =

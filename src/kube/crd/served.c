@@ -81,16 +81,21 @@ static bool custom_put_doc(const struct object *o, const struct definition_versi
     object_put_doc(o, &v->served, out);
     if (conforming_has(tag)) return true;
     buf_auto struct buf pruned = BUF_INIT, defaulted = BUF_INIT;
+    /* The copy that a webhook converted is not sealed, and has got its defaults before the call. */
+    bool is_converted = v->definition->webhook.type == MP_MAP && !o->sealed;
+    const struct structural *stored = is_converted ? NULL : definition_read_defaults(v);
     struct mp doc = mp_whole(out->data + start, out->len - start);
+    if (stored) doc = structural_filled(stored, doc, conforming, &defaulted);
     doc = structural_pruned(v->structural, doc, conforming, PRUNE_OBJECT, NULL, &pruned);
-    doc = structural_defaulted(v->structural, doc, conforming, &defaulted);
-    if (!pruned.len && !defaulted.len) {
-        atomic_store_explicit(&conforming_tags[tag % CONFORMING_TAGS], tag, memory_order_relaxed);
-        return true;
+    if (pruned.len || defaulted.len) {
+        out->len = start;
+        mp_put(out, doc);
+        return false;
     }
-    out->len = start;
-    mp_put(out, doc);
-    return false;
+    if (stored != v->structural) structural_filled(v->structural, doc, conforming, &defaulted);
+    if (defaulted.len) return false;
+    atomic_store_explicit(&conforming_tags[tag % CONFORMING_TAGS], tag, memory_order_relaxed);
+    return true;
 }
 
 bool served_put_doc(const struct object *o, const struct kind_version *served, struct buf *out)

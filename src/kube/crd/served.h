@@ -16,9 +16,10 @@ int served_prune(const struct kind_version *served, struct mp doc, bool applied,
  * served_put_doc returned true. */
 int served_prune_changes(const struct kind_version *served, struct mp doc, struct str conforming,
                          bool applied, struct buf *out, struct causes *unknown, struct error *err);
-/* Appends the whole object as a document, like object_put_doc. A custom resource is also pruned and defaulted according
- * to the current schema, which may be newer than the stored object. Returns true for a custom resource that conforms
- * to the schema, which means that neither step changed it. */
+/* Appends the whole object as a document, like object_put_doc. A custom resource also gets the defaults of its stored
+ * version, and is pruned for the served one. Both schemas may be newer than the object. Returns true for a custom
+ * resource that conforms to the schema, which means that neither step changed it, and that it has the served version's
+ * defaults too. */
 bool served_put_doc(const struct object *o, const struct kind_version *served, struct buf *out);
 /* Makes later calls of served_put_doc for `after` cheaper, by checking only where it differs from `before`. Either may
  * be NULL. */

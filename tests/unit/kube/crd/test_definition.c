@@ -4,6 +4,7 @@
 #include "kube/crd/jsonpath.h"
 #include "kube/crd/served.h"
 #include "kube/table/table.h"
+#include "kube/validation/validate.h"
 #include "proto/document_helper.h"
 #include "proto/log/recording.h"
 
@@ -400,7 +401,7 @@ static void an_object_conforms_only_to_the_schema_that_it_was_checked_against(vo
     served_note_change(o, o, &later->versions[0].served);
     assert_served_spec(o, &later->versions[0], false, "{}");
     served_note_change(o, next, &d->versions[0].served);
-    assert_served_spec(next, &d->versions[0], false, "{'n':5}");
+    assert_served_spec(next, &d->versions[0], false, "{}");
     object_unref(o);
     object_unref(next);
     definition_unref(d);
@@ -451,6 +452,55 @@ static void an_earlier_state_shares_the_definitions_that_have_not_changed(void *
     }
 }
 
+#define DEFAULTING(name, storage, a, b)                                                            \
+    "{'name':'" name "','served':true,'storage':" storage ",'schema':{'openAPIV3Schema':{"         \
+    "'type':'object','properties':{'status':{'x-kubernetes-preserve-unknown-fields':true},"        \
+    "'spec':{'type':'object','properties':{"                                                       \
+    "'a':{'type':'integer'" a "},'b':{'type':'integer'" b "}}}}}}}"
+
+static void a_read_applies_the_defaults_of_the_storage_version(void **state)
+{
+    (void)state;
+    struct definition *d = definition_of_versions(DEFAULTING(
+        "v2", "false", "", ",'default':2") "," DEFAULTING("v1", "true", ",'default':1", ""));
+    struct object *empty = large_object(d, "{}"), *filled = large_object(d, "{'a':3}");
+    assert_served_spec(empty, &d->versions[0], false, "{'a':1}");
+    assert_served_spec(empty, &d->versions[1], false, "{'a':1}");
+    /* A write through v2 still has to add its default. */
+    assert_served_spec(filled, &d->versions[0], false, "{'a':3}");
+    assert_served_spec(filled, &d->versions[1], true, "{'a':3}");
+    object_unref(empty);
+    object_unref(filled);
+    definition_unref(d);
+}
+
+static void a_root_that_preserves_fields_needs_no_type(void **state)
+{
+    (void)state;
+    definition_unref(
+        definition_of_versions("{'name':'v1','served':true,'schema':{'openAPIV3Schema':"
+                               "{'x-kubernetes-preserve-unknown-fields':true}}}"));
+}
+
+static void the_root_restricts_the_version_of_a_write_but_not_a_status(void **state)
+{
+    (void)state;
+    struct definition *d =
+        definition_of_versions("{'name':'v1','served':true,'schema':{'openAPIV3Schema':{'type':'"
+                               "object','required':['spec'],"
+                               "'properties':{'apiVersion':{'type':'string','pattern':'v2'}}}}}");
+#define OLD "'apiVersion':'v1','metadata':{'name':'a','namespace':'n','resourceVersion':'1'}"
+    buf_auto struct buf old = doc_of("{" OLD "}"), next = doc_of("{" OLD ",'status':{}}");
+    struct causes causes = {0};
+    validate_document(&d->versions[0].kind, doc_mp(&next), doc_mp(&old), "status", &causes);
+    assert_int_equal(causes.count, 0);
+    validate_document(&d->versions[0].kind, doc_mp(&next), doc_mp(&old), NULL, &causes);
+    assert_int_equal(causes.count, 2);
+    assert_string_equal(causes.items[0].field, "apiVersion");
+    causes_free(&causes);
+    definition_unref(d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -471,6 +521,9 @@ int main(void)
         cmocka_unit_test(an_object_conforms_only_to_the_schema_that_it_was_checked_against),
         cmocka_unit_test(who_asks_for_the_same_version_gets_the_same_definition),
         cmocka_unit_test(an_earlier_state_shares_the_definitions_that_have_not_changed),
+        cmocka_unit_test(a_read_applies_the_defaults_of_the_storage_version),
+        cmocka_unit_test(a_root_that_preserves_fields_needs_no_type),
+        cmocka_unit_test(the_root_restricts_the_version_of_a_write_but_not_a_status),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
