@@ -8,6 +8,7 @@
 #include "actors/controllers/common/deletion_pass.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/crd_names.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/finalizers.h"
 
@@ -95,7 +96,9 @@ static void delete_objects(struct reconciler *r, struct work_item *item, const s
 
 static void accept_names(struct reconciler *r, struct work_item *item, const struct object *crd)
 {
-    struct doc *status = crd_names_status(names_of(r), crd, controller_wall_s(r->system));
+    bool is_legacy = legacy_behavior_is_enabled(legacy_holder(r->world));
+    struct doc *status =
+        crd_names_status(names_of(r), crd, is_legacy, controller_wall_s(r->system));
     if (doc_equal(status, status_doc(crd->status))) {
         doc_unref(status);
         return;

@@ -1,6 +1,7 @@
 #include "actors/controllers/crd_names.h"
 
 #include "base/arena.h"
+#include "kube/crd/conditions.h"
 #include "proto/codec/lookup.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
@@ -164,7 +165,24 @@ static void put_names(struct naming *n, struct buf *out)
                              FIELD_COPY("categories", n->wanted)));
 }
 
-struct doc *crd_names_status(const struct crd_names *index, const struct object *crd, int64_t now_s)
+/* Consumes the reference to `status`. */
+static struct doc *with_approval(struct doc *status, const struct object *crd, int64_t now_s)
+{
+    static const char *const reasons[] = {[CRD_APPROVAL_MISSING] = "MissingAnnotation",
+                                          [CRD_APPROVAL_INVALID] = "InvalidAnnotation",
+                                          [CRD_APPROVAL_BYPASSED] = "UnapprovedAnnotation",
+                                          [CRD_APPROVAL_GIVEN] = "ApprovedAnnotation"};
+    buf_auto struct buf why = BUF_INIT;
+    enum crd_approval approval = crd_approval_of(mp_str(doc_path(crd->body, "spec.group")),
+                                                 doc_path(crd->body, "metadata.annotations"), &why);
+    if (approval == CRD_APPROVAL_UNNEEDED) return status;
+    return status_update_condition(status, "KubernetesAPIApprovalPolicyConformant",
+                                   approval == CRD_APPROVAL_GIVEN ? STR("True") : STR("False"),
+                                   str_of(reasons[approval]), buf_str(&why), now_s);
+}
+
+struct doc *crd_names_status(const struct crd_names *index, const struct object *crd,
+                             bool is_legacy, int64_t now_s)
 {
     struct naming n = {.index = index,
                        .crd = crd,
@@ -177,6 +195,7 @@ struct doc *crd_names_status(const struct crd_names *index, const struct object 
         doc_unref(status);
         status = edit_doc(status_doc(crd->status), "acceptedNames", buf_str(&names));
     }
+    status = with_approval(status, crd, now_s);
     status = status_update_condition(status, "NamesAccepted", n.reason ? STR("False") : STR("True"),
                                      str_of(n.reason ? n.reason : "NoConflicts"),
                                      str_of(n.reason ? n.message : "no conflicts found"), now_s);
@@ -185,6 +204,10 @@ struct doc *crd_names_status(const struct crd_names *index, const struct object 
     if (n.reason)
         return status_update_condition(status, "Established", STR("False"), STR("NotAccepted"),
                                        STR("not all names are accepted"), now_s);
+    /* Manifests for Kubernetes 1.20 often have a placeholder there, which a controller replaces later. */
+    if (!is_legacy && crd_has_invalid_ca(doc_path(crd->body, "spec")))
+        return status_update_condition(status, "Established", STR("False"), STR("InvalidCABundle"),
+                                       STR("The conversion webhook CABundle is invalid"), now_s);
     return status_update_condition(status, "Established", STR("True"), STR("InitialNamesAccepted"),
                                    STR("the initial names have been accepted"), now_s);
 }

@@ -16,8 +16,8 @@ void crd_names_changed(struct crd_names *index, struct world *w, const struct ob
                        const struct object *after, struct actor_list *affected);
 void crd_names_clear(struct crd_names *index);
 
-/* Returns a new reference to the CRD's status with its accepted names and the conditions NamesAccepted and Established.
+/* Returns a new reference to the CRD's status with its accepted names and its conditions.
  * A name is not accepted if another CRD or a built-in kind in the same group has it. If nothing changes, the result
  * equals the current status. */
 struct doc *crd_names_status(const struct crd_names *index, const struct object *crd,
-                             int64_t now_s);
+                             bool is_legacy, int64_t now_s);

@@ -325,6 +325,47 @@ static void a_keyframe_contains_custom_objects(void **state)
     fixture_close(s);
 }
 
+#define NAMED(plural, group, metadata, spec)                                                       \
+    "{'metadata':{'name':'" plural "." group "'" metadata "},'spec':{'group':'" group "',"         \
+    "'names':{'plural':'" plural "','kind':'" plural "'},'versions':[{'name':'v1'}]" spec "}}"
+
+static void assert_reason(struct fixture *s, const char *name, const char *type, const char *reason)
+{
+    struct mp found = status_condition(fixture_get(s, kind_crd, name)->status, type);
+    assert_true(mp_is(mp_get(found, "reason"), reason));
+}
+
+static void a_protected_group_shows_its_approval(void **state)
+{
+    (void)state;
+    static const char type[] = "KubernetesAPIApprovalPolicyConformant";
+    struct fixture *s = fixture_open(&controller_times_default);
+    define(s, NAMED("as", "a.k8s.io", ",'annotations':{'api-approved.kubernetes.io':'https://a/b'}",
+                    ""));
+    define(s, NAMED("bs", "a.k8s.io", ",'annotations':{'api-approved.kubernetes.io':'unapproved'}",
+                    ""));
+    define(s, CRD("crons", "Cron", ""));
+    assert_reason(s, "as.a.k8s.io", type, "ApprovedAnnotation");
+    assert_reason(s, "bs.a.k8s.io", type, "UnapprovedAnnotation");
+    assert_int_equal(status_condition(crd(s, "crons")->status, type).type, MP_END);
+    fixture_close(s);
+}
+
+#define PLACEHOLDER ",'conversion':{'webhook':{'clientConfig':{'caBundle':'Cg=='}}}"
+
+static void an_invalid_ca_delays_only_new_definitions_without_legacy_behavior(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&controller_times_default);
+    define(s, NAMED("as", "a.io", "", PLACEHOLDER));
+    fixture_edit(s, kind_namespace, "kube-system", "metadata.labels",
+                 "{'logship.io/legacy-behavior':'disabled'}");
+    define(s, NAMED("bs", "a.io", "", PLACEHOLDER));
+    assert_reason(s, "as.a.io", "Established", "InitialNamesAccepted");
+    assert_reason(s, "bs.a.io", "Established", "InvalidCABundle");
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -341,6 +382,8 @@ int main(void)
         cmocka_unit_test(deleting_a_namespace_deletes_its_custom_objects),
         cmocka_unit_test(a_status_moves_when_the_subresource_is_enabled),
         cmocka_unit_test(a_keyframe_contains_custom_objects),
+        cmocka_unit_test(a_protected_group_shows_its_approval),
+        cmocka_unit_test(an_invalid_ca_delays_only_new_definitions_without_legacy_behavior),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
