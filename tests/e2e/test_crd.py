@@ -178,8 +178,7 @@ class Custom:
 
     def test_discovery(self):
         resources = self.cluster.get(f"/apis/{GROUP}/v1")["resources"]
-        self.assertEqual({r["name"] for r in resources},
-                         {"crontabs", "crontabs/status", "crontabs/scale"})
+        self.assertEqual([r["name"] for r in resources], ["crontabs", "crontabs/status", "crontabs/scale"])
         groups = {g["name"]: g for g in self.cluster.get("/apis")["groups"]}
         self.assertEqual(groups[GROUP]["preferredVersion"]["version"], "v1")
         code, everything = self.cluster.call("GET", "/apis", headers={
@@ -269,7 +268,7 @@ class Definitions(ClusterTest):
         connection.request("GET", path.format(GROUP, "v1beta1") + "/x")
         warning = connection.getresponse().getheader("Warning")
         connection.close()
-        self.assertEqual(warning, f'299 - "{GROUP}/v1beta1 Two is deprecated"')
+        self.assertEqual(warning, f'299 - "{GROUP}/v1beta1 Two is deprecated; use {GROUP}/v1 Two"')
         self.remove("twos")
 
     def test_objects_move_to_a_new_storage_version(self):

@@ -83,10 +83,16 @@ static void deprecated_describe(const struct kind_version *v, struct buf *text)
 
 static void deprecated_describe_custom(const struct definition_version *v, struct buf *text)
 {
-    if (v->warning)
+    if (v->warning) {
         buf_puts(text, v->warning);
-    else
-        buf_printf(text, "%s %s is deprecated", v->served.api_version, v->kind.kind);
+        return;
+    }
+    buf_printf(text, "%s %s is deprecated", v->served.api_version, v->kind.kind);
+    for (const struct definition_version *newer = v->definition->versions; newer < v; newer++) {
+        if (!newer->is_served || newer->deprecated) continue;
+        buf_printf(text, "; use %s %s", newer->served.api_version, v->kind.kind);
+        return;
+    }
 }
 
 void deprecated_warn(struct request *r)
