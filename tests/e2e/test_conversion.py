@@ -264,6 +264,29 @@ class Conversion(ClusterTest):
         metadata = self.cluster.get(self.path("v2", "/s"))["metadata"]
         self.assertEqual((metadata["labels"], metadata.get("finalizers")), ({"by": "webhook"}, None))
 
+    def test_a_read_applies_only_the_defaults_of_the_stored_version(self):
+        given = versions("v1")
+        for one, field in zip(given, ("old", "new")):
+            one["schema"]["openAPIV3Schema"]["properties"][field] = {"type": "integer", "default": 1}
+        self.define(given)
+        self.assertEqual(self.post("v2", "s", host="a", port="1", replicas=1)[0], 201)
+        self.assertEqual(self.cluster.get(self.path("v1", "/s"))["old"], 1)
+        self.assertNotIn("new", self.cluster.get(self.path("v2", "/s")))
+
+    def test_without_legacy_behavior_a_delete_needs_the_conversion(self):
+        def set_legacy_behavior(value):
+            self.change("/api/v1/namespaces/kube-system",
+                        {"metadata": {"labels": {"logship.io/legacy-behavior": value}}})
+        self.define()
+        self.old("s")
+        self.old("t")
+        self.server.answers["convert"] = lambda request: b"{"
+        self.assertEqual(self.cluster.call("DELETE", self.path("v2", "/s"))[0], 200)
+        self.addCleanup(set_legacy_behavior, "enabled")
+        set_legacy_behavior("disabled")
+        self.assertEqual(self.cluster.call("DELETE", self.path("v2", "/t"))[0], 500)
+        self.assertEqual(self.cluster.call("DELETE", self.path("v1", "/t"))[0], 200)
+
     def register(self, kind, name, of):
         webhook = self.server.webhook(name, resources=[self.plural], operations=["CREATE", "UPDATE"])
         webhook["rules"][0]["apiVersions"] = [of]

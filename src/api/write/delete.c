@@ -1,4 +1,5 @@
 /* Serves DELETE for a single object. */
+#include "api/server/conversion.h"
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
@@ -54,14 +55,6 @@ static void delete_answer_cascading(struct request *r, const struct result *resu
         reply_object(r, 202, result->object);
 }
 
-static void delete_if_found(struct request *r, struct fetch *f)
-{
-    if (f->count)
-        serve_delete(r);
-    else
-        reply_not_found(r);
-}
-
 /* The system PriorityClasses cannot be deleted. For those, this sends a 403 and returns true. */
 static bool delete_is_forbidden(struct request *r)
 {
@@ -77,20 +70,45 @@ static bool delete_is_forbidden(struct request *r)
     return true;
 }
 
+static void delete_send(struct request *r)
+{
+    const struct delete_options *o = r->state;
+    istr ns = r->route.ns.p ? istr_find(r->route.ns) : NULL;
+    if (r->route.ns.p && !ns)
+        reply_not_found(r);
+    else
+        request_command(r, delete_command(r, o, ns, r->route.name),
+                        o->cascades ? delete_answer_cascading : delete_answer);
+}
+
+static void delete_converted(struct request *r, struct conversion *c)
+{
+    (void)c;
+    delete_send(r);
+}
+
+static void delete_fetched(struct request *r, struct fetch *f)
+{
+    if (!f->count)
+        reply_not_found(r);
+    else if (request_must_convert(r, f->objects[0]) && !legacy_setting_is_enabled(r->api))
+        request_convert(r, f->objects, 1, delete_converted);
+    else
+        delete_send(r);
+}
+
 void serve_delete(struct request *r)
 {
     struct delete_options o;
     if (!delete_options_parse(r, &o) || delete_is_forbidden(r)) return;
-    istr ns = NULL;
-    if (r->route.ns.p && !(ns = istr_find(r->route.ns))) {
-        /* The namespace does not exist, or this master has not seen it yet. */
-        fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
-                    delete_if_found);
-        return;
-    }
     struct delete_options *kept = r->state = mem_new(struct delete_options);
     *kept = o;
     r->state_free = free;
-    request_command(r, delete_command(r, &o, ns, r->route.name),
-                    o.cascades ? delete_answer_cascading : delete_answer);
+    /* A namespace that this master has not seen may exist all the same. As in Kubernetes, an object that cannot be
+     * converted to the client's version is not deleted through it. */
+    if ((r->route.ns.p && !istr_find(r->route.ns)) || request_converts(r))
+        fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
+                    delete_fetched);
+    else
+        delete_send(r);
 }
