@@ -33,9 +33,10 @@ static void part_free(struct openapi_part *part)
 }
 #define part_auto __attribute__((cleanup(part_free)))
 
-static void part_put_types(struct openapi_part *part, bool v3, const struct openapi_types *types)
+static void part_put_types(struct openapi_part *part, bool v3, bool has_enums,
+                           const struct openapi_types *types)
 {
-    struct spec s = {.v3 = v3, .out = &part->pairs};
+    struct spec s = {.v3 = v3, .has_enums = has_enums, .out = &part->pairs};
     openapi_put_types(&s, types);
     part->count += s.entries;
 }
@@ -151,7 +152,8 @@ static const struct openapi_builtin *openapi_v2_builtin(bool with_removed)
         struct openapi_types types = {0};
         openapi_add_builtin((struct str){0}, (struct str){0}, false, with_removed, &b->paths,
                             &b->definitions, &types);
-        part_put_types(&b->definitions, false, &types);
+        /* Kubernetes 1.20 listed no enumerations. */
+        part_put_types(&b->definitions, false, !with_removed, &types);
         openapi_types_free(&types);
         b->is_made = true;
     }
@@ -186,8 +188,9 @@ void openapi_v2_put_merged(enum openapi_form form, bool with_removed,
 {
     buf_auto struct buf document = BUF_INIT, merged = BUF_INIT;
     openapi_v2_document(openapi_v2_builtin(with_removed), more, count, &document);
-    if (other_count) openapi_merge(mp_read_buf(&document), others, other_count, &merged);
-    struct mp root = mp_read_buf(other_count ? &merged : &document);
+    /* Merging also drops the definition of a custom resource that has the name of a built-in type. */
+    if (count || other_count) openapi_merge(mp_read_buf(&document), others, other_count, &merged);
+    struct mp root = mp_read_buf(merged.len ? &merged : &document);
     if (form == OPENAPI_JSON)
         json_write(root, out);
     else
@@ -224,7 +227,7 @@ void openapi_v3_put(struct str group, struct str version, const struct openapi_k
             if (v->kind->subresources[n].version[0])
                 openapi_types_add(&set, v->kind->subresources[n].type);
     }
-    part_put_types(&types, true, &set);
+    part_put_types(&types, true, true, &set);
     openapi_types_free(&set);
 
     buf_auto struct buf document = BUF_INIT;

@@ -2,6 +2,7 @@
 #include "kube/openapi/openapi_schema.h"
 
 #include "base/mem.h"
+#include "kube/openapi/openapi_enums.h"
 #include "kube/openapi/openapi_scalar.h"
 #include "proto/schema/schema_tables.h"
 
@@ -116,9 +117,8 @@ static void schema_put_extensions(struct spec *s, const struct field *f)
                                         : "retainKeys");
 }
 
-/* Writes the field's constant default and its enum values. Kubernetes omits both from OpenAPI 2 for the sake of old
- * clients. */
-static void schema_put_values(struct spec *s, const struct type *t, const struct field *f)
+/* Writes the field's constant default. Kubernetes omits it from OpenAPI 2 for the sake of old clients. */
+static void schema_put_default(struct spec *s, const struct type *t, const struct field *f)
 {
     for (unsigned i = 0; i < t->default_count; i++) {
         const struct type_default *d = &t->defaults[i];
@@ -126,9 +126,6 @@ static void schema_put_values(struct spec *s, const struct type *t, const struct
         spec_key(s, "default");
         spec_value(s, mp_read(d->bytes, d->len));
     }
-    for (unsigned i = 0; i < t->rule_count; i++)
-        if (t->rules[i].field == f && t->rules[i].rule == RULE_ENUM && f->shape == SHAPE_SCALAR)
-            spec_put_texts(s, "enum", t->rules[i].choices);
 }
 
 static void schema_put_field(struct spec *s, const struct type *t, const struct field *f)
@@ -141,12 +138,14 @@ static void schema_put_field(struct spec *s, const struct type *t, const struct 
         spec_key(s, f->shape == SHAPE_LIST ? "items" : "additionalProperties");
         spec_map(s);
         schema_put_value(s, f, true);
+        if (s->has_enums) openapi_put_enum(s, t, f);
         spec_end(s);
     } else {
         schema_put_value(s, f, false);
+        if (s->has_enums) openapi_put_enum(s, t, f);
     }
     schema_put_extensions(s, f);
-    if (s->v3) schema_put_values(s, t, f);
+    if (s->v3) schema_put_default(s, t, f);
     spec_end(s);
 }
 

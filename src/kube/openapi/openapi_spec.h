@@ -11,7 +11,8 @@
 enum { SPEC_DEPTH_MAX = MP_DEPTH_MAX + 16 };
 
 struct spec {
-    bool v3; /* This is set for OpenAPI 3, and clear for OpenAPI 2. */
+    bool v3;        /* This is set for OpenAPI 3, and clear for OpenAPI 2. */
+    bool has_enums; /* Built-in types list the values of their enumerations. */
     struct buf *out;
     uint32_t entries;
     unsigned depth;

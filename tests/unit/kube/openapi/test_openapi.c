@@ -191,6 +191,12 @@ static void version_3_tells_defaults_and_words_that_are_taken(void **state)
     struct mp port = mp_path(mp_get(schemas, "io.k8s.api.core.v1.ContainerPort"), "properties");
     assert_true(mp_is(mp_path(port, "protocol.default"), "TCP"));
     assert_json(mp_path(port, "protocol.enum"), "[\"SCTP\",\"TCP\",\"UDP\"]");
+    assert_json(
+        mp_path(mp_get(schemas, "io.k8s.api.core.v1.NamespaceStatus"), "properties.phase.enum"),
+        "[\"Active\",\"Terminating\"]");
+    assert_json(mp_path(mp_get(schemas, "io.k8s.api.core.v1.ServiceSpec"),
+                        "properties.ipFamilies.items.enum"),
+                "[\"IPv4\",\"IPv6\"]");
     struct mp quantity = mp_get(schemas, "io.k8s.apimachinery.pkg.api.resource.Quantity");
     assert_json(mp_get(quantity, "oneOf"), "[{\"type\":\"number\"},{\"type\":\"string\"}]");
     struct mp spec = mp_path(mp_get(schemas, "io.k8s.api.core.v1.Pod"), "properties.spec");

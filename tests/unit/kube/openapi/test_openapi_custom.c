@@ -216,6 +216,25 @@ static void the_deepest_schema_is_published(void **state)
     assert_non_null(strstr(json.data, "\"required\":[\"kind\",\"apiVersion\"]"));
 }
 
+static void a_built_in_type_keeps_its_name(void **state)
+{
+    (void)state;
+    struct definition_version pod = definition;
+    pod.kind.kind = "Pod";
+    pod.kind.group = pod.served.group = "core.api.k8s.io";
+    pod.served.kind = &pod.kind;
+    buf_auto struct buf doc = BUF_INIT;
+    struct mp root =
+        v2(&(struct openapi_kind){.version = &pod.served, .list_kind = "PodList"}, 1, &doc);
+    unsigned count = 0;
+    for (struct mp_iter it = mp_items(mp_get(root, "definitions")); mp_iter_next(&it);) {
+        if (!str_is(it.key, "io.k8s.api.core.v1.Pod")) continue;
+        assert_int_equal(mp_path(it.value, "properties.spec").type, MP_MAP);
+        count++;
+    }
+    assert_int_equal(count, 1);
+}
+
 int main(void)
 {
     schema_init();
@@ -228,6 +247,7 @@ int main(void)
         cmocka_unit_test(a_crd_kind_has_paths_and_a_list),
         cmocka_unit_test(other_versions_of_the_group_are_not_in_the_document),
         cmocka_unit_test(the_deepest_schema_is_published),
+        cmocka_unit_test(a_built_in_type_keeps_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
