@@ -10,8 +10,8 @@ static const struct {
     int priority;
 } groups[] = {
     {.name = "", .priority = 18000},
-    /* This group has no APIService, but it is listed first. */
-    {.name = "apiregistration.k8s.io", .priority = 18000},
+    /* This group has no APIService, but it is listed before any that has, whose priority is at most 20000. */
+    {.name = "apiregistration.k8s.io", .priority = 20001},
     {.name = "apps", .priority = 17800},
     {.name = "events.k8s.io", .priority = 17750},
     {.name = "authentication.k8s.io", .priority = 17700},

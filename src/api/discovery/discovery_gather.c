@@ -149,6 +149,22 @@ static struct discovery_group gather_group(struct offer *offers, size_t count)
     return g;
 }
 
+/* As in Kubernetes, a stable built-in version lists no custom resources, although they are served. The offers must be
+ * sorted by group and version. */
+static void offers_drop_shadowed(struct offers *o)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < o->count; i++) {
+        const struct offer *last = kept ? &o->items[kept - 1] : NULL, *next = &o->items[i];
+        bool is_shadowed = last && is_built_in(last) && next->kind && !is_built_in(next) &&
+                           str_ends(str_of(next->group), ".k8s.io") &&
+                           !strcmp(next->version, "v1") && !strcmp(last->group, next->group) &&
+                           !strcmp(last->version, next->version);
+        if (!is_shadowed) o->items[kept++] = *next;
+    }
+    o->count = kept;
+}
+
 static void gather(const struct api *a, struct str only_group, struct discovery *out)
 {
     struct offers o = {.only_group = only_group,
@@ -156,6 +172,7 @@ static void gather(const struct api *a, struct str only_group, struct discovery 
                        .has_legacy_behavior = legacy_setting_is_enabled(a)};
     offers_collect(&o, a->definitions);
     if (o.count) qsort(o.items, o.count, sizeof *o.items, by_group_and_version);
+    if (!o.has_legacy_behavior) offers_drop_shadowed(&o);
     struct discovery d = {
         .all = mem_alloc((o.count + 1) * sizeof(const struct kind_version *)),
         .groups = mem_alloc((o.count + 1) * sizeof *d.groups),

@@ -70,7 +70,18 @@ static bool subresource_at(const struct kind *k, unsigned i, struct subresource 
     return true;
 }
 
-static void add_resource(struct record_list *resources, const struct kind *k)
+/* The singular name of a built-in resource is its kind in lowercase. Those of metrics.k8s.io keep their earlier names
+ * with legacy behavior. */
+static const char *resource_singular(const struct discovery *d, const struct kind *k)
+{
+    if (d->has_legacy_behavior) return k->singular;
+    return k == kind_podmetrics    ? "podmetrics"
+           : k == kind_nodemetrics ? "nodemetrics"
+                                   : k->singular;
+}
+
+static void add_resource(struct record_list *resources, const struct discovery *d,
+                         const struct kind *k)
 {
     enum { HASH_SHOWN = 8 };
     unsigned char hash[crypto_hash_sha256_BYTES];
@@ -80,7 +91,7 @@ static void add_resource(struct record_list *resources, const struct kind *k)
     bool stored = storage_hash(k, hash);
     record_list_add_json(
         resources,
-        RECORD(FIELD_TEXT("name", k->resource), FIELD_TEXT("singularName", k->singular),
+        RECORD(FIELD_TEXT("name", k->resource), FIELD_TEXT("singularName", resource_singular(d, k)),
                FIELD_BOOL("namespaced", k->namespaced), FIELD_TEXT("kind", k->kind),
                FIELD_LIST("verbs", &verbs), OMIT_EMPTY(FIELD_LIST("shortNames", &short_names)),
                OMIT_EMPTY(FIELD_LIST("categories", &categories)),
@@ -113,7 +124,7 @@ void discovery_put_resources(const struct discovery *d, struct str group, struct
                                     FIELD_ARRAY("verbs", FIELD_TEXT(NULL, "create"))));
     size_t count;
     const struct kind_version *const *kinds = discovery_find_kinds(d, group, version, &count);
-    for (size_t i = 0; i < count; i++) add_resource(&resources, kinds[i]->kind);
+    for (size_t i = 0; i < count; i++) add_resource(&resources, d, kinds[i]->kind);
     record_write_json(json, RECORD(FIELD_TEXT("kind", "APIResourceList"),
                                    FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("groupVersion", name),
                                    FIELD_LIST("resources", &resources)));
@@ -123,7 +134,8 @@ void discovery_put_resources(const struct discovery *d, struct str group, struct
     FIELD_MAP("responseKind", FIELD_TEXT("group", group), FIELD_TEXT("version", version),          \
               FIELD_TEXT("kind", kind))
 
-static void add_aggregated_resource(struct record_list *resources, const struct kind_version *v)
+static void add_aggregated_resource(struct record_list *resources, const struct discovery *d,
+                                    const struct kind_version *v)
 {
     const struct kind *k = v->kind;
     /* Clients that request this format warn about a short name that several groups share, so the "extensions" group
@@ -146,7 +158,7 @@ static void add_aggregated_resource(struct record_list *resources, const struct 
         resources,
         RECORD(FIELD_TEXT("resource", k->resource), RESPONSE_KIND(v->group, v->version, k->kind),
                FIELD_TEXT("scope", k->namespaced ? "Namespaced" : "Cluster"),
-               FIELD_TEXT("singularResource", k->singular), FIELD_LIST("verbs", &verbs),
+               FIELD_TEXT("singularResource", resource_singular(d, k)), FIELD_LIST("verbs", &verbs),
                FIELD_LIST("shortNames", &short_names), FIELD_LIST("categories", &categories),
                FIELD_LIST("subresources", &subresources)));
 }
@@ -175,7 +187,7 @@ static void add_aggregated_version(struct record_list *versions, const struct di
     size_t count;
     const struct kind_version *const *kinds =
         discovery_find_kinds(d, str_of(group), str_of(version), &count);
-    for (size_t i = 0; i < count; i++) add_aggregated_resource(&resources, kinds[i]);
+    for (size_t i = 0; i < count; i++) add_aggregated_resource(&resources, d, kinds[i]);
     if (!group[0])
         record_list_add_json(&resources, RECORD(FIELD_TEXT("resource", "bindings"),
                                                 RESPONSE_KIND("", "v1", "Binding"),
