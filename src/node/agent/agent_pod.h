@@ -38,6 +38,8 @@ struct agent_pod {
     struct pod_brief brief;
     /* The pod's body as the masters sent it, while a resize is pending. Otherwise it is NULL. */
     struct doc *desired;
+    /* When the resize began to wait. The time in its condition is too coarse to order resizes. */
+    uint64_t deferred_ms;
     struct pod_worker worker;
     struct pod_info info;
     struct agent_container *containers; /* One element for each element of worker.containers. */

@@ -36,6 +36,7 @@ static bool resize_fits(struct agent_pod *p, const struct doc *desired, struct a
     struct resize_pending *pending = &p->info.resize_pending;
     const char *before = pending->reason;
     if (allocation_admits(&request, clock_wall_s(), pending)) return true;
+    if (!before) p->deferred_ms = agent_now_ms(p->agent);
     if (before && strcmp(before, pending->reason) == 0) return false;
     mem_auto char *reason = mem_printf("Resize%s", pending->reason);
     agent_event(p->agent, &p->brief, NULL, true, reason, pending->message);
@@ -80,8 +81,8 @@ void agent_resize_take(struct agent_pod *p, struct doc *desired)
 static int compare_deferred(const void *x, const void *y)
 {
     const struct agent_pod *a = *(struct agent_pod *const *)x, *b = *(struct agent_pod *const *)y;
-    return resize_compare_deferred(doc_path(a->desired, "spec"), a->info.resize_pending.since_s,
-                                   doc_path(b->desired, "spec"), b->info.resize_pending.since_s);
+    return resize_compare_deferred(doc_path(a->desired, "spec"), a->deferred_ms,
+                                   doc_path(b->desired, "spec"), b->deferred_ms);
 }
 
 void agent_resize_retry(struct agent *a)

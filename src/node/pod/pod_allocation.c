@@ -35,12 +35,12 @@ static bool is_guaranteed(struct mp spec)
     return strcmp(pod_qos_class(spec), "Guaranteed") == 0;
 }
 
-int resize_compare_deferred(struct mp a, int64_t a_since_s, struct mp b, int64_t b_since_s)
+int resize_compare_deferred(struct mp a, uint64_t a_since_ms, struct mp b, uint64_t b_since_ms)
 {
     int64_t of_a = mp_i64(mp_get(a, "priority"), 0), of_b = mp_i64(mp_get(b, "priority"), 0);
     if (of_a != of_b) return of_a > of_b ? -1 : 1;
     int by_class = is_guaranteed(b) - is_guaranteed(a);
-    return by_class ? by_class : (a_since_s > b_since_s) - (a_since_s < b_since_s);
+    return by_class ? by_class : (a_since_ms > b_since_ms) - (a_since_ms < b_since_ms);
 }
 
 /* Like the kubelet's messages, ours state CPU in millicores and memory in bytes. */

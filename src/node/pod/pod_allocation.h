@@ -25,7 +25,7 @@ bool resize_is_deferred(const struct resize_pending *pending);
 /* Orders two deferred resizes, given the desired specs of their pods: by descending priority, then Guaranteed pods
  * first, and then by the longest wait. The kubelet's first key, whether a request grows, is not needed, because no
  * other resize is ever deferred. */
-int resize_compare_deferred(struct mp a, int64_t a_since_s, struct mp b, int64_t b_since_s);
+int resize_compare_deferred(struct mp a, uint64_t a_since_ms, struct mp b, uint64_t b_since_ms);
 
 struct resize_request {
     /* The pod's spec with its currently allocated resources, and its spec with the desired resources. */

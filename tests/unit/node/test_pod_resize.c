@@ -161,14 +161,14 @@ static void deferred_resizes_go_by_priority_class_and_age(void **state)
     "\"memory\":\"1Mi\"},\"limits\":{\"cpu\":\"" limit "\",\"memory\":\"1Mi\"}}}]}"
     static const struct {
         const char *spec;
-        int64_t since_s;
+        uint64_t since_ms;
     } order[] = {
         {WITH("1", "2"), 4}, {WITH("0", "1"), 3}, {WITH("0", "2"), 1}, {WITH("0", "2"), 2}};
     buf_auto struct buf first = BUF_INIT, second = BUF_INIT;
     for (size_t i = 1; i < COUNT_OF(order); i++) {
         struct mp a = parsed(order[i - 1].spec, &first), b = parsed(order[i].spec, &second);
-        assert_true(resize_compare_deferred(a, order[i - 1].since_s, b, order[i].since_s) < 0);
-        assert_true(resize_compare_deferred(b, order[i].since_s, a, order[i - 1].since_s) > 0);
+        assert_true(resize_compare_deferred(a, order[i - 1].since_ms, b, order[i].since_ms) < 0);
+        assert_true(resize_compare_deferred(b, order[i].since_ms, a, order[i - 1].since_ms) > 0);
     }
 }
 
