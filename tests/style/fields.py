@@ -45,7 +45,8 @@ def unread(types: dict[str, dict[str, str]], roots: list[str], readers: dict[str
 
 
 def violations() -> Iterator[str]:
-    types, readers = collections.defaultdict(dict), collections.defaultdict(set)
+    types: dict[str, dict[str, str]] = collections.defaultdict(dict)
+    readers: dict[str, set[str]] = collections.defaultdict(set)
     for row in schema_table("types.tsv"):
         types[row["type"]][row["field"]] = re.sub(r"\[]|map<|>", "", row["field_type"])
     for path in tracked(*ACTING):
