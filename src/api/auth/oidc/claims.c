@@ -52,9 +52,9 @@ static int check_lifetime(struct mp claims, int64_t now_s, struct error *err)
     int64_t expires_s = claims_expiry(claims), begins_s = claim_seconds(claims, "nbf");
     if (expires_s <= 0) return error_set(err, E_DENIED, "it has no expiry time (exp)");
     if (begins_s < 0) return error_set(err, E_DENIED, "its start time (nbf) is not a time");
-    if (now_s <= expires_s && now_s + NOT_BEFORE_LEEWAY_S >= begins_s) return 0;
-    time_format_s(now_s > expires_s ? expires_s : begins_s, text);
-    if (now_s > expires_s) return error_set(err, E_DENIED, "it expired at %s; log in again", text);
+    if (now_s < expires_s && now_s + NOT_BEFORE_LEEWAY_S >= begins_s) return 0;
+    time_format_s(now_s >= expires_s ? expires_s : begins_s, text);
+    if (now_s >= expires_s) return error_set(err, E_DENIED, "it expired at %s; log in again", text);
     return error_set(err, E_DENIED, "it is not valid before %s; check the clocks", text);
 }
 

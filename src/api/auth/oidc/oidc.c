@@ -200,7 +200,7 @@ static void oidc_verify(struct oidc *o, struct str text, struct verification *ou
     int64_t now_s = gate_wall_s(o->api->options.gate);
     struct verified_token token = {.digest = digest_of(text.p, text.n)};
     const struct verified_token *known = map_get(&o->verified, &token.digest, sizeof token.digest);
-    if (known && now_s <= known->expires_s &&
+    if (known && now_s < known->expires_s &&
         known->keys_version == issuer_keys_version(o->keys[known->issuer])) {
         *out = (struct verification){.token = known};
         return;

@@ -113,8 +113,8 @@ static void claims_become_a_user_or_a_reason(void **state)
     static const char *const cases[][3] = {
         {MAPS(SUB), VALID "sub: ann",
          "{\"username\":\"ann\",\"groups\":[\"system:authenticated\"]}"},
-        {MAPS(SUB), "aud: [x, c], exp: 1000.5, nbf: 1060, sub: ann", "\"ann\""},
-        {MAPS(SUB), "aud: c, exp: 999, sub: ann", "expired at 1970-01-01T00:16:39Z"},
+        {MAPS(SUB), "aud: [x, c], exp: 1001.5, nbf: 1060, sub: ann", "\"ann\""},
+        {MAPS(SUB), "aud: c, exp: 1000, sub: ann", "expired at 1970-01-01T00:16:40Z"},
         {MAPS(SUB), "aud: c, exp: later, sub: ann", "no expiry time"},
         {MAPS(SUB), VALID "nbf: 1061, sub: ann", "not valid before"},
         {MAPS(SUB), VALID "nbf: '1061', sub: ann", "not valid before"},

@@ -100,7 +100,7 @@ static void claims_at_the_edge_of_the_rules_are_told_apart(void **state)
 #define GROUPS MAPS(SUB ", groups: {claim: g, prefix: ''}")
     static const char *const cases[][3] = {
         {MAPS(SUB), "sub: a", "no expiry time"},
-        {MAPS(SUB), "exp: 1000, nbf: 2000, sub: a", "not valid before 1970-01-01T00:33:20Z"},
+        {MAPS(SUB), "exp: 1001, nbf: 2000, sub: a", "not valid before 1970-01-01T00:33:20Z"},
         {MAPS(SUB), VALID ", nbf: 1.0e+30", "not valid before 9999-12-31T23:59:59Z"},
         {MAPS(SUB), VALID ", nbf: -0.5", "is not a time"},
         {MAPS(SUB), "exp: 2000, nbf: 0, sub: a b, email_verified: false", "\"username\":\"a b\""},
