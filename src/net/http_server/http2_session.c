@@ -28,6 +28,10 @@ static nghttp2_session *new_frames(struct http2 *h)
     nghttp2_option_new(&options);
     nghttp2_option_set_max_send_header_block_length(options, HTTP2_HEAD_SENT_MAX);
     nghttp2_option_set_no_auto_window_update(options, 1); /* See http2_on_data. */
+#if NGHTTP2_VERSION_NUM >= 0x013200
+    /* Go's clients send values with whitespace at their ends, such as "Bearer " for an empty token. */
+    nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(options, 1);
+#endif
     nghttp2_session_server_new2(&frames, on, h, options);
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(on);

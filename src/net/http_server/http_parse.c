@@ -59,8 +59,16 @@ static bool http_headers_fit(const struct http_exchange *x, size_t more)
     return x->head.len - x->target_n + more <= HTTP_HEADERS_MAX;
 }
 
+static struct str http_trim(struct str v)
+{
+    while (v.n && (*v.p == ' ' || *v.p == '\t')) v.p++, v.n--;
+    while (v.n && (v.p[v.n - 1] == ' ' || v.p[v.n - 1] == '\t')) v.n--;
+    return v;
+}
+
 int http_add_field(struct http_exchange *x, struct str name, struct str value)
 {
+    value = http_trim(value);
     if (x->field_count == HTTP_FIELDS_MAX || !http_headers_fit(x, name.n + value.n)) return 431;
     struct http_field *f = http_field_new(x);
     f->name_n = (uint32_t)name.n;
@@ -99,9 +107,9 @@ static bool http_on_value(struct http1_parser *p, struct str piece)
 static void http_trim_fields(struct http_exchange *x)
 {
     for (unsigned i = 0; i < x->field_count; i++) {
-        struct http_field *f = &x->fields[i];
-        const char *v = x->head.data + f->value_at;
-        while (f->value_n && (v[f->value_n - 1] == ' ' || v[f->value_n - 1] == '\t')) f->value_n--;
+        struct str value = http_trim(http_field_value(x, i));
+        x->fields[i].value_at = (uint32_t)(value.p - x->head.data);
+        x->fields[i].value_n = (uint32_t)value.n;
     }
 }
 

@@ -402,6 +402,24 @@ static void cookies_in_several_fields_are_one_header(void **state)
     fixture_end(&s);
 }
 
+static void whitespace_around_a_value_is_dropped(void **state)
+{
+    (void)state;
+    struct fixture s;
+    struct client c;
+    fixture_start(&s, speaks_http2);
+    client_open(&c, &s, 65535);
+    nghttp2_nv head[] = {FIELD(":method", "GET"),           FIELD(":scheme", "http"),
+                         FIELD(":authority", "h"),          FIELD(":path", "/hold"),
+                         FIELD("authorization", "Bearer "), FIELD("accept", " \ta b\t")};
+    nghttp2_submit_request(c.frames, NULL, head, sizeof head / sizeof *head, NULL, NULL);
+    client_wait(&c, &s.is_handled, "the request");
+    assert_true(str_is(http_header(s.held, "Authorization"), "Bearer"));
+    assert_true(str_is(http_header(s.held, "Accept"), "a b"));
+    client_close(&c);
+    fixture_end(&s);
+}
+
 static void a_response_keeps_all_its_headers(void **state)
 {
     (void)state;
@@ -596,6 +614,7 @@ int main(void)
         cmocka_unit_test(a_client_that_is_always_behind_takes_no_more_memory),
         cmocka_unit_test(a_client_may_leave_one_request_and_go_on),
         cmocka_unit_test(cookies_in_several_fields_are_one_header),
+        cmocka_unit_test(whitespace_around_a_value_is_dropped),
         cmocka_unit_test(a_response_keeps_all_its_headers),
         cmocka_unit_test(a_request_that_is_too_large_or_too_slow_is_refused),
         cmocka_unit_test(a_server_that_stops_sends_what_is_answered),
