@@ -6,7 +6,7 @@
 
 struct tls_config;
 
-enum { CERTIFICATE_CONFIGS = 3, CERTIFICATE_LOOK_MS = 5000 };
+enum { CERTIFICATE_CONFIGS = 3, CERTIFICATE_LOOK_MS = 2000 };
 
 struct certificate_files {
     /* The TLS configurations to reload. All are built from the --cert, --key and --ca files. */
