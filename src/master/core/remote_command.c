@@ -31,9 +31,10 @@ struct remote_command {
     struct buf result; /* The encoded result. */
 };
 
+/* A webhook may choose the same codes for its denial, which is final. */
 bool result_is_undecided(const struct result *r)
 {
-    return r->http == 503 || r->http == 504;
+    return (r->http == 503 || r->http == 504) && !result_is_denial(r);
 }
 
 bool core_leads_in(struct core *core, uint64_t term)
