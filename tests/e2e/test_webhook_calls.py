@@ -1,5 +1,9 @@
-"""A webhook that changes the replica sets of a Deployment."""
-from cluster import ClusterTest, eventually, replica_set
+"""When and for how long webhooks are called, and a webhook that changes the replica sets of a Deployment."""
+import contextlib
+import json
+import threading
+
+from cluster import ClusterTest, config_map, eventually, replica_set
 from webhook_server import WebhookServer, configuration, patch
 
 APPS = "/apis/apps/v1/namespaces/default"
@@ -52,3 +56,79 @@ class ChangedReplicaSets(ClusterTest):
         self.change(CONFIGURATION, "/webhooks", [server.webhook("label", ["replicasets"])])
         eventually(lambda: not self.failure())
         self.assertEqual((self.sets(), self.failure()), (3, ""))
+
+
+class Calls(ClusterTest):
+    options = ["--nodes", "0", "--legacy-behavior", "disabled"]
+    nodes = 0
+    alternates = False
+
+    def register(self, kind, webhook):
+        self.cluster.create(configuration(kind, "calls", webhook), namespace=None)
+        return f"/apis/admissionregistration.k8s.io/v1/{kind.lower()}webhookconfigurations/calls"
+
+    def test_the_timeout_of_a_request_limits_its_webhooks(self):
+        ended = threading.Event()
+        server = WebhookServer(self, slow=lambda r: ended.wait() and {"allowed": True})
+        self.addCleanup(ended.set)
+        follower = int(self.cluster.leader()[1:]) % 3 + 1
+        maps = "/api/v1/namespaces/default/configmaps"
+        for kind in "Mutating", "Validating":
+            path = self.register(kind, server.webhook("slow", timeoutSeconds=5, failurePolicy="Ignore",
+                                                      objectSelector={"matchLabels": {"slow": "yes"}}))
+            slow = {**config_map("m"), "metadata": {"name": "m", "labels": {"slow": "yes"}}}
+            status, answer = self.cluster.call("POST", f"{maps}?timeout=300ms", slow, master=follower)
+            self.cluster.call("DELETE", path)
+            self.assertEqual(status, 504, answer)
+            self.assertIn('waiting for webhook "slow.example.com"', answer["message"])
+            self.assertEqual(self.cluster.call("GET", f"{maps}/m")[0], 404)
+
+    def test_a_denial_with_the_code_of_a_lost_leader_is_final(self):
+        server = WebhookServer(self, busy=lambda r: {"allowed": False, "status": {"code": 503, "message": "later"}})
+        self.addCleanup(self.cluster.call, "DELETE", self.register("Validating", server.webhook("busy", ["services"])))
+        service = {"metadata": {"name": "s"}, "spec": {"ports": [{"port": 80}]}}
+        for master in 1, 2, 3:
+            status, answer = self.cluster.call("POST", "/api/v1/namespaces/default/services", service, master=master)
+            self.assertEqual((status, answer["message"]),
+                             (503, 'admission webhook "busy.example.com" denied the request: later'))
+
+    def test_a_reinvoked_webhook_sees_the_defaults_for_its_changes(self):
+        sidecar = {"op": "add", "path": "/spec/containers/-", "value": {"name": "sidecar", "image": "app"}}
+        server = WebhookServer(
+            self, inject=lambda r: patch(*[sidecar] if len(r["object"]["spec"]["containers"]) == 1 else []))
+        path = self.register("Mutating", server.webhook("inject", ["pods"], reinvocationPolicy="IfNeeded"))
+        self.addCleanup(self.cluster.call, "DELETE", path)
+        self.cluster.create({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "limits"},
+                             "spec": {"limits": [{"type": "Container", "default": {"cpu": "1"}}]}})
+        self.cluster.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "own"},
+                             "spec": {"containers": [{"name": "main", "image": "app"}]}})
+        self.cluster.create(replica_set("web", 1))
+        eventually(lambda: len(self.cluster.get("/api/v1/namespaces/default/pods")["items"]), equals=2)
+        limits = [[c["resources"]["limits"] for c in r["object"]["spec"]["containers"][1:]]
+                  for r in server.requests("inject")]
+        self.assertEqual(limits[:4], [[], [{"cpu": "1"}]] * 2)
+
+    def test_an_owner_that_a_webhook_repeats_is_dropped_with_a_warning(self):
+        owner = self.cluster.get("/api/v1/namespaces/default")["metadata"]["uid"]
+        owners = [{"apiVersion": "v1", "kind": "Namespace", "name": "default", "uid": owner}]
+        server = WebhookServer(
+            self, own=lambda r: patch({"op": "add", "path": "/metadata/ownerReferences", "value": owners * 2}))
+        path = self.register("Mutating", server.webhook("own", ["secrets"], ["CREATE", "UPDATE"]))
+        self.addCleanup(self.cluster.call, "DELETE", path)
+        secrets = "/api/v1/namespaces/default/secrets"
+        for method, path in ("POST", secrets), ("PUT", f"{secrets}/owned"):
+            with contextlib.closing(self.cluster.connect(1, 20)) as connection:
+                connection.request(method, path, '{"metadata": {"name": "owned"}}',
+                                   {"Content-Type": "application/json"})
+                answer = connection.getresponse()
+                self.assertEqual(json.load(answer)["metadata"]["ownerReferences"], owners)
+                self.assertIn("duplicate entries after mutating admission", answer.getheader("Warning", ""))
+
+    def test_a_patch_of_a_connection_may_add_only_what_is_dropped_again(self):
+        server = WebhookServer(self)
+        path = self.register("Mutating", server.webhook("mark", ["pods/exec"], ["CONNECT"]))
+        self.addCleanup(self.cluster.call, "DELETE", path)
+        for field, code in ("/unknown", 404), ("/container", 500):
+            server.answers["mark"] = lambda r: patch({"op": "add", "path": field, "value": "other"})
+            status, answer = self.cluster.call("POST", "/api/v1/namespaces/default/pods/none/exec?command=a&stdout=1")
+            self.assertEqual(status, code, answer)

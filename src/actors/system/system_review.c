@@ -1,5 +1,6 @@
 /* Tracks the admission reviews that are in progress (command/review.h), and limits their number, size and duration. */
 #include "actors/objects/world/legacy.h"
+#include "actors/system/review_plugins.h"
 #include "actors/system/system_internal.h"
 #include "base/expensive.h"
 #include "base/mem.h"
@@ -28,10 +29,24 @@ static size_t size_of(const struct object *o)
     return o ? o->body->len + status_size(o->status) : 0;
 }
 
+/* Returns the time for the review's webhooks, which the client may have limited. The leader may review a command
+ * several times, and these reviews share the client's time. */
+static unsigned review_time_ms(struct system *s, const struct review *r, struct review_ticket *t)
+{
+    struct mp given = doc_path(r->requester, "timeoutMs");
+    if (given.type == MP_END) return s->options.review_ms;
+    uint64_t left_ms = mp_i64(given, 0) > 0 ? (uint64_t)mp_i64(given, 0) : 0;
+    uint64_t spent_ms = r->is_of_command
+                            ? s->options.host->monotonic_ms(s->options.host) -
+                                  container_of(t, struct command_review, ticket)->began_ms
+                            : 0;
+    left_ms = left_ms > spent_ms ? left_ms - spent_ms : 0;
+    return left_ms < s->options.review_ms ? (unsigned)left_ms : s->options.review_ms;
+}
+
 static void review_add_state(struct system *s, struct review *r)
 {
     struct world *w = s->world;
-    r->timeout_ms = s->options.review_ms;
     r->has_legacy_behavior = legacy_behavior_is_enabled(legacy_holder(w));
     if (r->ns) r->space = object_ref(world_get(w, kind_namespace, NULL, istr_str(r->ns)));
     if (r->kind->custom)
@@ -47,6 +62,7 @@ bool review_start(struct system *s, struct review *r, struct review_ticket *t)
         return false;
     }
     review_add_state(s, r);
+    r->timeout_ms = review_time_ms(s, r, t);
     t->number = r->number = ++s->last_review;
     t->deadline_ms = s->options.host->monotonic_ms(s->options.host) + s->options.review_ms;
     t->kind = r->kind;
@@ -61,37 +77,13 @@ bool review_start(struct system *s, struct review *r, struct review_ticket *t)
     return true;
 }
 
-/* Runs the built-in admission plugins that precede webhooks on a client's object. Returns false if a plugin rejected
- * it. */
-static bool review_run_plugins(struct system *s, struct review *r)
-{
-    struct decision d = {0};
-    struct str name = str_of(r->name);
-    if (!name.n) name = mp_str(doc_path(r->document, "metadata.generateName"));
-    /* Validation rejects such a name, unless a webhook changes it. */
-    if (name.n > ACTOR_NAME_MAX) return true;
-    struct actor *a = world_actor_make(s->world, r->kind, r->ns, name);
-    struct doc *mutated = admission_mutate(s->world, a, r->operation, r->document,
-                                           doc_path(r->document, "status"), &d);
-    world_actor_release(s->world, a);
-    if (!mutated) {
-        r->result = d.result;
-        return false;
-    }
-    doc_unref(r->document);
-    r->document = mutated;
-    return true;
-}
-
 bool system_review(struct system *s, struct review *r, struct review_ticket *t)
 {
     const struct rule_target target = {r->kind, istr_str(r->subresource), r->operation};
     if (!s->options.reviewer ||
         !(rule_index_phases(admission_rules(s->admission), &target) & r->phase))
         return false;
-    bool is_stored =
-        r->kind->verbs != VERB_CREATE && (!r->subresource || str_is(target.subresource, "resize"));
-    if (r->phase == REVIEW_MUTATE && is_stored && !review_run_plugins(s, r)) return false;
+    if (r->phase == REVIEW_MUTATE && !review_plugins_run(s->world, r, &r->document)) return false;
     return review_start(s, r, t);
 }
 

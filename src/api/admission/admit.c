@@ -4,10 +4,13 @@
 #include "actors/objects/world/node_revocation.h"
 #include "api/auth/user_info.h"
 #include "api/server/core_access.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
+#include "base/clock.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
+#include "proto/scalar/duration.h"
 #include "proto/schema/kind_holds.h"
 
 /* The state of one review as it travels to the core thread, on to the reviewer, and back. */
@@ -50,6 +53,20 @@ void admit_describe(struct request *r, struct mp delete_options)
                                                        : writing));
 }
 
+/* Returns a reference to r->requester, with the time that is left of the request's `timeout` parameter. It is not sent
+ * as a deadline, because the leader has another clock. */
+static struct doc *admit_requester(const struct request *r)
+{
+    struct str timeout = r->requester && r->x ? http_param(r->x, "timeout") : (struct str){0};
+    struct error err = {0};
+    int64_t ns = 0;
+    if (!timeout.n || r->route.connect.n || legacy_setting_is_enabled(r->api) ||
+        duration_parse(timeout, &ns, &err) || ns <= 0)
+        return doc_ref(r->requester);
+    int64_t left_ms = (ns / 1000 - (int64_t)(clock_now_us() - r->began_us)) / 1000;
+    return RECORD_DOC(FIELD_ITEMS_OF(doc_root(r->requester)), FIELD_INT("timeoutMs", left_ms));
+}
+
 void admit_mark_command(const struct request *r, struct command *c)
 {
     assert(r->sender != SENDER_MASTER);
@@ -58,7 +75,7 @@ void admit_mark_command(const struct request *r, struct command *c)
         c->node_epoch = r->impersonates ? EPOCH_NEVER_REVOKED : r->revocable.epoch;
     c->can_restart = true;
     c->admitted = r->admitted;
-    c->requester = r->admitted == REVIEW_BOTH ? NULL : doc_ref(r->requester);
+    c->requester = r->admitted == REVIEW_BOTH ? NULL : admit_requester(r);
 }
 
 /* --- the result --- */
@@ -87,7 +104,6 @@ static struct review *review_for_validation(const struct review *mutated)
                             .ns = mutated->ns,
                             .name = mem_strdup(mutated->name),
                             .posts_bindings = mutated->posts_bindings,
-                            .requester = doc_ref(mutated->requester),
                             .dry_run = mutated->dry_run,
                             .old = object_ref(mutated->old),
                             .document = doc_ref(mutated->document)};
@@ -171,6 +187,7 @@ static void admitting_send(struct request *r, struct review *review, unsigned ph
 {
     struct admitting *a = mem_new(struct admitting);
     review->phase = phases & REVIEW_MUTATE ? REVIEW_MUTATE : REVIEW_VALIDATE;
+    review->requester = admit_requester(r);
     *a = (struct admitting){.query = {.on_core = admitting_on_core, .done = admitting_queried},
                             .ticket.done = admitting_reviewed,
                             .request = request_ref(r),
@@ -197,7 +214,6 @@ void admit_request(struct request *r, const struct admit *a, unsigned phases, ad
         .ns = r->route.ns.p ? istr_get(r->route.ns) : NULL,
         .name = mem_printf("%.*s", STR_ARGS(a->name)),
         .posts_bindings = r->route.bindings,
-        .requester = doc_ref(r->requester),
         .dry_run = a->dry_run,
         .old = object_ref(a->old),
         .document = doc_new(a->document.raw.p, a->document.raw.n)};

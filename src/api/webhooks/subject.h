@@ -56,7 +56,10 @@ const struct type *subject_type(const struct subject *s, const struct kind_versi
 /* Appends the review's `object` or `oldObject` in version `v`, or nil if there is none. */
 void subject_put(const struct subject *s, const struct kind_version *v, bool old, struct buf *out);
 
-/* Replaces the current object with `next`, which is in version `v` (subject_change.c). */
+/* Replaces the current object with `next`, which is complete and in the stored form. Returns whether that changed it
+ * (subject_change.c). */
+bool subject_set(struct subject *s, struct mp next);
+/* Replaces the current object with `next`, which is in version `v`. */
 int subject_replace(struct subject *s, const struct kind_version *v, struct mp next,
                     struct error *err);
 /* Applies a JSON patch to the object as it appears in version `v`. */

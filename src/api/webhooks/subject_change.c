@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "kube/crd/served.h"
 #include "kube/defaults/defaults.h"
+#include "kube/defaults/owner_references.h"
 #include "kube/patch/patch.h"
 #include "kube/validation/validate.h"
 #include "proto/object/binding.h"
@@ -36,12 +37,25 @@ static int refuse_change(struct error *err)
         "it attempted to modify the object, which is not supported for this operation");
 }
 
+/* Appends the options of a connect request, which have no type in the schema, without unknown fields. */
+static void put_connect_options(struct mp next, struct buf *out)
+{
+    record_write(out, RECORD(FIELD_COPY("stdin", next), FIELD_COPY("stdout", next),
+                             FIELD_COPY("stderr", next), FIELD_COPY("tty", next),
+                             FIELD_COPY("container", next), FIELD_COPY("command", next),
+                             FIELD_COPY("ports", next), FIELD_COPY("path", next)));
+}
+
 /* Appends the stored form of a mutated object, with unknown fields pruned and defaults applied. */
 static int put_decoded(const struct subject *s, const struct kind_version *v, struct mp next,
                        struct buf *out, struct error *err)
 {
     buf_auto struct buf pruned = BUF_INIT, own = BUF_INIT;
     struct causes unknown = {0};
+    if (s->review->operation == RULE_CONNECT) {
+        put_connect_options(next, out);
+        return 0;
+    }
     if (s->own_kind) return schema_prune(subject_type(s, v), next, out, NULL, err);
     int rc = served_prune(v, next, false, &pruned, &unknown, err);
     causes_free(&unknown);
@@ -52,6 +66,17 @@ static int put_decoded(const struct subject *s, const struct kind_version *v, st
     else
         defaults_apply(s->kind, stored, out);
     return 0;
+}
+
+/* Defaulting drops repeated owner references, but the API server must find them to warn its client. */
+static void restore_repeated_owners(struct mp given, struct buf *decoded)
+{
+    buf_auto struct buf unique = BUF_INIT;
+    struct mp owners = mp_path(given, "metadata.ownerReferences");
+    if (!owner_references_deduplicate(owners, &unique, NULL)) return;
+    buf_auto struct buf without = *decoded;
+    *decoded = BUF_INIT;
+    edit_put(decoded, mp_read_buf(&without), "metadata.ownerReferences", owners.raw);
 }
 
 /* Compares `other` with the current object. It ignores apiVersion and kind, which a webhook always sees but the stored
@@ -65,18 +90,26 @@ static bool subject_equals(const struct subject *s, struct mp other)
     return mp_same(mp_read_buf(&x), mp_read_buf(&y));
 }
 
+bool subject_set(struct subject *s, struct mp next)
+{
+    if (subject_equals(s, next)) return false;
+    buf_clear(&s->now);
+    mp_put(&s->now, next);
+    s->changed = true;
+    return true;
+}
+
 int subject_replace(struct subject *s, const struct kind_version *v, struct mp next,
                     struct error *err)
 {
     buf_auto struct buf whole = BUF_INIT;
-    if (subject_is_fixed(s)) return subject_equals(s, next) ? 0 : refuse_change(err);
+    if (subject_is_fixed(s) && subject_equals(s, next)) return 0;
     if (next.type != MP_MAP) return error_set(err, E_INVALID, "the result is not an object");
     int rc = put_decoded(s, v, next, &whole, err);
-    if (rc || subject_equals(s, mp_read_buf(&whole))) return rc;
-    struct buf before = s->now;
-    s->now = whole;
-    whole = before;
-    s->changed = true;
+    if (rc) return rc;
+    if (subject_is_fixed(s)) return subject_equals(s, mp_read_buf(&whole)) ? 0 : refuse_change(err);
+    if (!s->review->is_of_command) restore_repeated_owners(next, &whole);
+    if (!subject_set(s, mp_read_buf(&whole))) return 0;
     return s->converts ? subject_keep_latest(s, v, err) : 0;
 }
 

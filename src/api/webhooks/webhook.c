@@ -77,6 +77,11 @@ bool webhook_matches(struct webhook *h)
     return h->version && admission_call_selects(h->of, h->doc);
 }
 
+bool webhook_may_be_reinvoked(const struct webhook *h)
+{
+    return h->called && mp_is(mp_get(h->doc, "reinvocationPolicy"), "IfNeeded");
+}
+
 /* --- outcomes --- */
 
 static bool is_check(const struct webhook *h)
@@ -224,10 +229,12 @@ void webhook_apply_response(struct webhook *h, const struct error *err)
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
     unsigned changes = h->of->changes;
     if (err->code == E_TIMEOUT && h->is_hurried) {
-        /* Earlier calls used up this webhook's time. The failurePolicy is not applied, because that could admit the
+        /* The request's time ended before the webhook's. The failurePolicy is not applied, because that could admit the
          * request unchecked. */
         result_refuse(&h->result, 504, "Timeout",
-                      "request did not complete within requested timeout");
+                      "the server was unable to return a response in the time allotted, because it "
+                      "was waiting for webhook \"%.*s\"",
+                      STR_ARGS(h->name));
     } else if (err->code) {
         mem_auto char *what = mem_printf("failed to call webhook: Post \"%s\": ", h->call.url);
         apply_response_failure(h, what, err);

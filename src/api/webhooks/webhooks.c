@@ -101,8 +101,7 @@ static void admission_call_end(struct admission_call *v)
 static bool is_due(struct webhook *h)
 {
     const struct admission_call *v = h->of;
-    bool again = h->called && h->changes_seen < v->changes &&
-                 mp_is(mp_get(h->doc, "reinvocationPolicy"), "IfNeeded");
+    bool again = h->changes_seen < v->changes && webhook_may_be_reinvoked(h);
     return (v->round == 0 || again) && webhook_matches(h);
 }
 
@@ -111,6 +110,7 @@ static void webhook_settle(struct webhook *h);
 static void change_next(struct admission_call *v)
 {
     for (; v->round < 2 && v->r->result.http < 400; v->round++, v->next = v->policies.next = 0) {
+        if (v->round && !reinvocation_prepare(v, change_next)) return;
         if (!policies_evaluate(v, change_next)) return;
         while (v->next < v->count && v->r->result.http < 400) {
             struct webhook *h = &v->list[v->next];

@@ -2,6 +2,7 @@
  *
  *   webhooks.c           decides the order of the calls
  *   webhook.c            matches one webhook against the request, calls it, and applies its response
+ *   reinvocation.c       runs the built-in plugins between the rounds of mutation
  *   review_conversion.c  converts objects whose kind has a conversion webhook
  *   own_pods.c           detects an unreachable webhook that would block its own pods */
 #pragma once
@@ -53,6 +54,7 @@ struct admission_call {
     struct webhook *list;
     size_t count, next;
     unsigned round, running, changes;
+    bool has_rerun_plugins;
     uint64_t deadline_ms;
     uint64_t first_call_us; /* The time at which the first webhook was called, or 0. */
     struct record_list warnings, annotations;
@@ -68,6 +70,8 @@ struct admission_call {
 
 /* Returns whether the webhook's rules and selectors match the request, and sets h->version (webhook.c). */
 bool webhook_matches(struct webhook *h);
+/* Returns whether the webhook has been called and has reinvocationPolicy: IfNeeded. */
+bool webhook_may_be_reinvoked(const struct webhook *h);
 /* Evaluates the webhook's matchConditions. The subject must already be shown in h->version. */
 bool webhook_meets_conditions(struct webhook *h);
 /* Starts the call to the webhook. Returns nonzero if no call is made, in which case h->result is already final. */
@@ -93,6 +97,10 @@ void admission_call_add_name(struct record_list *list, const char *what, struct 
 
 /* Continues the review after a webhook call has ended (webhooks.c). */
 void admission_call_answered(struct webhook *h, const struct error *err);
+
+/* Returns true if the second round of mutation can begin. Otherwise it runs the built-in plugins and calls `then`,
+ * possibly synchronously; if a plugin rejected the object, the review's result is a denial by then (reinvocation.c). */
+bool reinvocation_prepare(struct admission_call *v, void (*then)(struct admission_call *v));
 
 /* Returns true if the subject is already available in this version. Otherwise it starts a conversion and calls `then`,
  * possibly synchronously; if the conversion failed, the review's result is a denial by then (review_conversion.c). */
