@@ -298,7 +298,7 @@ static void job_add_all(struct reconciler *r)
 /* Returns whether the pod has terminated and its result either has been counted or never will be. */
 static bool pod_is_settled(const struct object *pod)
 {
-    return (pod_is_finished(pod) || (pod->deleted_s && !pod->grace_s)) && !pod_is_tracked(pod);
+    return pod_is_finished(pod) && !pod_is_tracked(pod);
 }
 
 static void job_init(struct reconciler *r, const struct controller_times *times)

@@ -8,6 +8,7 @@
 #include "kube/patch/patch.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
+#include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod_claims.h"
 #include "proto/object/pod_traits.h"
@@ -149,6 +150,10 @@ static void decide_confirm_gone(const struct actor *a, const struct command *c, 
         decision_conflict(out, a, "pod %s is not being deleted", a->name);
         return;
     }
+    /* The owner of a finalizer may be waiting for the pod's end, and the node reports nothing after this. */
+    if (!pod_is_finished(a->object) && body_has_finalizers(a->object->body))
+        decision_event(out, a, EVENT_STATUS)->status =
+            replace_field(status_whole(a->object->status), FIELD_TEXT("phase", "Failed"));
     struct command at_once = *c;
     at_once.grace_s = 0;
     object_decide_delete(a, &at_once, 0, PROPAGATION_DEFAULT, now_ms, out);

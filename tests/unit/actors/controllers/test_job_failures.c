@@ -190,6 +190,52 @@ static void a_pod_is_replaced_when_it_has_ended(void **state)
     }
 }
 
+static void a_deletion_without_grace_is_not_an_end(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    job_create(s, "j",
+               "'podFailurePolicy':{'rules':[{'action':'Ignore','onExitCodes':{'operator':'In','"
+               "values':[137]}}]},");
+    assert_int_equal(fixture_edit(s, kind_job, "j", "spec.backoffLimit", "0").http, 200);
+    fixture_run(s, 500);
+    mem_auto char *name = mem_strdup(job_pod(s, 0)->id->name);
+    struct command *c = fixture_command_on(COMMAND_DELETE, kind_pod, name);
+    c->grace_s = 0;
+    assert_int_equal(fixture_send(s, c).http, 200);
+    fixture_advance(s, 15000);
+    assert_int_equal(job_count(s, "terminating"), 1);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 0);
+    job_end_pod(s, fixture_get(s, kind_pod, name), 137);
+    fixture_advance(s, 15000);
+    assert_int_equal(job_count(s, "terminating"), 0);
+    assert_int_equal(job_count(s, "failed"), 0);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 1);
+    fixture_close(s);
+}
+
+static void a_job_has_failed_only_when_its_pods_have_ended(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    fixture_create(s, kind_job,
+                   "{'metadata':{'name':'j'},'spec':{'parallelism':2,'backoffLimit':0,'template':{"
+                   "'metadata':{'finalizers':['a.b/c']},'spec':{'terminationGracePeriodSeconds':0,"
+                   "'restartPolicy':'Never','containers':[{'name':'c','image':'i'}]}}}}");
+    fixture_run(s, 500);
+    job_end_pod(s, job_pod(s, 0), 1);
+    fixture_advance(s, 1000);
+    assert_string_not_equal(job_condition(s, "FailureTarget"), "");
+    assert_string_equal(job_condition(s, "Failed"), "");
+    assert_int_equal(job_count(s, "terminating"), 1);
+    fixture_run(s, 1000); /* The node confirms the end, and reports no phase. */
+    job_assert_failed(s, "BackoffLimitExceeded: Job has reached the specified backoff limit");
+    assert_int_equal(job_count(s, "failed"), 2);
+    fixture_close(s);
+}
+
 /* A container may exit with 0 when it is told to stop. */
 static void a_pod_that_is_listed_as_failed_stays_so(void **state)
 {
@@ -224,6 +270,8 @@ int main(void)
         cmocka_unit_test(disrupted_pods_can_be_ignored),
         cmocka_unit_test(pods_of_lost_nodes_can_be_ignored),
         cmocka_unit_test(a_pod_is_replaced_when_it_has_ended),
+        cmocka_unit_test(a_deletion_without_grace_is_not_an_end),
+        cmocka_unit_test(a_job_has_failed_only_when_its_pods_have_ended),
         cmocka_unit_test(a_pod_that_is_listed_as_failed_stays_so),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
