@@ -98,6 +98,23 @@
   kubernetes: Fails; use a `JSONPatch`
   logship: Merges into the value
 
+- what: >-
+    HEAD of a resource, `export=true`, a custom resource without `apiVersion` or `kind`, an Eviction of an unknown
+    version, an invalid `Accept` or `includeObject`, and a custom resource requested only as protobuf
+  group: kept from 1.20
+  kubernetes: Rejected
+  logship: Served
+
+- what: Unknown fields of a JSON patch, a custom resource's finalizer without a domain, and `enforce-mountable-secrets`
+  group: kept from 1.20
+  kubernetes: Get a `Warning`
+  logship: Lack that warning
+
+- what: A request without credentials that no role allows
+  group: deliberate
+  logship: Gets 401, also with `anonymous.enabled`; Kubernetes answers 403
+  reason: Strangers then reach no handler, and leave no Events in the log
+
 - what: Off-by-default beta APIs (such as PodGroup), alpha fields, CBOR
   group: deliberate
   logship: Not recognized
