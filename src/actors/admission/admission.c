@@ -132,27 +132,10 @@ static const struct {
     {.kind = &kind_node, .on = ON_CREATE | ON_UPDATE, .admit = admit_node_ranges},
 };
 
-static void refuse_terminating(const struct actor *a, struct decision *out)
-{
-    struct result_cause *cause = &out->result.cause;
-    decision_forbidden(out, a,
-                       "unable to create new content in namespace %s because it is being "
-                       "terminated",
-                       a->ns);
-    *cause = (struct result_cause){.reason = "NamespaceTerminating", .field = "metadata.namespace"};
-    snprintf(cause->message, sizeof cause->message, "namespace %s is being terminated", a->ns);
-}
-
-/* Implements the NamespaceLifecycle plugin, which rejects new objects in a namespace that is missing or terminating. */
 static bool namespace_accepts(struct world *w, const struct actor *a, struct decision *out)
 {
-    if (!a->ns || admission_is_disabled(w->admission, ADMIT_NAMESPACE_LIFECYCLE)) return true;
-    const struct object *ns = world_get(w, kind_namespace, NULL, istr_str(a->ns));
-    if (!ns)
-        result_refuse(&out->result, 404, "NotFound", "namespaces \"%s\" not found", a->ns);
-    else if (ns->deleted_s)
-        refuse_terminating(a, out);
-    return ns && !ns->deleted_s;
+    return w->admission->disabled_plugins & ADMIT_NAMESPACE_LIFECYCLE ||
+           admit_into_namespace(w, a, out);
 }
 
 /* Returns the admitted body, or NULL if a plugin rejects it. Takes over the reference to `body`. If `c` is NULL, only

@@ -58,3 +58,6 @@ admission_fn admit_limits, admit_limits_check, admit_account, admit_priority, ad
     admit_resize_on_node, admit_ip_address, admit_claim_count, admit_pod_certificate;
 /* Returns whether an update of a pod's body changes its resources. */
 bool update_resizes_pod(struct mp body, struct mp old);
+
+/* This plugin runs before all others and needs no body (namespace_lifecycle.c). */
+bool admit_into_namespace(struct world *w, const struct actor *a, struct decision *out);
