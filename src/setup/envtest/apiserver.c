@@ -29,7 +29,7 @@ enum { DEBUG_VERBOSITY = 4 };
 
 static struct {
     const char *etcd, *cert_dir, *cert, *key, *client_ca, *signing_key, *tokens, *host, *advertised;
-    unsigned port, verbosity;
+    unsigned port, verbosity, job_backoff_ms;
     bool allows_privileged;
     struct option_list public_keys;
     struct envtest_feature_options switches;
@@ -93,6 +93,9 @@ static const struct option_row apiserver_rows[] = {
     {.name = "allow-privileged",
      OPTION_IN(apiserver.allows_privileged),
      .help = "allow privileged containers, which is always so"},
+    {.name = "job-backoff-ms",
+     OPTION_IN(apiserver.job_backoff_ms),
+     .help = "MS  delay after the first failure of a Job's pod (default: 10000)"},
     {.name = "v",
      OPTION_IN(apiserver.verbosity),
      .help = "N  0 (the default) prints only errors, and 4 or more also debug messages"},
@@ -292,6 +295,7 @@ int envtest_apiserver_run(const struct envtest_controllers *controllers, struct 
     o.core.disabled_plugins = apiserver.features.disabled_plugins | controllers->disabled_rules;
     /* A suite may delete a namespace after each test, and must not wait seconds for it. 0 would mean the default. */
     o.core.times.namespace_terminating_ms = 1;
+    o.core.times.job_backoff_ms = apiserver.job_backoff_ms;
     o.api.healthz_is_readiness = true;
     envtest_controllers_attach(controllers->nodes, apiserver.features.disabled_plugins, &o.api);
     /* Most of a master's warnings advise an administrator, such as to renew envtest's short-lived certificate. */

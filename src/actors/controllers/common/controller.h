@@ -26,6 +26,8 @@ struct controller_times {
     /* The minimum time that a deleted namespace stays Terminating, so that clients can observe that phase. The default
      * is 5,000. */
     uint32_t namespace_terminating_ms;
+    /* The delay after the first failure of a Job's pod, which doubles with each further one. 0 means 10,000. */
+    uint32_t job_backoff_ms;
     /* The number of finished pods that are kept, or UINT32_MAX to keep all. The default is 12,500. */
     uint32_t terminated_pods_max;
 };

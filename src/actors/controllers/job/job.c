@@ -11,6 +11,7 @@ enum {
      * many pods in each. */
     LOOKS_PER_S = 20,
     LOOKS_AT_ONCE = 20,
+    BACKOFF_FIRST_MS = 10 * 1000,
     RETRY_MS = 500, /* The initial delay after the creation of a pod was rejected. */
     /* The delay doubles with each further rejection, up to this limit. */
     RETRY_MAX_MS = 64 * 1000
@@ -156,6 +157,7 @@ static void look(struct jobs *j, struct work_item *item, const struct object *jo
 {
     struct reconciler *r = &j->reconciler;
     job_view_auto v = job_view_read(job, &state->pods, r->system);
+    v.first_backoff_ms = j->first_backoff_ms;
     state->has_more = !job_pods_update(&v, item);
     if (state->has_more) return;
     job_view_read_results(&v, r->world);
@@ -304,7 +306,7 @@ static bool pod_is_settled(const struct object *pod)
 static void job_init(struct reconciler *r, const struct controller_times *times)
 {
     struct jobs *j = jobs_of(r);
-    (void)times;
+    j->first_backoff_ms = times->job_backoff_ms ? times->job_backoff_ms : BACKOFF_FIRST_MS;
     dependents_init(&j->pods, r, kind_job, kind_pod);
     j->pods.finalizer = JOB_TRACKING_FINALIZER;
     j->pods.is_settled = pod_is_settled;

@@ -109,6 +109,7 @@ struct job_view {
     struct mp spec, status;
     struct system *system;
     int64_t now_s;
+    uint32_t first_backoff_ms; /* The value of controller_times.job_backoff_ms. */
     /* `completions` is -1 if the spec omits it, in which case one successful pod is enough. */
     int64_t parallelism, completions;
     /* The Job's spec.backoffLimitPerIndex, or -1 if failures are counted for the Job as a whole. */
@@ -244,6 +245,7 @@ struct job_state {
 
 struct jobs {
     struct reconciler reconciler;
+    uint32_t first_backoff_ms;
     struct dependents pods;
     struct map states; /* Maps the UID of a Job to its struct job_state. */
     /* The pods of removed Jobs that have not been queued yet, as an array of struct job_stray. */

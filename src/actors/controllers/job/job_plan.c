@@ -2,7 +2,7 @@
 #include "base/backoff.h"
 #include "base/mem.h"
 
-enum { BACKOFF_FIRST_S = 10, BACKOFF_MAX_S = 600, CREATES_MAX = 1000, DELETES_MAX = 500 };
+enum { BACKOFF_MAX_MS = 600 * 1000, CREATES_MAX = 1000, DELETES_MAX = 500 };
 
 void job_plan_free(struct job_plan *p)
 {
@@ -35,13 +35,14 @@ struct job_backoff job_backoff_next(const struct job_view *v, struct job_backoff
 
 /* Returns the remaining backoff in seconds. A failure time far in the future comes from a clock that is or was wrong.
  * It causes no delay, because the Job would otherwise wait until that time. */
-static int64_t backoff_left(struct job_backoff b, int64_t now_s)
+static int64_t backoff_left(struct job_backoff b, const struct job_view *v)
 {
     if (!b.failures) return 0;
     int64_t wait_s =
-        (int64_t)backoff_delay(BACKOFF_FIRST_S, BACKOFF_MAX_S, (uint64_t)b.failures - 1);
-    int64_t left_s = b.last_s + wait_s - now_s;
-    return left_s > 0 && b.last_s - now_s <= wait_s ? left_s : 0;
+        (int64_t)backoff_delay(v->first_backoff_ms, BACKOFF_MAX_MS, (uint64_t)b.failures - 1) /
+        1000;
+    int64_t left_s = b.last_s + wait_s - v->now_s;
+    return left_s > 0 && b.last_s - v->now_s <= wait_s ? left_s : 0;
 }
 
 /* --- deleting --- */
@@ -102,7 +103,7 @@ static void choose_indexes(struct job_plan *plan, const struct job_view *v)
         next = next_open_index(v, next);
         if (next >= v->completions) return;
         const struct job_slot *slot = job_pods_slot(v->all, next);
-        int64_t wait_s = slot && slot->replaced ? backoff_left(slot->backoff, v->now_s) : 0;
+        int64_t wait_s = slot && slot->replaced ? backoff_left(slot->backoff, v) : 0;
         if (!wait_s)
             plan->indexes[plan->creates++] = next;
         else if (!plan->wait_s || wait_s < plan->wait_s)
@@ -134,7 +135,7 @@ struct job_plan job_plan_make(const struct job_view *v, const struct job_outcome
         plan.creates = 0;
         return plan;
     }
-    if (v->backoff_per_index < 0) plan.wait_s = backoff_left(backoff, v->now_s);
+    if (v->backoff_per_index < 0) plan.wait_s = backoff_left(backoff, v);
     if (plan.wait_s)
         plan.creates = 0;
     else if (v->indexed)

@@ -190,6 +190,23 @@ static void a_pod_is_replaced_when_it_has_ended(void **state)
     }
 }
 
+static void the_backoff_can_be_shortened(void **state)
+{
+    (void)state;
+    struct controller_times times = fixture_times;
+    times.job_backoff_ms = 3000;
+    struct fixture *s = fixture_open(&times);
+    fixture_create_node(s, "n1");
+    job_create(s, "j", "");
+    fixture_run(s, 500);
+    job_end_pod(s, job_pod(s, 0), 1);
+    fixture_advance(s, 1000);
+    assert_int_equal(fixture_count_pods(s, NULL, false), 1);
+    fixture_advance(s, 3000);
+    assert_int_equal(fixture_count_pods(s, NULL, false), 2);
+    fixture_close(s);
+}
+
 static void a_deletion_without_grace_is_not_an_end(void **state)
 {
     (void)state;
@@ -270,6 +287,7 @@ int main(void)
         cmocka_unit_test(disrupted_pods_can_be_ignored),
         cmocka_unit_test(pods_of_lost_nodes_can_be_ignored),
         cmocka_unit_test(a_pod_is_replaced_when_it_has_ended),
+        cmocka_unit_test(the_backoff_can_be_shortened),
         cmocka_unit_test(a_deletion_without_grace_is_not_an_end),
         cmocka_unit_test(a_job_has_failed_only_when_its_pods_have_ended),
         cmocka_unit_test(a_pod_that_is_listed_as_failed_stays_so),
