@@ -117,6 +117,18 @@ static void service_find_endpoints(struct request *r)
                 service_with_endpoints);
 }
 
+/* As in Kubernetes, the response has no Retry-After header, for which client libraries would wait ten times. */
+static void proxy_reply_unavailable(struct request *r, const char *message)
+{
+    reply_status(r, &(struct status){.code = 503, .message = message});
+}
+
+static void service_reply_no_endpoints(struct request *r, const char *name)
+{
+    mem_auto char *message = mem_printf("no endpoints available for service \"%s\"", name);
+    proxy_reply_unavailable(r, message);
+}
+
 static void service_with_pod(struct request *r, struct fetch *f)
 {
     struct node_call *c = r->state;
@@ -125,7 +137,7 @@ static void service_with_pod(struct request *r, struct fetch *f)
     else if (++c->tries < SERVICE_TRIES)
         service_find_endpoints(r);
     else
-        reply_error(r, 503, NULL, "no endpoints available for service \"%s\"", f->name);
+        service_reply_no_endpoints(r, f->name);
 }
 
 static void service_with_endpoints(struct request *r, struct fetch *f)
@@ -139,11 +151,11 @@ static void service_with_endpoints(struct request *r, struct fetch *f)
         return;
     }
     if (endpoints_choose(f->objects[0], str_of(c->port_name), randombytes_random(), &found, &err)) {
-        reply_error(r, 503, NULL, "%s", err.text);
+        proxy_reply_unavailable(r, err.text);
         return;
     }
     if (!found.pod.n) {
-        reply_error(r, 503, NULL, "no endpoints available for service \"%s\"", f->name);
+        service_reply_no_endpoints(r, f->name);
         return;
     }
     c->port = found.port;
@@ -164,7 +176,7 @@ static void proxy_with_service(struct request *r, struct fetch *f)
     }
     if (str_to_u64(name.port, &number) &&
         service_port_name(f->objects[0], name.port, &name.port, &err)) {
-        reply_error(r, 503, NULL, "%s", err.text);
+        proxy_reply_unavailable(r, err.text);
         return;
     }
     c->port_name = mem_strndup(name.port.n ? name.port.p : "", name.port.n);
@@ -186,7 +198,7 @@ static void proxy_with_node(struct request *r, struct fetch *f)
         return;
     }
     if (node_server_address(f->objects[0], &address, &err)) {
-        reply_error(r, 503, NULL, "%s", err.text);
+        proxy_reply_unavailable(r, err.text);
         return;
     }
     const char *port = strrchr(address.data, ':') + 1;

@@ -159,8 +159,9 @@ static void services_lead_to_one_of_their_pods(void **state)
         assert_string_equal(node.target, i == 2 ? "/proxy/https/default/p/8080/a?b"
                                                 : "/proxy/http/default/p/8080/a?b");
     }
-    assert_refused(request(c, "GET", "/api/v1/namespaces/default/services/s:81/proxy/", NULL), 503,
-                   "ServiceUnavailable", "no endpoints available for service \"s\"");
+    struct mp none = request(c, "GET", "/api/v1/namespaces/default/services/s:81/proxy/", NULL);
+    assert_refused(none, 503, "ServiceUnavailable", "no endpoints available for service \"s\"");
+    assert_int_equal(mp_path(none, "details.retryAfterSeconds").type, MP_END);
     assert_refused(request(c, "GET", "/api/v1/namespaces/default/services/s:9/proxy/", NULL), 503,
                    "ServiceUnavailable", "no service port 9 found for service \"s\"");
 }
