@@ -41,15 +41,18 @@ bool node_runs_older_agent(const struct object *node)
     return node_features_lacking(doc_root(status_doc(node->status))) & NODE_OWNED_MIRRORS;
 }
 
+static struct str node_address_of_type(const struct object *node, const char *type)
+{
+    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), type)) return mp_str(mp_get(it.value, "address"));
+    return (struct str){0};
+}
+
 int node_server_address(const struct object *node, struct buf *out, struct error *err)
 {
     int64_t port = mp_i64(status_path(node->status, "daemonEndpoints.kubeletEndpoint.Port"), 0);
-    struct str address = {0};
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
-        if (mp_is(mp_get(it.value, "type"), "InternalIP")) {
-            address = mp_str(mp_get(it.value, "address"));
-            break;
-        }
+    struct str address = node_address_of_type(node, "InternalIP");
+    if (!address.n) address = node_address_of_type(node, "ExternalIP");
     if (!address.n || port < 1 || port > 65535)
         return error_set(err, E_NOTFOUND,
                          "node \"%s\" does not report an address and port for logs",

@@ -67,6 +67,20 @@ static void the_log_comes_from_the_node(void **state)
     assert_string_equal(node.target, "/containerLogs/default/p/c?tailLines=5&follow=true");
 }
 
+static void a_node_with_only_an_external_address_is_called_there(void **state)
+{
+    struct local_cluster *c = *state;
+    make_node(c);
+    request_patch(
+        c, "merge-patch", "/api/v1/nodes/n1/status",
+        "{\"status\":{\"addresses\":[{\"type\":\"ExternalIP\",\"address\":\"127.0.0.1\"}]}}");
+    assert_int_equal(last_response->status, 200);
+    make_pod(c, "p", "");
+    run(c, "p", RUNNING);
+    request(c, "GET", PODS "/p/log", NULL);
+    assert_int_equal(last_response->status, 200);
+}
+
 static void a_long_log_is_forwarded_completely(void **state)
 {
     struct local_cluster *c = *state;
@@ -175,6 +189,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_log_comes_from_the_node),
+        TEST(a_node_with_only_an_external_address_is_called_there),
         TEST(a_long_log_is_forwarded_completely),
         TEST(several_containers_need_a_name),
         TEST(a_waiting_container_has_no_log),
