@@ -349,7 +349,8 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
         r->user = account->name;
         r->credential = dispatch_credential(account);
     }
-    if (account && (r->route.connect.n || !str_is(http_method(r->x), "GET")))
+    if (account && (r->route.connect.n || r->route.aggregated || r->route.type == ROUTE_UNKNOWN ||
+                    !str_is(http_method(r->x), "GET")))
         user_info_put(r, r->user, account, (struct str){0}, &r->account);
     if (account && account->info) {
         r->oidc_user = doc_ref(account->info);

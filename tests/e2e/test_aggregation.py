@@ -1,17 +1,19 @@
 """Aggregated APIs: requests, discovery and OpenAPI through the masters, and autoscalers that ask them for metrics."""
+import contextlib
 import json
 import re
 import tempfile
 import time
 
 from advice import advised, until_well
-from cluster import ClusterTest, eventually, kubectl_120, kubectl_current, replica_set
+from cluster import ClusterTest, eventually, exchange, kubectl_120, kubectl_current, replica_set
 from extension_server import DEMO, GROUP, ExtensionServer, api_service, make_certificate
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 AUTHENTICATION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
 MERGED = {"Accept": "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}
 METRICS = "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods"
+CREDENTIAL = "x-remote-extra-authentication.kubernetes.io%2fcredential-id"
 
 
 def note(name):
@@ -61,9 +63,25 @@ class Aggregation(ClusterTest):
         for master in (1, 2, 3):
             status, answer = self.cluster.call("GET", f"{DEMO}/whoami", master=master, headers=claimed)
             self.assertEqual(status, 200, answer)
-            self.assertEqual([h for h in answer["headers"] if h[0].startswith("x-remote-")],
+            *headers, credential = [h for h in answer["headers"] if h[0].startswith("x-remote-")]
+            self.assertRegex("=".join(credential), f"^{CREDENTIAL}=X509SHA256=[0-9a-f]{{64}}$")
+            self.assertEqual(headers,
                              [["x-remote-user", "kubernetes-admin"], ["x-remote-group", "system:masters"],
                               ["x-remote-group", "system:authenticated"]])
+
+    def test_a_server_learns_the_uid_and_token_of_a_service_account(self):
+        account = self.cluster.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "reader"}})
+        token = self.cluster.call("POST", "/api/v1/namespaces/default/serviceaccounts/reader/token",
+                                  {"spec": {}})[1]["status"]["token"]
+        rbac = "rbac.authorization.k8s.io"
+        self.cluster.create({"apiVersion": f"{rbac}/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "reader"},
+                             "roleRef": {"apiGroup": rbac, "kind": "ClusterRole", "name": "cluster-admin"},
+                             "subjects": [{"kind": "ServiceAccount", "name": "reader", "namespace": "default"}]}, None)
+        with contextlib.closing(self.cluster.connect(tls=self.cluster.anonymous())) as connection:
+            headers = dict(eventually(lambda: exchange(connection, "GET", f"{DEMO}/whoami", None,
+                                                       {"Authorization": f"Bearer {token}"})[1]["headers"]))
+        self.assertEqual(headers["x-remote-uid"], account["metadata"]["uid"])
+        self.assertRegex(headers[CREDENTIAL], "^JTI=.")
 
     def test_status_names_an_api_that_is_not_available(self):
         self.remove_later("v1.gone.example.com")

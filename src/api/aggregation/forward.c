@@ -108,7 +108,7 @@ void serve_aggregated(struct request *r)
     struct backend_lease lease;
     struct error err = {0};
     char id[UID_TEXT];
-    user_info_put_requester(r, &user);
+    user_info_put_writer(r, &user);
     request_id_text(r, id);
     buf_printf(&headers, "Audit-Id: %s\r\n", id);
     if (!s || !api_service_path_is_plain(str_of(r->path))) {

@@ -14,6 +14,6 @@ void user_put_groups(struct request *r, struct buf *out);
 /* Appends the UserInfo of the request's effective user, which may be an impersonated one. For a service account, it
  * includes only what can be derived from the name, because the account is not looked up. */
 void user_info_put_requester(struct request *r, struct buf *out);
-/* Appends the UserInfo for a write or connect request. Unlike user_info_put_requester, it includes the UID and the
- * extras that the credential provides. */
+/* Appends the UserInfo for a write, connect or aggregated request. Unlike user_info_put_requester, it includes the UID
+ * and the extras that the credential provides. */
 void user_info_put_writer(struct request *r, struct buf *out);

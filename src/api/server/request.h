@@ -56,7 +56,7 @@ struct request {
     /* The credential ID that history records for a service account, node or OpenID Connect token, such as "JTI=...".
      * It is NULL for other credentials. */
     char *credential;
-    /* The UserInfo of a signed token. It is empty for a GET, unless that opens a connection. */
+    /* The UserInfo of a signed token. It is empty for a GET, unless that may be passed on. */
     struct buf account;
     struct request_id id; /* The ID that the client receives in the Audit-Id header. */
     /* The number of commands sent so far, which gives each command a distinct ID. */
