@@ -14,7 +14,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_auto struct buf merged = BUF_INIT, v3 = BUF_INIT, encoded = BUF_INIT;
     if (json_parse((const char *)data, size, &doc, NULL)) return 0;
     const struct mp theirs = mp_read_buf(&doc);
-    api_service_put_resources(theirs, STR("example.com"), STR("v1"), &json);
+    if (!api_service_put_aggregated(theirs, STR("example.com"), STR("v1"), &json))
+        api_service_put_resources(theirs, STR("example.com"), STR("v1"), &json);
     int rc = json_parse(json.data, json.len, &again, NULL) |
              json_parse(own, sizeof own - 1, &ours, NULL);
     assert(rc == 0);

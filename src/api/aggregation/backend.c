@@ -198,7 +198,8 @@ int backend_call(struct backends *all, const struct object *service, struct back
     buf_auto struct buf headers = BUF_INIT;
     int rc = backend_lease(all, service, strcmp(c->method, "GET") != 0, &c->lease, err);
     if (rc) return rc;
-    buf_printf(&headers, "Accept: application/json\r\n" FRONT_PROXY_USER ": %s\r\n", c->user);
+    buf_printf(&headers, "Accept: %s\r\n" FRONT_PROXY_USER ": %s\r\n",
+               c->accept ? c->accept : "application/json", c->user);
     for (const char *const *group = c->groups; *group; group++)
         buf_printf(&headers, FRONT_PROXY_GROUP ": %s\r\n", *group);
     c->deadline_ms = uv_now(all->timer.loop) + c->timeout_ms;

@@ -30,6 +30,7 @@ void backend_release(struct backend_lease *l);
 /* A call that the master makes on its own behalf. The whole response is buffered. */
 struct backend_call {
     const char *method, *target; /* The method and target are read only when the call starts. */
+    const char *accept;          /* The Accept header, or NULL for plain JSON. */
     const char *user, *const *groups;
     unsigned timeout_ms;
     /* Called when the call ends. If err->code is 0, `status` is set and `answer` is complete. The callback must free

@@ -20,6 +20,8 @@ struct question {
     struct api_service *service;
     enum service_document which;
     bool from_v2; /* The server has no OpenAPI v3 document, so its v2 document is converted. */
+    /* The server has no usable APIResourceList, so its aggregated discovery is read. */
+    bool from_aggregated;
 };
 
 struct document_wait {
@@ -79,8 +81,16 @@ static bool take_answer(struct question *q, struct service_copy *copy)
     if (!none && (q->call.status != 200 || json_parse(answer->data, answer->len, &doc, NULL) ||
                   mp_read_buf(&doc).type != MP_MAP))
         return false;
+    buf_auto struct buf resources = BUF_INIT;
+    if (q->from_aggregated &&
+        !api_service_put_aggregated(mp_read_buf(&doc), str_of(q->service->group),
+                                    str_of(q->service->version), &resources))
+        return false;
     buf_free(&copy->content);
-    if (!none) put_content(q, mp_read_buf(&doc), &copy->content);
+    if (q->from_aggregated)
+        buf_append(&copy->content, resources.data, resources.len);
+    else if (!none)
+        put_content(q, mp_read_buf(&doc), &copy->content);
     copy->stamp = XXH3_64bits(copy->content.data, copy->content.len);
     return true;
 }
@@ -90,6 +100,8 @@ static void question_answered(struct backend_call *c, const struct error *err);
 static bool question_send(struct question *q)
 {
     const struct api_service *s = q->service;
+    static const char aggregated[] =
+        "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
     struct error err = {0};
     bool v2 = q->which == SERVICE_OPENAPI_V2 || q->from_v2;
     mem_auto char *target =
@@ -97,7 +109,8 @@ static bool question_send(struct question *q)
            : mem_printf("%s/apis/%s/%s", q->which == SERVICE_RESOURCES ? "" : "/openapi/v3",
                         s->group, s->version);
     q->call = (struct backend_call){.method = "GET",
-                                    .target = target,
+                                    .target = q->from_aggregated ? "/apis" : target,
+                                    .accept = q->from_aggregated ? aggregated : NULL,
                                     .user = API_CALL_AGGREGATOR,
                                     .groups = api_call_groups(API_CALL_AGGREGATOR),
                                     .timeout_ms = ASK_MS,
@@ -125,7 +138,13 @@ static void question_answered(struct backend_call *c, const struct error *err)
         buf_free(&c->answer);
         if (question_send(q)) return;
     }
-    question_end(q, err->code || !take_answer(q, &q->service->copies[q->which]));
+    bool failed = err->code || !take_answer(q, &q->service->copies[q->which]);
+    if (failed && !err->code && q->which == SERVICE_RESOURCES && !q->from_aggregated) {
+        q->from_aggregated = true;
+        buf_free(&c->answer);
+        if (question_send(q)) return;
+    }
+    question_end(q, failed);
     wake(a);
 }
 
@@ -133,15 +152,18 @@ static void ask_if_due(struct api *a, struct api_service *s, enum service_docume
 {
     struct service_copy *copy = &s->copies[which];
     uint64_t now_ms = uv_now(a->options.loop);
+    /* A server that has only aggregated discovery can fail its availability check. Nobody waits for it. */
+    bool may_answer = s->available || which == SERVICE_RESOURCES;
+    if (!s->available && !copy->asked_ms) copy->failed = true;
     uint64_t keeps_ms = copy->failed                 ? FAILED_MS
                         : which == SERVICE_RESOURCES ? RESOURCES_MS
                                                      : OPENAPI_MS;
-    if (!s->available || copy->asking || (copy->asked_ms && now_ms < copy->asked_ms + keeps_ms))
+    if (!may_answer || copy->asking || (copy->asked_ms && now_ms < copy->asked_ms + keeps_ms))
         return;
     struct question *q = mem_new(struct question);
     *q = (struct question){.api = a, .service = api_service_ref(s), .which = which};
     /* The APIService is new or has changed, so its server may work again. */
-    if (!copy->asked_ms) copy->failed = false;
+    if (!copy->asked_ms && s->available) copy->failed = false;
     copy->asked_ms = now_ms;
     copy->asking = true;
     if (!question_send(q)) question_end(q, true);

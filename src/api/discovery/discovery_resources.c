@@ -167,7 +167,7 @@ static void add_aggregated_resource(struct record_list *resources, const struct 
 static void add_remote_version(struct record_list *versions, const struct api_service *s)
 {
     const struct service_copy *copy = &s->copies[SERVICE_RESOURCES];
-    bool current = s->available && copy->content.len && !copy->failed;
+    bool current = copy->content.len && !copy->failed;
     const char *freshness = current ? "Current" : "Stale";
     record_list_add_json(
         versions, RECORD(FIELD_TEXT("version", s->version), FIELD_TEXT("freshness", freshness),

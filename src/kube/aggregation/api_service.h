@@ -23,6 +23,9 @@ bool api_service_is_available(const struct object *service);
  * list as JSON. */
 void api_service_put_resources(struct mp list, struct str group, struct str version,
                                struct buf *json);
+/* Appends the same list from a server's APIGroupDiscoveryList. Returns false if that lacks the group and version. */
+bool api_service_put_aggregated(struct mp groups, struct str group, struct str version,
+                                struct buf *json);
 /* Appends an HTTP header line for each part of a UserInfo. Returns false if a part cannot be sent in a header. */
 bool api_service_put_user(struct mp user, struct buf *lines);
 /* Returns whether every server would interpret the path as Logship does, which is the case unless it has a "." or ".."

@@ -100,3 +100,53 @@ void api_service_put_resources(struct mp list, struct str group, struct str vers
     }
     record_write_json(json, FIELD_LIST(NULL, &out));
 }
+
+/* --- from a server's own aggregated discovery --- */
+
+/* Appends the fields that resources and subresources have in common, from their aggregated form. */
+static void put_response(struct mp doc, struct buf *out)
+{
+    buf_auto struct buf listed = BUF_INIT;
+    struct mp kind = mp_get(doc, "responseKind");
+    record_write(&listed, RECORD(FIELD_COPY("kind", kind), FIELD_COPY("verbs", doc)));
+    put_shared(mp_read_buf(&listed), mp_str(mp_get(kind, "group")), mp_str(mp_get(kind, "version")),
+               out);
+}
+
+static void add_aggregated(struct record_list *out, struct mp doc)
+{
+    record_list_auto struct record_list short_names = {0}, categories = {0}, subs = {0};
+    buf_auto struct buf shared = BUF_INIT;
+    for (struct mp_iter it = mp_items(mp_get(doc, "subresources")); mp_iter_next(&it);
+         buf_clear(&shared)) {
+        put_response(it.value, &shared);
+        record_list_add(&subs, RECORD(FIELD_TEXT("subresource", mp_get(it.value, "subresource")),
+                                      FIELD_ITEMS_OF(&shared)));
+    }
+    put_response(doc, &shared);
+    read_texts(doc, "shortNames", &short_names);
+    read_texts(doc, "categories", &categories);
+    record_list_add(out, RECORD(FIELD_TEXT("resource", mp_get(doc, "resource")),
+                                FIELD_ITEMS_OF(&shared), FIELD_TEXT("scope", mp_get(doc, "scope")),
+                                FIELD_TEXT("singularResource", mp_get(doc, "singularResource")),
+                                OMIT_EMPTY(FIELD_LIST("shortNames", &short_names)),
+                                OMIT_EMPTY(FIELD_LIST("categories", &categories)),
+                                OMIT_EMPTY(FIELD_LIST("subresources", &subs))));
+}
+
+bool api_service_put_aggregated(struct mp groups, struct str group, struct str version,
+                                struct buf *json)
+{
+    for (struct mp_iter g = mp_items(mp_get(groups, "items")); mp_iter_next(&g);) {
+        if (!str_eq(mp_str(mp_path(g.value, "metadata.name")), group)) continue;
+        for (struct mp_iter v = mp_items(mp_get(g.value, "versions")); mp_iter_next(&v);) {
+            if (!str_eq(mp_str(mp_get(v.value, "version")), version)) continue;
+            record_list_auto struct record_list out = {0};
+            for (struct mp_iter it = mp_items(mp_get(v.value, "resources")); mp_iter_next(&it);)
+                add_aggregated(&out, it.value);
+            record_write_json(json, FIELD_LIST(NULL, &out));
+            return true;
+        }
+    }
+    return false;
+}
