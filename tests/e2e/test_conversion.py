@@ -252,7 +252,7 @@ class Conversion(ClusterTest):
             return answer
         for answer, words in ((altered(convertedObjects=[]), "returned 0 objects, expected 1"),
                               (altered(uid="other"), "response.uid"), (lambda request: b"{", "failed"),
-                              (with_metadata(name="t"), "invalid converted object at index 0"),
+                              (with_metadata(name="t"), "invalid converted object at index 0: must have the same name"),
                               (with_metadata(labels={"a b": "c"}), "metadata.labels are invalid")):
             self.server.answers["convert"] = answer
             for status, said in (self.cluster.call("GET", self.path("v2", "/s")),

@@ -298,6 +298,25 @@ class Definitions(ClusterTest):
         self.assertEqual(self.cluster.get(path.format("v1") + "/x")["spec"]["color"], "red")
         self.remove("moves")
 
+    def test_discovery_without_legacy_behavior(self):
+        def set_legacy_behavior(value):
+            self.cluster.call("PATCH", "/api/v1/namespaces/kube-system",
+                              {"metadata": {"labels": {"logship.io/legacy-behavior": value}}},
+                              headers={"Content-Type": "application/merge-patch+json"})
+
+        def singular_names(version):
+            return {r["singularName"] for r in self.cluster.get(f"/apis/{version}")["resources"]}
+        crd = definition("shadows", "Shadow")
+        crd["metadata"] = {"name": "shadows.node.k8s.io", "annotations": {"api-approved.kubernetes.io": "unapproved"}}
+        crd["spec"]["group"] = "node.k8s.io"
+        self.define(crd)
+        eventually(lambda: "shadow" in singular_names("node.k8s.io/v1"))
+        self.addCleanup(set_legacy_behavior, "enabled")
+        set_legacy_behavior("disabled")
+        eventually(lambda: singular_names("node.k8s.io/v1"), equals={"runtimeclass"})
+        eventually(lambda: singular_names("metrics.k8s.io/v1beta1"), equals={"nodemetrics", "podmetrics"})
+        self.assertEqual(self.cluster.get("/apis/node.k8s.io/v1/shadows")["items"], [])
+
     def test_conflicting_names_wait_until_they_are_free(self):
         self.define(definition("firsts", "First", short=["fx"]))
         self.define(definition("seconds", "Second", short=["fx"]))
@@ -316,7 +335,7 @@ class Definitions(ClusterTest):
         answer = self.define(bad, 422)
         fields = {c["field"] for c in answer["details"]["causes"]}
         self.assertEqual(fields, {"metadata.name", "spec.versions",
-                                  "spec.versions[0].schema.openAPIV3Schema.properties[a].type"})
+                                  "spec.validation.openAPIV3Schema.properties[a].type"})
 
     def test_new_defaults_apply_to_stored_objects(self):
         self.define(definition("laters", "Later", scope="Cluster"))

@@ -113,11 +113,22 @@ static int check_identity(const struct definition_version *to, const struct obje
 {
     char uid[UID_TEXT] = "";
     if (!is_new(o)) uid_text(&o->id->uid, uid);
+    const struct {
+        const char *name, *path, *wanted;
+    } fixed[] = {
+        {.name = "kind", .path = "kind", .wanted = to->kind.kind},
+        {.name = "name", .path = "metadata.name", .wanted = o->id->name},
+        {.name = "namespace", .path = "metadata.namespace", .wanted = o->id->ns ? o->id->ns : ""},
+        {.name = "UID", .path = "metadata.uid", .wanted = uid},
+    };
     int rc = check_field(doc, "apiVersion", to->served.api_version, err);
-    if (!rc) rc = check_field(doc, "kind", to->kind.kind, err);
-    if (!rc) rc = check_field(doc, "metadata.name", o->id->name, err);
-    if (!rc) rc = check_field(doc, "metadata.namespace", o->id->ns ? o->id->ns : "", err);
-    return rc ? rc : check_field(doc, "metadata.uid", uid, err);
+    for (size_t i = 0; !rc && i < COUNT_OF(fixed); i++) {
+        struct str given = mp_str(mp_path(doc, fixed[i].path));
+        if (!str_is(given, fixed[i].wanted))
+            rc = error_set(err, E_INVALID, "must have the same %s: %s != %.*s", fixed[i].name,
+                           fixed[i].wanted, STR_ARGS(given));
+    }
+    return rc;
 }
 
 static int check_texts(struct mp doc, const char *path, bool labels, struct error *err)

@@ -57,16 +57,19 @@ static void build_columns(struct definition_builder *b, struct definition_versio
                (struct column){"Name", "string", "name", "The object's name", 0}, (struct str){0});
     for (struct mp_iter it = mp_items(list); count && mp_iter_next(&it); count--) {
         int64_t priority = mp_i64(mp_get(it.value, "priority"), 0);
+        const char *path = build_text(b, mp_get(it.value, "jsonPath"), "");
+        const char *generic =
+            build_concat(b, "Custom resource definition column (in JSONPath format): ", path);
         struct column c = {
             .name = build_text(b, mp_get(it.value, "name"), ""),
             .type = build_text(b, mp_get(it.value, "type"), "string"),
             .format = build_text(b, mp_get(it.value, "format"), ""),
-            .description = build_text(b, mp_get(it.value, "description"), ""),
+            .description = build_text(b, mp_get(it.value, "description"), generic),
             .priority = (uint8_t)(priority < 0           ? 0
                                   : priority > UINT8_MAX ? UINT8_MAX
                                                          : priority),
         };
-        add_column(b, v, columns, cells, c, mp_str(mp_get(it.value, "jsonPath")));
+        add_column(b, v, columns, cells, c, str_of(path));
     }
     if (v->kind.column_count == 1)
         add_column(b, v, columns, cells,

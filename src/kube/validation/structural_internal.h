@@ -7,6 +7,8 @@
 
 struct structural_walk {
     struct buf path;
+    /* Messages, unlike the fields of causes, leave out this many bytes at the start of the path. */
+    size_t base_len;
     struct causes *causes;
     /* The current value as it was before the update. Errors are dropped for a value that has not changed. It is MP_END
      * if there was no previous value, or if this walk does not compare. */

@@ -43,6 +43,13 @@ static const char *report_path(const struct structural_walk *w)
     return w->path.len ? w->path.data : "";
 }
 
+static const char *body_path(const struct structural_walk *w)
+{
+    if (w->path.len <= w->base_len) return "";
+    const char *rest = w->path.data + w->base_len;
+    return w->base_len && *rest == '.' ? rest + 1 : rest;
+}
+
 void report_invalid(struct structural_walk *w, struct mp value, const char *format, ...)
 {
     buf_auto struct buf shown = BUF_INIT, what = BUF_INIT;
@@ -52,14 +59,14 @@ void report_invalid(struct structural_walk *w, struct mp value, const char *form
     va_end(args);
     put_value(w, value, &shown);
     causes_add(w->causes, "FieldValueInvalid", report_path(w), "Invalid value: %s: %s in body %s",
-               shown.data, report_path(w), what.data);
+               shown.data, body_path(w), what.data);
 }
 
 void report_too_few(struct structural_walk *w, uint32_t count, int64_t least, const char *what)
 {
     causes_add(w->causes, "FieldValueInvalid", report_path(w),
                "Invalid value: %" PRIu32 ": %s in body should have at least %" PRId64 " %s", count,
-               report_path(w), least, what);
+               body_path(w), least, what);
 }
 
 void report_too_many(struct structural_walk *w, uint32_t count, int64_t most)
@@ -79,7 +86,7 @@ void report_wrong_type(struct structural_walk *w, const char *wanted, struct mp 
 {
     const char *got = json_type_name(value);
     causes_add(w->causes, "FieldValueTypeInvalid", report_path(w),
-               "Invalid value: \"%s\": %s in body must be of type %s: \"%s\"", got, report_path(w),
+               "Invalid value: \"%s\": %s in body must be of type %s: \"%s\"", got, body_path(w),
                wanted, got);
 }
 
@@ -88,7 +95,7 @@ void report_wrong_format(struct structural_walk *w, const char *format, struct m
     buf_auto struct buf shown = BUF_INIT;
     put_value(w, value, &shown);
     causes_add(w->causes, "FieldValueTypeInvalid", report_path(w),
-               "Invalid value: %s: %s in body must be of type %s: %s", shown.data, report_path(w),
+               "Invalid value: %s: %s in body must be of type %s: %s", shown.data, body_path(w),
                format, shown.data);
 }
 
@@ -96,7 +103,7 @@ void report_out_of_range(struct structural_walk *w, const char *type, const char
 {
     causes_add(w->causes, "FieldValueInvalid", "<nil>",
                "Invalid value: \"\": Checked value must be of type %s with format %s in %s", type,
-               format, report_path(w));
+               format, body_path(w));
 }
 
 void report_forbidden_property(struct structural_walk *w, struct str name)
@@ -105,7 +112,7 @@ void report_forbidden_property(struct structural_walk *w, struct str name)
     causes_put_text(name, &shown);
     causes_add(w->causes, "FieldValueInvalid", report_path(w),
                "Invalid value: %s: %s.%.*s in body is a forbidden property", shown.data,
-               report_path(w), STR_ARGS(name));
+               body_path(w), STR_ARGS(name));
 }
 
 void report_required(struct structural_walk *w, struct str field)
@@ -145,5 +152,5 @@ void report_subschemas(struct structural_walk *w, const char *format, ...)
     buf_vprintf(&what, format, args);
     va_end(args);
     causes_add(w->causes, "FieldValueInvalid", "<nil>", "Invalid value: \"\": \"%s\" %s",
-               report_path(w), what.data);
+               body_path(w), what.data);
 }

@@ -170,8 +170,8 @@ static bool has_duplicates(const struct structural *s, struct mp doc)
     return w.has_duplicates;
 }
 
-bool structural_validate(const struct structural *s, struct mp doc, struct mp old, const char *path,
-                         struct causes *causes)
+static bool validate_document_at(const struct structural *s, struct mp doc, struct mp old,
+                                 const char *path, size_t base_len, struct causes *causes)
 {
     size_t before = causes->count;
     struct structural_walk w = {.causes = causes, .old = old, .omits_paths = true};
@@ -181,22 +181,37 @@ bool structural_validate(const struct structural *s, struct mp doc, struct mp ol
     if (causes->count > before) {
         causes_cut(causes, before);
         bool allows = w.has_duplicates && old.type != MP_END && has_duplicates(s, old);
-        w = (struct structural_walk){
-            .causes = causes, .old = old, .path = w.path, .allows_duplicates = allows};
+        w = (struct structural_walk){.causes = causes,
+                                     .old = old,
+                                     .path = w.path,
+                                     .base_len = base_len,
+                                     .allows_duplicates = allows};
         validate(&w, s, doc, path);
     }
     buf_free(&w.path);
     return w.work <= WORK_MAX && can_have_rules(causes);
 }
 
-void structural_validate_identity(const struct structural *root, struct mp doc,
-                                  struct causes *causes)
+bool structural_validate(const struct structural *s, struct mp doc, struct mp old, const char *path,
+                         struct causes *causes)
 {
-    static const char *const names[] = {"apiVersion", "kind"};
-    for (size_t i = 0; i < COUNT_OF(names); i++) {
-        const struct structural_property *p = structural_property(root, str_of(names[i]));
-        struct mp value = p && p->schema->rules ? mp_get(doc, names[i]) : (struct mp){0};
-        if (value.type != MP_END)
-            structural_validate(p->schema, value, (struct mp){0}, names[i], causes);
+    return validate_document_at(s, doc, old, path, strlen(path), causes);
+}
+
+bool structural_validate_write(const struct structural *s, struct mp doc, struct mp old,
+                               bool is_status, struct causes *causes)
+{
+    static const char *const identity[] = {"apiVersion", "kind"};
+    if (is_status) {
+        struct structural root = *s;
+        root.rules = NULL;
+        return validate_document_at(&root, doc, old, "", strlen("status"), causes);
     }
+    for (size_t i = 0; old.type != MP_END && i < COUNT_OF(identity); i++) {
+        const struct structural_property *p = structural_property(s, str_of(identity[i]));
+        struct mp value = p && p->schema->rules ? mp_get(doc, identity[i]) : (struct mp){0};
+        if (value.type != MP_END)
+            validate_document_at(p->schema, value, (struct mp){0}, identity[i], 0, causes);
+    }
+    return validate_document_at(s, doc, old, "", 0, causes);
 }

@@ -329,13 +329,8 @@ void check_as_type(struct checker *c, const struct check_scope *at, const char *
 static void validate_by_definition(struct checker *c)
 {
     const struct definition_version *v = definition_of(c->kind);
-    struct structural root = *v->structural;
-    /* A write of the status cannot supply a field that the root requires. */
-    if (check_writes_status(c))
-        root.rules = NULL;
-    else if (check_is_update(c))
-        structural_validate_identity(&root, c->root, c->causes);
-    bool fits = structural_validate(&root, c->root, c->old_root, "", c->causes);
+    bool fits = structural_validate_write(v->structural, c->root, c->old_root,
+                                          check_writes_status(c), c->causes);
     check_custom_scale(c);
     if (!v->rules || !c->warnings) return;
     if (fits)

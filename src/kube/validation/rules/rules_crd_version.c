@@ -243,12 +243,55 @@ static bool versions_differ(struct mp list)
     return true;
 }
 
+static bool versions_share(struct mp list, const char *field)
+{
+    struct mp first = mp_get(mp_at(list, 0), field);
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+        if (!mp_same(first, mp_get(it.value, field))) return false;
+    return first.type != MP_END;
+}
+
+/* Appends the text with `name` in place of each occurrence of `place`. */
+static void put_renamed(const char *text, const char *place, const char *name, struct buf *out)
+{
+    for (const char *at; (at = strstr(text, place)); text = at + strlen(place))
+        buf_printf(out, "%.*s%s", (int)(at - text), text, name);
+    buf_puts(out, text);
+}
+
+/* Kubernetes reports the errors in a part that all versions share only once, under the name that the part has in
+ * v1beta1. The causes from `first` on are renamed afterwards, so that the ratchet sees paths that do not depend on
+ * other versions. */
+static void versions_merge_causes(struct causes *causes, size_t first, const char *field,
+                                  const char *name)
+{
+    struct causes kept = {0};
+    for (size_t i = first; i < causes->count; i++) {
+        const struct cause *one = &causes->items[i];
+        const char *end = strchr(one->field, ']');
+        mem_auto char *place =
+            mem_printf("%.*s.%s", end ? (int)(end + 1 - one->field) : 0, one->field, field);
+        buf_auto struct buf path = BUF_INIT, message = BUF_INIT;
+        put_renamed(one->field, place, end ? name : place, &path);
+        put_renamed(one->message, place, end ? name : place, &message);
+        bool is_new = true;
+        for (size_t k = 0; k < kept.count; k++)
+            is_new &= strcmp(kept.items[k].field, path.data) ||
+                      strcmp(kept.items[k].message, message.data);
+        if (is_new) causes_add(&kept, one->reason, path.data, "%s", message.data);
+    }
+    causes_cut(causes, first);
+    for (size_t i = 0; i < kept.count; i++)
+        causes_add(causes, kept.items[i].reason, kept.items[i].field, "%s", kept.items[i].message);
+    causes_free(&kept);
+}
+
 check_fn check_crd_versions;
 void check_crd_versions(struct checker *c, const struct check_scope *at)
 {
     struct mp list = at->value, old = mp_get(at->old, "versions");
     unsigned i = 0, stored = 0;
-    size_t mark = path_field(&c->path, STR("versions"));
+    size_t first = c->causes->count, mark = path_field(&c->path, STR("versions"));
     if (list.type == MP_ARRAY && list.count > VERSIONS_MAX)
         check_forbidden(c, "", "must not have more than 100 versions");
     for (struct mp_iter it = mp_items(list); i < VERSIONS_MAX && mp_iter_next(&it); i++) {
@@ -256,6 +299,15 @@ void check_crd_versions(struct checker *c, const struct check_scope *at)
         version_check(c, index, it.value, old);
         stored += mp_bool(mp_get(it.value, "storage"), false);
     }
+    static const struct {
+        const char *field, *name;
+    } shared[] = {{.field = "schema", .name = "spec.validation"},
+                  {.field = "subresources", .name = "spec.subresources"},
+                  {.field = "additionalPrinterColumns", .name = "spec.additionalPrinterColumns"},
+                  {.field = "selectableFields", .name = "spec.selectableFields"}};
+    for (size_t k = 0; k < COUNT_OF(shared) && c->causes->count > first; k++)
+        if (versions_share(list, shared[k].field))
+            versions_merge_causes(c->causes, first, shared[k].field, shared[k].name);
     if (!i)
         check_required(c, "", "must have at least one version");
     else if (stored != 1)

@@ -485,15 +485,21 @@ static void a_root_that_preserves_fields_needs_no_type(void **state)
 static void the_root_restricts_the_version_of_a_write_but_not_a_status(void **state)
 {
     (void)state;
-    struct definition *d =
-        definition_of_versions("{'name':'v1','served':true,'schema':{'openAPIV3Schema':{'type':'"
-                               "object','required':['spec'],"
-                               "'properties':{'apiVersion':{'type':'string','pattern':'v2'}}}}}");
+    struct definition *d = definition_of_versions(
+        "{'name':'v1','served':true,'schema':{'openAPIV3Schema':{'type':'"
+        "object','required':['spec'],"
+        "'properties':{'apiVersion':{'type':'string','pattern':'v2'},'status':{"
+        "'type':'object','properties':{'n':{'type':'integer'}}}}}}}");
 #define OLD "'apiVersion':'v1','metadata':{'name':'a','namespace':'n','resourceVersion':'1'}"
     buf_auto struct buf old = doc_of("{" OLD "}"), next = doc_of("{" OLD ",'status':{}}");
     struct causes causes = {0};
     validate_document(&d->versions[0].kind, doc_mp(&next), doc_mp(&old), "status", &causes);
     assert_int_equal(causes.count, 0);
+    buf_auto struct buf wrong = doc_of("{" OLD ",'status':{'n':''}}");
+    validate_document(&d->versions[0].kind, doc_mp(&wrong), doc_mp(&old), "status", &causes);
+    assert_string_equal(causes.items[0].field, "status.n");
+    assert_non_null(strstr(causes.items[0].message, ": n in body"));
+    causes_cut(&causes, 0);
     validate_document(&d->versions[0].kind, doc_mp(&next), doc_mp(&old), NULL, &causes);
     assert_int_equal(causes.count, 2);
     assert_string_equal(causes.items[0].field, "apiVersion");

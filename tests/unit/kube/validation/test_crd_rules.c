@@ -65,7 +65,7 @@ static void with_a_status_subresource_the_root_is_restricted(void **state)
     "'object','anyOf':[{'required':['spec']}],'properties':{'spec':{'type':'object'}}}}"
     assert_causes(GOOD(ANY_OF "}"), NULL, "");
     assert_field(GOOD(ANY_OF ",'subresources':{'status':{}}}"),
-                 "spec.versions[0].schema.openAPIV3Schema|FieldValueInvalid|");
+                 "spec.validation.openAPIV3Schema|FieldValueInvalid|");
 }
 
 static void names_must_be_consistent(void **state)
@@ -134,19 +134,18 @@ static void exactly_one_version_is_stored(void **state)
 static void paths_of_subresources_and_columns_are_checked(void **state)
 {
     (void)state;
-    assert_causes(
-        GOOD(VERSION(",'subresources':{'scale':{'specReplicasPath':'.status.n'}}")), NULL,
-        "spec.versions[0].subresources.scale.specReplicasPath|FieldValueInvalid|Invalid "
-        "value: \".status.n\": should be a json path under .spec\n"
-        "spec.versions[0].subresources.scale.statusReplicasPath|FieldValueRequired|Required "
-        "value\n");
+    assert_causes(GOOD(VERSION(",'subresources':{'scale':{'specReplicasPath':'.status.n'}}")), NULL,
+                  "spec.subresources.scale.specReplicasPath|FieldValueInvalid|Invalid "
+                  "value: \".status.n\": should be a json path under .spec\n"
+                  "spec.subresources.scale.statusReplicasPath|FieldValueRequired|Required "
+                  "value\n");
     assert_causes(GOOD(VERSION(",'additionalPrinterColumns':[{'name':'A','type':'text','jsonPath':"
                                "'spec'}]")),
                   NULL,
-                  "spec.versions[0].additionalPrinterColumns[0].type|FieldValueNotSupported|"
+                  "spec.additionalPrinterColumns[0].type|FieldValueNotSupported|"
                   "Unsupported value: \"text\": supported values: \"boolean\", \"date\", "
                   "\"integer\", \"number\", \"string\"\n"
-                  "spec.versions[0].additionalPrinterColumns[0].jsonPath|FieldValueInvalid|Invalid "
+                  "spec.additionalPrinterColumns[0].jsonPath|FieldValueInvalid|Invalid "
                   "value: \"spec\": must be a simple json path starting with .\n");
 }
 
@@ -186,17 +185,17 @@ static void selectable_fields_are_in_the_schema(void **state)
     assert_causes(SELECTING("{},{'jsonPath':'.spec.size'},{'jsonPath':'.metadata.name'},"
                             "{'jsonPath':'.spec'}"),
                   NULL,
-                  "spec.versions[0].selectableFields[0].jsonPath|FieldValueRequired|Required "
+                  "spec.selectableFields[0].jsonPath|FieldValueRequired|Required "
                   "value\n"
-                  "spec.versions[0].selectableFields[1].jsonPath|FieldValueInvalid|Invalid value: "
+                  "spec.selectableFields[1].jsonPath|FieldValueInvalid|Invalid value: "
                   "\".spec.size\": is an invalid path: does not refer to a valid field\n"
-                  "spec.versions[0].selectableFields[2].jsonPath|FieldValueInvalid|Invalid value: "
+                  "spec.selectableFields[2].jsonPath|FieldValueInvalid|Invalid value: "
                   "\".metadata.name\": must not point to fields in metadata\n"
-                  "spec.versions[0].selectableFields[3].jsonPath|FieldValueInvalid|Invalid value: "
+                  "spec.selectableFields[3].jsonPath|FieldValueInvalid|Invalid value: "
                   "\".spec\": must point to a field of type string, boolean or integer. Enum "
                   "string fields and strings with formats are allowed.\n");
     assert_causes(SELECTING("{'jsonPath':'.spec.color'},{'jsonPath':'.spec.color'}"), NULL,
-                  "spec.versions[0].selectableFields[1].jsonPath|FieldValueDuplicate|Duplicate "
+                  "spec.selectableFields[1].jsonPath|FieldValueDuplicate|Duplicate "
                   "value: \".spec.color\"\n");
 }
 
@@ -205,7 +204,7 @@ static void selectable_fields_are_in_the_schema(void **state)
          "'properties':{'n':{'type':'integer'},'t':{'type':'array','maxItems':2000,'items':{'"     \
          "type':'integer'}}},"                                                                     \
          "'x-kubernetes-validations':[" rules "]}}}")
-#define RULES "spec.versions[0].schema.openAPIV3Schema.x-kubernetes-validations"
+#define RULES "spec.validation.openAPIV3Schema.x-kubernetes-validations"
 
 static void rules_are_compiled_before_they_are_stored(void **state)
 {
@@ -272,7 +271,7 @@ static void a_stored_schema_may_keep_its_mistakes(void **state)
     assert_causes(stored, stored, "");
     assert_causes(WITH_PROPERTIES(STORED_MISTAKES ",'b':{'type':'string'}"), stored, "");
     assert_causes(WITH_PROPERTIES(STORED_MISTAKES ",'apiVersion':{'type':'integer'}"), stored,
-                  "spec.versions[0].schema.openAPIV3Schema.properties[apiVersion].type|"
+                  "spec.validation.openAPIV3Schema.properties[apiVersion].type|"
                   "FieldValueInvalid|Invalid value: \"integer\": must be string\n");
 }
 

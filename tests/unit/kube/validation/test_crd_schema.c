@@ -105,7 +105,7 @@ static void a_default_must_fit_its_schema(void **state)
     (void)state;
     assert_schema(OF_A("'type':'integer','default':'x'"),
                   "s.properties[a].default|FieldValueTypeInvalid|Invalid value: \"string\": "
-                  "default in body must be of type integer: \"string\"\n");
+                  " in body must be of type integer: \"string\"\n");
     assert_schema(
         OF_A("'type':'object','default':{'x':1}"),
         "s.properties[a].default|FieldValueInvalid|Invalid value: {\"x\":1}: must not have "
@@ -138,9 +138,9 @@ static void each_wrong_default_is_reported(void **state)
     (void)state;
     assert_schema(OBJECT("'a':{'type':'integer','default':'x'},'b':{'type':'string','default':1}"),
                   "s.properties[a].default|FieldValueTypeInvalid|Invalid value: \"string\": "
-                  "default in body must be of type integer: \"string\"\n"
+                  " in body must be of type integer: \"string\"\n"
                   "s.properties[b].default|FieldValueTypeInvalid|Invalid value: \"integer\": "
-                  "default in body must be of type string: \"integer\"\n");
+                  " in body must be of type string: \"integer\"\n");
 }
 
 static void validation_rules_are_checked_for_their_form(void **state)
