@@ -51,6 +51,13 @@ static bool has_node_ports(struct mp spec)
     return mp_is(type, "NodePort") || mp_is(type, "LoadBalancer");
 }
 
+static bool allocates_node_ports(struct mp spec)
+{
+    return mp_is(mp_get(spec, "type"), "LoadBalancer")
+               ? mp_bool(mp_get(spec, "allocateLoadBalancerNodePorts"), true)
+               : has_node_ports(spec);
+}
+
 static bool is_reached_from_outside(struct mp spec)
 {
     return has_node_ports(spec) || (has_address(spec) && !empty(mp_get(spec, "externalIPs")));
@@ -62,15 +69,17 @@ static bool has_health_port(struct mp spec)
            mp_is(mp_get(spec, "externalTrafficPolicy"), "Local");
 }
 
-/* A Service that changes to type ExternalName loses internalTrafficPolicy and its IP family fields, but changed IP
- * family fields are kept so that validation sees them. (Admission fills in missing families.) Any Service loses
- * topologyKeys unless the stored spec already has them. */
+/* A Service that changes to type ExternalName loses its IP family fields, but changed ones are kept so that validation
+ * sees them. (Admission fills in missing families.) An ExternalName Service never has an internalTrafficPolicy. Any
+ * Service loses topologyKeys unless the stored spec already has them. */
 static void adjust_families(struct service_update *u)
 {
     static const char *const fields[] = {"ipFamilies", "ipFamilyPolicy"};
     for (unsigned i = 0; i < 2 && has_address(u->old) && !has_address(u->now); i++)
         if (same(mp_get(u->now, fields[i]), mp_get(u->old, fields[i]))) drop(u, fields[i]);
-    if (has_address(u->old) && !has_address(u->now)) drop(u, "internalTrafficPolicy");
+    struct mp policy = mp_get(u->now, "internalTrafficPolicy");
+    bool is_valid = mp_is(policy, "Cluster") || mp_is(policy, "Local");
+    if (!has_address(u->now) && (is_valid || has_address(u->old))) drop(u, "internalTrafficPolicy");
     if (empty(mp_get(u->old, "topologyKeys"))) drop(u, "topologyKeys");
 }
 
@@ -99,7 +108,7 @@ static void adjust_addresses(struct service_update *u)
     if (has_address(u->old) && has_address(u->now)) {
         if (empty(ip)) ip = old_ip;
         if (empty(ips)) ips = old_ips;
-    } else if (has_address(u->old) && same_ip && same_ips) {
+    } else if (has_address(u->old) && same_ip && same(ips, old_ips)) {
         ip = ips = (struct mp){0};
     }
     if (!same(ip, mp_get(u->now, "clusterIP"))) put(u, "clusterIP", ip.raw);
@@ -140,7 +149,7 @@ static void add_port(struct record_list *list, struct mp port, int64_t node_port
 }
 
 /* A port without a nodePort inherits the one from the old port of the same name, unless the client has assigned that
- * number to another port. */
+ * number to another port. Without automatic allocation, omitting a nodePort is how a client releases it. */
 static void keep_node_ports(struct service_update *u, struct mp ports)
 {
     struct port_set used = {{0}};
@@ -186,7 +195,7 @@ static void adjust_ports(struct service_update *u)
     struct mp ports = mp_get(u->now, "ports"), health = mp_get(u->old, "healthCheckNodePort");
     bool balanced = mp_is(mp_get(u->now, "type"), "LoadBalancer");
     bool was = has_node_ports(u->old), is = has_node_ports(u->now);
-    if (was && is && ports.type == MP_ARRAY) keep_node_ports(u, ports);
+    if (was && allocates_node_ports(u->now) && ports.type == MP_ARRAY) keep_node_ports(u, ports);
     if (was && !is && ports.type == MP_ARRAY) drop_node_ports(u, ports);
     if (is_reached_from_outside(u->old) && !is_reached_from_outside(u->now))
         drop(u, "externalTrafficPolicy");

@@ -63,6 +63,13 @@ static void external_names_lose_addresses_and_ports(void **state)
     assert_means(NAME ",'ipFamilies':['IPv6']", INSIDE IPS FAMILIES, NULL);
     assert_means(NAME ",'clusterIP':'10.96.0.8'", INSIDE IPS, NULL);
     assert_means(INSIDE IP, NAME, INSIDE IPS);
+    /* the client knows only clusterIP */
+    assert_means(NAME "," IP, INSIDE IPS, NAME);
+    assert_means(NAME ",'clusterIP':'None'", INSIDE "'clusterIP':'None','clusterIPs':['None']",
+                 NAME);
+    assert_means(NAME ",'internalTrafficPolicy':'Cluster'", "", NAME);
+    assert_means(NAME ",'internalTrafficPolicy':'Local'", NAME, NAME);
+    assert_means(NAME ",'internalTrafficPolicy':'Wrong'", "", NULL);
 }
 
 static void missing_node_ports_are_kept_by_port_name(void **state)
@@ -80,6 +87,9 @@ static void missing_node_ports_are_kept_by_port_name(void **state)
     assert_means(PORT IPS ",'ports':[{'port':80}]",
                  BALANCE IPS ",'healthCheckNodePort':30009,'ports':[{'port':80,'nodePort':30001}]",
                  PORT IPS ",'ports':[{'port':80,'nodePort':30001}]");
+    /* without automatic allocation, an omitted node port is released */
+    assert_means(BALANCE IPS ",'allocateLoadBalancerNodePorts':false,'ports':[{'port':80}]",
+                 BALANCE IPS ",'ports':[{'port':80,'nodePort':30001}]", NULL);
 }
 
 static void a_type_without_node_ports_loses_them(void **state)
