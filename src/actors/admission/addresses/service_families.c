@@ -84,7 +84,7 @@ static bool refuse_ips(struct families_fault *f, const struct service_families *
 static bool prefers_as_before(const struct service_families *now,
                               const struct service_families *old)
 {
-    return str_is(old->policy, PREFER) && (!now->policy.n || str_is(now->policy, PREFER)) &&
+    return str_is(old->policy, PREFER) && str_is(now->policy, PREFER) &&
            str_eq(now->type, old->type) && same_ips(now, old) && same_families(now, old);
 }
 
@@ -95,6 +95,8 @@ static struct str default_policy(const struct service_families *now,
 {
     if (now->policy.n) return now->policy;
     if (old && old->policy.n) return old->policy;
+    /* An older version lost the policy of a PreferDualStack Service when an update omitted it. */
+    if (old && old->family_count > 1) return STR(PREFER);
     return service_is_headless_now(now) && !now->selects ? STR(REQUIRE) : STR(SINGLE);
 }
 
@@ -181,8 +183,9 @@ static bool keeps_first(const struct service_families *now, const struct service
 bool service_families_settle(struct service_families *now, const struct service_families *old,
                              const uint8_t *cluster, unsigned count, struct families_fault *fault)
 {
-    if (str_is(now->type, "ExternalName") || (old && prefers_as_before(now, old))) return true;
+    if (str_is(now->type, "ExternalName")) return true;
     now->policy = default_policy(now, old);
+    if (old && prefers_as_before(now, old)) return true;
     if (old && !release_second(now, old, fault)) return false;
     if (str_is(now->policy, SINGLE) && now->ip_count > 1)
         return refuse_policy(fault, now,
