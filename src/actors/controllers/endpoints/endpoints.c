@@ -57,6 +57,8 @@ static void endpoints_changed(struct reconciler *r, const struct change *change)
         services_node_changed(c, change);
     } else if (kind == kind_endpointslice) {
         services_slice_changed(c, change);
+    } else if (kind == kind_namespace) {
+        services_legacy_changed(c, change);
     } else if (kind == kind_service) {
         services_service_changed(c, change);
         if (!change->after) {

@@ -41,6 +41,7 @@ struct service {
      * selector, and the entry is then in the controller's `retired` list until it has no pods. */
     struct object *object;
     struct list retired_link;
+    bool ignores_distribution; /* An annotation overrides spec.trafficDistribution. */
     struct selector *selector;
     struct selector_index_entry entry;
     struct pod_search *search; /* The unfinished search for the pods of a new selector, or NULL. */
@@ -89,6 +90,7 @@ struct endpoints_controller {
 /* --- service_index.c --- */
 void services_pod_changed(struct endpoints_controller *c, const struct change *change);
 void services_node_changed(struct endpoints_controller *c, const struct change *change);
+void services_legacy_changed(struct endpoints_controller *c, const struct change *change);
 void services_slice_changed(struct endpoints_controller *c, const struct change *change);
 void services_service_changed(struct endpoints_controller *c, const struct change *change);
 /* Frees the pods of retired Services until the turn is over. */

@@ -3,6 +3,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 
 enum { PODS_PER_STEP = 16 };
@@ -252,10 +253,24 @@ static bool service_is_managed(const struct object *service)
     return selector.type == MP_MAP && selector.count;
 }
 
+/* The topology mode Auto takes precedence over spec.trafficDistribution. Kubernetes may or may not give hints in that
+ * mode, and Logship never does. With legacy behavior, a Service that has both keeps the hints of the field. */
+static bool service_ignores_distribution(struct world *w, const struct object *service)
+{
+    struct mp annotations = doc_path(service->body, "metadata.annotations");
+    struct mp mode = mp_get(annotations, "service.kubernetes.io/topology-aware-hints");
+    if (mode.type != MP_STR) mode = mp_get(annotations, "service.kubernetes.io/topology-mode");
+    return (mp_is(mode, "Auto") || mp_is(mode, "auto")) &&
+           !legacy_behavior_is_enabled(legacy_holder(w));
+}
+
 static void service_update(struct service *s, struct object *after)
 {
     const struct doc *old = s->object ? s->object->body : NULL;
-    bool has_new_spec = !old || !doc_same_at(old, after->body, "spec");
+    bool ignores = service_ignores_distribution(s->controller->reconciler.world, after);
+    bool has_new_spec =
+        !old || !doc_same_at(old, after->body, "spec") || ignores != s->ignores_distribution;
+    s->ignores_distribution = ignores;
     s->object = after;
     list_remove(&s->retired_link);
     if (!old || !doc_same_at(old, after->body, "spec.selector") ||
@@ -283,6 +298,20 @@ void services_service_changed(struct endpoints_controller *c, const struct chang
         service_drop_selector(s);
         s->object = NULL;
         list_push(&c->retired, &s->retired_link);
+    }
+}
+
+void services_legacy_changed(struct endpoints_controller *c, const struct change *change)
+{
+    struct world *w = c->reconciler.world;
+    if (!legacy_is_changed_by(change)) return;
+    for (struct actor *a = world_first(w, kind_service, NULL); a; a = world_next(a, NULL)) {
+        struct service *s = service_find(c, a->object);
+        if (!s || !s->object ||
+            s->ignores_distribution == service_ignores_distribution(w, s->object))
+            continue;
+        service_update(s, s->object);
+        service_enqueue(s, change->revision);
     }
 }
 

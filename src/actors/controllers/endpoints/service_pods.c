@@ -107,6 +107,7 @@ struct endpoint_reader endpoint_reader_of(struct service *s)
                                 .publishes_unready =
                                     mp_bool(mp_get(spec, "publishNotReadyAddresses"), false),
                                 .distribution = mp_str(mp_get(spec, "trafficDistribution"))};
+    if (s->ignores_distribution) r.distribution = (struct str){0};
     for (struct mp_iter it = mp_items(mp_get(spec, "ipFamilies"));
          r.family_count < 2 && mp_iter_next(&it);)
         r.families[r.family_count++] = mp_is(it.value, "IPv6") ? FAMILY_6 : FAMILY_4;

@@ -300,6 +300,13 @@ static void an_endpoint_that_is_not_ready_says_that_it_does_not_serve(void **sta
     fixture_close(s);
 }
 
+static bool has_hints(struct fixture *s)
+{
+    fixture_advance(s, 500);
+    return mp_get(mp_at(doc_path(slices_of(s).at[0]->body, "endpoints"), 0), "hints").type ==
+           MP_MAP;
+}
+
 static void hints_follow_the_services_traffic_distribution(void **state)
 {
     (void)state;
@@ -320,6 +327,15 @@ static void hints_follow_the_services_traffic_distribution(void **state)
         assert_true(mp_is(mp_get(mp_at(mp_get(hints, "forZones"), 0), "name"), wanted[i][1]));
         assert_true(wanted[i][2] ? mp_is(node, wanted[i][2]) : node.type != MP_STR);
     }
+    fixture_edit(s, kind_service, "web", "metadata.annotations",
+                 "{'service.kubernetes.io/topology-mode':'Auto'}");
+    assert_true(has_hints(s));
+    fixture_edit(s, kind_namespace, "kube-system", "metadata.labels",
+                 "{'logship.io/legacy-behavior':'disabled'}");
+    assert_false(has_hints(s));
+    fixture_edit(s, kind_service, "web", "metadata.annotations",
+                 "{'service.kubernetes.io/topology-mode':'Disabled'}");
+    assert_true(has_hints(s));
     fixture_close(s);
 }
 
