@@ -95,13 +95,16 @@ const struct bootstrap_object *bootstrap_objects_find(const struct bootstrap_obj
 }
 
 /* Gives a Service the cluster IP at offset `place` in the first Service range, or in the range of each IP family if the
- * Service has an ipFamilyPolicy. */
+ * Service has an ipFamilyPolicy. If a range is too small for that, admission chooses the addresses. */
 static struct doc *with_addresses(struct doc *service, const struct system_options *options,
                                   unsigned place)
 {
     record_list_auto struct record_list all = {0};
     bool dual = doc_path(service, "spec.ipFamilyPolicy").type == MP_STR;
-    for (unsigned i = 0; i < (dual ? options->service_range_count : 1); i++) {
+    unsigned count = dual ? options->service_range_count : 1;
+    for (unsigned i = 0; i < count; i++)
+        if (place > service_range_size(options->service_ranges[i])) return service;
+    for (unsigned i = 0; i < count; i++) {
         char text[IP_TEXT];
         ip_text(ip_range_at(options->service_ranges[i], place), text);
         if (!i) service = replace_field(service, FIELD_TEXT("spec.clusterIP", text));

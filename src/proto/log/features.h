@@ -41,6 +41,7 @@ enum feature {
     FEATURE_KEPT_DELTAS,
     FEATURE_API_1_37,
     FEATURE_NODE_IDENTITIES,
+    FEATURE_SERVICE_RANGE_SIZES,
     FEATURE_COUNT
 };
 
@@ -109,6 +110,9 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     /* Masters know the identity with which they call kubelets (net/tls/node_client.h), and the epochs of
      * credentials. */
     [FEATURE_NODE_IDENTITIES] = {.level = 12, .announced = ANNOUNCED_BY_CONNECTED_MASTERS},
+    /* The setting service-cluster-ip-range may have any size that Kubernetes accepts. An older master would ignore all
+     * stored settings. */
+    [FEATURE_SERVICE_RANGE_SIZES] = {.level = 12, .announced = ANNOUNCED_BY_ALL_MASTERS},
 };
 
 static inline uint64_t feature_level(enum feature f)

@@ -49,7 +49,7 @@ bool allocation_refuse(struct allocation *n, const char *why)
 
 static bool refuse_address(struct allocation *n, struct str ip, const char *why)
 {
-    char value[64], text[200];
+    char value[64], text[240];
     snprintf(value, sizeof value, "[\"%.*s\"]", STR_ARGS(ip));
     snprintf(text, sizeof text, "failed to allocate IP %.*s: %s", STR_ARGS(ip), why);
     return allocation_refuse_field(n, "spec.clusterIPs", value, text);
@@ -63,41 +63,61 @@ static bool masters_own(const struct allocation *n)
 
 /* --- the addresses of one family --- */
 
-static bool asked_address(struct allocation *n, const struct service_addresses *family,
-                          struct str ip)
+static bool is_offered(const struct service_allocations *all, struct ip ip)
 {
-    uint32_t index = service_address_index(family->range, ip);
-    if (index == NUMBER_POOL_NONE) {
+    for (unsigned i = 0; i < all->range_count; i++)
+        if (service_range_offers(all->ranges[i].range, ip)) return true;
+    return false;
+}
+
+static bool asked_address(struct allocation *n, struct ip_range own, struct str text)
+{
+    const struct service_allocations *all = n->all;
+    struct ip ip;
+    if (!ip_parse(text, &ip) || ip.size != own.first.size || !is_offered(all, ip)) {
         char range[IP_RANGE_TEXT], why[160];
         snprintf(why, sizeof why,
-                 "provided IP is not in the valid range. The range of valid IPs is %s",
-                 ip_range_text(family->range, range));
-        return refuse_address(n, ip, why);
+                 "provided IP is not in the valid range. The range of valid IPs is %s%s",
+                 ip_range_text(own, range),
+                 all->range_count > all->family_count ? ", or a ready ServiceCIDR" : "");
+        return refuse_address(n, text, why);
     }
-    bool reserved = family == n->all->families && index == SERVICE_PLACE_MASTERS - 1;
-    if (number_pool_is_taken(&family->taken, index) && !(reserved && masters_own(n)))
-        return refuse_address(n, ip, "provided IP is already allocated");
+    bool reserved = ip_equal(ip, ip_range_at(all->ranges[0].range, SERVICE_PLACE_MASTERS));
+    if (service_allocations_has(all, ip) && !(reserved && masters_own(n)))
+        return refuse_address(n, text, "provided IP is already allocated");
     return true;
 }
 
-static struct service_addresses *addresses_of(const struct allocation *n, uint8_t family)
+/* The masters' own range comes first, so an added range is used only while that one is full. */
+static bool any_address(struct allocation *n, uint8_t family, char out[IP_TEXT])
+{
+    for (unsigned i = 0; i < n->all->range_count; i++) {
+        const struct service_addresses *r = &n->all->ranges[i];
+        if (r->range.first.size != family) continue;
+        uint32_t index = allocation_choose(n, &r->taken, service_range_band(r->range));
+        if (index == NUMBER_POOL_NONE) continue;
+        service_address_text(r->range, index, out);
+        return true;
+    }
+    return allocation_refuse(n, "failed to allocate a serviceIP: range is full");
+}
+
+static const struct ip_range *own_range(const struct allocation *n, uint8_t family)
 {
     for (unsigned i = 0; i < n->all->family_count; i++)
-        if (n->all->families[i].range.first.size == family) return &n->all->families[i];
+        if (n->all->ranges[i].range.first.size == family) return &n->all->ranges[i].range;
     return NULL; /* The cluster no longer has this IP family. */
 }
 
 static bool admit_address(struct allocation *n, const struct service_families *old, unsigned i)
 {
     struct service_families *now = &n->families;
-    const struct service_addresses *family = addresses_of(n, now->families[i]);
+    const struct ip_range *own = own_range(n, now->families[i]);
     bool kept = i < now->ip_count && i < old->ip_count && str_eq(now->ips[i], old->ips[i]);
-    if (kept || !family) return true;
-    if (i < now->ip_count) return asked_address(n, family, now->ips[i]);
-    uint32_t index = allocation_choose(n, &family->taken, service_range_band(family->range));
-    if (index == NUMBER_POOL_NONE)
-        return allocation_refuse(n, "failed to allocate a serviceIP: range is full");
-    now->ips[now->ip_count++] = str_of(service_address_text(family->range, index, n->chosen[i]));
+    if (kept || !own) return true;
+    if (i < now->ip_count) return asked_address(n, *own, now->ips[i]);
+    if (!any_address(n, now->families[i], n->chosen[i])) return false;
+    now->ips[now->ip_count++] = str_of(n->chosen[i]);
     return true;
 }
 
@@ -107,7 +127,8 @@ static bool admit_addresses(struct allocation *n)
     struct families_fault fault;
     uint8_t cluster[2] = {0};
     for (unsigned i = 0; i < n->all->family_count; i++)
-        cluster[i] = n->all->families[i].range.first.size;
+        cluster[i] = n->all->ranges[i].range.first.size;
+    service_allocations_read_ranges(n->all);
     service_families_read(n->spec, &n->families);
     service_families_read(n->old, &old);
     if (!service_families_settle(&n->families, n->old.type == MP_MAP ? &old : NULL, cluster,
@@ -171,15 +192,11 @@ bool admit_service_allocation(struct admission_request *r)
  * but the address must count as taken from the start. */
 bool admit_ip_address(struct admission_request *r)
 {
-    const struct service_allocations *all = r->service_allocations;
-    if (ip_address_is_managed(r->body)) return true;
-    for (unsigned i = 0; i < all->family_count; i++) {
-        uint32_t index = service_address_index(all->families[i].range, actor_name(r->actor));
-        if (index == NUMBER_POOL_NONE || !number_pool_is_taken(&all->families[i].taken, index))
-            continue;
-        result_refuse(&r->out->result, 409, "AlreadyExists", "%s \"%s\" already exists",
-                      r->actor->kind->key, r->actor->name);
-        return false;
-    }
-    return true;
+    struct ip ip;
+    if (ip_address_is_managed(r->body) || !ip_parse(actor_name(r->actor), &ip) ||
+        !service_allocations_has(r->service_allocations, ip))
+        return true;
+    result_refuse(&r->out->result, 409, "AlreadyExists", "%s \"%s\" already exists",
+                  r->actor->kind->key, r->actor->name);
+    return false;
 }

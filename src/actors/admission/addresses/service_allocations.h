@@ -1,4 +1,5 @@
-/* Tracks which cluster IPs and node ports are used by Services or reserved by IPAddress objects.
+/* Tracks which cluster IPs and node ports are used by Services or reserved by IPAddress objects, and the ranges
+ * from which addresses can be taken: those of the masters, and those of ready ServiceCIDRs.
  *
  * The state is updated on every change, and rebuilt from the world after a keyframe is loaded. The addresses and ports
  * of a command that is decided but not folded yet are reserved, so that two Services never get the same one, however
@@ -8,16 +9,21 @@
 #include "actors/admission/addresses/service_range.h"
 #include "actors/objects/command/decision.h"
 
-/* The address range of one IP family, and the addresses in it that are taken. */
+/* A range, and which of the addresses that the masters may choose from it are taken. Ranges may overlap. */
 struct service_addresses {
     struct ip_range range;
     struct number_pool taken;
 };
 struct service_allocations {
     struct world *world;
-    /* The first element is the default IP family, which most Services use. */
-    struct service_addresses families[2];
-    unsigned family_count;
+    /* The first `family_count` elements are the masters' own ranges, starting with the default IP family. The ranges of
+     * other ServiceCIDRs follow, and are current only after service_allocations_read_ranges. */
+    union {
+        struct service_addresses *ranges, *families;
+    };
+    unsigned range_count, family_count;
+    bool ranges_are_stale;
+    struct map addresses; /* The taken addresses, whether or not a range contains them. */
     struct number_pool ports;
     struct list holds;
 };
@@ -36,6 +42,9 @@ void service_allocations_init(struct service_allocations *a, struct world *w,
 void service_allocations_free(struct service_allocations *a);
 void service_allocations_changed(struct service_allocations *a, const struct change *c);
 void service_allocations_restored(struct service_allocations *a);
+/* Brings `ranges` up to date, which may move its elements. */
+void service_allocations_read_ranges(struct service_allocations *a);
+bool service_allocations_has(const struct service_allocations *a, struct ip ip);
 /* Reserves the addresses and node ports in `body`, which is the body that a decided command produces, or NULL. */
 void service_allocations_hold(struct service_allocations *a, struct command *c, struct doc *body);
 /* Releases the command's reserved addresses and ports, if it has any. */

@@ -1,7 +1,8 @@
 #include "actors/admission/addresses/service_range.h"
 
-/* These limits match Kubernetes, which allocates at most 2^20 addresses from a range. */
-enum { HOST_BITS_MAX = 20, HOST_BITS_MIN = 4, BAND_SHARE = 16, BAND_MAX = 256 };
+/* The limits of a range and of its band match Kubernetes. */
+enum { HOST_BITS_MAX = 64, HOST_BITS_MIN = 3, BAND_SHARE = 16, BAND_MAX = 256 };
+enum { POOL_BITS = 20, CLASSIC_BITS_MIN = 4 };
 
 const struct ip_range service_range_default = {{4, {10, 96}}, 12};
 
@@ -18,29 +19,48 @@ bool service_ranges_parse(struct str text, struct ip_range out[2], unsigned *cou
     return true;
 }
 
+bool service_range_has_classic_size(struct ip_range range)
+{
+    return host_bits(range) >= CLASSIC_BITS_MIN && host_bits(range) <= POOL_BITS;
+}
+
+bool service_range_offers(struct ip_range range, struct ip ip)
+{
+    return ip_range_contains(range, ip) && !ip_equal(ip, range.first) &&
+           !(ip.size == 4 && ip_equal(ip, ip_range_last(range)));
+}
+
+/* Returns the start of the range, from which the masters choose addresses. */
+static struct ip_range pool_range(struct ip_range range)
+{
+    if (host_bits(range) > POOL_BITS) range.bits = (uint8_t)(8 * range.first.size - POOL_BITS);
+    return range;
+}
+
 uint32_t service_range_size(struct ip_range range)
 {
-    return ((uint32_t)1 << host_bits(range)) - 2;
+    uint32_t all = (uint32_t)1 << host_bits(pool_range(range)),
+             ends = range.first.size == 4 ? 2 : 1;
+    return all > ends ? all - ends : 0;
 }
 
 uint32_t service_range_band(struct ip_range range)
 {
-    uint32_t all = (uint32_t)1 << host_bits(range), share = all / BAND_SHARE;
+    uint32_t all = (uint32_t)1 << host_bits(pool_range(range)), share = all / BAND_SHARE;
     if (all <= BAND_SHARE) return 0;
     return share < BAND_SHARE ? BAND_SHARE : share > BAND_MAX ? BAND_MAX : share;
 }
 
-/* Returns the last four bytes of the address. The addresses of one Service range differ only in those bytes. */
+/* Returns the last four bytes of the address. The addresses of one pool differ only in those bytes. */
 static uint32_t last_bytes(struct ip ip)
 {
     const uint8_t *b = ip.bytes + ip.size - 4;
     return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 | b[3];
 }
 
-uint32_t service_address_index(struct ip_range range, struct str text)
+uint32_t service_address_index(struct ip_range range, struct ip ip)
 {
-    struct ip ip;
-    if (!ip_parse(text, &ip) || !ip_range_contains(range, ip)) return NUMBER_POOL_NONE;
+    if (!ip_range_contains(pool_range(range), ip)) return NUMBER_POOL_NONE;
     uint32_t index = last_bytes(ip) - last_bytes(range.first) - 1;
     return index < service_range_size(range) ? index : NUMBER_POOL_NONE;
 }

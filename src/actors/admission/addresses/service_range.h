@@ -21,16 +21,22 @@ extern const struct ip_range service_range_default; /* The default is 10.96.0.0/
 /* Parses the value of --service-cluster-ip-range, which is one range or an IPv4 and an IPv6 range. Returns false if the
  * value is malformed, or if a range is too small or too large (SERVICE_RANGE_LIMITS). */
 MUST_CHECK bool service_ranges_parse(struct str text, struct ip_range out[2], unsigned *count);
-#define SERVICE_RANGE_LIMITS "from /12 to /28, for IPv6 from /108 to /124"
+#define SERVICE_RANGE_LIMITS "at least /29, for IPv6 from /64 to /125"
+/* Returns whether masters without FEATURE_SERVICE_RANGE_SIZES accept a range of this size. */
+bool service_range_has_classic_size(struct ip_range range);
 
-/* Returns the number of addresses that Services can use, which excludes the first and the last address of the range. */
+/* Returns whether a Service can have this address. That excludes the first address of the range and, for IPv4, the
+ * last one. */
+bool service_range_offers(struct ip_range range, struct ip ip);
+/* Returns the number of addresses from which the masters choose. These are the first ones that the range offers, and
+ * fewer than 2^20 so that a pool stays small. A Service can request the others. */
 uint32_t service_range_size(struct ip_range range);
 /* Returns the number of addresses at the start of the range that are allocated last, to keep them available for
  * Services that request a specific address. */
 uint32_t service_range_band(struct ip_range range);
-/* Returns the zero-based index of an address among the usable addresses of the range, or NUMBER_POOL_NONE if it is not
- * one of them. */
-uint32_t service_address_index(struct ip_range range, struct str text);
+/* Returns the zero-based index of an address among those from which the masters choose, or NUMBER_POOL_NONE if it is
+ * not one of them. */
+uint32_t service_address_index(struct ip_range range, struct ip ip);
 const char *service_address_text(struct ip_range range, uint32_t index, char out[IP_TEXT]);
 
 static inline uint32_t service_port_index(int64_t port)

@@ -1,7 +1,9 @@
 /* Writes the Secret with the cluster's settings. */
 #include "master/settings/sync/cluster_settings.h"
 
+#include "actors/admission/addresses/service_range.h"
 #include "actors/system/guarded_objects.h"
+#include "master/settings/rules/settings_options.h"
 
 static struct command *settings_secret_command(struct core *core, struct doc *body, istr user)
 {
@@ -32,10 +34,30 @@ static void settings_written(struct command *command, const struct result *r)
         error_set(&c->unwritten, E_CONFLICT, "%.390s", r->message);
 }
 
+/* A value that is already stored passes, because a master that is down must not block other settings. */
+static int check_service_range_sizes(const struct cluster_settings *c, const struct settings *next,
+                                     struct error *err)
+{
+    const enum setting which = SETTING_SERVICE_CLUSTER_IP_RANGE;
+    struct ip_range ranges[2];
+    if (gate_has_feature(&c->core->gate.gate, FEATURE_SERVICE_RANGE_SIZES) ||
+        strcmp(settings_get(next, which), settings_get(&c->file.stored.values, which)) == 0)
+        return 0;
+    for (unsigned i = settings_ranges(next, which, ranges); i--;)
+        if (!service_range_has_classic_size(ranges[i]))
+            return error_set(
+                err, E_CONFLICT,
+                "a service-cluster-ip-range of this size needs a newer version on some "
+                "masters: start or upgrade all of them, or choose a size from /12 to "
+                "/28, for IPv6 from /108 to /124");
+    return 0;
+}
+
 int cluster_settings_check_level(const struct cluster_settings *c, const struct settings *next,
                                  struct error *err)
 {
-    if (strcmp(settings_get(next, SETTING_KUBERNETES_VERSION), "1.37") != 0) return 0;
+    int rc = check_service_range_sizes(c, next, err);
+    if (rc || strcmp(settings_get(next, SETTING_KUBERNETES_VERSION), "1.37") != 0) return rc;
     return system_require_feature(c->core->system, FEATURE_API_1_37, "kubernetes-version 1.37",
                                   err);
 }

@@ -27,14 +27,12 @@ static bool is_ready(struct fixture *s, const char *name, const char *status)
     return mp_is(mp_get(ready, "status"), status);
 }
 
-static void the_default_range_is_restored_and_the_only_ready_one(void **state)
+static void the_default_range_is_restored(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(NULL);
-    fixture_create(s, kind_servicecidr,
-                   "{'metadata':{'name':'more'},'spec':{'cidrs':['10.9.0.0/24']}}");
     fixture_advance(s, 100);
-    assert_true(is_ready(s, "kubernetes", "True") && is_ready(s, "more", "False"));
+    assert_true(is_ready(s, "kubernetes", "True"));
     fixture_delete(s, kind_servicecidr, "kubernetes");
     fixture_advance(s, 100);
     assert_true(is_ready(s, "kubernetes", "True"));
@@ -42,6 +40,98 @@ static void the_default_range_is_restored_and_the_only_ready_one(void **state)
     fixture_advance(s, 100);
     struct mp ranges = doc_path(fixture_get(s, kind_servicecidr, "kubernetes")->body, "spec.cidrs");
     assert_true(ranges.count == 1 && mp_is(mp_at(ranges, 0), "10.96.0.0/12"));
+    fixture_close(s);
+}
+
+static void add_range(struct fixture *s, const char *name, const char *range)
+{
+    mem_auto char *text =
+        mem_printf("{'metadata':{'name':'%s'},'spec':{'cidrs':['%s']}}", name, range);
+    fixture_create(s, kind_servicecidr, text);
+    fixture_advance(s, 100);
+}
+
+/* Creates Services until no address is left, and returns their number. */
+static unsigned fill(struct fixture *s, const char *prefix)
+{
+    for (unsigned n = 0;; n++) {
+        mem_auto char *name = mem_printf("%s%u", prefix, n);
+        struct outcome got = create_service(s, name, "");
+        if (got.http == 201) continue;
+        assert_non_null(strstr(got.message, "range is full"));
+        return n;
+    }
+}
+
+static void an_added_range_is_used_when_the_first_is_full(void **state)
+{
+    (void)state;
+    static const struct ip_range range = {{4, {10, 8}}, 29};
+    struct fixture *s = fixture_open_as(
+        NULL, &(struct system_options){.service_ranges = &range, .service_range_count = 1});
+    fixture_advance(s, 100);
+    assert_int_equal(fill(s, "a"), 4); /* `kubernetes` and `kube-dns` have the others */
+    add_range(s, "single", "10.9.1.1/32");
+    add_range(s, "other-family", "fd00::/64");
+    assert_int_equal(fill(s, "b"), 0);
+    add_range(s, "more", "10.9.0.0/30");
+    assert_true(is_ready(s, "more", "True"));
+    assert_int_equal(fill(s, "c"), 2);
+    add_range(s, "around", "10.9.0.0/29");
+    assert_int_equal(fill(s, "d"), 4);
+    fixture_delete(s, kind_service, "c0");
+    assert_int_equal(fill(s, "e"), 1);
+    fixture_close(s);
+}
+
+static void a_deleted_range_stays_while_a_service_needs_it(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    add_range(s, "unused", "10.8.0.0/24");
+    add_range(s, "small", "10.9.0.0/24");
+    assert_int_equal(create_service(s, "a", "10.9.0.7").http, 201);
+    fixture_advance(s, 100);
+    fixture_delete(s, kind_servicecidr, "unused");
+    assert_false(fixture_has(s, kind_servicecidr, "unused"));
+    fixture_delete(s, kind_servicecidr, "small");
+    fixture_advance(s, 100);
+    assert_true(is_ready(s, "small", "False"));
+    assert_int_equal(create_service(s, "b", "10.9.0.8").http, 422);
+    add_range(s, "large", "10.9.0.0/16");
+    fixture_advance(s, 6000);
+    assert_false(fixture_has(s, kind_servicecidr, "small"));
+    assert_non_null(strstr(create_service(s, "b", "10.9.0.7").message, "already allocated"));
+    fixture_delete(s, kind_servicecidr, "large");
+    fixture_advance(s, 100);
+    assert_true(is_ready(s, "large", "False"));
+    fixture_delete(s, kind_service, "a");
+    fixture_advance(s, 6000);
+    assert_false(fixture_has(s, kind_servicecidr, "large"));
+    fixture_close(s);
+}
+
+static void a_range_that_overlaps_pods_is_not_used(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    add_range(s, "more", "10.244.3.0/24");
+    assert_true(is_ready(s, "more", "False"));
+    assert_int_equal(create_service(s, "a", "10.244.3.7").http, 422);
+    fixture_close(s);
+}
+
+static void any_address_of_a_large_range_is_given_once(void **state)
+{
+    (void)state;
+    static const struct ip_range range = {{16, {0xfd}}, 64};
+    struct fixture *s = fixture_open_as(
+        NULL, &(struct system_options){.service_ranges = &range, .service_range_count = 1});
+    assert_int_equal(create_service(s, "a", "fd00::ffff:ffff:ffff:ffff").http, 201);
+    assert_int_equal(create_service(s, "b", "fd00::ffff:ffff:ffff:ffff").http, 422);
+    assert_int_equal(create_service(s, "b", "fd00::1:0:77").http, 201);
+    assert_int_equal(create_service(s, "c", "fd00::77").http, 201);
+    assert_int_equal(create_service(s, "d", "fd00:0:0:1::77").http, 422);
     fixture_close(s);
 }
 
@@ -142,7 +232,11 @@ static void nothing_is_written_until_all_masters_know_the_kinds(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_default_range_is_restored_and_the_only_ready_one),
+        cmocka_unit_test(the_default_range_is_restored),
+        cmocka_unit_test(an_added_range_is_used_when_the_first_is_full),
+        cmocka_unit_test(a_deleted_range_stays_while_a_service_needs_it),
+        cmocka_unit_test(a_range_that_overlaps_pods_is_not_used),
+        cmocka_unit_test(any_address_of_a_large_range_is_given_once),
         cmocka_unit_test(addresses_follow_their_services),
         cmocka_unit_test(each_family_has_an_address_with_a_canonical_name),
         cmocka_unit_test(an_address_of_a_user_is_reserved),

@@ -83,6 +83,11 @@ static const struct {
      "PreferDualStack IPv4 10.9.0.50"},
     {"4", DUAL "'ipFamilyPolicy':'PreferDualStack'", DUAL "'ipFamilyPolicy':'PreferDualStack'",
      "PreferDualStack IPv4 IPv6 10.9.0.50 fd09::50"},
+    /* An omitted policy is kept, and one that was lost is restored. */
+    {"46", DUAL "'ipFamilyPolicy':'PreferDualStack'", DUAL "'selector':{}",
+     "PreferDualStack IPv4 IPv6 10.9.0.50 fd09::50"},
+    {"46", DUAL "'selector':{}", DUAL "'selector':{}",
+     "PreferDualStack IPv4 IPv6 10.9.0.50 fd09::50"},
     {"46", "'type':'ExternalName'", "", "SingleStack IPv4"},
 };
 
@@ -131,19 +136,20 @@ static void ranges_have_limits(void **state)
         const char *text;
         uint32_t size, band; /* 0: refused */
     } ranges[] = {{"10.96.0.0/12", (1 << 20) - 2, 256},
-                  {"10.96.0.0/11", 0, 0},
+                  {"10.96.0.0/11", (1 << 20) - 2, 256},
                   {"10.9.0.0/24", 254, 16},
                   {"10.9.0.0/28", 14, 0},
-                  {"10.9.0.0/29", 0, 0},
-                  {"fd09::/108", (1 << 20) - 2, 256},
-                  {"fd09::/107", 0, 0},
-                  {"fd09::/120,10.9.0.0/16", 254, 16},
+                  {"10.9.0.0/29", 6, 0},
+                  {"10.9.0.0/30", 0, 0},
+                  {"fd09::/108", (1 << 20) - 1, 256},
+                  {"fd09::/64", (1 << 20) - 1, 256},
+                  {"fd09::/63", 0, 0},
+                  {"fd09::/120,10.9.0.0/16", 255, 16},
                   {"10.9.0.0/16,10.10.0.0/16", 0, 0},
                   {"10.9.0.0", 0, 0}};
     for (size_t i = 0; i < sizeof ranges / sizeof *ranges; i++) {
         struct ip_range got[2];
         unsigned count;
-        char text[IP_TEXT];
         assert_int_equal(service_ranges_parse(str_of(ranges[i].text), got, &count),
                          ranges[i].size != 0);
         if (!ranges[i].size) continue;
@@ -151,13 +157,14 @@ static void ranges_have_limits(void **state)
         assert_int_equal(size, ranges[i].size);
         assert_int_equal(service_range_band(got[0]), ranges[i].band);
         for (uint32_t n = 0; n < size; n += size - 1) { /* the first and the last one */
-            service_address_text(got[0], n, text);
-            assert_int_equal(service_address_index(got[0], str_of(text)), n);
+            assert_int_equal(service_address_index(got[0], ip_range_at(got[0], n + 1)), n);
         }
-        ip_text(got[0].first, text);
-        assert_int_equal(service_address_index(got[0], str_of(text)), NUMBER_POOL_NONE);
-        ip_text(ip_range_last(got[0]), text);
-        assert_int_equal(service_address_index(got[0], str_of(text)), NUMBER_POOL_NONE);
+        assert_int_equal(service_address_index(got[0], got[0].first), NUMBER_POOL_NONE);
+        assert_int_equal(service_address_index(got[0], ip_range_at(got[0], size + 1)),
+                         NUMBER_POOL_NONE);
+        assert_false(service_range_offers(got[0], got[0].first));
+        assert_int_equal(service_range_offers(got[0], ip_range_last(got[0])),
+                         got[0].first.size == 16);
     }
 }
 

@@ -83,8 +83,9 @@ static void every_service_gets_an_address_of_its_own(void **state)
     fixture_create(s, kind_service, SERVICE("b", PORTS));
     address_of(s, "a", a);
     address_of(s, "b", b);
-    assert_true(service_address_index(service_range_default, str_of(a)) != NUMBER_POOL_NONE);
-    assert_true(service_address_index(service_range_default, str_of(b)) != NUMBER_POOL_NONE);
+    struct ip ip;
+    assert_true(ip_parse(str_of(a), &ip) && service_range_offers(service_range_default, ip));
+    assert_true(ip_parse(str_of(b), &ip) && service_range_offers(service_range_default, ip));
     assert_string_not_equal(a, b);
     assert_true(mp_is(mp_at(spec_of(s, "a", "clusterIPs"), 0), a));
     assert_int_equal(port_of(s, "a", 0), 0);
