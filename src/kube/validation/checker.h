@@ -70,6 +70,8 @@ struct str check_object_name(const struct check_scope *at);
  * with check_object_name, or its verdict is reused for other pods with the same spec (validate_new_pod). */
 struct mp check_root_metadata(struct checker *c);
 
+/* Applies one rule of the object's type (table_rules.c). */
+void check_rule(struct checker *c, const struct type_rule *r, struct check_scope *at);
 /* Applies the rules of `type` to a value that the walk does not visit as that type. Errors are reported under `sub`. */
 void check_as_type(struct checker *c, const struct check_scope *at, const char *sub,
                    const char *type, struct mp value);
