@@ -9,6 +9,8 @@
 #include "kube/validation/ratchet.h"
 #include "kube/validation/structural_validate.h"
 #include "proto/record/record.h"
+#include "proto/schema/schema_plain.h"
+#include "proto/schema/schema_prune.h"
 
 #include <assert.h>
 
@@ -160,11 +162,11 @@ static void validate_stored(const struct checker *update, struct mp stored, stru
 
 /* Reports only the errors that the update introduces. It validates the update again instead of filtering the causes,
  * because their number is limited and existing errors could have crowded out a new one. */
-static void validate_new_mistakes(struct checker *c)
+static void validate_new_mistakes(struct checker *c, struct mp old)
 {
     buf_auto struct buf stored = BUF_INIT;
     /* The stored object gets its defaults again, because a default may have been introduced after it was stored. */
-    defaults_apply(c->kind, c->old_root, &stored);
+    defaults_apply(c->kind, old, &stored);
     c->ratchet = ratchet_new(mp_read_buf(&stored), c->root);
     validate_stored(c, mp_read_buf(&stored), c->ratchet);
     ratchet_begin_update(c->ratchet);
@@ -173,14 +175,59 @@ static void validate_new_mistakes(struct checker *c)
     c->ratchet = NULL;
 }
 
+/* Appends the form that all spellings of a document have in common. */
+static void put_normal_form(const struct kind *kind, struct mp doc, struct buf *out)
+{
+    const struct type *type = kind->versions[0].type;
+    buf_auto struct buf defaulted = BUF_INIT, plain = BUF_INIT;
+    defaults_apply(kind, doc, &defaulted);
+    schema_plain(type, mp_read_buf(&defaulted), PLAIN_CURRENT, &plain);
+    if (!schema_prune(type, mp_read_buf(&plain), out, NULL, NULL)) return;
+    buf_clear(out);
+    mp_put(out, doc);
+}
+
+/* Returns whether a change from `before` to `next` has no errors apart from those of `stored`. */
+static bool adds_no_error(const struct checker *update, struct mp next, struct mp before,
+                          struct mp stored)
+{
+    struct causes causes = {0};
+    struct checker c = {.kind = update->kind,
+                        .subresource = update->subresource,
+                        .beta = update->beta,
+                        .is_legacy = update->is_legacy,
+                        .causes = &causes,
+                        .root = next,
+                        .old_root = before};
+    validate_new_mistakes(&c, stored);
+    bool is_valid = !causes.count;
+    checker_free(&c);
+    causes_free(&causes);
+    return is_valid;
+}
+
+/* An immutable field may look changed although it means the same: a Go client adds zero values such as `metadata: {}`
+ * to what it has read, and the stored object may be older than a default. So the values are checked as they were sent,
+ * and the changes in the normal form. That is slow, and is done only before an update is rejected. */
+static bool is_only_respelled(const struct checker *c)
+{
+    buf_auto struct buf next = BUF_INIT, stored = BUF_INIT;
+    if (c->kind->custom || !adds_no_error(c, c->root, c->root, c->old_root)) return false;
+    put_normal_form(c->kind, c->root, &next);
+    put_normal_form(c->kind, c->old_root, &stored);
+    return adds_no_error(c, mp_read_buf(&next), mp_read_buf(&stored), mp_read_buf(&stored));
+}
+
 static void validate_all(struct checker *c)
 {
     size_t earlier = c->causes->count;
     validate_built_in_rules(c);
     if (c->causes->count > earlier && check_is_update(c)) {
         causes_cut(c->causes, earlier);
-        if (!earlier) causes_free(c->causes); /* An empty list of causes must not own memory. */
-        validate_new_mistakes(c);
+        validate_new_mistakes(c, c->old_root);
+        if (c->causes->count > earlier && is_only_respelled(c)) causes_cut(c->causes, earlier);
+        /* An empty list of causes must not own memory. */
+        if (!c->causes->count) causes_free(c->causes);
     }
     if (c->kind->custom) validate_by_definition(c);
     checker_free(c);

@@ -6,7 +6,6 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
-#include "proto/record/record.h"
 
 #define NOT_HERE "cannot be set for an Ephemeral Container"
 
@@ -76,22 +75,11 @@ void check_ephemeral_containers(struct checker *c, const struct check_scope *at)
         ephemeral_names(c, at->object, added);
 }
 
-/* Compares two ephemeral containers. Older versions of Logship stored them without the default (empty) `resources`, so
- * that difference is ignored. */
-static bool ephemeral_is_same(struct mp now, struct mp old)
-{
-    buf_auto struct buf bare = BUF_INIT;
-    if (mp_get(old, "resources").type != MP_END || mp_get(now, "resources").count)
-        return mp_same(now, old);
-    record_write(&bare, FIELD_EDIT(NULL, now, FIELD_REMOVED("resources")));
-    return mp_same(mp_read_buf(&bare), old);
-}
-
 static void ephemeral_kept(struct checker *c, struct mp old, const struct map *now)
 {
     struct str name = mp_str(mp_get(old, "name"));
     const struct mp *same = name.n ? map_get(now, name.p, name.n) : NULL;
-    if (same && ephemeral_is_same(*same, old)) return;
+    if (same && mp_same(*same, old)) return;
     mem_auto char *why = mem_printf("existing ephemeral containers %s may not be %s",
                                     check_quote(c, name), same ? "changed" : "removed");
     check_forbidden(c, "spec.ephemeralContainers", why);

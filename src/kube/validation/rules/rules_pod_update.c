@@ -1,7 +1,7 @@
 /* Validation rules for pod updates, which may change only a few fields of the spec. */
-#include "base/mem.h"
-#include "kube/defaults/defaults.h"
 #include "kube/validation/rules/rules_internal.h"
+
+#include "base/mem.h"
 #include "proto/object/pod.h"
 
 #define POD_UPDATE_RULE                                                                            \
@@ -114,10 +114,5 @@ void check_pod_update(struct checker *c, const struct check_scope *at)
         check_forbidden(c, "spec.tolerations",
                         "existing toleration can not be modified except its tolerationSeconds");
     check_gates_update(c, now, old);
-    if (pod_same_spec(now, old)) return;
-    /* The old pod may have been stored before some default existed, so apply the defaults to it and compare again. */
-    struct buf filled buf_auto = BUF_INIT;
-    defaults_apply(c->kind, c->old_root, &filled);
-    if (!pod_same_spec(now, mp_get(mp_read_buf(&filled), "spec")))
-        check_forbidden(c, "spec", POD_UPDATE_RULE);
+    if (!pod_same_spec(now, old)) check_forbidden(c, "spec", POD_UPDATE_RULE);
 }
