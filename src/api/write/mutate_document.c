@@ -344,10 +344,9 @@ bool mutate_document(struct request *r, struct attempt *a, struct mp admitted)
     struct mp old = mutate_read(&a->old_doc), doc = admitted;
     buf_auto struct buf whole = BUF_INIT, decided = BUF_INIT;
     if (m->target == TARGET_SCALE) return mutate_scale(r, a, doc);
-    if (m->target == TARGET_STATUS && prepare_is_signing_request(r->route.kind)) {
-        prepare_condition_times(doc, old, gate_wall_s(r->api->options.gate), &decided);
+    if (m->target == TARGET_STATUS &&
+        prepare_status_times(r->route.kind, doc, old, gate_wall_s(r->api->options.gate), &decided))
         doc = mp_whole(decided.data, decided.len);
-    }
     mutate_restrict(r, m->target, doc, old, &whole);
     buf_free(
         &a->request); /* The next copy can reuse its memory while that is still in the CPU's cache. */

@@ -116,7 +116,7 @@ static struct mp prepare_transition_time(struct mp conditions, struct mp one)
     return (struct mp){0};
 }
 
-void prepare_condition_times(struct mp doc, struct mp old, int64_t now_s, struct buf *out)
+static void prepare_condition_times(struct mp doc, struct mp old, int64_t now_s, struct buf *out)
 {
     record_list_auto struct record_list list = {0};
     struct mp given = mp_path(doc, "status.conditions"), before = mp_path(old, "status.conditions");
@@ -135,4 +135,25 @@ void prepare_condition_times(struct mp doc, struct mp old, int64_t now_s, struct
                                                    : FIELD_VALUE("lastTransitionTime", since)));
     }
     edit_put(out, doc, "status.conditions", record_list_end(&list).raw);
+}
+
+static void prepare_phase_time(struct mp doc, struct mp old, int64_t now_s, struct buf *out)
+{
+    static const char field[] = "lastPhaseTransitionTime";
+    struct mp status = mp_get(doc, "status"), was = mp_get(old, "status");
+    struct mp given = mp_get(status, field);
+    if (given.type == MP_END) given = mp_get(was, field);
+    bool restarts = !mp_same(mp_get(status, "phase"), mp_get(was, "phase")) &&
+                    str_eq(mp_str(given), mp_str(mp_get(was, field)));
+    struct record_field since =
+        restarts ? FIELD_TIME(field, now_s) : OMIT_EMPTY(FIELD_VALUE(field, given));
+    record_write(out, FIELD_EDIT(NULL, doc, FIELD_EDIT("status", status, since)));
+}
+
+bool prepare_status_times(const struct kind *kind, struct mp doc, struct mp old, int64_t now_s,
+                          struct buf *out)
+{
+    if (kind == kind_csr) prepare_condition_times(doc, old, now_s, out);
+    if (kind == kind_pv) prepare_phase_time(doc, old, now_s, out);
+    return kind == kind_csr || kind == kind_pv;
 }

@@ -19,6 +19,8 @@ void prepare_new(const struct kind *kind, struct mp doc, struct mp user, int64_t
                  struct buf *out);
 /* Returns whether the kind is CertificateSigningRequest. */
 bool prepare_is_signing_request(const struct kind *kind);
-/* Appends a CertificateSigningRequest with the missing lastUpdateTime and lastTransitionTime of its conditions filled
- * in. The transition time is taken from `old` if the condition's status has not changed. */
-void prepare_condition_times(struct mp doc, struct mp old, int64_t now_s, struct buf *out);
+/* Appends the document of a status write with the times that the client has omitted, or returns false if the kind has
+ * none. They are those of a CertificateSigningRequest's conditions and of a PersistentVolume's phase. A transition time
+ * is taken from `old` if there was no transition. */
+bool prepare_status_times(const struct kind *kind, struct mp doc, struct mp old, int64_t now_s,
+                          struct buf *out);

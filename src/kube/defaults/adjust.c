@@ -1,13 +1,17 @@
 #include "kube/defaults/adjust.h"
 
+#include "base/map.h"
 #include "base/mem.h"
 #include "kube/defaults/tolerations.h"
 #include "kube/devices/status.h"
 #include "kube/patch/patch.h"
 #include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
+#include "proto/scalar/names.h"
 
 #include <stdio.h>
+
+#define OBSERVED "observedGeneration"
 
 /* Appends the key-value pairs of a merge patch for the spec or the whole object, and returns their number. */
 typedef uint32_t adjust_fn(struct mp now, struct mp old, struct buf *patch);
@@ -115,6 +119,80 @@ static uint32_t adjust_device_statuses(struct mp status, struct mp old, struct b
     return 1;
 }
 
+/* Returns the observedGeneration of the first condition of this type. Only the first few are searched, which bounds the
+ * cost for a pod with very many conditions. */
+static struct mp observed_by(struct mp conditions, struct mp type)
+{
+    enum { SEARCHED_MAX = 64 };
+    struct mp_iter it = mp_items(conditions);
+    for (unsigned i = 0; i < SEARCHED_MAX && mp_iter_next(&it); i++)
+        if (mp_same(mp_get(it.value, "type"), type)) return mp_get(it.value, OBSERVED);
+    return (struct mp){0};
+}
+
+/* An older client drops observedGeneration from a pod's status and conditions, so a missing one is kept. */
+static uint32_t adjust_pod_status(struct mp status, struct mp old, struct buf *patch)
+{
+    record_list_auto struct record_list conditions = {0};
+    struct mp before = mp_get(old, "conditions");
+    bool keeps_own =
+        mp_get(old, OBSERVED).type != MP_END && mp_get(status, OBSERVED).type == MP_END;
+    bool keeps_other = false;
+    if (str_eq(status.raw, old.raw)) return 0;
+    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);) {
+        struct mp kept = mp_get(it.value, OBSERVED).type == MP_END
+                             ? observed_by(before, mp_get(it.value, "type"))
+                             : (struct mp){0};
+        keeps_other |= kept.type != MP_END;
+        record_list_add(&conditions,
+                        RECORD(FIELD_ITEMS_OF(it.value),
+                               FIELD_IF(kept.type != MP_END, FIELD_VALUE(OBSERVED, kept))));
+    }
+    if (keeps_own) {
+        mp_put_z(patch, OBSERVED);
+        mp_put(patch, mp_get(old, OBSERVED));
+    }
+    if (keeps_other) {
+        mp_put_z(patch, "conditions");
+        record_write(patch, FIELD_LIST(NULL, &conditions));
+    }
+    return (uint32_t)keeps_own + keeps_other;
+}
+
+static struct str topology_host(struct mp endpoint)
+{
+    return mp_str(mp_get(mp_get(endpoint, "deprecatedTopology"), "kubernetes.io/hostname"));
+}
+
+/* Only v1beta1 can write the topology of endpoints. A change through v1 drops it, but keeps the names of the nodes that
+ * the stored slice has there. */
+static uint32_t adjust_endpoint_slice(struct mp doc, struct mp old, struct buf *patch)
+{
+    static const char topology[] = "deprecatedTopology";
+    struct mp endpoints = mp_get(doc, "endpoints"), before = mp_get(old, "endpoints");
+    record_list_auto struct record_list list = {0};
+    struct map hosts = {0};
+    if (!mp_is(mp_get(doc, "apiVersion"), "discovery.k8s.io/v1") || !endpoints.count ||
+        !memmem(endpoints.raw.p, endpoints.raw.n, topology, strlen(topology)) ||
+        mp_same(endpoints, before))
+        return 0;
+    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+        struct str host = topology_host(it.value);
+        if (!name_check_dns_subdomain(host)) map_put(&hosts, host.p, host.n, &hosts);
+    }
+    for (struct mp_iter it = mp_items(endpoints); mp_iter_next(&it);) {
+        struct str host = topology_host(it.value);
+        bool moves = host.n && mp_get(it.value, "nodeName").type == MP_END &&
+                     map_get(&hosts, host.p, host.n);
+        record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_REMOVED(topology),
+                                          FIELD_IF(moves, FIELD_TEXT("nodeName", host))));
+    }
+    map_free(&hosts);
+    mp_put_z(patch, "endpoints");
+    record_write(patch, FIELD_LIST(NULL, &list));
+    return 1;
+}
+
 static const struct adjustment {
     const struct kind *const *kind;
     const char *part; /* The top-level field that `fn` adjusts, or NULL for the whole object. */
@@ -122,32 +200,39 @@ static const struct adjustment {
 } adjustments[] = {
     {.kind = &kind_service, .part = "spec", .fn = adjust_service},
     {.kind = &kind_pod, .part = "spec", .fn = adjust_pod},
+    {.kind = &kind_pod, .part = "status", .fn = adjust_pod_status},
+    {.kind = &kind_endpointslice, .fn = adjust_endpoint_slice},
     {.kind = &kind_pvc, .part = "spec", .fn = adjust_claim},
     {.kind = &kind_resourceclaim, .part = "status", .fn = adjust_device_statuses},
     {.kind = &kind_daemonset, .fn = adjust_daemonset},
     {.kind = &kind_serviceaccount, .fn = adjust_serviceaccount},
 };
 
-static const struct adjustment *adjustment_of(const struct kind *kind)
+/* Appends the pairs that one adjustment adds to the patch for the whole object, and returns their number. */
+static uint32_t adjust_part(const struct adjustment *s, struct mp doc, struct mp old,
+                            struct buf *patch)
 {
-    for (size_t i = 0; i < COUNT_OF(adjustments); i++)
-        if (*adjustments[i].kind == kind) return &adjustments[i];
-    return NULL;
+    if (!s->part) return s->fn(doc, old, patch);
+    struct mp now = mp_get(doc, s->part);
+    size_t before = patch->len;
+    if (now.type != MP_MAP) return 0;
+    mp_put_z(patch, s->part);
+    size_t mark = mp_begin(patch);
+    uint32_t pairs = s->fn(now, mp_get(old, s->part), patch);
+    mp_end_map(patch, mark, pairs);
+    if (!pairs) patch->len = before;
+    return pairs > 0;
 }
 
 bool adjust_write(const struct kind *kind, struct mp doc, struct mp old, struct buf *out)
 {
-    const struct adjustment *s = adjustment_of(kind);
-    struct mp now = s && s->part ? mp_get(doc, s->part) : doc;
-    if (!s || now.type != MP_MAP) return false;
-    buf_auto struct buf patch = BUF_INIT;
+    buf_auto struct buf pairs = BUF_INIT, patch = BUF_INIT;
     struct error err = {0};
-    if (s->part) {
-        mp_put_map(&patch, 1);
-        mp_put_z(&patch, s->part);
-    }
-    size_t mark = mp_begin(&patch);
-    uint32_t pairs = s->fn(now, s->part ? mp_get(old, s->part) : old, &patch);
-    mp_end_map(&patch, mark, pairs);
-    return pairs && patch_merge(doc, mp_whole(patch.data, patch.len), out, &err) == 0;
+    uint32_t count = 0;
+    for (size_t i = 0; doc.type == MP_MAP && i < COUNT_OF(adjustments); i++)
+        if (*adjustments[i].kind == kind) count += adjust_part(&adjustments[i], doc, old, &pairs);
+    if (!count) return false;
+    mp_put_map(&patch, count);
+    mp_put_raw(&patch, buf_str(&pairs));
+    return patch_merge(doc, mp_whole(patch.data, patch.len), out, &err) == 0;
 }

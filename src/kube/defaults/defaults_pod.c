@@ -177,3 +177,15 @@ bool default_volume_source(const struct default_scope *at, struct mp given, stru
     record_write(out, RECORD(FIELD_NONE));
     return true;
 }
+
+/* Kubernetes still accepts the oldest name of spec.nodeName, which nodes do not know. */
+default_fn default_field_path;
+bool default_field_path(const struct default_scope *at, struct mp given, struct buf *out)
+{
+    (void)at;
+    if (mp_is(given, "spec.host"))
+        mp_put_z(out, "spec.nodeName");
+    else if (given.type != MP_END)
+        mp_put(out, given);
+    return given.type != MP_END;
+}

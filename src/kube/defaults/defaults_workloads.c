@@ -39,21 +39,28 @@ bool default_statefulset_rolling_update(const struct default_scope *at, struct m
     return true;
 }
 
+static bool put_given(struct mp given, struct buf *out)
+{
+    if (given.type == MP_END) return false;
+    mp_put(out, given);
+    return true;
+}
+
 /* A PersistentVolumeClaim that is embedded in another object as a template gets an apiVersion and a kind. */
 default_fn default_claim_version;
 bool default_claim_version(const struct default_scope *at, struct mp given, struct buf *out)
 {
-    (void)given;
-    if (at->outer) mp_put_z(out, "v1");
-    return at->outer;
+    if (!at->outer) return put_given(given, out);
+    mp_put_z(out, "v1");
+    return true;
 }
 
 default_fn default_claim_kind;
 bool default_claim_kind(const struct default_scope *at, struct mp given, struct buf *out)
 {
-    (void)given;
-    if (at->outer) mp_put_z(out, "PersistentVolumeClaim");
-    return at->outer;
+    if (!at->outer) return put_given(given, out);
+    mp_put_z(out, "PersistentVolumeClaim");
+    return true;
 }
 
 /* The Job defaults apply only to Jobs, and not to the job template of a CronJob. */
@@ -132,13 +139,6 @@ static bool put_union(const struct mp *maps, size_t count, struct buf *out)
         }
     record_write(out, RECORD(FIELD_PAIRS(&pairs)));
     return pairs.count > 0;
-}
-
-static bool put_given(struct mp given, struct buf *out)
-{
-    if (given.type == MP_END) return false;
-    mp_put(out, given);
-    return true;
 }
 
 default_fn default_limits;
