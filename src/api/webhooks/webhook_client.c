@@ -2,6 +2,7 @@
 
 #include "api/connect/service_dialer.h"
 #include "base/mem.h"
+#include "kube/validation/webhook_url.h"
 #include "proto/codec/base64.h"
 
 #include <uv.h>
@@ -64,16 +65,14 @@ static char *webhook_path_of(struct str given)
 
 static int read_url(struct webhook_client *c, struct str url, struct error *err)
 {
-    static const char scheme[] = "https://";
-    if (!str_starts(url, scheme))
+    struct webhook_url parts;
+    if (!webhook_url_split(url, &parts))
         return error_set(err, E_INVALID, "its url does not begin with https://");
-    struct str rest = {url.p + strlen(scheme), url.n - strlen(scheme)};
-    const char *slash = memchr(rest.p, '/', rest.n);
-    struct str host = {rest.p, slash ? (size_t)(slash - rest.p) : rest.n};
+    struct str host = parts.host;
     const char *bracket = memchr(host.p, ']', host.n), *from = bracket ? bracket : host.p;
     bool has_port = memchr(from, ':', (size_t)(host.p + host.n - from)) != NULL;
     c->address = mem_printf("%.*s%s", STR_ARGS(host), has_port ? "" : ":443");
-    c->path = webhook_path_of((struct str){slash, rest.n - host.n});
+    c->path = webhook_path_of(parts.path);
     return 0;
 }
 

@@ -274,8 +274,10 @@ static void create_try(struct request *r)
     struct object_parts parts = {0};
     struct error err = {0};
     struct mp metadata = mp_get(create_read(&c->doc), "metadata");
-    create_choose_name(c, mp_str(mp_get(metadata, "name")),
-                       mp_str(mp_get(metadata, "generateName")));
+    struct str base = mp_str(mp_get(metadata, "generateName"));
+    /* As in Kubernetes, a LimitRange needs no name. */
+    if (!base.n && r->route.kind == kind_limitrange) base = STR("limits-");
+    create_choose_name(c, mp_str(mp_get(metadata, "name")), base);
     if (!create_document(r, &whole)) return;
     if (!escalation_check(r, (struct mp){0}, create_read(&whole)) ||
         !node_restriction_check(r, NULL, create_read(&whole)) ||

@@ -117,6 +117,8 @@ bool check_empty(struct mp v);
 /* Returns whether `text` is in the NULL-terminated array `choices`. */
 bool check_among(struct str text, const char *const *choices);
 
+/* Checks the beginning of a name, which may end with a dash. */
+const char *check_name_prefix(name_fn *check, struct str prefix);
 name_fn name_check_kind;        /* Checks for a DNS label in which uppercase letters are allowed. */
 name_fn name_check_api_version; /* Checks an API version such as "apps/v1". */
 name_fn name_check_limit_type, name_check_three_segments, name_check_flow_url;

@@ -3,17 +3,16 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/schema/device_kinds.h"
 
 enum { ANNOTATIONS_MAX = 256 * 1024 };
 
-/* A generateName prefix may end with a dash because a suffix is appended to it, so a trailing dash is replaced before
- * the name is checked. */
+/* Kubernetes checks the prefix only in a new object, and for two kinds only the name that results from it. */
 static void metadata_generate_name(struct checker *c, struct str prefix)
 {
-    if (!prefix.n) return;
-    mem_auto char *masked = mem_strndup(prefix.p, prefix.n);
-    if (masked[prefix.n - 1] == '-' && prefix.n > 1) masked[prefix.n - 1] = 'a';
-    const char *wrong = c->kind->name_check((struct str){masked, prefix.n});
+    if (!prefix.n || check_is_update(c) || c->kind == kind_rc || c->kind == kind_deviceclass)
+        return;
+    const char *wrong = check_name_prefix(c->kind->name_check, prefix);
     if (wrong) check_invalid_str(c, "generateName", prefix, wrong);
 }
 
@@ -121,11 +120,12 @@ static void metadata_no_new_finalizers(struct checker *c, struct mp now, struct 
  * do. */
 static bool metadata_any_finalizer(const struct kind *kind)
 {
-    static const char *const groups[] = {"admissionregistration.k8s.io", "apiextensions.k8s.io",
-                                         "apiregistration.k8s.io", "coordination.k8s.io"};
+    static const char *const groups[] = {
+        "admissionregistration.k8s.io", "apiextensions.k8s.io", "apiregistration.k8s.io",
+        "coordination.k8s.io",          "node.k8s.io",          "policy"};
     for (size_t i = 0; i < COUNT_OF(groups); i++)
         if (strcmp(kind->group, groups[i]) == 0) return true;
-    return kind->custom;
+    return kind->custom || kind == kind_event;
 }
 
 static void metadata_finalizers(struct checker *c, struct mp finalizers, struct mp old_meta)

@@ -108,12 +108,18 @@ const char *name_check_cidr(struct str s)
     return ip_equal(ip, range.first) ? NULL : "must not have bits set beyond the prefix length";
 }
 
-/* Checks for a DNS subdomain, except that it may end with a dash. */
+/* As in Kubernetes, a letter takes the place of a final dash and of the character before it. */
+const char *check_name_prefix(name_fn *check, struct str s)
+{
+    if (s.n < 2 || s.p[s.n - 1] != '-') return check(s);
+    mem_auto char *masked = mem_copy(s.p, s.n - 1);
+    masked[s.n - 2] = 'a';
+    return check((struct str){masked, s.n - 1});
+}
+
 const char *name_check_dns_prefix(struct str s)
 {
-    mem_auto char *masked = mem_strndup(s.n ? s.p : "", s.n);
-    if (s.n > 1 && masked[s.n - 1] == '-') masked[s.n - 1] = 'a';
-    return name_check_dns_subdomain((struct str){masked, s.n});
+    return check_name_prefix(name_check_dns_subdomain, s);
 }
 
 const char *name_check_host_path(struct str s)
@@ -136,12 +142,24 @@ const char *name_check_file_path(struct str s)
     return str_starts(s, "..") && !name_check_host_path(s) ? "must not start with '..'" : NULL;
 }
 
+static const char *check_dotted_parts(name_fn *check, struct str s)
+{
+    const char *wrong = NULL;
+    for (struct str part; !wrong && str_split(&s, '.', &part);) wrong = check(part);
+    return wrong;
+}
+
+/* The path may be longer than a subdomain, so that it can consist of a namespace and a name. */
 const char *name_check_signer(struct str s)
 {
-    struct str domain = {0};
-    bool dotted = str_split(&s, '/', &domain) && domain.n && memchr(domain.p, '.', domain.n);
-    if (dotted && s.n && !name_check_dns_subdomain(domain)) return name_check_dns_subdomain(s);
-    return "must be a fully qualified domain and path of the form 'example.com/signer-name'";
+    enum { DOMAIN_MAX = 253, SIGNER_MAX = 571 };
+    struct str path = s, domain = {0};
+    bool dotted = str_split(&path, '/', &domain) && domain.n && memchr(domain.p, '.', domain.n);
+    if (!dotted || !path.n || domain.n > DOMAIN_MAX ||
+        check_dotted_parts(name_check_dns_label, domain))
+        return "must be a fully qualified domain and path of the form 'example.com/signer-name'";
+    if (s.n > SIGNER_MAX) return "must be no more than 571 characters";
+    return check_dotted_parts(name_check_dns_subdomain, path);
 }
 
 /* Each segment between dots or slashes consists of lowercase letters, digits, "-" and "_", and must start and end with

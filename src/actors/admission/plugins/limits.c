@@ -77,11 +77,29 @@ static void annotate(struct admission_request *r, const struct buf *message)
                                      FIELD_TEXT(LIMIT_RANGER, message)));
 }
 
-/* Rejects a container whose request exceeds the default limit that it received. Such a pod would fail validation on
- * every later update, so not even its finalizers could be removed. */
+static bool has_no_negative(struct admission_request *r, const char *list, unsigned at,
+                            struct mp resources, const char *side)
+{
+    for (struct mp_iter it = mp_items(mp_get(resources, side)); mp_iter_next(&it);) {
+        if (!str_starts(mp_str(it.value), "-")) continue;
+        decision_invalid(r->out, r->actor,
+                         "spec.%s[%u].resources.%s[%.*s]: Invalid value: \"%.*s\": must be greater "
+                         "than or equal to 0; "
+                         "correct the default in the namespace's LimitRange",
+                         list, at, side, STR_ARGS(it.key), STR_ARGS(it.value.s));
+        return false;
+    }
+    return true;
+}
+
+/* Rejects a container that has received a negative default, or a default limit below its request, because validation
+ * has already run. */
 static bool container_fits(struct admission_request *r, const char *list, unsigned at,
                            struct mp resources)
 {
+    if (!has_no_negative(r, list, at, resources, "limits") ||
+        !has_no_negative(r, list, at, resources, "requests"))
+        return false;
     struct mp limits = mp_get(resources, "limits");
     for (struct mp_iter it = mp_items(mp_get(resources, "requests")); mp_iter_next(&it);) {
         int64_t requested, most;

@@ -38,6 +38,7 @@ static void compile(struct arena *memory, struct str text, const struct expressi
                     struct variable *out, struct cel_field *field)
 {
     struct error err = {0};
+    out->program = NULL;
     if (expression_compile(terms, text, &out->program, &err))
         out->why = arena_text(memory, str_of(err.text));
     else
@@ -48,7 +49,7 @@ static void compile(struct arena *memory, struct str text, const struct expressi
 void variables_compile(struct arena *memory, struct mp list, struct expression_options *terms,
                        struct variables *out)
 {
-    uint32_t count = list.type == MP_ARRAY ? list.count : 0, i = 0;
+    uint32_t count = list.type == MP_ARRAY ? list.count : 0, i = 0, names = 0;
     struct cel_type *type = arena_new_of(memory, struct cel_type);
     struct cel_field *fields = arena_array(memory, struct cel_field, count + 1);
     struct variable *variables = arena_array(memory, struct variable, count + 1);
@@ -58,15 +59,17 @@ void variables_compile(struct arena *memory, struct mp list, struct expression_o
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++)
         sorted[i] = (struct named){mp_str(mp_get(it.value, "name")), i};
     qsort(sorted, count, sizeof *sorted, by_name);
+    /* Variables of the same name share a field, so the last one wins. */
     for (i = 0; i < count; i++) {
         struct str name = {arena_text(memory, sorted[i].name), sorted[i].name.n};
-        fields[i] = (struct cel_field){.name = name, .key = name};
-        place[sorted[i].declared] = i;
+        if (!i || !str_eq(name, fields[names - 1].name))
+            fields[names++] = (struct cel_field){.name = name, .key = name};
+        place[sorted[i].declared] = names - 1;
     }
     *type = (struct cel_type){.kind = CEL_OBJECT,
                               .name = STR("kubernetes.variables"),
                               .fields = fields,
-                              .field_count = count};
+                              .field_count = names};
     *out = (struct variables){type, variables};
     terms->variables = type;
     i = 0;

@@ -1,5 +1,6 @@
 /* Validation rules for ValidatingAdmissionPolicies, MutatingAdmissionPolicies and their bindings. */
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "kube/admission/policy/variables.h"
 #include "kube/cel/lexer.h"
 #include "kube/validation/rules/rules_internal.h"
@@ -130,8 +131,8 @@ void check_policy_variable(struct checker *c, const struct check_scope *at)
 
 static void policy_message(struct checker *c, struct mp message)
 {
-    struct str text = mp_str(message);
-    if (text.n && expression_is_blank(message))
+    struct str text = text_trim(mp_str(message));
+    if (mp_str(message).n && expression_is_blank(message))
         check_invalid(c, "message", message, "must be non-empty if specified");
     else if (text.n && (memchr(text.p, '\n', text.n) || memchr(text.p, '\r', text.n)))
         check_invalid(c, "message", message, "must not contain line breaks");
@@ -151,12 +152,15 @@ void check_policy_validation(struct checker *c, const struct check_scope *at)
 check_fn check_audit_annotation;
 void check_audit_annotation(struct checker *c, const struct check_scope *at)
 {
+    enum { EXPRESSION_MAX = 5 * 1024 };
     struct mp key = check_get(at, "key");
     struct str policy = check_object_name(at), own = mp_str(key);
     mem_auto char *whole = mem_printf("%.*s/%.*s", STR_ARGS(policy), STR_ARGS(own));
     const char *wrong = name_check_qualified(str_of(whole));
     if (wrong) check_invalid_str(c, "key", str_of(whole), wrong);
     require_expression(c, at, "valueExpression", "valueExpression is not specified");
+    check_max_length(c, "valueExpression", text_trim(mp_str(check_get(at, "valueExpression"))).n,
+                     EXPRESSION_MAX);
 }
 
 check_fn check_mutation;

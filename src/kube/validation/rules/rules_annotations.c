@@ -72,6 +72,8 @@ struct profile_check {
     struct mp annotations;
     /* The pod-level profile, which applies to containers that do not set one. */
     struct mp of_pod;
+    /* Admission copies the annotation of a pod to its container's field, which overrides the pod-level profile. */
+    bool is_copied;
 };
 
 static void check_profile_match(struct checker *c, const struct profile_check *p, const char *where,
@@ -99,8 +101,9 @@ static void check_container_profile(struct checker *c, const char *where, struct
     mem_auto char *key = seccomp_container_annotation(p->prefix, container);
     mem_auto char *in_spec = mem_printf("spec.%s", where);
     struct mp own = mp_get(mp_get(container, "securityContext"), p->field);
-    check_profile_match(c, p, in_spec, own.type == MP_MAP ? own : p->of_pod,
-                        mp_get(p->annotations, key));
+    struct mp annotation = mp_get(p->annotations, key);
+    if (own.type != MP_MAP && p->is_copied && mp_str(annotation).n) return;
+    check_profile_match(c, p, in_spec, own.type == MP_MAP ? own : p->of_pod, annotation);
 }
 
 static bool has_profile_annotation(struct mp annotations)
@@ -116,10 +119,11 @@ static void check_profiles_match(struct checker *c, struct mp annotations, struc
 {
     if (!has_profile_annotation(annotations)) return;
     struct mp context = mp_get(spec, "securityContext");
-    struct profile_check seccomp = {
-        "seccompProfile", "seccomp", SECCOMP_CONTAINER_PREFIX, annotations, {0}};
-    struct profile_check apparmor = {"appArmorProfile", "apparmor", APPARMOR, annotations,
-                                     mp_get(context, "appArmorProfile")};
+    struct profile_check seccomp = {"seccompProfile", "seccomp", SECCOMP_CONTAINER_PREFIX,
+                                    annotations,      {0},       false};
+    struct profile_check apparmor = {
+        "appArmorProfile",  "apparmor", APPARMOR, annotations, mp_get(context, "appArmorProfile"),
+        c->kind == kind_pod};
     check_profile_match(c, &seccomp, "spec", mp_get(context, "seccompProfile"),
                         mp_get(annotations, SECCOMP_POD_ANNOTATION));
     check_each_container(c, spec, check_container_profile, &seccomp);

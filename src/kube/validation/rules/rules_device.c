@@ -144,8 +144,8 @@ void check_device_count(struct checker *c, const struct check_scope *at)
 check_fn check_device_constraint;
 void check_device_constraint(struct checker *c, const struct check_scope *at)
 {
-    bool match = check_get(at, "matchAttribute").type != MP_END;
-    if (match == (check_get(at, "distinctAttribute").type != MP_END))
+    if (check_get(at, "matchAttribute").type == MP_END &&
+        check_get(at, "distinctAttribute").type == MP_END)
         check_required(c, "",
                        "exactly one of \"matchAttribute\" or \"distinctAttribute\" is required");
 }

@@ -144,7 +144,7 @@ static void status_times(struct checker *c, const struct check_scope *at, struct
         check_invalid(c, "completionTime", ended, "field is immutable");
 }
 
-static void status_of_finished(struct checker *c, struct mp now)
+static void status_of_finished(struct checker *c, struct mp now, struct mp spec)
 {
     struct mp active = mp_get(now, "active"), ending = mp_get(now, "terminating");
     struct mp uncounted = mp_get(now, "uncountedTerminatedPods");
@@ -154,7 +154,10 @@ static void status_of_finished(struct checker *c, struct mp now)
         check_invalid(c, "terminating", ending, "terminating>0 is invalid for finished job");
     if (mp_get(uncounted, "succeeded").count || mp_get(uncounted, "failed").count)
         check_invalid(c, "uncountedTerminatedPods", uncounted, "must be empty for finished job");
-    if (mp_get(now, "startTime").type == MP_END)
+    /* A suspended Job that needs no completions finishes without starting. */
+    bool needs_no_start =
+        mp_bool(mp_get(spec, "suspend"), false) && !mp_i64(mp_get(spec, "completions"), 1);
+    if (mp_get(now, "startTime").type == MP_END && !needs_no_start)
         check_required(c, "startTime", "startTime is required for finished job");
 }
 
@@ -169,7 +172,7 @@ void check_job_status(struct checker *c, const struct check_scope *at)
     status_indexes(c, at, spec);
     status_times(c, at, spec);
     if (status_has(at->object, "Complete") || status_has(at->object, "Failed"))
-        status_of_finished(c, at->object);
+        status_of_finished(c, at->object, spec);
 }
 
 /* Each pod UID may appear only once across the `succeeded` and `failed` lists. */

@@ -46,7 +46,8 @@ void check_resource_name(struct checker *c, const char *sub, struct str name)
 
 bool resource_is_counted(struct str name)
 {
-    return resource_is_extended(name) || check_among(name, quota_counted);
+    return (resource_is_extended(name) && !str_starts(name, "requests.")) ||
+           check_among(name, quota_counted);
 }
 
 static void quota_check_amounts(struct checker *c, const char *field, struct mp hard)

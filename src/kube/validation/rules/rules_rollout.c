@@ -16,8 +16,8 @@ static int64_t rollout_number(struct checker *c, const char *sub, struct mp v,
         return n < 0 ? -1 : n;
     }
     size_t i = 0;
-    for (; i < v.s.n && i < 9 && v.s.p[i] >= '0' && v.s.p[i] <= '9'; i++)
-        n = n * 10 + (v.s.p[i] - '0');
+    for (; i < v.s.n && v.s.p[i] >= '0' && v.s.p[i] <= '9'; i++)
+        if (n <= INT32_MAX) n = n * 10 + (v.s.p[i] - '0');
     if (i == 0 || i + 1 != v.s.n || v.s.p[i] != '%') {
         check_invalid(c, sub, v,
                       "a valid percent string must be a numeric string followed by an ending '%' "

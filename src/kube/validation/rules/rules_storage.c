@@ -192,10 +192,8 @@ static void claim_check_amount(struct checker *c, const struct check_scope *at)
     if (quantity_milli(mp_str(now), &amount) && amount >= least) return;
     /* An expansion that could not be fulfilled may be partly reverted, as long as the request stays above the current
      * capacity. */
-    if (!quantity_milli(mp_str(mp_path(c->old_root, "status.capacity.storage")), &least))
-        check_forbidden(c, "resources.requests.storage",
-                        "field can not be less than previous value");
-    else if (amount <= least)
+    if (!quantity_milli(mp_str(mp_path(c->old_root, "status.capacity.storage")), &least)) least = 0;
+    if (amount <= least)
         check_forbidden(c, "resources.requests.storage",
                         "field can not be less than status.capacity");
 }
@@ -210,14 +208,14 @@ static void claim_check_attributes_class(struct checker *c, const struct check_s
                         "status.currentVolumeAttributesClassName is not nil");
 }
 
-/* Returns the old value of a field in a claim's spec. dataSource and dataSourceRef substitute for each other, because
+/* Returns the value of a field in a claim's spec. dataSource and dataSourceRef substitute for each other, because
  * claims that older versions stored or that controllers created have only one of the two. */
-static struct mp claim_before(struct mp old, const char *field)
+static struct mp claim_field(struct mp spec, const char *field)
 {
-    struct mp before = mp_get(old, field);
-    if (before.type == MP_END && !strcmp(field, "dataSourceRef")) return mp_get(old, "dataSource");
-    if (before.type == MP_END && !strcmp(field, "dataSource")) return mp_get(old, "dataSourceRef");
-    return before;
+    struct mp value = mp_get(spec, field);
+    if (value.type == MP_END && !strcmp(field, "dataSourceRef")) return mp_get(spec, "dataSource");
+    if (value.type == MP_END && !strcmp(field, "dataSource")) return mp_get(spec, "dataSourceRef");
+    return value;
 }
 
 static struct mp claim_annotated_class(struct mp claim)
@@ -273,7 +271,7 @@ static void claim_check_update(struct checker *c, const struct check_scope *at)
     claim_check_annotated_class(c, at);
     for (unsigned i = 0; i < at->type->field_count; i++) {
         const char *field = at->type->fields[i].name;
-        struct mp before = claim_before(at->old, field), now = at->values[i];
+        struct mp before = claim_field(at->old, field), now = claim_field(at->object, field);
         if ((before.type == MP_END && now.type == MP_END) || mp_same(before, now) ||
             claim_may_change(c, at, field, before, now))
             continue;
@@ -329,6 +327,8 @@ check_fn check_data_source_groups;
 void check_data_source_groups(struct checker *c, const struct check_scope *at)
 {
     static const char *const groups[] = {"dataSource.apiGroup", "dataSourceRef.apiGroup"};
+    /* The source of a stored claim is immutable, but an update may copy it to the other field. */
+    if (at->old.type == MP_MAP && c->kind == kind_pvc) return;
     for (size_t i = 0; i < COUNT_OF(groups); i++) {
         struct str group = mp_str(mp_path(at->object, groups[i]));
         const char *wrong = group.n ? name_check_dns_subdomain(group) : NULL;

@@ -3,6 +3,9 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "kube/validation/webhook_url.h"
+
+#include <ctype.h>
 
 /* v1beta1 also allows the sideEffects values Some and Unknown. */
 check_fn check_webhook_side_effects;
@@ -72,22 +75,39 @@ void check_webhook_service_path(struct checker *c, const struct check_scope *at)
 }
 
 #define URL_FORM "; desired format: https://host[/path]"
+/* Returns why Go cannot parse a URL with this host and path, or NULL if it can. */
+static const char *url_syntax_error(struct str host, struct str path)
+{
+    const char *end = host.p + host.n, *bracket = host.n ? memchr(host.p, ']', host.n) : NULL;
+    const char *colon = host.n ? memrchr(host.p, ':', host.n) : NULL;
+    if (host.n && memchr(host.p, ' ', host.n)) return "the host name has a space";
+    if (str_starts(host, "[") && !bracket) return "missing ']' in host";
+    if (colon && (!bracket || colon > bracket))
+        for (const char *p = colon + 1; p < end; p++)
+            if (!isdigit((unsigned char)*p)) return "the port is not a number";
+    for (size_t i = 0; i < path.n; i++)
+        if (path.p[i] == '%' && (i + 2 >= path.n || !isxdigit((unsigned char)path.p[i + 1]) ||
+                                 !isxdigit((unsigned char)path.p[i + 2])))
+            return "'%' must be followed by two hexadecimal digits";
+    return NULL;
+}
+
 static void webhook_url(struct checker *c, struct mp url)
 {
-    struct str text = mp_str(url), rest = {0};
-    bool secure = str_starts(text, "https://");
-    if (!secure) check_invalid(c, "url", url, "'https' is the only allowed URL scheme" URL_FORM);
-    if (secure) rest = (struct str){text.p + 8, text.n - 8};
-    if (!rest.n || rest.p[0] == '/')
+    struct webhook_url parts;
+    if (!webhook_url_split(mp_str(url), &parts))
+        check_invalid(c, "url", url, "'https' is the only allowed URL scheme" URL_FORM);
+    const char *wrong = url_syntax_error(parts.host, parts.path);
+    if (!parts.host.n) {
         check_invalid_str(c, "url", STR(""), "host must be specified" URL_FORM);
-    struct str path = rest, host = {0};
-    if (str_split(&path, '/', &host) && host.n && memchr(host.p, '@', host.n))
+    } else if (memchr(parts.host.p, '@', parts.host.n)) {
         check_invalid_str(c, "url", STR(""), "user information is not permitted in the URL");
-    else if (host.n && memchr(host.p, ' ', host.n))
-        check_required(c, "url", "url must be a valid URL: the host name has a space" URL_FORM);
-    if (rest.n && memchr(rest.p, '#', rest.n))
-        check_invalid(c, "url", url, "fragments are not permitted in the URL");
-    if (rest.n && memchr(rest.p, '?', rest.n))
+    } else if (wrong) {
+        mem_auto char *why = mem_printf("url must be a valid URL: %s" URL_FORM, wrong);
+        check_required(c, "url", why);
+    }
+    if (parts.fragment.n) check_invalid(c, "url", url, "fragments are not permitted in the URL");
+    if (parts.query.n)
         check_invalid(c, "url", url, "query parameters are not permitted in the URL");
 }
 
