@@ -100,6 +100,8 @@ void check_max_length(struct checker *c, const char *sub, size_t length, size_t 
 void check_labels(struct checker *c, const char *sub, struct mp labels);
 void check_annotations(struct checker *c, struct mp annotations);
 void check_unique(struct checker *c, const char *sub, struct mp list, const char *key);
+/* Works like check_unique, but the error names the item instead of its key. */
+void check_unique_items(struct checker *c, const char *sub, struct mp list, const char *key);
 /* Reports each list item that repeats an earlier one. */
 void check_set(struct checker *c, const char *field, struct mp list);
 /* Checks the metadata of the root object, including its names, labels, owners and immutable fields. */

@@ -7,8 +7,14 @@
 #include <assert.h>
 #include <stdio.h>
 
+/* Returns the name under which errors report the rule's field. */
+static const char *cause_name(const struct type_rule *r)
+{
+    return r->field->cause_name ? r->field->cause_name : r->field->name;
+}
+
 static void validate_unique(struct checker *c, const char *sub, struct mp list, const char *key,
-                            bool strict)
+                            bool strict, bool names_key)
 {
     struct map seen = {0};
     unsigned i = 0;
@@ -17,7 +23,8 @@ static void validate_unique(struct checker *c, const char *sub, struct mp list, 
         struct str text = mp_str(mp_get(it.value, key));
         if (!text.n && !strict) continue;
         if (!map_put(&seen, text.n ? text.p : "", text.n, &seen)) continue;
-        mem_auto char *at = mem_printf("%s[%u].%s", sub, i, key);
+        mem_auto char *at =
+            mem_printf("%s[%u]%s%s", sub, i, names_key ? "." : "", names_key ? key : "");
         check_duplicate(c, at, text);
     }
     map_free(&seen);
@@ -25,7 +32,12 @@ static void validate_unique(struct checker *c, const char *sub, struct mp list, 
 
 void check_unique(struct checker *c, const char *sub, struct mp list, const char *key)
 {
-    validate_unique(c, sub, list, key, false);
+    validate_unique(c, sub, list, key, false, true);
+}
+
+void check_unique_items(struct checker *c, const char *sub, struct mp list, const char *key)
+{
+    validate_unique(c, sub, list, key, false, false);
 }
 
 static void validate_range(struct checker *c, const struct type_rule *r, struct mp v)
@@ -70,6 +82,11 @@ static void validate_texts(struct checker *c, const struct type_rule *r, struct 
     if (r->field->shape != SHAPE_LIST) {
         if (r->strict ? v.type != MP_END || !r->field->proto_presence : !check_empty(v))
             validate_text(c, r, r->field->name, v);
+        return;
+    }
+    if (r->field->cause_name) {
+        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
+            validate_text(c, r, cause_name(r), it.value);
         return;
     }
     size_t mark = path_field(&c->path, str_of(r->field->name));
@@ -126,7 +143,7 @@ static void validate_amounts(struct checker *c, const struct type_rule *r, struc
         else if (milli < 0)
             wrong = "must be greater than or equal to 0";
         if (!wrong_key && !wrong) continue;
-        mem_auto char *at = mem_printf("%s[%.*s]", r->field->name, STR_ARGS(it.key));
+        mem_auto char *at = mem_printf("%s[%.*s]", cause_name(r), STR_ARGS(it.key));
         if (wrong_key) check_invalid_str(c, at, it.key, wrong_key);
         if (wrong) check_invalid(c, at, it.value, wrong);
     }
@@ -165,7 +182,7 @@ static void validate_immutable(struct checker *c, const struct type_rule *r,
     if (r->message)
         check_forbidden(c, r->field->name, r->message);
     else
-        check_invalid(c, r->field->name, at->value, "field is immutable");
+        check_invalid(c, cause_name(r), at->value, "field is immutable");
 }
 
 void check_rule(struct checker *c, const struct type_rule *r, struct check_scope *at)
@@ -183,7 +200,7 @@ void check_rule(struct checker *c, const struct type_rule *r, struct check_scope
         validate_texts(c, r, at->value);
         break;
     case RULE_UNIQUE:
-        validate_unique(c, r->field->name, at->value, r->key, r->strict);
+        validate_unique(c, r->field->name, at->value, r->key, r->strict, true);
         break;
     case RULE_IMMUTABLE:
         validate_immutable(c, r, at);

@@ -10,10 +10,10 @@ void check_role_ref(struct checker *c, const struct check_scope *at)
     static const char *const cluster_wide[] = {"ClusterRole", NULL};
     static const char *const namespaced[] = {"Role", "ClusterRole", NULL};
     struct mp ref = at->value, kind = mp_get(ref, "kind"), old = mp_get(at->old, "roleRef");
-    if (ref.type != MP_MAP) return;
+
     struct mp group = mp_get(ref, "apiGroup"), name = mp_get(ref, "name");
     bool cluster = !c->kind->namespaced;
-    if (!mp_is(group, ACCESS_GROUP))
+    if (ref.type == MP_MAP && !mp_is(group, ACCESS_GROUP))
         check_unsupported(c, "roleRef.apiGroup", mp_str(group), groups);
     if (!mp_is(kind, "ClusterRole") && (cluster || !mp_is(kind, "Role")))
         check_unsupported(c, "roleRef.kind", mp_str(kind), cluster ? cluster_wide : namespaced);

@@ -93,7 +93,8 @@ static void affinity_keys(struct checker *c, const struct check_scope *at, struc
         if (!key.n) continue;
         if (map_get(&twice, key.p, key.n) ||
             (map_get(&once, key.p, key.n) && affinity_is_pod_label(c, key)))
-            check_invalid(c, sub, it.value, "exists in both matchLabelKeys and labelSelector");
+            check_invalid(c, strchr(sub, '['), it.value,
+                          "exists in both matchLabelKeys and labelSelector");
         if (map_get(&mismatched, key.p, key.n))
             check_invalid(c, sub, it.value, "exists in both matchLabelKeys and mismatchLabelKeys");
     }

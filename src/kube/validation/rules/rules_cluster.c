@@ -1,4 +1,4 @@
-/* Validation rules for Nodes, Namespaces, Events and APIServices. */
+/* Validation rules for Namespaces, Events and APIServices. */
 #include "kube/admission/pod_security/pod_security.h"
 #include "kube/validation/rules/rules_internal.h"
 
@@ -7,52 +7,6 @@
 #include "proto/object/legacy_behavior.h"
 #include "proto/scalar/address.h"
 #include "proto/scalar/quantity.h"
-
-static void check_taint(struct checker *c, struct mp taint, unsigned i)
-{
-    static const char *const effects[] = {"NoSchedule", "PreferNoSchedule", "NoExecute", NULL};
-    struct mp key = mp_get(taint, "key"), value = mp_get(taint, "value");
-    struct str effect = mp_str(mp_get(taint, "effect"));
-    size_t mark = c->path.len;
-    path_field(&c->path, STR("taints"));
-    path_index(&c->path, i);
-    const char *wrong = name_check_qualified(mp_str(key));
-    if (wrong) check_invalid(c, "key", key, wrong);
-    wrong = name_check_label_value(mp_str(value));
-    if (wrong) check_invalid(c, "value", value, wrong);
-    if (!effect.n)
-        check_required(c, "effect", NULL);
-    else if (!check_among(effect, effects))
-        check_unsupported(c, "effect", effect, effects);
-    path_cut(&c->path, mark);
-}
-
-check_fn check_node_taints;
-void check_node_taints(struct checker *c, const struct check_scope *at)
-{
-    struct map seen = {0};
-    unsigned i = 0;
-    char *pair;
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
-        struct str key = mp_str(mp_get(it.value, "key"));
-        struct str effect = mp_str(mp_get(it.value, "effect"));
-        check_taint(c, it.value, i);
-        pair = mem_printf("%.*s:%.*s", STR_ARGS(key), STR_ARGS(effect));
-        if (!map_get(&seen, pair, strlen(pair))) {
-            map_put(&seen, pair, strlen(pair), pair);
-            continue;
-        }
-        mem_auto char *sub = mem_printf("taints[%u]", i);
-        struct str value = mp_str(mp_get(it.value, "value"));
-        check_add(c, "FieldValueDuplicate", sub,
-                  "Duplicate value: {\"Key\":\"%.*s\",\"Value\":\"%.*s\",\"Effect\":\"%.*s\","
-                  "\"TimeAdded\":null}: taints must be unique by key and effect pair",
-                  STR_ARGS(key), STR_ARGS(value), STR_ARGS(effect));
-        mem_free(pair);
-    }
-    for (size_t k = 0; (pair = map_next(&seen, &k));) mem_free(pair);
-    map_free(&seen);
-}
 
 /* Checks the Pod Security labels of a namespace. Older versions of Logship accepted any value, so an update is allowed
  * if it leaves the errors in these labels unchanged. */
@@ -94,10 +48,12 @@ check_fn check_namespace_finalizers;
 void check_namespace_finalizers(struct checker *c, const struct check_scope *at)
 {
     bool finalizes = c->subresource && strcmp(c->subresource, "finalize") == 0;
+    unsigned i = 0;
     if (check_is_update(c) && !finalizes) return;
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        mem_auto char *item = mem_printf("finalizers[%u]", i);
         const char *wrong = name_check_finalizer(mp_str(it.value));
-        if (wrong) check_invalid(c, "finalizers", it.value, wrong);
+        if (wrong) check_invalid(c, finalizes ? item : "finalizers", it.value, wrong);
     }
 }
 
@@ -110,59 +66,6 @@ void check_namespace_phase(struct checker *c, const struct check_scope *at)
     check_invalid_str(c, "Phase", phase,
                       deleted ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
                               : "may only be 'Active' if `deletionTimestamp` is empty");
-}
-
-check_fn check_node_ranges;
-void check_node_ranges(struct checker *c, const struct check_scope *at)
-{
-    struct ip_range first, second;
-    bool same_family = ip_range_parse(mp_str(mp_at(at->value, 0)), &first) &&
-                       ip_range_parse(mp_str(mp_at(at->value, 1)), &second) &&
-                       first.first.size == second.first.size;
-    if (same_family || at->value.count > 2)
-        check_invalid(c, "podCIDRs", at->value,
-                      "may specify no more than one CIDR for each IP family");
-}
-
-static void node_whole_amounts(struct checker *c, const struct check_scope *at, const char *field)
-{
-    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it);) {
-        int64_t milli = 0;
-        if (!resource_is_counted(it.key) || !quantity_milli(mp_str(it.value), &milli) ||
-            milli % 1000 == 0)
-            continue;
-        mem_auto char *sub = mem_printf("%s.%.*s", field, STR_ARGS(it.key));
-        check_invalid(c, sub, it.value, "must be an integer");
-    }
-}
-
-check_fn check_node_status;
-void check_node_status(struct checker *c, const struct check_scope *at)
-{
-    node_whole_amounts(c, at, "capacity");
-    node_whole_amounts(c, at, "allocatable");
-    if (check_is_update(c)) check_set(c, "addresses", check_get(at, "addresses"));
-}
-
-/* A Node's podCIDRs and providerID cannot change once they are set, and its externalID can never change. */
-check_fn check_node;
-void check_node(struct checker *c, const struct check_scope *at)
-{
-    struct mp spec = check_get(at, "spec"), old = mp_get(at->old, "spec");
-    struct mp id = mp_get(old, "providerID"), ranges = mp_get(old, "podCIDRs");
-    struct mp given = mp_get(spec, "podCIDRs"), first = mp_get(spec, "podCIDR");
-    /* Prefer podCIDR, because old clients send only that field. */
-    if (check_empty(first)) first = mp_at(given, 0);
-    bool moved = !mp_same(first, mp_at(ranges, 0)) || (given.count && given.count != ranges.count);
-    if (!check_empty(ranges) && moved)
-        check_forbidden(c, "spec.podCIDRs",
-                        "node updates may not change podCIDR except from \"\" to valid");
-    if (!check_empty(id) && !mp_same(id, mp_get(spec, "providerID")))
-        check_forbidden(c, "spec.providerID",
-                        "node updates may not change providerID except from \"\" to valid");
-    if (check_is_update(c) &&
-        !str_eq(mp_str(mp_get(spec, "externalID")), mp_str(mp_get(old, "externalID"))))
-        check_forbidden(c, "spec.externalID", "may not be updated");
 }
 
 /* Among other rules, an APIService must be named "VERSION.GROUP". */

@@ -75,8 +75,7 @@ static void drivers_immutable(struct checker *c, struct mp old, struct mp now)
         struct str name = mp_str(mp_get(it.value, "name"));
         const struct mp *registered = name.n ? map_get(&names, name.p, name.n) : NULL;
         if (registered && !driver_is_same(*registered, it.value))
-            causes_add(c->causes, "FieldValueInvalid", "CSINodeDriver",
-                       "Invalid value: %s: field is immutable", check_format_value(c, it.value));
+            check_invalid(c, "drivers", it.value, "field is immutable");
     }
     map_free(&names);
     mem_free(old_drivers);

@@ -106,7 +106,7 @@ void check_device_claim(struct checker *c, const struct check_scope *at)
 {
     static const char *const lists[] = {"requests", "constraints", "config"};
     for (int i = 0; i < 3; i++) check_max_items(c, lists[i], check_get(at, lists[i]), LIST_MAX);
-    check_unique(c, "requests", check_get(at, "requests"), "name");
+    check_unique_items(c, "requests", check_get(at, "requests"), "name");
     /* The list is already reported as too long, and searching it for each name would be slow. */
     if (check_get(at, "requests").count > LIST_MAX) return;
     check_request_names(c, at, "constraints", check_get(at, "requests"));
@@ -125,7 +125,7 @@ void check_device_request(struct checker *c, const struct check_scope *at)
                   "Invalid value: null: exactly one of `exactly` or `firstAvailable` is required, "
                   "but multiple fields are set");
     check_max_items(c, "firstAvailable", choices, CHOICES_MAX);
-    check_unique(c, "firstAvailable", choices, "name");
+    check_unique_items(c, "firstAvailable", choices, "name");
 }
 
 check_fn check_device_count;
@@ -227,6 +227,7 @@ void check_claim_status(struct checker *c, const struct check_scope *at)
         check_forbidden(c, "reservedFor",
                         "new entries may not be added while `deallocationRequested` or "
                         "`deletionTimestamp` are set");
+    check_unique_items(c, "reservedFor", check_get(at, "reservedFor"), "uid");
     check_one_status_each(c, now, check_get(at, "devices"));
 }
 
@@ -278,7 +279,8 @@ void check_resource_slice(struct checker *c, const struct check_scope *at)
         check_invalid(c, "nodeSelector.nodeSelectorTerms", terms,
                       "must have exactly one node selector term");
     check_max_items(c, "devices", devices, slice_devices_max(devices));
-    check_unique(c, "devices", devices, "name");
+    check_unique_items(c, "devices", devices, "name");
+    check_unique_items(c, "sharedCounters", check_get(at, "sharedCounters"), "name");
 }
 
 check_fn check_device;
@@ -289,6 +291,7 @@ void check_device(struct checker *c, const struct check_scope *at)
     bool own_place = mp_bool(check_get(at->outer, "perDeviceNodeSelection"), false);
     unsigned given = count_places(c, at, places, 3);
     uint32_t values = check_get(at, "attributes").count + check_get(at, "capacity").count;
+    check_unique_items(c, "consumesCounters", check_get(at, "consumesCounters"), "counterSet");
     if (own_place && given != 1)
         check_required(c, "",
                        "exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when "

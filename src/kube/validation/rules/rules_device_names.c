@@ -64,9 +64,7 @@ static void device_keys(struct checker *c, const struct check_scope *at, const c
 {
     for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it);) {
         const char *wrong = device_key_wrong(it.key, false);
-        if (!wrong) continue;
-        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
-        check_invalid_str(c, sub, it.key, wrong);
+        if (wrong) check_invalid_str(c, field, it.key, wrong);
     }
 }
 
@@ -115,9 +113,7 @@ void check_counter_names(struct checker *c, const struct check_scope *at)
 {
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
         const char *wrong = name_check_dns_label(it.key);
-        if (!wrong) continue;
-        mem_auto char *sub = mem_printf("counters[%.*s]", STR_ARGS(it.key));
-        check_invalid_str(c, sub, it.key, wrong);
+        if (wrong) check_invalid_str(c, "counters", it.key, wrong);
     }
 }
 

@@ -128,7 +128,7 @@ void check_field_selector(struct checker *c, const struct check_scope *at)
         name_fn *check_key =
             str_is(path, "metadata.labels") ? name_check_qualified : name_check_provisioner;
         const char *wrong = map ? check_key(key) : "does not support subscript";
-        if (wrong) check_invalid_str(c, "fieldPath", map ? key : path, wrong);
+        if (wrong) check_invalid_str(c, map ? "" : "fieldPath", map ? key : path, wrong);
     } else if (!check_among(path, field_labels)) {
         mem_auto char *why = mem_printf(
             "error converting fieldPath: field label not supported: %.*s", STR_ARGS(path));

@@ -70,6 +70,9 @@ void check_domain_path(struct checker *c, const char *sub, struct mp value);
  * (rules_job_policy.c). */
 bool check_index_list(struct checker *c, const char *field, struct mp text, int64_t completions);
 
+/* Checks that a volume or the spec of a PersistentVolume has exactly one source. `order` lists the sources, separated
+ * by spaces, and all but the first one that is set are reported (rules_volume.c). */
+void check_one_source(struct checker *c, struct mp object, const char *order);
 /* Checks that `name` is a valid name for a CSI or device driver (rules_volume.c). */
 void check_driver_name(struct checker *c, const char *sub, struct mp name);
 

@@ -2,6 +2,7 @@
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
 check_fn check_security_context;
@@ -160,15 +161,6 @@ void check_dns_config(struct checker *c, const struct check_scope *at)
     }
 }
 
-check_fn check_host_names;
-void check_host_names(struct checker *c, const struct check_scope *at)
-{
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
-        const char *wrong = name_check_dns_subdomain(mp_str(it.value));
-        if (wrong) check_invalid(c, "hostnames", it.value, wrong);
-    }
-}
-
 void check_pod_dns(struct checker *c, const struct check_scope *at)
 {
     struct mp config = check_get(at, "dnsConfig");
@@ -205,7 +197,7 @@ void check_container_resource(struct checker *c, const char *sub, struct str nam
 static void resource_names(struct checker *c, struct mp amounts, const char *field)
 {
     for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
-        mem_auto char *sub = mem_printf("resources.%s[%.*s]", field, STR_ARGS(it.key));
+        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
         check_container_resource(c, sub, it.key);
     }
 }
@@ -222,17 +214,19 @@ static void resource_amounts(struct checker *c, struct mp resources)
             plain |= str_is(it.key, "cpu") || str_is(it.key, "memory");
             bool device = resource_is_extended(it.key);
             if (!device || !quantity_milli(mp_str(it.value), &milli) || milli % 1000 == 0) continue;
-            mem_auto char *sub = mem_printf("resources.%s[%.*s]", fields[i], STR_ARGS(it.key));
+            mem_auto char *sub = mem_printf("%s[%.*s]", fields[i], STR_ARGS(it.key));
             check_invalid(c, sub, it.value, "must be an integer");
         }
-    if (huge && !plain) check_forbidden(c, "resources", "HugePages require cpu or memory");
+    if (huge && !plain) check_forbidden(c, "", "HugePages require cpu or memory");
 }
 
 void check_container_resources(struct checker *c, struct mp resources)
 {
+    size_t mark = path_field(&c->path, STR("resources"));
     resource_names(c, mp_get(resources, "limits"), "limits");
     resource_names(c, mp_get(resources, "requests"), "requests");
     resource_amounts(c, resources);
+    path_cut(&c->path, mark);
 }
 
 static void huge_page_amounts(struct checker *c, struct mp amounts, const char *field)
@@ -259,15 +253,17 @@ void check_huge_pages(struct checker *c, const struct check_scope *at)
     huge_page_amounts(c, check_get(at, "requests"), "requests");
 }
 
-/* The overhead of a pod or RuntimeClass follows the same rules for resource names and huge page quantities as a
- * container. */
+/* The overhead of a pod or RuntimeClass follows the rules for the limits of a container, and is reported as such. */
 check_fn check_overhead;
 void check_overhead(struct checker *c, const struct check_scope *at)
 {
-    const char *field = type_field(at->type, STR("podFixed")) ? "podFixed" : "overhead";
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
-        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
-        check_container_resource(c, sub, it.key);
-    }
-    huge_page_amounts(c, at->value, field);
+    buf_auto struct buf resources = BUF_INIT;
+    if (!at->value.count) return;
+    size_t mark =
+        check_is_in(at, "core.v1.PodSpec") ? path_field(&c->path, STR("overhead")) : c->path.len;
+    record_write(&resources, RECORD(FIELD_VALUE("limits", at->value)));
+    resource_names(c, at->value, "limits");
+    resource_amounts(c, mp_read_buf(&resources));
+    huge_page_amounts(c, at->value, "limits");
+    path_cut(&c->path, mark);
 }

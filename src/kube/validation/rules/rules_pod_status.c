@@ -116,7 +116,8 @@ static void status_resource_claims(struct checker *c, const struct check_scope *
             check_invalid_str(c, sub, name,
                               "must match the name of an entry in `spec.resourceClaims`");
         if (name.n && map_put(&seen, name.p, name.n, &seen)) check_duplicate(c, sub, name);
-        if (wrong) check_invalid(c, sub, claim, wrong);
+        mem_auto char *of_claim = mem_printf("resourceClaimStatuses[%u].resourceClaimName", i);
+        if (wrong) check_invalid(c, of_claim, claim, wrong);
     }
     map_free(&of_pod);
     map_free(&seen);

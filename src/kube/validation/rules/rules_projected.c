@@ -4,6 +4,10 @@
 #include "base/map.h"
 #include "base/mem.h"
 
+static const char *const signer_files[] = {
+    "clusterTrustBundle.path", "podCertificate.credentialBundlePath", "podCertificate.keyPath",
+    "podCertificate.certificateChainPath"};
+
 static void volume_collect_paths(struct checker *c, struct map *paths, struct mp items,
                                  struct mp name)
 {
@@ -17,11 +21,8 @@ static void volume_collect_paths(struct checker *c, struct map *paths, struct mp
 /* Adds the file paths of a clusterTrustBundle or podCertificate source to `paths`, and reports duplicates. */
 static void volume_collect_files(struct checker *c, struct map *paths, struct mp source)
 {
-    static const char *const files[] = {
-        "clusterTrustBundle.path", "podCertificate.credentialBundlePath", "podCertificate.keyPath",
-        "podCertificate.certificateChainPath"};
-    for (size_t i = 0; i < COUNT_OF(files); i++) {
-        struct mp path = mp_path(source, files[i]);
+    for (size_t i = 0; i < COUNT_OF(signer_files); i++) {
+        struct mp path = mp_path(source, signer_files[i]);
         if (!check_empty(path) && map_put(paths, path.s.p, path.s.n, paths))
             check_invalid(c, "", path, "conflicting duplicate paths");
     }
@@ -40,10 +41,32 @@ void check_projected(struct checker *c, const struct check_scope *at)
         }
         volume_collect_paths(c, &paths, mp_path(it.value, "downwardAPI.items"), (struct mp){0});
         volume_collect_files(c, &paths, it.value);
+        struct mp token = mp_get(it.value, "serviceAccountToken");
+        if (token.type == MP_MAP && check_empty(mp_get(token, "path")))
+            check_required(c, "path", NULL);
         mem_auto char *sub = mem_printf("sources[%u]", i);
         if (it.value.count > 1) check_forbidden(c, sub, "may not specify more than 1 volume type");
     }
     map_free(&paths);
+}
+
+/* As in Kubernetes, an error in the path of a token does not name its source. */
+check_fn check_projected_paths;
+void check_projected_paths(struct checker *c, const struct check_scope *at)
+{
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        struct mp token = mp_path(it.value, "serviceAccountToken.path");
+        const char *wrong = name_check_inner_path(mp_str(token));
+        if (wrong || (wrong = name_check_file_path(mp_str(token))))
+            check_invalid(c, "path", token, wrong);
+        for (size_t k = 0; k < COUNT_OF(signer_files); k++) {
+            struct mp path = mp_path(it.value, signer_files[k]);
+            if (!(wrong = name_check_file_path(mp_str(path)))) continue;
+            mem_auto char *sub = mem_printf("sources[%u].%s", i, signer_files[k]);
+            check_invalid(c, sub, path, wrong);
+        }
+    }
 }
 
 check_fn check_downward_file;

@@ -22,18 +22,10 @@ static void storage_check_modes(struct checker *c, struct mp modes)
         check_forbidden(c, "accessModes", "may not use ReadWriteOncePod with other access modes");
 }
 
-/* Returns whether this field of a PersistentVolume spec is a volume source, such as `nfs` or `csi`. */
-static bool storage_is_source(struct str field)
-{
-    static const char *const other_fields[] = {"accessModes",      "capacity",
-                                               "claimRef",         "mountOptions",
-                                               "nodeAffinity",     "persistentVolumeReclaimPolicy",
-                                               "storageClassName", "volumeAttributesClassName",
-                                               "volumeMode"};
-    for (size_t i = 0; i < COUNT_OF(other_fields); i++)
-        if (str_is(field, other_fields[i])) return false;
-    return true;
-}
+static const char volume_sources[] =
+    "hostPath gcePersistentDisk awsElasticBlockStore glusterfs flocker nfs rbd quobyte "
+    "cephfs iscsi cinder fc flexVolume azureFile vsphereVolume photonPersistentDisk portworxVolume "
+    "azureDisk scaleIO local storageos csi";
 
 /* Returns whether `now` is the label that has replaced the beta label `before`. */
 static bool storage_is_successor(struct mp before, struct mp now)
@@ -101,11 +93,11 @@ static bool storage_gains_secret(struct mp before, struct mp now)
 
 static void storage_check_source_immutable(struct checker *c, const struct check_scope *at)
 {
-    for (unsigned i = 0; i < at->type->field_count; i++) {
-        const char *field = at->type->fields[i].name;
-        struct mp before = mp_get(at->old, field), now = at->values[i];
-        if (!storage_is_source(str_of(field)) || (before.type == MP_END && now.type == MP_END) ||
-            mp_same(before, now) || storage_gains_secret(before, now))
+    struct str rest = str_of(volume_sources), source;
+    while (str_split(&rest, ' ', &source)) {
+        struct mp before = mp_get_str(at->old, source), now = mp_get_str(at->object, source);
+        if ((before.type == MP_END && now.type == MP_END) || mp_same(before, now) ||
+            storage_gains_secret(before, now))
             continue;
         check_forbidden(c, "persistentvolumesource",
                         "spec.persistentvolumesource is immutable after creation");
@@ -162,15 +154,8 @@ void check_volume_source(struct checker *c, const struct check_scope *at)
         storage_check_usage_immutable(c, at);
     }
     storage_check_attributes_class(c, at);
-    unsigned sources = 0;
-    char field[64];
     storage_check_modes(c, check_get(at, "accessModes"));
-    for (struct mp_iter it = mp_items(at->object); mp_iter_next(&it);) {
-        if (!storage_is_source(it.key) || sources++ == 0) continue;
-        snprintf(field, sizeof field, "%.*s", STR_ARGS(it.key));
-        check_forbidden(c, field, "may not specify more than 1 volume type");
-    }
-    if (!sources) check_required(c, "", "must specify a volume type");
+    check_one_source(c, at->object, volume_sources);
     if (check_is_in(at, "storage.v1.VolumeAttachment"))
         storage_check_inline(c, at);
     else

@@ -15,17 +15,31 @@ static void volume_check_total_length(struct checker *c, struct mp name, struct 
     check_invalid(c, "name", name, ISCSI_TOO_LONG);
 }
 
-check_fn check_volume;
-void check_volume(struct checker *c, const struct check_scope *at)
+void check_one_source(struct checker *c, struct mp object, const char *order)
 {
     unsigned sources = 0;
-    for (struct mp_iter it = mp_items(at->object); mp_iter_next(&it);) {
-        if (str_is(it.key, "name")) continue;
-        if (!sources++) continue;
-        mem_auto char *sub = mem_strndup(it.key.p, it.key.n);
+    struct str rest = str_of(order), name;
+    while (str_split(&rest, ' ', &name)) {
+        if (mp_get_str(object, name).type == MP_END || !sources++) continue;
+        mem_auto char *sub = mem_strndup(name.p, name.n);
         check_forbidden(c, sub, "may not specify more than 1 volume type");
     }
     if (!sources) check_required(c, "", "must specify a volume type");
+}
+
+check_fn check_volume;
+void check_volume(struct checker *c, const struct check_scope *at)
+{
+    static const char order[] =
+        "emptyDir hostPath gitRepo gcePersistentDisk awsElasticBlockStore secret nfs iscsi "
+        "glusterfs flocker persistentVolumeClaim rbd cinder cephfs quobyte downwardAPI fc "
+        "flexVolume configMap "
+        "azureFile vsphereVolume photonPersistentDisk portworxVolume azureDisk storageos projected "
+        "scaleIO csi "
+        "ephemeral image";
+    /* Nearly every volume has a name and one source, and needs no search. */
+    if (at->object.count != 1U + (check_get(at, "name").type != MP_END))
+        check_one_source(c, at->object, order);
     volume_check_total_length(c, check_get(at, "name"), check_get(at, "iscsi"));
 }
 
