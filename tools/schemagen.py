@@ -33,7 +33,7 @@ NAME_CHECKS = {
     "label_value", "port_name", "env_name", "endpoint_ip", "ip", "canonical_ip", "inner_path",
     "host_path", "signer", "sysctl", "limit_type", "three_segments", "flow_url", "provisioner",
     "cidr", "kind", "api_version", "dns_prefix", "file_path", "device_pool", "device_attribute",
-    "extended_resource", "interface_address",
+    "extended_resource", "interface_address", "search_domain", "declared_feature",
 }
 JSON_ONLY = "version.Info"
 ALWAYS_REACHED = "apis.meta.v1."

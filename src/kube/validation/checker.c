@@ -116,7 +116,11 @@ static void collect_texts(struct mp v, struct map *out)
 
 const struct map *check_old_texts(struct checker *c)
 {
-    if (!c->old_texts_known) collect_texts(c->old_root, &c->old_texts);
+    /* An expression that uses `params` stops compiling when its policy loses paramKind. */
+    bool loses_params = !c->old_texts_known &&
+                        mp_path(c->old_root, "spec.paramKind").type == MP_MAP &&
+                        mp_path(c->root, "spec.paramKind").type != MP_MAP;
+    if (!c->old_texts_known && !loses_params) collect_texts(c->old_root, &c->old_texts);
     c->old_texts_known = true;
     return &c->old_texts;
 }

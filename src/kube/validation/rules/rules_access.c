@@ -69,6 +69,18 @@ void check_policy_rule(struct checker *c, const struct check_scope *at)
         check_required(c, "resources", "resource rules must supply at least one resource");
 }
 
+/* Returns whether the cluster has a built-in class with this name, value and globalDefault. */
+static bool is_system_class(const struct checker *c, struct str name, struct mp class)
+{
+    for (unsigned i = 0; i < schema_bootstrap_object_count; i++) {
+        const struct schema_bootstrap_object *o = &schema_bootstrap_objects[i];
+        if (o->kind == c->kind && str_is(name, o->name))
+            return mp_same(mp_get(class, "value"), mp_get(mp_read(o->bytes, o->len), "value")) &&
+                   !mp_bool(mp_get(class, "globalDefault"), false);
+    }
+    return false;
+}
+
 check_fn check_priority_class;
 void check_priority_class(struct checker *c, const struct check_scope *at)
 {
@@ -76,8 +88,7 @@ void check_priority_class(struct checker *c, const struct check_scope *at)
     struct mp value = check_get(at, "value");
     struct str name = mp_str(mp_path(at->object, "metadata.name"));
     bool built_in = str_starts(name, "system-");
-    if (built_in && !str_is(name, "system-node-critical") &&
-        !str_is(name, "system-cluster-critical"))
+    if (built_in && !is_system_class(c, name, at->object))
         check_forbidden(c, "metadata.name",
                         "priority class names with 'system-' prefix are reserved for system use "
                         "only");

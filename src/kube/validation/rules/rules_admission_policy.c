@@ -53,7 +53,7 @@ static void check_expressions(struct checker *c, const struct check_scope *spec)
     check_variables(&e, memory, mp_get(spec->object, "variables"));
     check_each(&e, validations, "validations", "expression", "bool");
     check_each(&e, mp_get(spec->object, "auditAnnotations"), "auditAnnotations", "valueExpression",
-               "");
+               STRING_OR_NULL);
     e.terms.authorizer = false;
     check_each(&e, validations, "validations", "messageExpression", "string");
     e.terms.authorizer = e.terms.changes = true;

@@ -2,11 +2,8 @@
 #include "kube/admission/pod_security/pod_security.h"
 #include "kube/validation/rules/rules_internal.h"
 
-#include "base/map.h"
 #include "base/mem.h"
 #include "proto/object/legacy_behavior.h"
-#include "proto/scalar/address.h"
-#include "proto/scalar/quantity.h"
 
 /* Checks the Pod Security labels of a namespace. Older versions of Logship accepted any value, so an update is allowed
  * if it leaves the errors in these labels unchanged. */

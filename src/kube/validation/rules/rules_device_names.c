@@ -44,8 +44,9 @@ static const char *device_key_wrong(struct str s, bool needs_domain)
     struct str id = s, domain = {0};
     if (s.n && memchr(s.p, '/', s.n)) {
         str_split(&id, '/', &domain);
-        const char *wrong = name_check_provisioner(domain);
-        if (wrong || domain.n > DOMAIN_MAX) return "the domain must be the name of a driver";
+        if (name_check_provisioner(domain) || domain.n > DOMAIN_MAX ||
+            memchr(domain.p, '_', domain.n))
+            return "the domain must be the name of a driver";
     } else if (needs_domain) {
         return "must include a domain";
     }

@@ -18,9 +18,8 @@ void check_ephemeral_container(struct checker *c, const struct check_scope *at)
     static const char *const sub_paths[] = {"subPath", "subPathExpr"};
     struct mp resources = check_get(at, "resources");
     for (size_t i = 0; i < COUNT_OF(fields); i++)
-        if (!check_empty(check_get(at, fields[i]))) check_forbidden(c, fields[i], NOT_HERE);
-    if (!check_empty(mp_get(resources, "limits")) || !check_empty(mp_get(resources, "requests")))
-        check_forbidden(c, "resources", NOT_HERE);
+        if (check_get(at, fields[i]).type != MP_END) check_forbidden(c, fields[i], NOT_HERE);
+    if (!check_empty(resources)) check_forbidden(c, "resources", NOT_HERE);
     unsigned i = 0;
     for (struct mp_iter it = mp_items(check_get(at, "volumeMounts")); mp_iter_next(&it); i++)
         for (size_t k = 0; k < COUNT_OF(sub_paths); k++) {

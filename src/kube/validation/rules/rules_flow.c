@@ -122,9 +122,7 @@ void check_flow_queuing(struct checker *c, const struct check_scope *at)
         check_invalid(c, "handSize", hand, why);
         return;
     }
-    double bits = 0;
-    for (long long i = 0; i < size && bits <= HASH_BITS; i++) bits += log2((double)(queues - i));
-    if (ceil(bits) <= HASH_BITS) return;
+    if (ceil(log2((double)queues) * (double)size) <= HASH_BITS) return;
     mem_auto char *why = mem_printf("required entropy bits of deckSize %lld and handSize %lld "
                                     "should not be greater than %d",
                                     queues, size, HASH_BITS);

@@ -15,6 +15,8 @@ void check_requirements(struct checker *c, struct mp list, bool of_nodes);
 name_fn name_check_device_pool, name_check_device_attribute, name_check_extended_resource,
     name_check_interface_address;
 
+name_fn name_check_search_domain, name_check_declared_feature;
+
 /* A podCertificate volume and its PodCertificateRequest share these rules (rules_pod_certificate.c). */
 int64_t pod_certificate_longest_s(struct str signer);
 void check_signer_annotations(struct checker *c, const char *sub, struct mp annotations);
@@ -34,6 +36,7 @@ bool resource_is_counted(struct str name);
 /* Returns whether the resource cannot be overcommitted, so that its request must equal its limit. */
 bool resource_is_exclusive(struct str name);
 void check_container_resources(struct checker *c, struct mp resources);
+void check_resource_amounts(struct checker *c, struct mp resources);
 void check_resource_name(struct checker *c, const char *sub, struct str name);
 void check_container_resource(struct checker *c, const char *sub, struct str name);
 
@@ -77,7 +80,7 @@ void check_one_source(struct checker *c, struct mp object, const char *order);
 void check_driver_name(struct checker *c, const char *sub, struct mp name);
 
 /* Checks that a CEL expression of a webhook or admission policy compiles and has the result type `wanted`. The type is
- * spelled as in error messages, and "" accepts any type. An expression that the stored object already has is always
+ * spelled as in error messages, or is STRING_OR_NULL. An expression that the stored object already has is always
  * accepted (rules_admission.c). */
 void check_expression(struct checker *c, const char *sub, struct mp text,
                       const struct expression_options *terms, const char *wanted);
@@ -85,6 +88,7 @@ void check_expression(struct checker *c, const char *sub, struct mp text,
 void check_compile_error(struct checker *c, const char *sub, struct mp text, const char *wrong);
 bool expression_is_blank(struct mp text);
 
+#define STRING_OR_NULL "one of [string null_type]"
 #define ISCSI_TOO_LONG                                                                             \
     "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if "           \
     "iscsi.initiatorName is specified."

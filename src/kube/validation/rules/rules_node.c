@@ -3,9 +3,15 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/codec/json.h"
+#include "proto/scalar/address.h"
 #include "proto/scalar/quantity.h"
 
 #include <ctype.h>
+
+#define ANNOTATIONS "metadata.annotations"
+#define TAINTS      "scheduler.alpha.kubernetes.io/taints"
+#define AVOID_PODS  "scheduler.alpha.kubernetes.io/preferAvoidPods"
 
 static void check_taint(struct checker *c, const char *sub, struct mp taint)
 {
@@ -104,4 +110,82 @@ void check_node(struct checker *c, const struct check_scope *at)
     if (check_is_update(c) &&
         !str_eq(mp_str(mp_get(spec, "externalID")), mp_str(mp_get(old, "externalID"))))
         check_forbidden(c, "spec.externalID", "may not be updated");
+}
+
+/* A feature has a name such as "Feature" or "Feature/part". */
+const char *name_check_declared_feature(struct str s)
+{
+    enum { FEATURE_MAX = 253 };
+    bool good = s.n && s.n <= FEATURE_MAX && isupper((unsigned char)s.p[0]);
+    for (struct str part; good && str_split(&s, '/', &part);) {
+        good = part.n && isalpha((unsigned char)part.p[0]);
+        for (size_t i = 0; good && i < part.n; i++) good = isalnum((unsigned char)part.p[i]);
+    }
+    return good ? NULL
+                : "must have at most 253 characters, in alphanumeric segments that '/' separates "
+                  "and of which the first is UpperCamelCase";
+}
+
+check_fn check_feature_order;
+void check_feature_order(struct checker *c, const struct check_scope *at)
+{
+    struct str previous = {0};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        int order = i ? str_cmp(previous, mp_str(it.value)) : -1;
+        previous = mp_str(it.value);
+        if (order < 0) continue;
+        mem_auto char *sub = mem_printf("declaredFeatures[%u]", i);
+        if (order)
+            check_invalid(c, sub, it.value, "list must be sorted alphabetically");
+        else
+            check_duplicate(c, sub, previous);
+    }
+}
+
+check_fn check_node_swap;
+void check_node_swap(struct checker *c, const struct check_scope *at)
+{
+    struct mp capacity = mp_path(check_get(at, "status"), "nodeInfo.swap.capacity");
+    if (!check_is_update(c) && mp_i64(capacity, 1) <= 0)
+        check_invalid(c, "metadata.nodeSwapStatus.capacity", capacity, "must be greater than zero");
+}
+
+/* Returns the JSON value of an annotation, which points into `parsed`. If it is malformed, the error is reported at
+ * `sub` and the result is MP_END. */
+static struct mp annotation_value(struct checker *c, const char *sub, struct mp metadata,
+                                  const char *key, enum mp_type wanted, struct buf *parsed)
+{
+    struct str text = mp_str(mp_get(mp_get(metadata, "annotations"), key));
+    struct error err = {0};
+    if (!text.n) return (struct mp){0};
+    bool is_json = !json_parse(text.p, text.n, parsed, &err);
+    struct mp value = is_json ? mp_read_buf(parsed) : (struct mp){0};
+    if (value.type == wanted || value.type == MP_NIL) return value;
+    check_invalid_str(c, sub, str_of(key),
+                      !is_json           ? err.text
+                      : wanted == MP_MAP ? "must be a JSON object"
+                                         : "must be a JSON list");
+    return (struct mp){0};
+}
+
+check_fn check_node_annotations;
+void check_node_annotations(struct checker *c, const struct check_scope *at)
+{
+    buf_auto struct buf taints = BUF_INIT, avoided = BUF_INIT;
+    check_taints(c, ANNOTATIONS "." TAINTS,
+                 annotation_value(c, ANNOTATIONS, at->value, TAINTS, MP_ARRAY, &taints));
+    struct mp pods =
+        annotation_value(c, ANNOTATIONS ".AvoidPods", at->value, AVOID_PODS, MP_MAP, &avoided);
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(mp_get(pods, "preferAvoidPods")); mp_iter_next(&it); i++) {
+        struct mp owner = mp_path(it.value, "podSignature.podController"),
+                  is_controller = mp_get(owner, "controller");
+        mem_auto char *sub = mem_printf(ANNOTATIONS "." AVOID_PODS "[%u].PodSignature%s", i,
+                                        owner.type == MP_MAP ? ".PodController.Controller" : "");
+        if (owner.type != MP_MAP)
+            check_required(c, sub, NULL);
+        else if (!mp_bool(is_controller, false))
+            check_invalid(c, sub, is_controller, "must point to a controller");
+    }
 }

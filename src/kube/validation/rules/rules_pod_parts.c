@@ -5,6 +5,8 @@
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
+#include <ctype.h>
+
 check_fn check_security_context;
 void check_security_context(struct checker *c, const struct check_scope *at)
 {
@@ -74,6 +76,30 @@ void check_windows_options(struct checker *c, const struct check_scope *at)
     if (wrong) check_invalid(c, "runAsUserName", user, wrong);
 }
 
+static bool is_netbios_name(struct str s)
+{
+    enum { NETBIOS_MAX = 15 };
+    for (size_t i = 0; i < s.n; i++)
+        if (strchr("/:*?\"<>|", s.p[i])) return false;
+    return s.n && s.n <= NETBIOS_MAX && s.p[0] != '.';
+}
+
+check_fn check_windows_domain;
+void check_windows_domain(struct checker *c, const struct check_scope *at)
+{
+    struct str user = mp_str(at->value), domain, label;
+    if (!user.n || !str_split(&user, '\\', &domain) || !user.p || is_netbios_name(domain)) return;
+    bool is_dns = true;
+    while (is_dns && str_split(&domain, '.', &label)) {
+        mem_auto char *lower = mem_strndup(label.p, label.n);
+        for (char *p = lower; *p; p++) *p = (char)tolower((unsigned char)*p);
+        is_dns = !name_check_dns_label(str_of(lower));
+    }
+    if (!is_dns)
+        check_invalid(c, "runAsUserName", at->value,
+                      "runAsUserName's Domain doesn't match the NetBios nor the DNS format");
+}
+
 check_fn check_seccomp;
 void check_seccomp(struct checker *c, const struct check_scope *at)
 {
@@ -118,6 +144,15 @@ static const char *dns_search_wrong(struct str name)
     for (char *p = plain; *p; p++)
         if (*p == '_') *p = p == plain || p[-1] == '.' ? 'a' : '-';
     return name_check_dns_subdomain((struct str){plain, name.n});
+}
+
+/* A letter or digit must follow the underscore at the beginning of a label. */
+const char *name_check_search_domain(struct str s)
+{
+    for (struct str label; str_split(&s, '.', &label);)
+        if (str_starts(label, "_") && (label.n == 1 || !isalnum((unsigned char)label.p[1])))
+            return "a label may begin with one '_', which an alphanumeric character must follow";
+    return NULL;
 }
 
 static void dns_searches(struct checker *c, struct mp searches)
@@ -203,7 +238,7 @@ static void resource_names(struct checker *c, struct mp amounts, const char *fie
 }
 
 /* Extended resources must be whole numbers, and a container that uses huge pages must also specify cpu or memory. */
-static void resource_amounts(struct checker *c, struct mp resources)
+void check_resource_amounts(struct checker *c, struct mp resources)
 {
     static const char *const fields[] = {"limits", "requests"};
     bool huge = false, plain = false;
@@ -225,7 +260,7 @@ void check_container_resources(struct checker *c, struct mp resources)
     size_t mark = path_field(&c->path, STR("resources"));
     resource_names(c, mp_get(resources, "limits"), "limits");
     resource_names(c, mp_get(resources, "requests"), "requests");
-    resource_amounts(c, resources);
+    check_resource_amounts(c, resources);
     path_cut(&c->path, mark);
 }
 
@@ -263,7 +298,7 @@ void check_overhead(struct checker *c, const struct check_scope *at)
         check_is_in(at, "core.v1.PodSpec") ? path_field(&c->path, STR("overhead")) : c->path.len;
     record_write(&resources, RECORD(FIELD_VALUE("limits", at->value)));
     resource_names(c, at->value, "limits");
-    resource_amounts(c, mp_read_buf(&resources));
+    check_resource_amounts(c, mp_read_buf(&resources));
     huge_page_amounts(c, at->value, "limits");
     path_cut(&c->path, mark);
 }

@@ -59,6 +59,8 @@ static void privileges_host_processes(struct checker *c, const struct check_scop
 {
     struct host_processes h = {
         .of_pod = mp_path(check_get(at, "securityContext"), "windowsOptions.hostProcess")};
+    /* A search of the bytes is faster than a visit to each container. */
+    if (!memmem(at->object.raw.p, at->object.raw.n, "hostProcess", strlen("hostProcess"))) return;
     check_each_container(c, at->object, count_host_process, &h);
     if (!h.on_host) return;
     if (h.on_host != h.containers)
@@ -75,8 +77,7 @@ check_fn check_pod_privileges;
 void check_pod_privileges(struct checker *c, const struct check_scope *at)
 {
     privileges_sysctls(c, at);
-    /* Only templates need this check. A Pod with Windows options is rejected anyway, because nodes run only Linux. */
-    if (!check_is_in(at, "core.v1.Pod")) privileges_host_processes(c, at);
+    privileges_host_processes(c, at);
 }
 
 check_fn check_proc_mount;

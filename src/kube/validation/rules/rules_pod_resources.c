@@ -2,6 +2,7 @@
  * devices. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
+#include "proto/object/pod.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
@@ -93,6 +94,15 @@ void check_pod_resources(struct checker *c, const struct check_scope *at)
     pod_limits_hold(c, at->object);
 }
 
+check_fn check_pod_huge_pages;
+void check_pod_huge_pages(struct checker *c, const struct check_scope *at)
+{
+    if (at->value.type != MP_MAP) return;
+    size_t mark = path_field(&c->path, STR("resources"));
+    check_resource_amounts(c, at->value);
+    path_cut(&c->path, mark);
+}
+
 check_fn check_resource_claim;
 void check_resource_claim(struct checker *c, const struct check_scope *at)
 {
@@ -152,6 +162,9 @@ void check_used_claims(struct checker *c, const struct check_scope *at)
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&of_pod, name.p, name.n, &of_pod);
     }
+    if (at->value.count && c->kind == kind_pod &&
+        mp_get(mp_get(check_root_metadata(c), "annotations"), MIRROR_ANNOTATION).type != MP_END)
+        check_forbidden(c, "resourceClaims", "static pods do not support resource claims");
     check_each_container(c, at->object, container_claims, &of_pod);
     map_free(&of_pod);
 }

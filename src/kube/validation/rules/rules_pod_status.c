@@ -6,6 +6,8 @@
 #include "proto/object/restart_rules.h"
 #include "proto/scalar/address.h"
 
+enum { REPORTS_MATCHED = 64 };
+
 static void status_addresses(struct checker *c, const struct check_scope *at, const char *field)
 {
     struct mp list = check_get(at, field);
@@ -24,13 +26,13 @@ static void status_addresses(struct checker *c, const struct check_scope *at, co
         check_invalid(c, field, list, "may specify no more than one IP for each IP family");
 }
 
-/* Returns whether a container that has terminated with this exit code may be restarted. */
-static bool status_may_restart(struct mp container, struct mp pod_policy, int64_t exit_code)
+/* Returns whether a container that has terminated with this exit code may be restarted. `spec` is MP_END for an
+ * ephemeral container. */
+static bool status_may_restart(struct mp container, struct mp spec, int64_t exit_code)
 {
-    struct mp policy = mp_get(container, "restartPolicy");
-    if (policy.type == MP_END) policy = pod_policy;
-    return mp_is(policy, "Always") || (mp_is(policy, "OnFailure") && exit_code != 0) ||
-           mp_get(container, "restartPolicyRules").count;
+    return spec.type == MP_MAP &&
+           restart_action(restart_policy_of(container, spec),
+                          mp_get(container, "restartPolicyRules"), exit_code) != ON_EXIT_STAY;
 }
 
 static void status_index(struct mp list, struct map *by_name)
@@ -51,7 +53,7 @@ static struct mp status_find(struct mp list, const struct map *by_name, struct s
 
 /* A terminated container that cannot be restarted must stay in the terminated state. */
 static void status_transitions(struct checker *c, const struct check_scope *at, const char *field,
-                               struct mp containers, struct mp pod_policy)
+                               struct mp containers, struct mp spec)
 {
     struct mp now = check_get(at, field);
     struct map specs = {0}, statuses = {0};
@@ -65,7 +67,7 @@ static void status_transitions(struct checker *c, const struct check_scope *at, 
         if (ended.type != MP_MAP) continue;
         struct mp status = status_find(now, &statuses, name);
         if (status.type != MP_MAP || mp_path(status, "state.terminated").type == MP_MAP ||
-            status_may_restart(status_find(containers, &specs, name), pod_policy,
+            status_may_restart(status_find(containers, &specs, name), spec,
                                mp_i64(mp_get(ended, "exitCode"), 0)))
             continue;
         mem_auto char *sub = mem_printf("%s[%u].state", field, i);
@@ -177,11 +179,83 @@ static void status_extended_claim(struct checker *c, const struct check_scope *a
     map_free(&seen);
 }
 
+/* Returns whether the container has the resource or the claim under whose name a status reports devices. */
+static bool has_devices_named(struct mp container, struct str name)
+{
+    static const char prefix[] = "claim:";
+    if (!str_starts(name, prefix))
+        return mp_get_str(mp_path(container, "resources.requests"), name).type != MP_END;
+    struct str request = {name.p + strlen(prefix), name.n - strlen(prefix)}, claim = {0};
+    str_split(&request, '/', &claim);
+    for (struct mp_iter it = mp_items(mp_path(container, "resources.claims")); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_get(it.value, "name")), claim) &&
+            str_eq(mp_str(mp_get(it.value, "request")), request))
+            return true;
+    return false;
+}
+
+static void status_devices(struct checker *c, struct mp reported, struct mp container)
+{
+    enum { MESSAGE_MAX = 1024 };
+    static const char *const states[] = {"Healthy", "Unhealthy", "Unknown", NULL};
+    struct mp name = mp_get(reported, "name"), devices = mp_get(reported, "resources");
+    unsigned i = 0;
+    if (container.type == MP_MAP && !has_devices_named(container, mp_str(name)))
+        check_invalid(c, "name", name,
+                      "must match one of the container's resource requests, or one of its claims "
+                      "as 'claim:NAME' or 'claim:NAME/REQUEST'");
+    check_unique(c, "resources", devices, "resourceID");
+    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it); i++) {
+        struct str health = mp_str(mp_get(it.value, "health"));
+        struct mp message = mp_get(it.value, "message");
+        size_t mark = path_field(&c->path, STR("resources"));
+        path_index(&c->path, i);
+        if (!check_among(health, states)) check_unsupported(c, "health", health, states);
+        if (mp_is(message, "")) check_required(c, "message", "must be non-empty if specified");
+        check_max_length(c, "message", mp_str(message).n, MESSAGE_MAX);
+        path_cut(&c->path, mark);
+    }
+}
+
+/* Checks the users and devices in the statuses of one list of containers. `list` is NULL for ephemeral containers. An
+ * agent's report is exempt, because one odd device must not keep the state of the pod from being stored. */
+static void status_containers(struct checker *c, const struct check_scope *at, const char *field,
+                              const char *list)
+{
+    if (c->is_report) return;
+    struct mp spec = check_get(at->outer, "spec"),
+              containers = list ? mp_get(spec, list) : (struct mp){0};
+    bool is_windows = mp_is(mp_path(spec, "os.name"), "windows");
+    struct map by_name = {0};
+    unsigned i = 0;
+    status_index(containers, &by_name);
+    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it); i++) {
+        struct mp reports = mp_get(it.value, "allocatedResourcesStatus");
+        struct mp container = status_find(containers, &by_name, mp_str(mp_get(it.value, "name")));
+        size_t mark = path_field(&c->path, str_of(field));
+        path_index(&c->path, i);
+        if (is_windows && mp_path(it.value, "user.linux").type != MP_END)
+            check_forbidden(c, "user.linux", "cannot be set for a windows pod");
+        path_field(&c->path, STR("allocatedResourcesStatus"));
+        if (!list && reports.count)
+            check_forbidden(c, "", "must not be specified in container status");
+        unsigned k = 0;
+        for (struct mp_iter one = mp_items(reports); list && mp_iter_next(&one); k++) {
+            size_t inner = path_index(&c->path, k);
+            /* Each name is searched for in the container, so only a bounded number of them is. */
+            status_devices(c, one.value, k < REPORTS_MATCHED ? container : (struct mp){0});
+            path_cut(&c->path, inner);
+        }
+        path_cut(&c->path, mark);
+    }
+    map_free(&by_name);
+}
+
 check_fn check_pod_status;
 void check_pod_status(struct checker *c, const struct check_scope *at)
 {
     if (!check_writes_status(c)) return;
-    struct mp spec = check_get(at->outer, "spec"), policy = mp_get(spec, "restartPolicy");
+    struct mp spec = check_get(at->outer, "spec");
     struct mp class = check_get(at, "qosClass"), old_class = mp_get(at->old, "qosClass");
     struct mp hosts = check_get(at, "hostIPs");
     struct str first_host = mp_str(mp_get(mp_at(hosts, 0), "ip"));
@@ -190,10 +264,13 @@ void check_pod_status(struct checker *c, const struct check_scope *at)
     if (!check_empty(class) && !check_empty(old_class) && !mp_same(class, old_class))
         check_invalid(c, "qosClass", class, "field is immutable");
     if (!restart_all_is_possible(spec)) {
-        status_transitions(c, at, "containerStatuses", mp_get(spec, "containers"), policy);
-        status_transitions(c, at, "initContainerStatuses", mp_get(spec, "initContainers"), policy);
+        status_transitions(c, at, "containerStatuses", mp_get(spec, "containers"), spec);
+        status_transitions(c, at, "initContainerStatuses", mp_get(spec, "initContainers"), spec);
     }
     status_transitions(c, at, "ephemeralContainerStatuses", (struct mp){0}, (struct mp){0});
+    status_containers(c, at, "containerStatuses", "containers");
+    status_containers(c, at, "initContainerStatuses", "initContainers");
+    status_containers(c, at, "ephemeralContainerStatuses", NULL);
     status_resource_claims(c, at, spec);
     status_extended_claim(c, at, spec);
     status_addresses(c, at, "podIPs");

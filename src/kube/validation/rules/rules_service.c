@@ -104,7 +104,7 @@ static void service_health_port(struct checker *c, const struct check_scope *at)
     if (!local)
         wrong =
             "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
-    else if (mp_i64(port, 0) < 0)
+    else if (mp_i64(port, 0) < 0 || mp_i64(port, 0) > UINT16_MAX)
         wrong = "must be between 1 and 65535, inclusive";
     else if (!check_empty(had) && !mp_same(had, port))
         wrong = "cannot change healthCheckNodePort on loadBalancer service with "

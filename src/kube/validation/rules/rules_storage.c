@@ -1,4 +1,6 @@
 /* Validation rules for PersistentVolumes, PersistentVolumeClaims and VolumeAttachments. */
+#include "base/hash.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/scalar/quantity.h"
@@ -321,6 +323,24 @@ void check_data_source_groups(struct checker *c, const struct check_scope *at)
     }
 }
 
+static void claim_check_resource_keys(struct checker *c, const char *field, struct mp map)
+{
+    static const char *const own[] = {"storage", NULL};
+    for (struct mp_iter it = mp_items(map); check_writes_status(c) && mp_iter_next(&it);) {
+        const char *wrong = name_check_qualified(it.key);
+        if (wrong)
+            check_invalid_str(c, field, it.key, wrong);
+        else if (!resource_is_extended(it.key) && !check_among(it.key, own))
+            check_unsupported(c, field, it.key, own);
+    }
+}
+
+check_fn check_allocated_resources;
+void check_allocated_resources(struct checker *c, const struct check_scope *at)
+{
+    claim_check_resource_keys(c, "allocatedResources", at->value);
+}
+
 check_fn check_resize_statuses;
 void check_resize_statuses(struct checker *c, const struct check_scope *at)
 {
@@ -328,6 +348,7 @@ void check_resize_statuses(struct checker *c, const struct check_scope *at)
         "ControllerResizeInProgress", "ControllerResizeInfeasible", "NodeResizeInProgress",
         "NodeResizeInfeasible",       "NodeResizePending",          NULL};
     if (!check_writes_status(c)) return;
+    claim_check_resource_keys(c, "allocatedResourceStatuses", at->value);
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);)
         if (!check_among(mp_str(it.value), statuses))
             check_unsupported(c, "allocatedResourceStatuses", mp_str(it.value), statuses);
@@ -345,6 +366,35 @@ void check_class_parameters(struct checker *c, const struct check_scope *at)
         total += it.key.n + mp_str(it.value).n;
     }
     check_max_length(c, "parameters", total, BYTES_MAX);
+}
+
+/* Returns a hash of a term that does not depend on the order of its keys or of their values. */
+static uint64_t topology_hash(struct mp term)
+{
+    uint64_t sum = 0;
+    for (struct mp_iter it = mp_items(mp_get(term, "matchLabelExpressions")); mp_iter_next(&it);) {
+        struct str key = mp_str(mp_get(it.value, "key"));
+        uint64_t parts[2] = {hash_bytes(key.p, key.n), 0};
+        for (struct mp_iter value = mp_items(mp_get(it.value, "values")); mp_iter_next(&value);)
+            parts[1] += hash_bytes(value.value.raw.p, value.value.raw.n);
+        sum += hash_bytes(parts, sizeof parts);
+    }
+    return sum;
+}
+
+check_fn check_allowed_topologies;
+void check_allowed_topologies(struct checker *c, const struct check_scope *at)
+{
+    mem_auto uint64_t *hashes = mem_alloc((at->value.count + 1) * sizeof *hashes);
+    struct map seen = {0};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        hashes[i] = topology_hash(it.value);
+        if (!map_put(&seen, &hashes[i], sizeof *hashes, &seen)) continue;
+        mem_auto char *sub = mem_printf("allowedTopologies[%u].matchLabelExpressions", i);
+        check_duplicate(c, sub, STR(""));
+    }
+    map_free(&seen);
 }
 
 /* The source of a VolumeAttachment is either the name of a PersistentVolume or an inline volume spec, but not both. */

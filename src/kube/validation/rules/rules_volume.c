@@ -64,6 +64,12 @@ void check_namespaced_secret_ref(struct checker *c, const struct check_scope *at
     volume_secret(c, "secretRef", at->value, true);
 }
 
+check_fn check_azure_namespace;
+void check_azure_namespace(struct checker *c, const struct check_scope *at)
+{
+    if (mp_is(at->value, "")) check_required(c, "secretNamespace", NULL);
+}
+
 check_fn check_azure_disk;
 void check_azure_disk(struct checker *c, const struct check_scope *at)
 {
