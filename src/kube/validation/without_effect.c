@@ -2,6 +2,7 @@
  * here and its line in docs/reference/unsupported.md. Labels and annotations are in well_known_keys.tsv. */
 #include "kube/validation/without_effect.h"
 
+#include "base/map.h"
 #include "base/mem.h"
 #include "kube/aggregation/api_service.h"
 #include "proto/object/ingress_annotations.h"
@@ -15,9 +16,15 @@
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
 static find_fn find_built_in_api, find_volume_type, find_foreign_annotations, find_class_parameters,
-    find_selinux_mount, find_managed_address, find_service_cidr, find_windows_options;
+    find_selinux_mount, find_managed_address, find_service_cidr, find_windows_options,
+    find_negative_limit, find_hidden_variable, find_double_constraint;
 
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
+
+#define HIDDEN_VARIABLE                                                                            \
+    "the variable {} is declared more than once: only its last expression is used"
+#define DOUBLE_CONSTRAINT                                                                          \
+    "distinctAttribute has no effect next to matchAttribute: use a constraint for each"
 
 /* Each row either names a field or has a `find` function for a more complex condition. */
 static const struct part {
@@ -101,6 +108,22 @@ static const struct part {
      .find = find_service_cidr,
      .message =
          "{}: the masters' option --service-cluster-ip-range says which addresses Services get"},
+    {.kind = "limitranges",
+     .find = find_negative_limit,
+     .message = "{} is negative: as a minimum it has no effect, and otherwise no pod or claim can "
+                "meet it"},
+    {.kind = "validatingadmissionpolicies.admissionregistration.k8s.io",
+     .find = find_hidden_variable,
+     .message = HIDDEN_VARIABLE},
+    {.kind = "mutatingadmissionpolicies.admissionregistration.k8s.io",
+     .find = find_hidden_variable,
+     .message = HIDDEN_VARIABLE},
+    {.kind = "resourceclaims.resource.k8s.io",
+     .find = find_double_constraint,
+     .message = DOUBLE_CONSTRAINT},
+    {.kind = "resourceclaimtemplates.resource.k8s.io",
+     .find = find_double_constraint,
+     .message = DOUBLE_CONSTRAINT},
     {.kind = "nodes",
      .object = "spec",
      .field = "configSource",
@@ -169,6 +192,42 @@ static bool find_class_parameters(struct mp doc, struct buf *shown)
     buf_append(shown, mp_str(controller).p, mp_str(controller).n);
     return mp_is(controller, "logship.io/ingress") &&
            mp_path(doc, "spec.parameters").type == MP_MAP;
+}
+
+static bool find_negative_limit(struct mp doc, struct buf *shown)
+{
+    for (struct mp_iter item = mp_items(mp_path(doc, "spec.limits")); mp_iter_next(&item);)
+        for (struct mp_iter field = mp_items(item.value); mp_iter_next(&field);)
+            for (struct mp_iter it = mp_items(field.value); mp_iter_next(&it);) {
+                if (!str_starts(mp_str(it.value), "-")) continue;
+                buf_printf(shown, "%.*s[%.*s]", STR_ARGS(field.key), STR_ARGS(it.key));
+                return true;
+            }
+    return false;
+}
+
+static bool find_hidden_variable(struct mp doc, struct buf *shown)
+{
+    struct map seen = {0};
+    for (struct mp_iter it = mp_items(mp_path(doc, "spec.variables"));
+         !shown->len && mp_iter_next(&it);) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (name.n && map_put(&seen, name.p, name.n, &seen)) buf_append(shown, name.p, name.n);
+    }
+    map_free(&seen);
+    return shown->len;
+}
+
+static bool find_double_constraint(struct mp doc, struct buf *shown)
+{
+    struct mp of_template = mp_path(doc, "spec.spec"),
+              spec = of_template.type == MP_MAP ? of_template : mp_get(doc, "spec");
+    (void)shown;
+    for (struct mp_iter it = mp_items(mp_path(spec, "devices.constraints")); mp_iter_next(&it);)
+        if (mp_get(it.value, "matchAttribute").type == MP_STR &&
+            mp_get(it.value, "distinctAttribute").type == MP_STR)
+            return true;
+    return false;
 }
 
 /* --- the search --- */

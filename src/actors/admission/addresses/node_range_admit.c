@@ -3,6 +3,7 @@
 #include "actors/admission/addresses/node_ranges.h"
 #include "actors/admission/addresses/service_allocations.h"
 #include "actors/admission/plugins/plugin.h"
+#include "kube/validation/validate.h"
 #include "proto/node/join_token.h"
 #include "proto/node/local_pod_ranges.h"
 #include "proto/record/record.h"
@@ -54,6 +55,8 @@ static bool is_free(struct admission_request *r, struct str text)
     istr owner = NULL;
     /* Validation rejects a malformed range from a client. */
     if (!ip_range_parse(text, &range)) return true;
+    /* Under envtest nothing routes the ranges, and tests often give one range to all their Nodes. */
+    if (validate_supports_everything && r->command->sender != SENDER_NODE) return true;
     for (unsigned i = 0; i < services->family_count; i++)
         if (ip_ranges_overlap(range, services->families[i].range))
             return refuse(r, text, "overlaps with the addresses of Services, ",
