@@ -218,9 +218,43 @@ static void a_replaced_pod_gets_default_tolerations(void **state)
         "," FIVE_MINUTES("unreachable") "]}}");
 }
 
+static void assert_adjusted(const struct kind *kind, const char *now, const char *old,
+                            const char *want)
+{
+    buf_auto struct buf doc = doc_of(now), stored = doc_of(old), out = BUF_INIT;
+    bool changed = adjust_write(kind, doc_mp(&doc), doc_mp(&stored), &out);
+    assert_doc(doc_mp(changed ? &out : &doc), want);
+}
+
+static void a_pods_status_keeps_its_observed_generations(void **state)
+{
+    (void)state;
+#define SEEN(n) ",'observedGeneration':" #n
+#define POD_STATUS(own, a, b)                                                                      \
+    "{'status':{'conditions':[{'type':'A'" a "},{'type':'B'" b "}]" own "}}"
+    assert_adjusted(kind_pod, POD_STATUS("", "", SEEN(5)), POD_STATUS(SEEN(3), SEEN(2), SEEN(1)),
+                    POD_STATUS(SEEN(3), SEEN(2), SEEN(5)));
+    assert_adjusted(kind_pod, POD_STATUS(SEEN(4), "", ""), POD_STATUS(SEEN(3), "", ""),
+                    POD_STATUS(SEEN(4), "", ""));
+}
+
+static void only_the_beta_version_writes_the_topology_of_endpoints(void **state)
+{
+    (void)state;
+#define SLICE(version, list) "{'apiVersion':'discovery.k8s.io/" version "','endpoints':[" list "]}"
+#define ON(node)             "{'deprecatedTopology':{'kubernetes.io/hostname':'" node "'}}"
+    static const char stored[] = SLICE("v1", ON("a")), beta[] = SLICE("v1beta1", ON("b"));
+    assert_adjusted(kind_endpointslice, stored, stored, stored);
+    assert_adjusted(kind_endpointslice, beta, stored, beta);
+    assert_adjusted(kind_endpointslice, SLICE("v1", ON("a") "," ON("b")), stored,
+                    SLICE("v1", "{'nodeName':'a'},{}"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pods_status_keeps_its_observed_generations),
+        cmocka_unit_test(only_the_beta_version_writes_the_topology_of_endpoints),
         cmocka_unit_test(a_replaced_pod_keeps_its_priority),
         cmocka_unit_test(changes_of_a_daemon_sets_template_are_counted),
         cmocka_unit_test(only_names_of_an_accounts_secrets_are_kept),

@@ -120,6 +120,8 @@ static void variables_are_evaluated_when_they_are_used(void **state)
     } cases[] = {
         {VARIABLE("a", "1") "," VARIABLE("b", "variables.a + 1"), "variables.b == 2", ""},
         {VARIABLE("b", "2") "," VARIABLE("a", "variables.b + 1"), "variables.a == 3", ""},
+        {VARIABLE("a", "1") "," VARIABLE("b", "3") "," VARIABLE("a", "2"),
+         "variables.a + variables.b == 5", ""},
         {VARIABLE("a", "object.nothing"), "true || variables.a", ""},
         {VARIABLE("a", "object.nothing"), "variables.a == 1",
          "422 Invalid: " P "expression 'variables.a == 1' resulted in error: composited variable "
