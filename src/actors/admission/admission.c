@@ -16,6 +16,7 @@
 #include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
+#include "kube/selector/label_keys.h"
 #include "proto/object/doc_split.h"
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
@@ -201,7 +202,10 @@ static bool admit_pod(struct world *w, const struct actor *a, const struct comma
     if (admission_cache_find_recent(cache, a->ns, body, result)) return true;
     if (!admit_pod_input(w, a, c, body, first, result, out)) return false;
     doc_auto struct doc *reduced = result->body;
-    result->body = docs_intern_pod(&w->docs, pod_input_merge(&w->docs, body, reduced));
+    struct doc *merged = pod_input_merge(&w->docs, body, reduced);
+    /* With legacy behavior the selectors stay as sent, so that the manifest can be applied again. */
+    if (!w->admission->has_legacy_behavior) merged = label_keys_apply(merged);
+    result->body = docs_intern_pod(&w->docs, merged);
     admission_cache_keep_recent(cache, a->ns, body, *result);
     return true;
 }

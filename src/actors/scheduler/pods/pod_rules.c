@@ -3,42 +3,19 @@
 #include "base/compare.h"
 #include "base/intern.h"
 #include "base/mem.h"
-#include "proto/record/record.h"
+#include "kube/selector/label_keys.h"
 
 #include <assert.h>
 
 /* --- peers --- */
 
-/* Appends a selector requirement for each of these keys that the pod has as a label. */
-static void add_label_keys(struct record_list *list, struct mp keys, struct mp labels,
-                           const char *relation)
-{
-    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
-        struct mp value = mp_get_str(labels, mp_str(it.value));
-        if (value.type != MP_STR) continue;
-        record_list_add(list, RECORD(FIELD_TEXT("key", it.value), FIELD_TEXT("operator", relation),
-                                     FIELD_ARRAY("values", FIELD_VALUE(NULL, value))));
-    }
-}
-
 /* Returns the rule's label selector, narrowed by matchLabelKeys and mismatchLabelKeys. */
 static struct selector *read_labels(struct mp rule, struct mp labels)
 {
     struct mp given = mp_get(rule, "labelSelector");
-    struct mp match = mp_get(rule, "matchLabelKeys"), other = mp_get(rule, "mismatchLabelKeys");
     struct selector *selector = NULL;
     buf_auto struct buf b = BUF_INIT;
-    if (given.type == MP_MAP && (match.count || other.count)) {
-        record_list_auto struct record_list all = {0};
-        for (struct mp_iter it = mp_items(mp_get(given, "matchExpressions")); mp_iter_next(&it);)
-            record_list_add(&all, FIELD_VALUE(NULL, it.value));
-        add_label_keys(&all, match, labels, "In");
-        add_label_keys(&all, other, labels, "NotIn");
-        record_write(&b,
-                     RECORD(FIELD_MAP("matchLabels", FIELD_ITEMS_OF(mp_get(given, "matchLabels"))),
-                            FIELD_LIST("matchExpressions", &all)));
-        given = mp_read_buf(&b);
-    }
+    if (label_keys_narrow(rule, labels, &b)) given = mp_read_buf(&b);
     if (selector_from_doc(given, &selector, NULL)) {
         /* An invalid selector selects nothing, like a missing one. */
         int rc = selector_from_doc((struct mp){0}, &selector, NULL);
