@@ -211,11 +211,76 @@ static void a_status_write_gets_defaults_and_may_clear_claims(void **state)
     assert_int_equal(mp_path(doc, "status.resourceClaimStatuses").type, MP_END);
 }
 
+static void a_limit_range_needs_no_name_and_no_sense(void **state)
+{
+    struct mp doc =
+        ask(*state, "POST", "/api/v1/namespaces/default/limitranges", NULL,
+            "{'metadata':{},'spec':{'limits':[{'type':'Container','default':{'cpu':'-1'}}]}}", 201);
+    assert_true(mp_str(mp_path(doc, "metadata.name")).n);
+    assert_true(warns_of("[cpu] is negative"));
+    ask(*state, "POST", PODS, NULL,
+        "{'metadata':{'name':'p'},'spec':{'containers':[{'name':'c','image':'i'}]}}", 422);
+}
+
+static void a_volume_knows_when_its_phase_changed(void **state)
+{
+#define VOLUMES  "/api/v1/persistentvolumes"
+#define LONG_AGO "2001-01-01T00:00:00Z"
+    static const char since[] = "status.lastPhaseTransitionTime";
+    ask(*state, "POST", VOLUMES, NULL,
+        "{'metadata':{'name':'v'},'spec':{'capacity':{'storage':'1'},'accessModes':['ReadWriteOnce'"
+        "],'hostPath':{'path':'/v'}}}",
+        201);
+    assert_text(ask(*state, "PATCH", VOLUMES "/v/status", MERGE,
+                    "{'status':{'phase':'Available','lastPhaseTransitionTime':'" LONG_AGO "'}}",
+                    200),
+                since, LONG_AGO);
+    assert_text(ask(*state, "PATCH", VOLUMES "/v/status", MERGE,
+                    "{'status':{'lastPhaseTransitionTime':null}}", 200),
+                since, LONG_AGO);
+    struct mp doc =
+        ask(*state, "PATCH", VOLUMES "/v/status", MERGE, "{'status':{'phase':null}}", 200);
+    assert_text(doc, "status.phase", "Pending");
+    assert_true(str_cmp(mp_str(mp_path(doc, since)), STR(LONG_AGO)) > 0);
+}
+
+static struct mp narrowed_by_label_keys(struct local_cluster *c)
+{
+    struct mp doc =
+        ask(c, "POST", PODS, NULL,
+            "{'metadata':{'generateName':'p','labels':{'a':'1','b':'2'}},'spec':{'containers':[{'"
+            "name':'c','image':'i'}],"
+            "'affinity':{'podAffinity':{'preferredDuringSchedulingIgnoredDuringExecution':[{'"
+            "weight':1,'podAffinityTerm':{'topologyKey':'t',"
+            "'labelSelector':{},'matchLabelKeys':['a','c'],'mismatchLabelKeys':['b']}}]}}}}",
+            201);
+    struct mp terms =
+        mp_path(doc, "spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution");
+    return mp_path(mp_at(terms, 0), "podAffinityTerm.labelSelector.matchExpressions");
+}
+
+static void label_keys_enter_the_selectors_without_legacy_behavior(void **state)
+{
+    assert_int_equal(narrowed_by_label_keys(*state).count, 0);
+    ask(*state, "PATCH", "/api/v1/namespaces/kube-system", MERGE,
+        "{'metadata':{'labels':{'logship.io/legacy-behavior':'disabled'}}}", 200);
+    struct mp added = narrowed_by_label_keys(*state);
+    assert_int_equal(added.count, 2);
+    assert_text(mp_at(added, 0), "key", "a");
+    assert_text(mp_at(added, 0), "operator", "In");
+    assert_text(mp_at(added, 1), "operator", "NotIn");
+    assert_true(mp_list_has(mp_get(mp_at(added, 1), "values"), STR("2")));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_limit_range_needs_no_name_and_no_sense),
+        TEST(a_volume_knows_when_its_phase_changed),
+        TEST(label_keys_enter_the_selectors_without_legacy_behavior),
+
         TEST(lax_answers_are_legacy_behavior),
         TEST(watches_use_the_format_that_the_client_can_read),
         TEST(faults_of_fields_are_worded_and_ordered_as_in_kubernetes),

@@ -353,9 +353,26 @@ static void a_negative_grace_period_becomes_one_only_in_pods(void **state)
 #undef GRACE
 }
 
+static void parts_that_clients_send_half_filled_are_completed(void **state)
+{
+    (void)state;
+    assert_defaulted_at("statefulsets.apps",
+                        "{'spec':{'volumeClaimTemplates':[{'apiVersion':'apps/v1','status':{}}]}}",
+                        "spec.volumeClaimTemplates",
+                        "[{'apiVersion':'v1','kind':'PersistentVolumeClaim','status':{'phase':'"
+                        "Pending'},'spec':{'volumeMode':'Filesystem','resources':{}}}]");
+    buf_auto struct buf source = doc_of("{'fieldRef':{'fieldPath':'spec.host'},'fileKeyRef':{}}"),
+                        out = BUF_INIT;
+    defaults_apply_type(type_by_name("core.v1.EnvVarSource"), doc_mp(&source), &out);
+    assert_doc(doc_mp(&out), "{'fieldRef':{'apiVersion':'v1','fieldPath':'spec.nodeName'},'"
+                             "fileKeyRef':{'optional':false}}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(parts_that_clients_send_half_filled_are_completed),
+
         cmocka_unit_test(single_address_and_list_are_kept_equal),
         cmocka_unit_test(a_minimal_pod_gets_kubernetes_defaults),
         cmocka_unit_test(repeated_owners_are_dropped),

@@ -145,9 +145,24 @@ static int setup(void **state)
     return 0;
 }
 
+static void what_another_entry_hides_is_named(void **state)
+{
+    (void)state;
+    assert_told("mutatingadmissionpolicies.admissionregistration.k8s.io",
+                "{'spec':{'variables':[{'name':'a'},{'name':'b'},{'name':'a'}]}}",
+                "the variable a is declared more than once: only its last expression is used\n");
+    assert_told(
+        "resourceclaimtemplates.resource.k8s.io",
+        "{'spec':{'spec':{'devices':{'constraints':[{'matchAttribute':'a','distinctAttribute':'b'}]"
+        "}}}}",
+        "distinctAttribute has no effect next to matchAttribute: use a constraint for each\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(what_another_entry_hides_is_named),
+
         cmocka_unit_test(a_definition_that_is_fully_served_has_no_warning),
         cmocka_unit_test(fields_are_found_in_any_item_of_a_list),
         cmocka_unit_test(annotations_of_an_ingress_count_for_its_own_controller),
