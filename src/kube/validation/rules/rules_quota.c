@@ -246,7 +246,7 @@ static void range_check_ratio(struct checker *c, const struct check_scope *at)
         if (ratio < 1000)
             check_add(c, "FieldValueInvalid", sub, "Invalid value: %s: ratio %.*s is less than 1",
                       check_quote(c, text), (int)text.n, text.p);
-        if (!quantity_milli(mp_str(mp_get_str(lows, it.key)), &low) || low <= 0 ||
+        if (!quantity_milli(mp_str(mp_get_str(lows, it.key)), &low) || low == 0 ||
             !quantity_milli(mp_str(mp_get_str(highs, it.key)), &high))
             continue;
         double most = (double)high / (double)low;

@@ -262,8 +262,7 @@ static struct mp narrowed_by_label_keys(struct local_cluster *c)
 static void label_keys_enter_the_selectors_without_legacy_behavior(void **state)
 {
     assert_int_equal(narrowed_by_label_keys(*state).count, 0);
-    ask(*state, "PATCH", "/api/v1/namespaces/kube-system", MERGE,
-        "{'metadata':{'labels':{'logship.io/legacy-behavior':'disabled'}}}", 200);
+    disable_legacy_behavior(*state);
     struct mp added = narrowed_by_label_keys(*state);
     assert_int_equal(added.count, 2);
     assert_text(mp_at(added, 0), "key", "a");

@@ -196,11 +196,11 @@ static void one_rule_of_each_other_kind(void **state)
                   "{'metadata':{'name':'n'},'spec':{'taints':[{'key':'a','effect':'NoSchedule'},"
                   "{'key':'a','effect':'NoSchedule','value':'x'},{'key':'b'}]}}",
                   NULL,
-                  "spec.taints[1]|FieldValueDuplicate|Duplicate value: "
+                  "metadata.taints[1]|FieldValueDuplicate|Duplicate value: "
                   "{\"Key\":\"a\",\"Value\":\"x\",\"Effect\":\"NoSchedule\",\"TimeAdded\":null}: "
                   "taints must be unique by "
                   "key and effect pair\n"
-                  "spec.taints[2].effect|FieldValueRequired|Required value\n");
+                  "metadata.taints[2].effect|FieldValueRequired|Required value\n");
     assert_causes(
         "endpoints",
         "{'metadata':{'name':'e'},'subsets':[{'ports':[{'port':1}]},"

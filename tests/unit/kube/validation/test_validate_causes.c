@@ -243,7 +243,7 @@ static void registered_storage_drivers_are_immutable(void **state)
     assert_causes(nodes, DRIVERS("'name':'a','allocatable':{'count':3}"), DRIVERS("'name':'a'"),
                   "");
     assert_cause(nodes, DRIVERS("'name':'a','topologyKeys':['k']"), DRIVERS("'name':'a'"),
-                 "CSINodeDriver|FieldValueInvalid");
+                 "spec.drivers|FieldValueInvalid");
     assert_causes(attached, M ATTACHES("Big.example.com"), NULL, "");
     assert_cause(attached, M ATTACHES("a b"), NULL, "spec.attacher|FieldValueInvalid");
     assert_causes(attached,

@@ -56,7 +56,7 @@ static void a_slice_says_which_nodes_reach_its_devices(void **state)
     assert_cause(slices, SLICE(""), NULL, "spec|FieldValueRequired");
     assert_cause(slices, SLICE(",'nodeName':'n','allNodes':true"), NULL, "multiple fields are set");
     assert_cause(slices, SLICE(",'nodeName':'n','devices':[{'name':'a'},{'name':'a'}]"), NULL,
-                 "spec.devices[1].name|FieldValueDuplicate");
+                 "spec.devices[1]|FieldValueDuplicate");
     assert_cause(slices, SLICE(",'nodeName':'m'"), SLICE(",'nodeName':'n'"),
                  "spec.nodeName|FieldValueInvalid|Invalid value: \"m\": field is immutable");
     assert_cause(slices,

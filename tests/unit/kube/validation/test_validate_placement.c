@@ -39,7 +39,7 @@ static void new_pods(void **state)
         {SPREAD(STRICT "," SELECTED ",'matchLabelKeys':['a']"), ""}, /* the pod has no such label */
         {SPREAD(STRICT ",'labelSelector':{'matchLabels':{'a':'1'},'matchExpressions':[{'key':'a',"
                        "'operator':'Exists'}]},'matchLabelKeys':['a']"),
-         "spec.topologySpreadConstraints[0].matchLabelKeys[0]|FieldValueInvalid|Invalid value: "
+         "spec.topologySpreadConstraints[0][0]|FieldValueInvalid|Invalid value: "
          "\"a\": exists in both matchLabelKeys and labelSelector"},
         {SPREAD(STRICT ",'matchLabelKeys':['a']"), "matchLabelKeys|FieldValueForbidden|Forbidden: "
                                                    "must not be specified when labelSelector is "

@@ -74,8 +74,9 @@ static void a_driver_changes_what_does_not_concern_mounted_volumes(void **state)
     (void)state;
 #define DRIVER(spec) META "'spec':{" spec "}}"
     assert_cause(drivers, DRIVER("'seLinuxMount':true,'fsGroupPolicy':'File'"), DRIVER(""), "");
-    assert_cause(drivers, DRIVER("'attachRequired':false"), DRIVER(""),
-                 "spec.attachRequired|FieldValueInvalid|Invalid value: false: field is immutable");
+    assert_cause(
+        drivers, DRIVER("'attachRequired':false"), DRIVER(""),
+        "spec.attachedRequired|FieldValueInvalid|Invalid value: false: field is immutable");
     assert_cause(drivers, DRIVER("'volumeLifecycleModes':['Ephemeral']"), DRIVER(""),
                  "spec.volumeLifecycleModes|FieldValueInvalid");
     assert_cause(drivers, DRIVER("'nodeAllocatableUpdatePeriodSeconds':9"), NULL,
