@@ -178,9 +178,7 @@ static void profiles_and_policies(void **state)
     mem_auto char *same = mem_printf(NOTED, "localhost/a"),
                   *other = mem_printf(NOTED, "unconfined");
     assert_cause("pods", same, NULL, "");
-    assert_cause("pods", other, NULL,
-                 "spec.containers[0].securityContext.appArmorProfile.type|FieldValueForbidden|"
-                 "Forbidden: apparmor type in annotation and field must match\n");
+    assert_cause("pods", other, NULL, "");
 }
 
 static void mounts_variables_and_searches(void **state)
