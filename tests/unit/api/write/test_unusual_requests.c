@@ -1,6 +1,8 @@
 /* Unusual requests that get the answer of Kubernetes. Texts have ' for ". */
 #include "api/local_http.h"
 
+#include "kube/validation/validate.h"
+
 #define CRDS  "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 #define LAMPS "/apis/example.com/v1/namespaces/default/lamps"
 #define LAMP  "'apiVersion':'example.com/v1','kind':'Lamp'"
@@ -271,6 +273,16 @@ static void label_keys_enter_the_selectors_without_legacy_behavior(void **state)
     assert_true(mp_list_has(mp_get(mp_at(added, 1), "values"), STR("2")));
 }
 
+static void pod_ranges_may_overlap_only_under_envtest(void **state)
+{
+    const char *node = "{'metadata':{'generateName':'n'},'spec':{'podCIDR':'10.244.9.0/24'}}";
+    ask(*state, "POST", "/api/v1/nodes", NULL, node, 201);
+    ask(*state, "POST", "/api/v1/nodes", NULL, node, 422);
+    validate_supports_everything = true;
+    ask(*state, "POST", "/api/v1/nodes", NULL, node, 201);
+    validate_supports_everything = false;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
 int main(void)
@@ -279,7 +291,7 @@ int main(void)
         TEST(a_limit_range_needs_no_name_and_no_sense),
         TEST(a_volume_knows_when_its_phase_changed),
         TEST(label_keys_enter_the_selectors_without_legacy_behavior),
-
+        TEST(pod_ranges_may_overlap_only_under_envtest),
         TEST(lax_answers_are_legacy_behavior),
         TEST(watches_use_the_format_that_the_client_can_read),
         TEST(faults_of_fields_are_worded_and_ordered_as_in_kubernetes),
