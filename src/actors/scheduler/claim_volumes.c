@@ -59,7 +59,7 @@ static enum claims_state claim_choose(struct scheduler *s, const struct pending 
 {
     struct str selected = object_annotation(claim, SELECTED_NODE);
     uint64_t now_ms = controller_now_ms(s->system);
-    if (claim_is_bound(claim)) return CLAIMS_BOUND;
+    if (volumes_claim_is_settled(system_world(s->system), claim)) return CLAIMS_BOUND;
     if (volume_index_reserved(&s->volumes, claim)) return CLAIMS_WAIT;
     if (selected.n) return str_eq(selected, object_name(node)) ? CLAIMS_WAIT : CLAIMS_FAIL;
     const struct object *class = storage_class_of(system_world(s->system), claim);
@@ -110,7 +110,7 @@ static enum claims_state claim_check(struct scheduler *s, const struct pending *
 {
     struct world *w = system_world(s->system);
     uint64_t waited_ms = controller_now_ms(s->system) - p->claiming_ms;
-    if (claim_is_bound(claim)) {
+    if (volumes_claim_is_settled(w, claim)) {
         struct str name = mp_str(doc_path(claim->body, "spec.volumeName"));
         const struct object *volume = world_get(w, kind_pv, NULL, name);
         return volume && volume_is_accessible_from(volume, node) ? CLAIMS_BOUND : CLAIMS_FAIL;

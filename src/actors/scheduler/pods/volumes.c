@@ -2,6 +2,7 @@
 
 #include "actors/controllers/common/object_body.h"
 #include "actors/objects/volumes/claim_users.h"
+#include "actors/objects/volumes/drivers.h"
 #include "actors/scheduler/pods/queue.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
@@ -45,11 +46,23 @@ static bool is_everywhere(const struct object *volume)
 
 /* --- reading a pod's claims --- */
 
+bool volumes_claim_is_settled(struct world *w, const struct object *claim)
+{
+    if (claim_is_bound(claim)) return true;
+    if (!object_annotation(claim, BIND_COMPLETED).p ||
+        !mp_str(doc_path(claim->body, "spec.volumeName")).n ||
+        mp_is(status_path(claim->status, "phase"), "Lost"))
+        return false;
+    /* If the volume is Bound, a binder is about to write the claim's phase, which the node needs. */
+    const struct object *volume = volume_of_claim(w, claim);
+    return !volume || !mp_is(status_path(volume->status, "phase"), "Bound");
+}
+
 static void add_bound(struct world *w, struct pod_volumes *v, const struct object *claim)
 {
     struct str name = mp_str(doc_path(claim->body, "spec.volumeName"));
     const struct object *volume = world_get(w, kind_pv, NULL, name);
-    if (!volume || !claim_is_bound(claim)) {
+    if (!volume || !volumes_claim_is_settled(w, claim)) {
         volumes_problem(v,
                         "persistentvolumeclaim \"%s\" bound to non-existent persistentvolume "
                         "\"%.*s\"",
@@ -150,7 +163,8 @@ static void add_claim(const struct volume_source *from, struct pod_volumes *v,
     add_holders(from, v, pod, claim);
     if (claim->deleted_s)
         volumes_problem(v, "persistentvolumeclaim \"%s\" is being deleted", name);
-    else if (claim_is_bound(claim) || mp_is(status_path(claim->status, "phase"), "Lost"))
+    else if (volumes_claim_is_settled(from->world, claim) ||
+             mp_is(status_path(claim->status, "phase"), "Lost"))
         add_bound(from->world, v, claim);
     else if (!named && storage_class_waits(storage_class_of(from->world, claim)))
         add_delayed(from, v, claim);

@@ -32,6 +32,8 @@ struct pod_volumes {
 
 /* Returns whether any element of a pod's spec.volumes is a claim or an inline CSI volume. */
 bool volumes_claimed(struct mp volumes);
+/* Returns whether the claim counts as bound. As in Kubernetes, the annotation BIND_COMPLETED is enough. */
+bool volumes_claim_is_settled(struct world *w, const struct object *claim);
 void volumes_read(const struct volume_source *from, const struct object *pod,
                   struct pod_volumes *out);
 void volumes_free(struct pod_volumes *v);

@@ -275,6 +275,24 @@ static void a_pod_is_told_why_its_own_claim_is_refused(void **state)
     sched_close(&p);
 }
 
+static void without_a_binder_the_annotation_makes_a_claim_bound(void **state)
+{
+    (void)state;
+    struct sched_fixture p = open_with_nodes(1);
+    fixture_settle(p.fixture);
+    controllers_stop(p.fixture->controllers);
+    create_volume(p.fixture, "v", "1Gi", "");
+    create_claim(p.fixture, "data", "1Gi", "'volumeName':'v',");
+    create_pod(&p, "a", "data");
+    sched_advance(&p, 200);
+    assert_string_equal(sched_node_of(&p, "a"), "");
+    fixture_edit(p.fixture, kind_pvc, "data", "metadata.annotations",
+                 "{'pv.kubernetes.io/bind-completed':'true'}");
+    sched_advance(&p, 200);
+    assert_string_equal(sched_node_of(&p, "a"), "n1");
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +306,7 @@ int main(void)
         cmocka_unit_test(a_pod_is_placed_again_after_a_while),
         cmocka_unit_test(a_pod_can_have_claims_of_its_own),
         cmocka_unit_test(a_pod_is_told_why_its_own_claim_is_refused),
+        cmocka_unit_test(without_a_binder_the_annotation_makes_a_claim_bound),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
