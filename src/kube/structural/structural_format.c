@@ -8,6 +8,7 @@
 #include "proto/scalar/timefmt.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,15 +18,11 @@ typedef bool format_fn(struct str text);
 
 struct structural_format {
     const char *name;
-    format_fn *check;    /* The function that checks the format, or NULL. */
-    const char *pattern; /* The pattern that the whole string must match if `check` is NULL. */
+    /* A string must pass `check` and match `pattern` as a whole. Either may be NULL. */
+    format_fn *check;
+    const char *pattern;
+    bool has_only_digits; /* The pattern sees only the digits of the string. */
 };
-
-static bool format_date_time(struct str s)
-{
-    int64_t us;
-    return time_parse(s, &us);
-}
 
 static bool format_date(struct str s)
 {
@@ -34,6 +31,27 @@ static bool format_date(struct str s)
     if (s.n != 10) return false;
     int n = snprintf(whole, sizeof whole, "%.*sT00:00:00Z", STR_ARGS(s));
     return time_parse((struct str){whole, (size_t)n}, &us);
+}
+
+static bool format_starts_with_date(struct str s)
+{
+    return s.n > 10 && format_date((struct str){s.p, 10});
+}
+
+/* Kubernetes allows the letters and symbols of any script in a label. */
+static bool format_hostname(struct str s)
+{
+    struct str label;
+    if (s.n > 1 && s.p[s.n - 1] == '.') s.n--;
+    if (!s.n || s.p[s.n - 1] == '.') return false;
+    while (str_split(&s, '.', &label)) {
+        if (!label.n || label.n > 63 || label.p[0] == '-') return false;
+        for (size_t i = 0; i < label.n; i++) {
+            unsigned char c = (unsigned char)label.p[i];
+            if (c < 0x80 && !isalnum(c) && !(c && strchr("-$+<=>^`|~", c))) return false;
+        }
+    }
+    return true;
 }
 
 static bool format_byte(struct str s)
@@ -48,9 +66,23 @@ static bool format_address(struct str s, int family)
     return address_parse(s, bytes) == family && !memchr(s.p, '\0', s.n);
 }
 
+/* Returns the family of an address whose numbers may have leading zeros, or 0. */
+static int format_family(struct str s)
+{
+    buf_auto struct buf plain = BUF_INIT;
+    for (size_t i = 0; i < s.n; i++) {
+        bool starts = !plain.len || !isxdigit((unsigned char)plain.data[plain.len - 1]);
+        if (s.p[i] != '0' || !starts || i + 1 == s.n || !isxdigit((unsigned char)s.p[i + 1]))
+            buf_putc(&plain, s.p[i]);
+    }
+    if (format_address(buf_str(&plain), AF_INET)) return AF_INET;
+    return format_address(buf_str(&plain), AF_INET6) ? AF_INET6 : 0;
+}
+
+/* This includes an IPv6 address that ends in the dotted form. */
 static bool format_ipv4(struct str s)
 {
-    return format_address(s, AF_INET);
+    return s.n && format_family(s) && memchr(s.p, '.', s.n);
 }
 
 static bool format_ipv6(struct str s)
@@ -65,7 +97,8 @@ static bool format_cidr(struct str s)
     if (!slash) return false;
     struct str address = {s.p, (size_t)(slash - s.p)}, rest = {slash + 1, s.n - address.n - 1};
     if (!str_to_u64(rest, &bits)) return false;
-    return (bits <= 32 && format_ipv4(address)) || (bits <= 128 && format_ipv6(address));
+    int family = address.n ? format_family(address) : 0;
+    return family && bits <= (family == AF_INET ? 32 : 128);
 }
 
 static bool format_long_name(struct str s)
@@ -78,46 +111,58 @@ static bool format_short_name(struct str s)
     return !name_check_dns_label(s);
 }
 
-static bool format_any(struct str s)
-{
-    (void)s;
-    return true;
-}
-
 #define HEX "[0-9a-fA-F]"
+#define DATE_TIME                                                                                  \
+    "[0-9-]{10}[Tt](?:[01][0-9]|2[0-3])(?::[0-5][0-9]){2}(?:.[0-9]+)?"                             \
+    "(?:[Zz]|[+-][0-9]{2}:[0-9]{2})"
+#define ISBN10 "(?:[\\s-]*[0-9]){9}[\\s-]*[0-9X][\\s-]*"
+#define ISBN13 "(?:[\\s-]*[0-9]){13}[\\s-]*"
+#define MAILBOX                                                                                    \
+    "(?:[^@\\s<>]+|\"(?:[^\"\\\\]|\\\\.)*\")@\\s*(?:[^@\\s<>()\\[\\],:;\"\\\\]+|\\[[^\\]]+\\])"
+#define PRINTABLE "[^\\x00-\\x1f\\x7f]*"
 static const struct structural_format formats[] = {
     {.name = "bsonobjectid", .pattern = HEX "{24}"},
     {.name = "byte", .check = format_byte},
     {.name = "cidr", .check = format_cidr},
     {.name = "creditcard",
+     .has_only_digits = true,
      .pattern =
          "(?:4[0-9]{12}(?:[0-9]{3})?|5[1-5][0-9]{14}|6(?:011|5[0-9]{2})[0-9]{12}|3[47][0-9]{13}|"
          "3(?:0[0-5]|[68][0-9])[0-9]{11}|(?:2131|1800|35[0-9]{3})[0-9]{11})"},
     {.name = "date", .check = format_date},
-    {.name = "date-time", .check = format_date_time},
-    {.name = "datetime", .check = format_date_time},
+    {.name = "date-time", .check = format_starts_with_date, .pattern = DATE_TIME},
+    {.name = "datetime", .check = format_starts_with_date, .pattern = DATE_TIME},
+    /* Apart from the form of Go, any text is a duration that has a number with a known unit somewhere. */
     {.name = "duration",
+     .pattern = "[-+]?(?:0|(?:(?:[0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(?:ns|us|µs|μs|ms|s|m|h))+|"
+                "(?s:.*[0-9]\\s*(?i:(?:ns|us|µs|ms|s|m|h|hr|hrs|d|w|wk|wks)(?:[^a-zµ].*)?|"
+                "(?:nano|micro|milli|sec|min|hour|day|week).*)))"},
+    {.name = "email",
      .pattern =
-         "[-+]?(?:0|(?:(?:[0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(?:ns|us|µs|μs|ms|s|m|h))+|"
-         "[0-9]+ *(?:ns|us|µs|ms|s|m|h|d|w|sec|secs|second|seconds|min|mins|minute|minutes|hr|hrs|"
-         "hour|hours|day|days|wk|wks|week|weeks))"},
-    {.name = "email", .pattern = "[^@\\s<>]+@[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?"},
+         "\\s*(?:" MAILBOX "|(?:[^<>@\"]|\"[^\"]*\")*<\\s*" MAILBOX ">)(?:\\s*\\(.*\\))?\\s*"},
     {.name = "hexcolor", .pattern = "#?(?:" HEX "{3}|" HEX "{6})"},
-    {.name = "hostname",
-     .pattern = "[A-Za-z0-9](?:[A-Za-z0-9-]{0,62})(?:\\.[A-Za-z0-9](?:[A-Za-z0-9-]{0,62}))*\\.?"},
+    {.name = "hostname", .check = format_hostname},
     {.name = "ipv4", .check = format_ipv4},
     {.name = "ipv6", .check = format_ipv6},
-    {.name = "isbn", .pattern = "(?:[0-9][ -]?){9}[0-9X]|(?:[0-9][ -]?){12}[0-9]"},
-    {.name = "isbn10", .pattern = "(?:[0-9][ -]?){9}[0-9X]"},
-    {.name = "isbn13", .pattern = "(?:[0-9][ -]?){12}[0-9]"},
+    {.name = "isbn", .pattern = ISBN10 "|" ISBN13},
+    {.name = "isbn10", .pattern = ISBN10},
+    {.name = "isbn13", .pattern = ISBN13},
     {.name = "k8s-long-name", .check = format_long_name},
     {.name = "k8s-short-name", .check = format_short_name},
-    {.name = "mac", .pattern = HEX "{2}(?:[:-]" HEX "{2}){5}|(?:" HEX "{4}\\.){2}" HEX "{4}"},
-    {.name = "password", .check = format_any},
+    /* An address has 6, 8 or 20 bytes. */
+    {.name = "mac",
+     .pattern = HEX "{2}(?:[:-]" HEX "{2}){5}(?:(?:[:-]" HEX "{2}){2}|(?:[:-]" HEX "{2}){14})?|" HEX
+                    "{4}(?:\\." HEX "{4}){2}(?:\\." HEX "{4}|(?:\\." HEX "{4}){7})?|" HEX
+                    "{12}(?:" HEX "{4}|" HEX "{28})?"},
+    {.name = "password"},
     {.name = "rgbcolor",
      .pattern = "rgb\\(\\s*[0-9]{1,3}\\s*,\\s*[0-9]{1,3}\\s*,\\s*[0-9]{1,3}\\s*\\)"},
     {.name = "ssn", .pattern = "[0-9]{3}[- ]?[0-9]{2}[- ]?[0-9]{4}"},
-    {.name = "uri", .pattern = "(?:[A-Za-z][A-Za-z0-9+.-]*:[^\\s]+|/[^\\s]*)"},
+    /* Only the host must not have spaces. */
+    {.name = "uri",
+     .pattern =
+         "\\*|/" PRINTABLE
+         "|[A-Za-z][A-Za-z0-9+.-]*:(?:[^\\s]*|(?://[^\\s/?]*[/?]|/?[^/\\x00-\\x1f])" PRINTABLE ")"},
     {.name = "uuid", .pattern = HEX "{8}-?" HEX "{4}-?" HEX "{4}-?" HEX "{4}-?" HEX "{12}"},
     {.name = "uuid3", .pattern = HEX "{8}-?" HEX "{4}-?3" HEX "{3}-?" HEX "{4}-?" HEX "{12}"},
     {.name = "uuid4",
@@ -151,7 +196,12 @@ const struct structural_format *structural_format(struct str name)
 
 bool structural_format_matches(const struct structural_format *f, struct str text)
 {
-    if (f->check) return f->check(text);
+    buf_auto struct buf digits = BUF_INIT;
+    if (f->check && !f->check(text)) return false;
+    if (!f->pattern) return true;
+    for (size_t i = 0; f->has_only_digits && i < text.n; i++)
+        if (isdigit((unsigned char)text.p[i])) buf_putc(&digits, text.p[i]);
+    if (f->has_only_digits) text = digits.len ? buf_str(&digits) : STR("");
     pthread_once(&format_once, format_compile_all);
     return regex_matches(format_regex[f - formats], text);
 }

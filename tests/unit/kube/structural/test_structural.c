@@ -477,6 +477,30 @@ static void decimal_numbers_may_be_rounded(void **state)
     assert_invalid(OF_A("'type':'number','format':'float'"), "{'a':3.4028235e38}", "");
 }
 
+static void formats_accept_the_rarer_forms(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *format, *good, *bad;
+    } cases[] = {
+        {.format = "uri", .good = "https://a/b c", .bad = "https://a b/c"},
+        {.format = "email", .good = "Ann Lee <ann@example.com>", .bad = "Ann Lee@example.com"},
+        {.format = "hostname", .good = "bücher.example", .bad = "a..example"},
+        {.format = "ipv4", .good = "010.0.0.001", .bad = "::1"},
+        {.format = "cidr", .good = "010.0.0.0/08", .bad = "10.0.0.0/33"},
+        {.format = "mac", .good = "02:00:5e:10:00:00:00:01", .bad = "02:00:5e:10:00:00:00"},
+        {.format = "creditcard", .good = "4111 1111 1111 1111", .bad = "4111 1111"},
+        {.format = "duration", .good = "1d 12H", .bad = "1 year"},
+        {.format = "date-time", .good = "2020-02-29T00:00:00,5Z", .bad = "2021-02-29T00:00:00Z"},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct structural_format *f = structural_format(str_of(cases[i].format));
+        if (!structural_format_matches(f, str_of(cases[i].good)) ||
+            structural_format_matches(f, str_of(cases[i].bad)))
+            fail_msg("%s", cases[i].format);
+    }
+}
+
 static void a_default_brings_no_unknown_metadata(void **state)
 {
     (void)state;
@@ -513,6 +537,7 @@ int main(void)
         cmocka_unit_test(duplicates_in_one_list_excuse_those_in_another),
         cmocka_unit_test(a_closed_object_refuses_fields),
         cmocka_unit_test(decimal_numbers_may_be_rounded),
+        cmocka_unit_test(formats_accept_the_rarer_forms),
         cmocka_unit_test(a_default_brings_no_unknown_metadata),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
