@@ -22,6 +22,11 @@
   kubernetes: Has no `creationTimestamp`
   logship: "Has `creationTimestamp: null`"
 
+- what: A new pod's `matchLabelKeys` and `mismatchLabelKeys`
+  group: kept from 1.20
+  kubernetes: Added to its selectors
+  logship: The selectors stay as sent; Logship's scheduler applies the keys, but kube-scheduler does not
+
 - what: A `timeout` parameter that is not a duration
   group: kept from 1.20
   kubernetes: Rejected with 400
@@ -152,20 +157,27 @@
   logship: "[Can be updated](api.md#validation) if the update adds no error; Kubernetes decides per rule"
   reason: Objects stored under looser validation must keep working
 
-- what: >-
-    Negative or unnamed LimitRange amounts, duplicate policy variables, `HTTPS://` webhook URLs, overlapping pod CIDRs
+- what: Overlapping pod CIDRs
   group: deliberate
-  logship: Rejected with a suggested fix; Kubernetes stores them
-  reason: They are typing errors
+  logship: Rejected, except [under envtest](../run/test-an-operator.md); Kubernetes stores them
+  reason: Nodes route these ranges
+
+- what: A negative `step` in the request policy of a device
+  group: deliberate
+  logship: Rejected; Kubernetes stores it
+  reason: Requests are rounded up by this step
+
+- what: Amounts finer than `1m`
+  group: deliberate
+  logship: Stored as they are; Kubernetes rounds most of them up
+  reason: Matches what the user wrote
 
 - what: "An autoscaler's `policies: []`"
   group: deliberate
   logship: Gets the defaults; Kubernetes rejects it
   reason: An empty list always equals an absent one, as in protobuf
 
-- what: >-
-    Syntax of a node's `scheduler.alpha.kubernetes.io/*` annotations, `configSource` and `declaredFeatures`, pod device
-    health, and `fieldRef` in policy status
+- what: Syntax of a node's `configSource`, and of `fieldRef` in policy status
   group: deliberate
   logship: Not validated
   reason: Malformed values have no effect
@@ -192,9 +204,7 @@
 
 - what: Causes of a validation error
   group: deliberate
-  logship: >-
-    May differ in number, type (missing `roleRef`, mounts of invalid volumes) or path (`spec.taints`, not
-    `metadata.taints`)
+  logship: May differ in number
   reason: Parts are validated independently; the request fails either way
   seen:  # Kubernetes lists the same cause twice.
     - scenario: garbage-collection
@@ -619,6 +629,14 @@
       step: break the rule
       path: body.message
       actual: 'Widget.differential.example.com "small" is invalid: spec: Invalid value: at most five replicas'
+
+- what: the field of an invalid claim name in a pod's status
+  group: newer than the recordings
+  reason: 1.36 names `resourceClaimName` in place of `name`
+  seen:
+    - scenario: resource-claims
+      step: invalid claim statuses
+      path: "body.details.causes[field=status.resourceClaimStatuses[1].*"
 
 - what: the generation of an autoscaler
   group: newer than the recordings
