@@ -58,6 +58,17 @@ class Network(unittest.TestCase):
             eventually(lambda: self.cluster.kubectl("exec", client, "--", "sh", "-c", script).stdout.split(),
                        equals=[name for name in self.pods for _ in self.addresses[name]])
 
+    def test_an_address_of_an_added_service_cidr_is_forwarded(self):
+        added = {"metadata": {"name": "more"}, "spec": {"cidrs": ["10.112.0.0/24"]}}
+        status, made = self.cluster.call("POST", "/apis/networking.k8s.io/v1/servicecidrs", added)
+        self.assertEqual(status, 201, made)
+        service = {"metadata": {"name": "added"},
+                   "spec": {"selector": {"app": "n2-a"}, "clusterIP": "10.112.0.7", "ports": [{"port": 8080}]}}
+        status, made = self.cluster.call("POST", "/api/v1/namespaces/default/services", service)
+        self.assertEqual(status, 201, made)
+        for client in "n3-a", "n1":
+            eventually(lambda: self.read(client, "10.112.0.7"), equals="n2-a")
+
     def test_a_service_has_an_address_and_a_name_of_each_family(self):
         ports = [{"port": 8080}]
         service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "both"},
