@@ -325,7 +325,7 @@ static void dispatch_refuse_stranger(struct request *r)
 static void dispatch_as_user(struct request *r)
 {
     r->step = dispatch_as_user;
-    if (!r->impersonates && !impersonate(r)) return;
+    if (!r->impersonates && !impersonate(r, dispatch_verb(r))) return;
     if (r->plain && !r->masters && !request_has_coverage(r, dispatch_as_user)) return;
     if (r->plain && r->plain->by_master)
         dispatch_to_master(r);
@@ -342,6 +342,13 @@ static bool dispatch_is_endless(struct request *r)
     return str_is(http_method(r->x), "GET") && (request_watches(r) || request_flag(r, "follow"));
 }
 
+/* Most requests are reads that need only the user's name and groups. An unknown route may turn out to be aggregated. */
+static bool dispatch_needs_user_info(struct request *r)
+{
+    return r->route.connect.n || r->route.aggregated || r->route.type == ROUTE_UNKNOWN ||
+           !str_is(http_method(r->x), "GET") || http_header(r->x, "Impersonate-User").n;
+}
+
 /* Continues after authentication. `account` is the user whose signed token the client presented, or NULL. */
 static void dispatch_authenticated(struct request *r, const struct account_user *account)
 {
@@ -349,8 +356,7 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
         r->user = account->name;
         r->credential = dispatch_credential(account);
     }
-    if (account && (r->route.connect.n || r->route.aggregated || r->route.type == ROUTE_UNKNOWN ||
-                    !str_is(http_method(r->x), "GET")))
+    if (account && dispatch_needs_user_info(r))
         user_info_put(r, r->user, account, (struct str){0}, &r->account);
     if (account && account->info) {
         r->oidc_user = doc_ref(account->info);

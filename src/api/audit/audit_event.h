@@ -18,6 +18,7 @@ struct audit_event {
     struct str id, uri, verb, agent;
     /* The authenticated user and the impersonated user, as JSON. `acting_user` is empty without impersonation. */
     struct str user, acting_user;
+    struct str constraint;      /* The verb that permitted a constrained impersonation. */
     struct str addresses;       /* The source IP addresses, as a JSON array. */
     struct audit_object object; /* The event has no objectRef if object.resource is empty. */
     struct str status; /* The response status as JSON, or empty if there is no response yet. */

@@ -35,6 +35,7 @@ struct request {
     bool masters; /* The user is in the group system:masters. */
     /* `user` is an identity that the client impersonates (api/auth/impersonate.h). */
     bool impersonates;
+    bool impersonates_node; /* The impersonation is constrained to a node, which gets its group. */
     /* The administrator of a replay impersonates `user`, who therefore has the roles of that time. */
     bool has_past_roles;
     bool is_account; /* The client authenticated with a service account token. */
@@ -56,7 +57,7 @@ struct request {
     /* The credential ID that history records for a service account, node or OpenID Connect token, such as "JTI=...".
      * It is NULL for other credentials. */
     char *credential;
-    /* The UserInfo of a signed token. It is empty for a GET, unless that may be passed on. */
+    /* The UserInfo of a signed token. It is empty for a plain GET of this master's resources. */
     struct buf account;
     struct request_id id; /* The ID that the client receives in the Audit-Id header. */
     /* The number of commands sent so far, which gives each command a distinct ID. */

@@ -229,10 +229,12 @@ static struct request_audit *audit_of(const struct request *r)
     return r->audited && r->audited->trail ? r->audited : NULL;
 }
 
-void request_audit_acts_as(struct request *r, struct mp user)
+void request_audit_acts_as(struct request *r, struct mp user, const char *constraint)
 {
     struct request_audit *a = audit_of(r);
-    if (a) a->event.acting_user = keep_document(a, user);
+    if (!a) return;
+    a->event.acting_user = keep_document(a, user);
+    a->event.constraint = str_of(constraint);
 }
 
 void request_audit_decided(struct request *r, bool allowed, struct str reason)

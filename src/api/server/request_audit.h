@@ -13,8 +13,8 @@ void request_annotate(struct request *r, const char *key, struct str value);
 /* Decides whether the request is audited, and if so sends its first event. `user` is the UserInfo of the authenticated
  * user, or MP_END if authentication failed. */
 void request_audit_begin(struct request *r, struct audit_subject *s, struct mp user);
-/* Records the user that the client impersonates. */
-void request_audit_acts_as(struct request *r, struct mp user);
+/* Records the user that the client impersonates. `constraint` is the static verb of a constrained mode, or NULL. */
+void request_audit_acts_as(struct request *r, struct mp user, const char *constraint);
 void request_audit_decided(struct request *r, bool allowed, struct str reason);
 
 /* Records the document that the client sent. If `is_object` is set, its metadata supplies the object name and namespace

@@ -205,7 +205,7 @@ static int read_mapping(const struct section *mappings, const char *name,
     return section_compile(&s, "expression", VARIABLE_CLAIMS, result, &out->expression);
 }
 
-static const char *extra_key_mistake(struct str key)
+const char *extra_key_form_mistake(struct str key)
 {
     static const char punctuation[] = "/-._~%!$&'()*+,;=:";
     struct str path = key, domain = {0};
@@ -216,6 +216,15 @@ static const char *extra_key_mistake(struct str key)
         if ((c < 'a' || c > 'z') && (c < '0' || c > '9') && !(c && strchr(punctuation, c)))
             return "must be a path in lowercase";
     }
+    return NULL;
+}
+
+static const char *extra_key_mistake(struct str key)
+{
+    const char *mistake = extra_key_form_mistake(key);
+    struct str domain = {0};
+    if (mistake) return mistake;
+    str_split(&key, '/', &domain);
     bool reserved = str_is(domain, "k8s.io") || str_ends(domain, ".k8s.io") ||
                     str_is(domain, "kubernetes.io") || str_ends(domain, ".kubernetes.io");
     return reserved ? "must not be in a domain reserved for Kubernetes" : NULL;

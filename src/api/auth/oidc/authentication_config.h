@@ -64,3 +64,6 @@ void authentication_config_unref(struct authentication_config *c);
 bool authentication_config_allows_anonymous(const struct authentication_config *c, struct str path);
 /* Returns the reason why the text cannot be the URL of an issuer, or NULL if it can. */
 const char *issuer_url_mistake(struct str url);
+
+/* Returns why the key of a user's extra lacks the form example.com/name, or NULL if it has that form. */
+const char *extra_key_form_mistake(struct str key);

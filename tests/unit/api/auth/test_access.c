@@ -170,7 +170,7 @@ static void a_user_can_impersonate_another(void **state)
     assert_text(doc, "spec.username", "jane");
     doc = request_with(c, "GET", "/api/v1/pods",
                        "Authorization: Bearer s3cret\r\nImpersonate-Group: dev\r\n", STR(""));
-    assert_refused(doc, 500, "InternalError",
+    assert_refused(doc, 400, "BadRequest",
                    "requested Impersonate-Group without impersonating a user");
     request_with(c, "GET", "/api/v1/pods",
                  "Authorization: Bearer s3cret\r\nImpersonate-User: a\xff\r\n", STR(""));

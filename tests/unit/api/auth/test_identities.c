@@ -31,7 +31,7 @@ static struct request *acting(const char *headers)
 {
     struct request *r = with_headers(headers);
     r->masters = true;
-    assert_true(impersonate(r));
+    assert_true(impersonate(r, VERB_GET));
     return r;
 }
 
@@ -140,7 +140,7 @@ static void every_header_of_an_impersonation_needs_its_own_permission(void **sta
                                             {NULL, "authentication.k8s.io", "userextras/k", "v"}};
     for (size_t i = 0; i < COUNT_OF(needed); i++) {
         struct request *r = with_headers(headers);
-        assert_false(impersonate(r));
+        assert_false(impersonate(r, VERB_GET));
         assert_string_equal(r->user, "ann");
         assert_failure(r, 403, TEXT("cannot impersonate resource \"%s\"", needed[i][2]));
         grant_to(
@@ -148,8 +148,90 @@ static void every_header_of_an_impersonation_needs_its_own_permission(void **sta
             TEXT("verbs: [impersonate], apiGroups: ['%s'], resources: [%s], resourceNames: [%s]",
                  needed[i][1], needed[i][2], needed[i][3]));
     }
-    assert_true(impersonate(with_headers(headers)));
-    assert_false(impersonate(with_headers(GROUP("g"))));
+    assert_true(impersonate(with_headers(headers), VERB_GET));
+    assert_false(impersonate(with_headers(GROUP("g")), VERB_GET));
+}
+
+static void grant_identity(const char *ns, const char *mode, const char *rest)
+{
+    grant_to("dev", ns,
+             TEXT("verbs: ['impersonate:%s'], apiGroups: [authentication.k8s.io], %s", mode, rest));
+}
+
+static void assert_not_impersonated(struct request *r, uint32_t verb, const char *message)
+{
+    assert_false(impersonate(r, verb));
+    assert_failure(r, 403, message);
+}
+
+static void a_constrained_impersonation_needs_permissions_for_user_and_request(void **state)
+{
+    (void)state;
+    grant_identity(NULL, "user-info", "resources: [users], resourceNames: [joe]");
+    assert_not_impersonated(with_headers(USER("joe")), VERB_GET,
+                            "cannot impersonate-on:user-info:get resource \"pods/status\"");
+    grant("default", "'impersonate-on:user-info:get'", "pods/status");
+    struct request *r = with_headers(USER("joe"));
+    assert_true(impersonate(r, VERB_GET));
+    assert_document(written(impersonate_put_user, r), "{username: joe, groups: [" KNOWN "]}");
+    assert_not_impersonated(with_headers(USER("joe")), VERB_UPDATE, "user-info:update");
+    assert_not_impersonated(with_headers(USER("eve")), VERB_GET, "user-info resource \"users\"");
+    assert_not_impersonated(with_headers(USER("joe") GROUP("g")), VERB_GET, "\"groups\"");
+}
+
+static void some_identities_and_paths_need_the_classic_verb(void **state)
+{
+    (void)state;
+    static const char *const refused[] = {USER("joe") GROUP("system:masters"),
+                                          USER("joe") GROUP(""),
+                                          USER("joe") "Impersonate-Extra-k: v\r\n",
+                                          USER("joe") "Impersonate-Extra-a.b%2fk:\r\n",
+                                          USER("system:node:n"),
+                                          USER("system:serviceaccount:a:b")};
+    grant_identity(NULL, "user-info", "resources: ['*']");
+    grant(NULL, "'impersonate-on:user-info:get'", "'*'");
+    grant_to("dev", NULL, "verbs: ['impersonate-on:user-info:get'], nonResourceURLs: ['*']");
+    assert_true(impersonate(with_headers(USER("joe") GROUP("g") "Impersonate-Extra-a.b%2fk: v\r\n"),
+                            VERB_GET));
+    for (size_t i = 0; i < COUNT_OF(refused); i++)
+        assert_not_impersonated(with_headers(refused[i]), VERB_GET, "cannot impersonate resource");
+    assert_true(impersonate(hold_with("GET", "/version", AS_ANN USER("joe"), NULL), 0));
+    assert_not_impersonated(hold_with("GET", "/logship/log", AS_ANN USER("joe"), NULL), 0,
+                            "cannot impersonate resource");
+}
+
+static void constrained_nodes_and_accounts_get_only_their_own_groups(void **state)
+{
+    (void)state;
+    grant(NULL, "'impersonate-on:arbitrary-node:get', 'impersonate-on:serviceaccount:get'", "'*'");
+    grant_identity(NULL, "arbitrary-node", "resources: [nodes], resourceNames: [n1]");
+    grant_identity("default", "serviceaccount", "resources: [serviceaccounts]");
+    struct request *r = with_headers(USER("system:node:n1"));
+    assert_true(impersonate(r, VERB_GET));
+    assert_document(written(user_put_groups, r), "['system:nodes', " KNOWN "]");
+    assert_false(impersonate(with_headers(USER("system:node:n2")), VERB_GET));
+    assert_false(impersonate(with_headers(USER("system:node:n1") GROUP("n1")), VERB_GET));
+    assert_true(impersonate(with_headers(USER("system:serviceaccount:default:a")), VERB_GET));
+    assert_false(impersonate(with_headers(USER("system:serviceaccount:other:a")), VERB_GET));
+    assert_document(written(user_put_groups, acting(USER("system:node:n1"))), "[" KNOWN "]");
+    api->legacy_disabled = true;
+    assert_document(written(user_put_groups, acting(USER("system:node:n1"))),
+                    "['system:nodes', " KNOWN "]");
+}
+
+static void an_account_may_impersonate_the_node_of_its_token(void **state)
+{
+    (void)state;
+    grant_to("system:serviceaccounts", NULL,
+             "verbs: ['impersonate:associated-node', 'impersonate-on:associated-node:get'], "
+             "apiGroups: ['*'], resources: ['*']");
+    for (unsigned node = 1; node <= 2; node++) {
+        struct request *r = with_headers(TEXT(USER("system:node:n%u"), node));
+        r->user = istr_of("system:serviceaccount:a:b");
+        r->is_account = true;
+        mp_put(&r->account, yaml("{extra: {authentication.kubernetes.io/node-name: [n1]}}"));
+        assert_int_equal(impersonate(r, VERB_GET), node == 1);
+    }
 }
 
 static void only_a_role_or_an_administrator_can_confer_system_masters(void **state)
@@ -159,12 +241,12 @@ static void only_a_role_or_an_administrator_can_confer_system_masters(void **sta
     grant(NULL, "impersonate", "users, groups");
     load_past_roles();
     struct request *r = with_headers(headers);
-    assert_true(impersonate(r) && r->masters && !r->has_past_roles);
+    assert_true(impersonate(r, VERB_GET) && r->masters && !r->has_past_roles);
     r = acting(USER("system:masters") GROUP("g"));
     assert_true(!r->masters && r->has_past_roles);
     turn_authorization_off();
     r = with_headers(headers);
-    assert_true(impersonate(r) && !r->masters);
+    assert_true(impersonate(r, VERB_GET) && !r->masters);
     assert_true(acting(headers)->masters);
 }
 
@@ -232,6 +314,10 @@ int main(void)
         TEST(impersonated_groups_say_once_whether_the_user_is_authenticated),
         TEST(keys_of_extras_are_decoded_where_possible),
         TEST(every_header_of_an_impersonation_needs_its_own_permission),
+        TEST(a_constrained_impersonation_needs_permissions_for_user_and_request),
+        TEST(some_identities_and_paths_need_the_classic_verb),
+        TEST(constrained_nodes_and_accounts_get_only_their_own_groups),
+        TEST(an_account_may_impersonate_the_node_of_its_token),
         TEST(only_a_role_or_an_administrator_can_confer_system_masters),
         TEST(the_log_limits_what_clients_say_about_themselves),
         TEST(equal_callers_share_a_record_until_the_cache_is_full),

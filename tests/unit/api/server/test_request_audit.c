@@ -216,6 +216,13 @@ static void who_acts_as_another_is_named_with_both(void **state)
     assert_text(e, "user.username", "adam");
     assert_text(e, "impersonatedUser.username", "vera");
     assert_true(mp_list_has(mp_path(e, "impersonatedUser.groups"), STR("viewers")));
+    assert_int_equal(mp_get(e, "authenticationMetadata").type, MP_END);
+    local_bind(c, NULL, "all", "cluster-admin", "User", "adam");
+    c->api->legacy_disabled = true;
+    request_with(c, "GET", CONFIGMAPS, "Authorization: Bearer act\r\nImpersonate-User: vera\r\n",
+                 (struct str){0});
+    assert_text(event(c, 1), "authenticationMetadata.impersonationConstraint",
+                "impersonate:user-info");
 }
 
 static void strangers_are_told_apart(void **state)
