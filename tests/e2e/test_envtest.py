@@ -245,6 +245,13 @@ class Envtest(unittest.TestCase):
         eventually(lambda: [c["type"] for c in self.call("GET", f"{path}/n")[1]["status"].get("conditions", [])],
                    equals=["Approved"])
 
+    def test_a_disabled_plugin_does_not_act_on_an_update_either(self) -> None:
+        self.start_etcd()
+        self.start_apiserver("--disable-admission-plugins=DefaultTolerationSeconds")
+        pod = self.create(f"{DEFAULT}/pods", "p", spec=TEMPLATE["spec"])
+        status, updated = self.call("PUT", f"{DEFAULT}/pods/p", pod)
+        self.assertEqual((status, updated["spec"].get("tolerations")), (200, None), updated)
+
     def test_a_wrong_list_of_controllers_is_refused(self) -> None:
         for command in self.apiserver, [LOGSHIP, "envtest", self.assets]:
             done = run(*command, env={**os.environ, "LOGSHIP_ENVTEST_CONTROLLERS": "cleanup,jobs"})

@@ -17,8 +17,11 @@ static bool tolerates_no_execute(struct mp tolerations, const char *key)
     return false;
 }
 
+bool tolerations_are_disabled;
+
 bool tolerations_add_defaults(struct mp given, struct buf *out)
 {
+    if (tolerations_are_disabled) return false;
     struct record_field rest =
         FIELD_GROUP(FIELD_TEXT("operator", "Exists"), FIELD_TEXT("effect", "NoExecute"),
                     FIELD_INT("tolerationSeconds", TOLERATION_S));

@@ -5,6 +5,9 @@
 
 #include "proto/codec/mp.h"
 
+/* The API server for envtest sets this at its start if the plugin is disabled. No pod then lacks a toleration. */
+extern bool tolerations_are_disabled;
+
 /* Appends the list of tolerations `given`, extended by the default tolerations that it lacks. Returns false and appends
  * nothing if it lacks none. */
 bool tolerations_add_defaults(struct mp given, struct buf *out);

@@ -1,5 +1,6 @@
 #include "setup/envtest/apiserver.h"
 
+#include "actors/admission/plugins/switches.h"
 #include "actors/controllers/common/selection.h"
 #include "api/encoding/seal.h"
 #include "api/server/health.h"
@@ -7,6 +8,7 @@
 #include "base/intern.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "kube/defaults/tolerations.h"
 #include "kube/validation/validate.h"
 #include "master/master.h"
 #include "net/tls/key_list.h"
@@ -301,6 +303,7 @@ int envtest_apiserver_run(const struct envtest_controllers *controllers, struct 
     /* Most of a master's warnings advise an administrator, such as to renew envtest's short-lived certificate. */
     if (!apiserver.verbosity) trace_level = TRACE_ERROR;
     validate_supports_everything = true;
+    tolerations_are_disabled = o.core.disabled_plugins & ADMIT_TOLERATIONS;
     health_is_bootstrapped = apiserver_is_bootstrapped;
     return master_run(&o, err);
 }
