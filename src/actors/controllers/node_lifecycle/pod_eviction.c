@@ -109,7 +109,11 @@ static void abandon_one(struct watched_node *n, const struct object *pod, const 
         pod_mark_failed(n->item, pod);
         return;
     }
-    struct command *c = delete_command(n, pod, "DeletionByPodGC", message);
+    /* A pod that has finished was not disrupted, and a Job's pod failure policy must not think so. */
+    struct command *c =
+        pod_is_finished(pod)
+            ? command_on(COMMAND_DELETE, pod, n->controller->reconciler.queue.user, n->cause)
+            : delete_command(n, pod, "DeletionByPodGC", message);
     c->grace_s = 0;
     work_item_send(n->item, c);
 }

@@ -561,6 +561,29 @@ static void a_toleration_counts_from_when_it_applies_to_the_pod(void **state)
     fixture_close(s);
 }
 
+static void only_unfinished_pods_of_a_deleted_node_were_disrupted(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&quick);
+    fixture_create_node(s, "n1");
+    fixture_create(s, kind_pod, "{'metadata':{'name':'ended','finalizers':['a.b/c']},'spec':{}}");
+    fixture_create(s, kind_pod, "{'metadata':{'name':'running','finalizers':['a.b/c']},'spec':{}}");
+    fixture_run(s, 500);
+    fixture_set_status(s, kind_pod, "ended", "{'phase':'Failed'}");
+    fixture_delete(s, kind_node, "n1");
+    fixture_advance(s, 3000);
+    const struct object *ended = fixture_get(s, kind_pod, "ended"),
+                        *running = fixture_get(s, kind_pod, "running");
+    assert_true(ended->deleted_s);
+    assert_int_equal(status_condition(ended->status, "DisruptionTarget").type, MP_END);
+    assert_int_equal(
+        mp_i64(mp_get(status_condition(running->status, "DisruptionTarget"), "observedGeneration"),
+               0),
+        1);
+    assert_int_equal(fixture_status(running, "observedGeneration"), 2);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -586,6 +609,7 @@ int main(void)
         cmocka_unit_test(the_rate_of_evictions_is_limited),
         cmocka_unit_test(beta_labels_follow_the_stable_ones),
         cmocka_unit_test(a_toleration_counts_from_when_it_applies_to_the_pod),
+        cmocka_unit_test(only_unfinished_pods_of_a_deleted_node_were_disrupted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
