@@ -352,7 +352,7 @@
 
 - what: "`observedGeneration` in a `DisruptionTarget` condition that a controller sets"
   group: deliberate
-  logship: Missing
+  logship: Missing, unless the pod's node is gone
   reason: The pod is deleted in the same write
 
 - what: Finalizers of VolumeAttributesClasses and ServiceCIDRs
@@ -362,6 +362,16 @@
   seen:
     - {scenario: every-kind, step: "* volumeattributesclasses: *", path: "*.metadata.finalizers", actual: <absent>}
     - {scenario: every-kind, step: "* volumeattributesclasses: delete", path: "body.metadata.deletion*", actual: <absent>}
+
+- what: The finalizer `service.kubernetes.io/load-balancer-cleanup`
+  group: deliberate
+  logship: Not added by the built-in load balancer
+  reason: It has nothing outside the cluster to clean up, and an older version would never remove the finalizer
+
+- what: A dependent whose owner's `uid` is not a UUID
+  group: deliberate
+  logship: Deleted only if created under the current leader with legacy behavior disabled, or under envtest; otherwise kept, with an Event
+  reason: An upgrade must not delete existing dependents
 
 - what: Writing `[]` or `{}` to an already empty field
   group: deliberate
