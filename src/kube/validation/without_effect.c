@@ -106,8 +106,8 @@ static const struct part {
                 "kept only while its Service has it: leave the label out to reserve the address"},
     {.kind = "servicecidrs.networking.k8s.io",
      .find = find_service_cidr,
-     .message =
-         "{}: the masters' option --service-cluster-ip-range says which addresses Services get"},
+     .message = "changes of spec.cidrs are reverted: the masters' option "
+                "--service-cluster-ip-range sets these ranges, and another ServiceCIDR adds more"},
     {.kind = "limitranges",
      .find = find_negative_limit,
      .message = "{} is negative: as a minimum it has no effect, and otherwise no pod or claim can "
@@ -148,10 +148,9 @@ static bool find_managed_address(struct mp doc, struct buf *shown)
 
 static bool find_service_cidr(struct mp doc, struct buf *shown)
 {
-    buf_puts(shown, mp_is(mp_path(doc, "metadata.name"), DEFAULT_SERVICE_CIDR)
-                        ? "changes of spec.cidrs are reverted"
-                        : "the range is kept, but Services get no addresses from it");
-    return mp_path(doc, "spec.cidrs").count > 0;
+    (void)shown;
+    return mp_is(mp_path(doc, "metadata.name"), DEFAULT_SERVICE_CIDR) &&
+           mp_path(doc, "spec.cidrs").count > 0;
 }
 
 static bool find_selinux_mount(struct mp doc, struct buf *shown)

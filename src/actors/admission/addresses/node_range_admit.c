@@ -49,7 +49,7 @@ static bool node_may_choose(const struct admission_request *r, struct ip_range r
 
 static bool is_free(struct admission_request *r, struct str text)
 {
-    const struct service_allocations *services = r->service_allocations;
+    struct service_allocations *services = r->service_allocations;
     struct ip_range range;
     char taken[IP_RANGE_TEXT];
     istr owner = NULL;
@@ -57,10 +57,11 @@ static bool is_free(struct admission_request *r, struct str text)
     if (!ip_range_parse(text, &range)) return true;
     /* Under envtest nothing routes the ranges, and tests often give one range to all their Nodes. */
     if (validate_supports_everything && r->command->sender != SENDER_NODE) return true;
-    for (unsigned i = 0; i < services->family_count; i++)
-        if (ip_ranges_overlap(range, services->families[i].range))
+    service_allocations_read_ranges(services);
+    for (unsigned i = 0; i < services->range_count; i++)
+        if (ip_ranges_overlap(range, services->ranges[i].range))
             return refuse(r, text, "overlaps with the addresses of Services, ",
-                          ip_range_text(services->families[i].range, taken));
+                          ip_range_text(services->ranges[i].range, taken));
     if (node_ranges_find(r->node_ranges, range, &owner) && !str_is(actor_name(r->actor), owner))
         return refuse(r, text, "overlaps with the pod range of node ", owner);
     if (node_ranges_find_number(r->node_ranges, range, &owner) &&

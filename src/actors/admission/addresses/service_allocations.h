@@ -18,9 +18,7 @@ struct service_allocations {
     struct world *world;
     /* The first `family_count` elements are the masters' own ranges, starting with the default IP family. The ranges of
      * other ServiceCIDRs follow, and are current only after service_allocations_read_ranges. */
-    union {
-        struct service_addresses *ranges, *families;
-    };
+    struct service_addresses *ranges;
     unsigned range_count, family_count;
     bool ranges_are_stale;
     struct map addresses; /* The taken addresses, whether or not a range contains them. */

@@ -100,7 +100,8 @@ static void every_other_part_without_effect_is_found(void **state)
         {"nodes", "{'spec':{'configSource':{'configMap':{}}}}"},
         {"ipaddresses.networking.k8s.io",
          "{'metadata':{'labels':{'ipaddress.kubernetes.io/managed-by':'ipallocator.k8s.io'}}}"},
-        {"servicecidrs.networking.k8s.io", "{'spec':{'cidrs':['10.0.0.0/24']}}"},
+        {"servicecidrs.networking.k8s.io",
+         "{'metadata':{'name':'kubernetes'},'spec':{'cidrs':['10.0.0.0/24']}}"},
     };
     for (size_t i = 0; i < sizeof objects / sizeof *objects; i++) {
         struct buf doc buf_auto = doc_of(objects[i].object);
