@@ -110,6 +110,16 @@
   kubernetes: Rejected
   logship: Served
 
+- what: A request's `timeout`
+  group: kept from 1.20
+  kubernetes: Limits its webhook calls
+  logship: Does not limit them
+
+- what: Impersonation of a node by a user who has the verb `impersonate`
+  group: kept from 1.20
+  kubernetes: Tries constrained impersonation first, which adds the group `system:nodes`
+  logship: Adds no group
+
 - what: Unknown fields of a JSON patch, a custom resource's finalizer without a domain, and `enforce-mountable-secrets`
   group: kept from 1.20
   kubernetes: Get a `Warning`
@@ -119,6 +129,11 @@
   group: deliberate
   logship: Gets 401, also with `anonymous.enabled`; Kubernetes answers 403
   reason: Strangers then reach no handler, and leave no Events in the log
+
+- what: A Service with `trafficDistribution` and the topology mode `Auto`
+  group: kept from 1.20
+  kubernetes: The annotation overrides the field
+  logship: The field applies
 
 - what: Off-by-default beta APIs (such as PodGroup), alpha fields, CBOR
   group: deliberate
@@ -357,8 +372,8 @@
 
 - what: Finalizers of VolumeAttributesClasses and ServiceCIDRs
   group: deliberate
-  logship: Not added
-  reason: Volumes keep their attributes without the class, and the Service range is a master option
+  logship: Added only to a ServiceCIDR other than `kubernetes`, once a Service has one of its addresses
+  reason: Volumes keep their attributes without the class, and `kubernetes` only shows a master option
   seen:
     - {scenario: every-kind, step: "* volumeattributesclasses: *", path: "*.metadata.finalizers", actual: <absent>}
     - {scenario: every-kind, step: "* volumeattributesclasses: delete", path: "body.metadata.deletion*", actual: <absent>}
@@ -372,6 +387,11 @@
   group: deliberate
   logship: Deleted only if created under the current leader with legacy behavior disabled, or under envtest; otherwise kept, with an Event
   reason: An upgrade must not delete existing dependents
+
+- what: An update that makes a Service's `externalTrafficPolicy`, `healthCheckNodePort` or `allocateLoadBalancerNodePorts` inapplicable, and also changes it
+  group: deliberate
+  logship: The field is dropped, as when it is unchanged
+  reason: Earlier versions accepted such updates
 
 - what: Writing `[]` or `{}` to an already empty field
   group: deliberate
@@ -411,7 +431,6 @@
   reason: Users would otherwise rely on them
   seen:
     - {scenario: every-kind, step: "flowcontrol.*", path: "warnings[0]", recorded: <absent>}
-    - {scenario: every-kind, step: "* servicecidrs: *", path: "warnings[0]", recorded: <absent>}
 
 - what: A claim without `storageClassName` in a new cluster
   group: deliberate
