@@ -37,15 +37,22 @@ static bool is_over(const struct object *pod)
     return str_is(phase, "Succeeded") || str_is(phase, "Failed");
 }
 
-/* A deleted pod stops counting at a time that depends on the leader's clock, so both cases are right. */
-static int64_t used_of(struct world *w, istr ns, enum measured what, bool with_deleted)
+/* A deleted pod stops counting after twice its grace period, which some master's clock must have shown. */
+static bool may_be_overdue(const struct sim *s, const struct object *pod)
+{
+    int64_t latest_ms = SIM_WALL_MS + (int64_t)(s->now_us / MS) + s->wall_ahead_max_ms;
+    return pod->deleted_s && (s->clocks_jump || latest_ms / 1000 >= pod->deleted_s + pod->grace_s);
+}
+
+static int64_t used_of(const struct sim *s, struct world *w, istr ns, enum measured what,
+                       bool with_overdue)
 {
     const struct kind *kind = what == OF_LEASES ? kind_lease : kind_pod;
     int64_t sum = 0;
     for (struct actor *a = world_first(w, kind, ns); a; a = world_next(a, ns)) {
         if (what == OF_LEASES)
             sum += 1000;
-        else if (!is_over(a->object) && (with_deleted || !a->object->deleted_s))
+        else if (!is_over(a->object) && (with_overdue || !may_be_overdue(s, a->object)))
             sum += what == OF_PODS       ? 1000
                    : what == OF_REQUESTS ? pod_cpu(a->object, "requests")
                                          : pod_cpu(a->object, "limits");
@@ -71,7 +78,7 @@ static void check_quotas(struct sim *s, struct world *w, const struct object *o)
         for (unsigned i = 0; i < MEASURED && rule_binds(s, a->object); i++) {
             struct mp hard = mp_get(doc_path(a->object->body, "spec.hard"), lines[i]);
             if ((o->id->kind == kind_lease) != (i == OF_LEASES) || hard.type == MP_END) continue;
-            int64_t used = used_of(w, ns, (enum measured)i, false);
+            int64_t used = used_of(s, w, ns, (enum measured)i, false);
             if (lie_now(s, LIE_QUOTA_OVER)) used += milli_of(hard) + 1;
             if (used > milli_of(hard))
                 sim_fail(s, "%s %s/%s exceeds quota %s: %s is %lld m of %lld m", o->id->kind->key,
@@ -130,8 +137,8 @@ const char *quota_status_wrong(struct sim *s, struct world *w)
         for (unsigned i = 0; i < MEASURED; i++) {
             struct mp hard = mp_get(doc_path(a->object->body, "spec.hard"), lines[i]);
             if (hard.type == MP_END) continue;
-            int64_t used = used_of(w, a->ns, (enum measured)i, true),
-                    least = used_of(w, a->ns, (enum measured)i, false),
+            int64_t used = used_of(s, w, a->ns, (enum measured)i, true),
+                    least = used_of(s, w, a->ns, (enum measured)i, false),
                     reported = milli_of(mp_get(status_path(a->object->status, "used"), lines[i])),
                     limit = milli_of(mp_get(status_path(a->object->status, "hard"), lines[i]));
             if (least <= reported && reported <= used && limit == milli_of(hard) &&
