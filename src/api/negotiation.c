@@ -36,7 +36,7 @@ static void negotiation_refuse(struct request *r, struct str accept)
     struct form form;
     if (request_watches(r) && accept_form(accept, (struct str){0}, ACCEPT_EXACT, &form) &&
         form.yaml) {
-        r->form.yaml = true;
+        r->form.yaml = form.kind == FORM_OBJECT;
         types = "application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch";
     }
     reply_error(r, 406, NULL, "only the following media types are accepted: %s", types);
@@ -73,12 +73,12 @@ bool negotiation_choose_form(struct request *r)
     secret_read_choose_form(r, watches);
     r->form.pretty = negotiation_wants_pretty(r);
     if (negotiation_lacks_protobuf(r)) {
-        r->form.protobuf = false;
         if (!is_legacy && !str_is(http_method(r->x), "DELETE")) {
             reply_error(r, 406, NULL,
                         "a custom resource has no protobuf encoding; accept application/json too");
             return false;
         }
+        r->form.protobuf = false;
     }
     if (!negotiation_applies(r, accept, is_legacy)) return true;
     if (!acceptable) negotiation_refuse(r, accept);

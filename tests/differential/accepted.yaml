@@ -242,7 +242,7 @@
   logship: Accepted
   reason: A wrong type is handled by `failurePolicy`
 
-- what: Protobuf responses
+- what: Protobuf responses with whole objects or large lists
   group: deliberate
   logship: Sent only to clients that accept nothing else; [large lists](limits.md#api-requests) need `limit`
   reason: JSON is cheaper for the master, and the Go client accepts it

@@ -130,8 +130,10 @@ bool accept_form(struct str accept, struct str include_object, unsigned limits, 
         }
     }
     if (!text_rank && !binary_rank) return false;
-    form = text_rank ? text : binary;
-    form.prefers_protobuf = prefers_protobuf;
+    /* Protobuf is converted from JSON, which is cheap enough for metadata but not for whole objects. */
+    form = !text_rank || (prefers_protobuf && binary.kind == FORM_PARTIAL) ? binary : text;
+    form.prefers_protobuf =
+        prefers_protobuf && text_rank && !text.yaml && form_id(text) == form_id(form);
     if (form.kind == FORM_TABLE && str_is(include_object, "None")) form.include = INCLUDE_NONE;
     if (form.kind == FORM_TABLE && str_is(include_object, "Object")) form.include = INCLUDE_OBJECT;
     *out = form;

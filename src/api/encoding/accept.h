@@ -13,9 +13,9 @@ struct form {
     bool beta;   /* The response uses meta.k8s.io/v1beta1 rather than v1. */
     bool yaml;   /* The response is YAML, which watches do not support. */
     bool pretty; /* The JSON is indented. */
-    /* The response is protobuf, which is chosen only if the client accepts nothing else. */
+    /* The response is protobuf. Whole objects get it only if the client accepts nothing else. */
     bool protobuf;
-    /* The client lists protobuf first. This affects only lists, so form_id ignores it. */
+    /* The client lists protobuf first, but accepts the same form in JSON. Only lists use this, so form_id does not. */
     bool prefers_protobuf;
     bool without_legacy; /* A Table omits the columns that Kubernetes has removed. */
     bool hides_secrets;  /* The values of Secrets are hidden. */

@@ -77,6 +77,7 @@ static void list_drained(struct http_exchange *x)
 
 static void list_write(struct request *r, struct listing *l)
 {
+    if (r->form.prefers_protobuf) r->form.protobuf = false;
     if (r->form.yaml || r->form.protobuf) {
         r->form = (struct form){.kind = FORM_OBJECT};
         reply_error(
@@ -128,8 +129,9 @@ static void list_encode(struct request *r, struct listing *l)
 {
     /* YAML and protobuf are converted from the complete JSON. Secrets are not streamed either, because decryption may
      * fail and the error can only be reported while nothing has been sent. */
-    bool at_once = r->form.yaml || r->form.protobuf || r->route.kind == kind_secret;
-    size_t whole = r->form.protobuf ? LIST_PROTOBUF : LIST_WHOLE;
+    bool needs_protobuf = r->form.protobuf && !r->form.prefers_protobuf;
+    bool at_once = r->form.yaml || needs_protobuf || r->route.kind == kind_secret;
+    size_t whole = needs_protobuf ? LIST_PROTOBUF : LIST_WHOLE;
     /* The first piece shows whether the answer is large enough to be compressed. */
     size_t piece = !l->streaming && reply_may_compress(r) ? GZIP_ABOVE : LIST_PIECE;
     struct error err = {0};

@@ -275,13 +275,6 @@ static void tables_have_cells_and_the_requested_part_of_the_object(void **state)
         list_as(c, "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io", CONFIGMAPS);
     assert_text(doc, "kind", "PartialObjectMetadataList");
     assert_text(mp_at(mp_get(doc, "items"), 0), "kind", "PartialObjectMetadata");
-    doc = list_as(c,
-                  "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;v=v1;"
-                  "g=meta.k8s.io,application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io",
-                  CONFIGMAPS);
-    assert_text(doc, "kind", "PartialObjectMetadataList");
-    assert_int_equal(mp_at(mp_get(doc, "items"), 0).count, 1);
-    assert_text(mp_at(mp_get(doc, "items"), 0), "metadata.namespace", "default");
 }
 
 static void a_long_list_is_streamed(void **state)
@@ -419,6 +412,25 @@ static void lists_of_the_same_objects_share_a_snapshot(void **state)
     assert_int_equal(kept->count, 2);
 }
 
+static void metadata_is_sent_as_protobuf_unless_the_list_is_large(void **state)
+{
+    static const char both[] =
+        "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;v=v1;"
+        "g=meta.k8s.io,application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
+    struct local_cluster *c = *state;
+    create_configmaps(c, 2);
+    list_as(c, both, CONFIGMAPS);
+    assert_memory_equal(last_response->body.data, "k8s\0", 4);
+    mem_auto char *large =
+        mem_printf("{\"metadata\":{\"name\":\"a\",\"annotations\":{\"k\":\"%0200000d\"}}}", 0);
+    request(c, "POST", CONFIGMAPS, large);
+    struct mp doc = list_as(c, both, CONFIGMAPS);
+    assert_text(doc, "kind", "PartialObjectMetadataList");
+    assert_int_equal(item_count(doc), 3);
+    assert_int_equal(mp_at(mp_get(doc, "items"), 0).count, 1);
+    assert_text(mp_at(mp_get(doc, "items"), 0), "metadata.namespace", "default");
+}
+
 #define TEST(name)  cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 #define ALONE(name) cmocka_unit_test_setup_teardown(name, NULL, local_teardown)
 
@@ -443,6 +455,8 @@ int main(void)
         cmocka_unit_test(a_continue_token_decodes_to_the_same_values),
         cmocka_unit_test(old_snapshots_are_dropped_and_expire),
         cmocka_unit_test(as_many_snapshots_are_kept_as_fit_into_the_memory),
+        cmocka_unit_test_setup_teardown(metadata_is_sent_as_protobuf_unless_the_list_is_large,
+                                        local_setup, local_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -283,6 +283,30 @@ static void pod_ranges_may_overlap_only_under_envtest(void **state)
     validate_supports_everything = false;
 }
 
+static void a_refused_format_is_reported_in_a_format_that_the_client_accepts(void **state)
+{
+    struct local_cluster *c = *state;
+    define_lamps(c);
+    disable_legacy_behavior(c);
+    ask(c, "GET", LAMPS, PROTO "\r\n", "", 406);
+    assert_memory_equal(last_response->body.data, "k8s\0", 4);
+    ask(c, "GET", PODS "?watch=1", "Accept: application/yaml;as=Table" META, "", 406);
+    assert_int_equal(last_response->body.data[0], '{');
+}
+
+static void a_list_checks_its_continue_token_before_its_version(void **state)
+{
+    struct local_cluster *c = *state;
+    create_configmaps(c, 2);
+    struct mp page = ask(c, "GET", CONFIGMAPS "?limit=1", NULL, "", 200);
+    mem_auto char *next = mem_printf(CONFIGMAPS "?resourceVersion=x&continue=%.*s",
+                                     STR_ARGS(mp_str(mp_path(page, "metadata.continue"))));
+    assert_text(ask(c, "GET", next, NULL, "", 400), "message",
+                "specifying resource version is not allowed when using continue");
+    assert_text(ask(c, "GET", CONFIGMAPS "?resourceVersion=x&continue=x", NULL, "", 400), "message",
+                "invalid continue token: continue key is not valid");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
 int main(void)
@@ -298,6 +322,8 @@ int main(void)
         TEST(repeated_owner_references_are_dropped_with_a_warning),
         TEST(of_managers_with_one_name_the_last_is_kept),
         TEST(a_status_write_gets_defaults_and_may_clear_claims),
+        TEST(a_refused_format_is_reported_in_a_format_that_the_client_accepts),
+        TEST(a_list_checks_its_continue_token_before_its_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
