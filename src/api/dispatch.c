@@ -135,6 +135,26 @@ static bool dispatch_refresh(struct request *r)
     return true;
 }
 
+static void dispatch_refreshed_object(struct request *r, struct fetch *f)
+{
+    if (f->count)
+        dispatch_refreshed(r, f);
+    else
+        reply_not_found(r);
+}
+
+/* Like dispatch_refresh, for a node whose permission depends on the object. Its write to a pod or Node that is gone
+ * gets 404 as in Kubernetes, because a kubelet would retry after 403. */
+static bool dispatch_refresh_node(struct request *r, bool reads)
+{
+    const struct kind *kind = r->route.kind;
+    if (reads || r->refreshed || !r->route.name.n || (kind != kind_pod && kind != kind_node))
+        return dispatch_refresh(r);
+    r->refreshed = true;
+    fetch_start(r, kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE, dispatch_refreshed_object);
+    return true;
+}
+
 /* The response has no Retry-After header, because clients should try another master and users should see the reason. */
 static void dispatch_refuse_not_serving(struct request *r, struct fetch *f)
 {
@@ -175,7 +195,7 @@ static void dispatch_resource(struct request *r)
         handle = NULL;
     if (dispatch_refuses_objects(r)) return;
     if (reads && !request_has_coverage(r, dispatch_resource)) return;
-    if (verb && authorize_needs_refresh(r, verb) && dispatch_refresh(r)) return;
+    if (verb && authorize_needs_refresh(r, verb) && dispatch_refresh_node(r, reads)) return;
     if ((verb || route->connect.n) && !authorize_route(r, verb)) return;
     if (reads && !(authorize_prepare_past(r) && dispatch_allows_past(r))) return;
     if (api_recording_refuses(r, reads)) return;

@@ -184,15 +184,20 @@ bool body_check_scope(struct request *r)
 bool body_check_path(struct request *r, struct mp doc)
 {
     struct str name = mp_str(mp_path(doc, "metadata.name"));
-    struct str ns = mp_str(mp_path(doc, "metadata.namespace"));
     if (r->route.name.p && name.n && !str_eq(name, r->route.name)) {
         reply_error(r, 400, NULL,
                     "the name of the object (%.*s) does not match the name on the URL (%.*s)",
                     STR_ARGS(name), STR_ARGS(r->route.name));
         return false;
     }
+    return body_check_namespace(r, doc, r->route.name.p != NULL);
+}
+
+bool body_check_namespace(struct request *r, struct mp doc, bool is_update)
+{
+    struct str ns = mp_str(mp_path(doc, "metadata.namespace"));
     if (!ns.n || !r->route.kind->namespaced || str_eq(ns, r->route.ns)) return true;
-    if (r->route.name.p)
+    if (is_update)
         reply_error(
             r, 400, NULL,
             "the namespace of the object (%.*s) does not match the namespace on the request "

@@ -44,6 +44,8 @@ bool body_check_scope(struct request *r);
 /* Checks that metadata.namespace and metadata.name, if present, match the path. The name is only checked if the path
  * has one. */
 bool body_check_path(struct request *r, struct mp doc);
+/* Checks only the namespace. As in Kubernetes, the error has another wording for an update. */
+bool body_check_namespace(struct request *r, struct mp doc, bool is_update);
 /* Checks the types of the fields and appends the document to `out` without its unknown fields. Unknown and duplicate
  * fields are reported according to o->unknown_fields. */
 bool body_check_structure(struct request *r, const struct write_options *o, struct mp doc,

@@ -323,17 +323,16 @@ static void token_admit(struct request *r, enum review_phase phase, admit_fn *th
 }
 
 /* Returns false, after sending an error response, if the request's metadata names another account than its path. */
-static bool token_check_name(struct request *r, struct mp doc, const char *key, struct str wanted)
+static bool token_check_name(struct request *r, struct mp doc)
 {
-    struct str given = mp_str(mp_get(mp_get(doc, "metadata"), key));
-    if (!given.n || str_eq(given, wanted)) return true;
+    struct str given = mp_str(mp_path(doc, "metadata.name"));
+    if (!given.n || str_eq(given, r->route.name)) return true;
     buf_auto struct buf why = BUF_INIT;
-    mem_auto char *field = mem_printf("metadata.%s", key);
     buf_puts(&why, "Invalid value: ");
     json_write_str(given, &why);
-    buf_printf(&why, ": must match the service account %s if specified", key);
-    reply_invalid_field(r, TOKEN_GROUP, TOKEN_KIND, r->route.name, "FieldValueInvalid", field,
-                        why.data);
+    buf_puts(&why, ": must match the service account name if specified");
+    reply_invalid_field(r, TOKEN_GROUP, TOKEN_KIND, r->route.name, "FieldValueInvalid",
+                        "metadata.name", why.data);
     return false;
 }
 
@@ -356,7 +355,7 @@ static bool token_check_uid(struct request *r, struct mp doc)
 static void token_mutated(struct request *r, struct mp doc)
 {
     struct token_request *t = r->state;
-    if (!token_check_name(r, doc, "name", r->route.name) || !token_check_duration(r, doc)) return;
+    if (!token_check_name(r, doc) || !token_check_duration(r, doc)) return;
     /* A node is refused before it learns whether an account exists. */
     if (!t->account && r->sender != SENDER_NODE) {
         reply_not_found(r);
@@ -393,7 +392,7 @@ void serve_token(struct request *r)
     if (!body_read(r, r->route.sub->type, false, &body)) return;
     struct mp doc = mp_read_buf(&body);
     if (!body_check_type(r, doc, TOKEN_GROUP "/v1", TOKEN_KIND)) return;
-    if (!token_check_name(r, doc, "namespace", r->route.ns)) return;
+    if (!body_check_namespace(r, doc, false)) return;
     t->dry_run = options.dry_run;
     token_complete(r, doc, false);
     fetch_start(r, kind_serviceaccount, r->route.ns, r->route.name, FRESH_LINEARIZABLE,

@@ -15,7 +15,7 @@ struct node_pods {
 struct node_index {
     struct map nodes;   /* Maps each node name to its struct node_pods. */
     struct map volumes; /* Maps each PersistentVolume's name to its latest version. */
-    /* Maps "namespace/claim" to a struct claimed_volume, for bound CSI volumes. */
+    /* Maps "namespace/claim" to a struct claimed_volume, for volumes that name a Secret. */
     struct map claims;
     struct map attachments; /* Maps each VolumeAttachment's name to its latest version. */
     struct map slices;      /* Maps each ResourceSlice's name to its latest version. */
@@ -111,14 +111,45 @@ static void objects_put(struct map *m, const void *key, size_t n, struct object 
 
 /* --- volumes --- */
 
-/* Returns the key "namespace/claim" of a bound CSI volume, or NULL for any other volume. */
+/* The Secrets that a node needs to mount a volume. It must not be able to read those for a CSI driver's controller. */
+static const struct volume_secret {
+    const char *name, *ns;
+    bool defaults_to_claim; /* An empty namespace stands for that of the claim. */
+} volume_secrets[] = {
+#define SECRET_REF(path) .name = "spec." path ".name", .ns = "spec." path ".namespace"
+    {SECRET_REF("csi.nodeStageSecretRef")},
+    {SECRET_REF("csi.nodePublishSecretRef")},
+    {SECRET_REF("csi.nodeExpandSecretRef")},
+    {SECRET_REF("cinder.secretRef")},
+    {SECRET_REF("storageos.secretRef")},
+    {SECRET_REF("cephfs.secretRef"), .defaults_to_claim = true},
+    {SECRET_REF("flexVolume.secretRef"), .defaults_to_claim = true},
+    {SECRET_REF("iscsi.secretRef"), .defaults_to_claim = true},
+    {SECRET_REF("rbd.secretRef"), .defaults_to_claim = true},
+    {SECRET_REF("scaleIO.secretRef"), .defaults_to_claim = true},
+    {.name = "spec.azureFile.secretName",
+     .ns = "spec.azureFile.secretNamespace",
+     .defaults_to_claim = true},
+};
+
+static bool volume_is_in_phase(const struct object *volume, const char *phase)
+{
+    return mp_is(status_path(volume->status, "phase"), phase);
+}
+
+/* Returns the key "namespace/claim" of a volume that names a Secret and is bound to or reserved for a claim. Returns
+ * NULL for any other volume, including a released one, whose claim may have a namesake by now. */
 static char *claim_key_of(const struct object *volume)
 {
     struct mp ref = doc_path(volume->body, "spec.claimRef");
     struct str ns = mp_str(mp_get(ref, "namespace")), name = mp_str(mp_get(ref, "name"));
-    bool counts = ns.n && name.n && doc_path(volume->body, "spec.csi").type == MP_MAP &&
-                  mp_is(status_path(volume->status, "phase"), "Bound");
-    return counts ? mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name)) : NULL;
+    if (!ns.n || !name.n || volume_is_in_phase(volume, "Released") ||
+        volume_is_in_phase(volume, "Failed"))
+        return NULL;
+    for (size_t i = 0; i < COUNT_OF(volume_secrets); i++)
+        if (mp_str(doc_path(volume->body, volume_secrets[i].name)).n)
+            return mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name));
+    return NULL;
 }
 
 static void volume_remove(struct node_index *x, struct str name)
@@ -137,6 +168,9 @@ static void volume_put(struct node_index *x, struct object *o)
     objects_put(&x->volumes, o->id->name, o->id->name_len, o);
     if (!key) return;
     size_t n = strlen(key);
+    const struct claimed_volume *rival = map_get(&x->claims, key, n);
+    if (rival && volume_is_in_phase(rival->volume, "Bound") && !volume_is_in_phase(o, "Bound"))
+        return;
     struct claimed_volume *claimed = mem_alloc(sizeof *claimed + n);
     claimed->volume = o;
     memcpy(claimed->key, key, n);
@@ -144,17 +178,15 @@ static void volume_put(struct node_index *x, struct object *o)
     map_put(&x->claims, claimed->key, n, claimed);
 }
 
-/* Only the Secrets for node-side CSI calls count. Those for the driver's controller must not be readable by the
- * node. */
 static bool volume_names_secret(const struct object *volume, struct str ns, struct str name)
 {
-    static const char *const fields[] = {"nodeStageSecretRef", "nodePublishSecretRef",
-                                         "nodeExpandSecretRef"};
-    for (size_t i = 0; i < COUNT_OF(fields); i++) {
-        struct mp ref = mp_get(doc_path(volume->body, "spec.csi"), fields[i]);
-        if (str_eq(mp_str(mp_get(ref, "name")), name) &&
-            str_eq(mp_str(mp_get(ref, "namespace")), ns))
-            return true;
+    for (size_t i = 0; i < COUNT_OF(volume_secrets); i++) {
+        const struct volume_secret *s = &volume_secrets[i];
+        if (!str_eq(mp_str(doc_path(volume->body, s->name)), name)) continue;
+        struct str in = mp_str(doc_path(volume->body, s->ns));
+        if (!in.n && s->defaults_to_claim)
+            in = mp_str(doc_path(volume->body, "spec.claimRef.namespace"));
+        if (in.n && str_eq(in, ns)) return true;
     }
     return false;
 }

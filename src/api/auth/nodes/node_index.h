@@ -1,6 +1,6 @@
 /* An index of the objects that each node's pods use, on which the permissions of nodes (node_permissions.h) are based.
  * It contains the bound pods, the ResourceSlices, the PersistentVolumes and their attachments. A pod also uses the
- * Secrets that its CSI volumes name for calls on the node. A node that is an Ingress proxy also uses the certificates
+ * Secrets that its volumes name for mounting on the node. A node that is an Ingress proxy also uses the certificates
  * that Ingresses and Gateways name, so the index tracks those Nodes, Ingresses, Gateways and ReferenceGrants too.
  *
  * The index does no I/O, reads no clock, and is used by one thread. A query about a node examines only that node's

@@ -552,6 +552,44 @@ static void a_token_for_a_pod_of_another_node_is_refused(void **state)
         "different node");
 }
 
+static void a_write_to_a_pod_or_node_that_is_gone_gets_404(void **state)
+{
+    struct local_cluster *c = *state;
+    assert_int_equal(status_of(c, "n1", "DELETE", PODS "/gone"), 404);
+    assert_int_equal(status_of(c, "n1", "POST", PODS "/gone/eviction"), 404);
+    assert_int_equal(status_of(c, "n1", "PUT", "/api/v1/nodes/gone/status"), 404);
+    assert_int_equal(status_of(c, "n1", "DELETE", PODS "/db"), 403);
+    assert_int_equal(status_of(c, "n1", "GET", PODS "/gone"), 403);
+    assert_int_equal(status_of(c, "n1", "DELETE", SECRETS "/gone"), 403);
+}
+
+static void an_audience_is_found_through_an_unbound_claim_and_an_in_tree_volume(void **state)
+{
+    struct local_cluster *c = *state;
+    local_create_json(c, kind_pv, NULL, "share", "{\"metadata\":{},\"spec\":{\"azureFile\":{}}}");
+    local_create_json(c, kind_pvc, "default", "used",
+                      "{\"metadata\":{},\"spec\":{\"volumeName\":\"share\"}}");
+    ask(c, "root", "POST", "/apis/storage.k8s.io/v1/csidrivers",
+        "{\"metadata\":{\"name\":\"file.csi.azure.com\"},\"spec\":{\"tokenRequests\":[{"
+        "\"audience\":\"a\"}]}}");
+    struct mp pod = ask(c, "root", "GET", PODS "/web", NULL);
+    mem_auto char *body =
+        mem_printf("{\"spec\":{\"audiences\":[\"a\"],\"boundObjectRef\":{\"apiVersion\":\"v1\","
+                   "\"kind\":\"Pod\",\"name\":\"web\",\"uid\":\"%.*s\"}}}",
+                   STR_ARGS(mp_str(mp_path(pod, "metadata.uid"))));
+    ask(c, "n1", "POST", ACCOUNTS "/used/token", body);
+    assert_int_equal(last_response->status, 201);
+}
+
+static void a_token_request_for_another_namespace_is_a_bad_request(void **state)
+{
+    assert_refused(
+        ask(*state, "root", "POST", ACCOUNTS "/used/token",
+            "{\"metadata\":{\"namespace\":\"other\"}}"),
+        400, "BadRequest",
+        "the namespace of the provided object does not match the namespace sent on the request");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, local_teardown)
 
 static int patch_node(struct local_cluster *c, const char *user, const char *body)
@@ -653,6 +691,9 @@ int main(void)
         TEST(tokens_go_by_the_clock_of_the_majority),
         TEST(a_token_for_a_pod_of_another_node_is_refused),
         TEST(a_proxy_may_read_the_certificates_of_ingresses),
+        TEST(a_write_to_a_pod_or_node_that_is_gone_gets_404),
+        TEST(an_audience_is_found_through_an_unbound_claim_and_an_in_tree_volume),
+        TEST(a_token_request_for_another_namespace_is_a_bad_request),
     };
     return cmocka_run_group_tests(tests, make_files, remove_files);
 }

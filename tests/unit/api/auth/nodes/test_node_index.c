@@ -101,9 +101,10 @@ static void only_the_volume_that_is_bound_to_a_claim_reveals_its_secret(void **s
     (void)state;
     set(kind_pod, "a", "p",
         "{spec: {volumes: [{name: e}, {name: v, persistentVolumeClaim: {claimName: data}}]}}");
-    set_in_phase(kind_pv, NULL, "old", volume_with("s"), "Available");
+    set_in_phase(kind_pv, NULL, "old", volume_with("s"), "Failed");
     assert_false(may_get(kind_secret, "ops", "s"));
     set(kind_pv, NULL, "old", volume_with("s"));
+    set_in_phase(kind_pv, NULL, "rival", volume_with("r"), "Available");
     set(kind_pv, NULL, "plain", "{spec: {claimRef: {namespace: a, name: data}}}");
     assert_true(may_get(kind_secret, "ops", "s"));
     assert_false(may_get(kind_configmap, "ops", "s"));
@@ -185,6 +186,31 @@ static void a_permission_exists_only_for_its_group_verb_and_namespace(void **sta
         node_of_user(&(struct rbac_user){STR("system:other:n1"), yaml("['system:nodes']")}).p);
 }
 
+static void
+a_volume_that_is_reserved_for_a_claim_reveals_the_secret_of_its_in_tree_source(void **state)
+{
+    (void)state;
+    set(kind_pod, "a", "p",
+        "{spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}");
+    static const struct {
+        const char *source;
+        bool in_a, in_ops;
+    } cases[] = {
+        {"azureFile: {secretName: s}", true, false},
+        {"iscsi: {secretRef: {name: s}}", true, false},
+        {"iscsi: {secretRef: {name: s, namespace: ops}}", false, true},
+        {"csi: {nodeStageSecretRef: {name: s}}", false, false},
+        {"csi: {controllerPublishSecretRef: {name: s, namespace: ops}}", false, false},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        set_in_phase(kind_pv, NULL, "v",
+                     TEXT("{spec: {claimRef: {namespace: a, name: data}, %s}}", cases[i].source),
+                     "Available");
+        assert_int_equal(may_get(kind_secret, "a", "s"), cases[i].in_a);
+        assert_int_equal(may_get(kind_secret, "ops", "s"), cases[i].in_ops);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -196,6 +222,7 @@ int main(void)
         TEST(a_proxy_reads_a_certificate_while_any_ingress_names_it),
         TEST(a_certificate_in_another_namespace_needs_a_grant_there),
         TEST(a_permission_exists_only_for_its_group_verb_and_namespace),
+        TEST(a_volume_that_is_reserved_for_a_claim_reveals_the_secret_of_its_in_tree_source),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
