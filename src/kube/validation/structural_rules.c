@@ -166,7 +166,7 @@ static void put_item_key(const struct structural *s, struct mp item, struct buf 
 void structural_check_list_keys(struct structural_walk *w, const struct structural *s,
                                 struct mp list)
 {
-    struct map seen = {0};
+    struct map seen = {0}, reported = {0};
     unsigned i = 0;
     if (w->allows_duplicates) return;
     mem_auto struct buf *keys = mem_zalloc((list.count + 1) * sizeof *keys);
@@ -176,11 +176,14 @@ void structural_check_list_keys(struct structural_walk *w, const struct structur
         else
             mp_put(&keys[i], it.value);
         if (!map_put(&seen, keys[i].data, keys[i].len, keys)) continue;
+        /* One cause for each key leaves room for the object's other errors. */
+        if (map_put(&reported, keys[i].data, keys[i].len, keys)) continue;
         w->has_duplicates = true;
         size_t mark = path_index(&w->path, i);
         report_duplicate(w, mp_read_buf(&keys[i]));
         path_cut(&w->path, mark);
     }
     for (unsigned k = 0; k <= i; k++) buf_free(&keys[k]);
+    map_free(&reported);
     map_free(&seen);
 }

@@ -293,7 +293,7 @@ static void patterns_enums_and_required_fields(void **state)
                    "'b':{'type':'string'}}}",
                    "{'b':'x'}", "a|FieldValueRequired|Required value\n");
     assert_invalid(OF_A("'type':'array','x-kubernetes-list-type':'set','items':{'type':'string'}"),
-                   "{'a':['x','y','x']}", "a[2]|FieldValueDuplicate|Duplicate value: \"x\"\n");
+                   "{'a':['x','y','x','x']}", "a[2]|FieldValueDuplicate|Duplicate value: \"x\"\n");
     assert_invalid(
         OF_A("'type':'array','x-kubernetes-list-type':'map','x-kubernetes-list-map-keys':"
              "['n'],'items':{'type':'object','properties':{'n':{'type':'integer'},'v':{"
