@@ -506,6 +506,24 @@ static void a_refusal_is_recorded_whatever_bytes_it_names(void **state)
         strstr(last_response->body.data, "nora may not impersonate userextras/a??b of"));
 }
 
+static void a_claim_needs_the_permission_to_bind_before_it_is_validated(void **state)
+{
+    struct local_cluster *c = *state;
+    static const char claim[] = "{\"metadata\":{\"name\":\"c\"},\"status\":{\"reservedFor\":[{}]}}";
+    static const char status[] =
+        "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims/c/status";
+    local_create_json(c, kind_clusterrole, NULL, "status",
+                      RULES("{\"verbs\":[\"update\"],\"apiGroups\":[\"*\"],\"resources\":["
+                            "\"resourceclaims/status\"]}"));
+    local_bind(c, NULL, "status", "status", "User", "nora");
+    ask(c, "root", "POST", "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims", claim);
+    ask(c, "root", "PUT", status, claim);
+    assert_non_null(strstr(last_response->body.data, "Required value"));
+    ask(c, "none", "PUT", status, claim);
+    assert_non_null(strstr(last_response->body.data, "resourceclaims/binding"));
+    assert_null(strstr(last_response->body.data, "Required value"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, local_teardown)
 
 int main(void)
@@ -525,6 +543,7 @@ int main(void)
         TEST(reviews_tell_the_truth),
         TEST(reading_everything_is_no_permission_to_run_commands),
         TEST(answers_about_the_past_show_what_the_client_may_read_now),
+        TEST(a_claim_needs_the_permission_to_bind_before_it_is_validated),
     };
     return cmocka_run_group_tests(tests, make_files, remove_files);
 }
