@@ -175,6 +175,8 @@ static bool create_check(struct request *r, const struct pipeline_created *creat
         write_warn(r, created->doc, (struct mp){0});
         return true;
     }
+    /* As in Kubernetes, a node learns first what it may not do. */
+    if (!node_restriction_check(r, NULL, created->doc)) return false;
     if (r->route.ns.p)
         fetch_start(r, kind_namespace, (struct str){0}, r->route.ns, FRESH_LINEARIZABLE,
                     create_refuse);
