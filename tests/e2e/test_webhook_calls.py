@@ -111,8 +111,9 @@ class Calls(ClusterTest):
     def test_an_owner_that_a_webhook_repeats_is_dropped_with_a_warning(self):
         owner = self.cluster.get("/api/v1/namespaces/default")["metadata"]["uid"]
         owners = [{"apiVersion": "v1", "kind": "Namespace", "name": "default", "uid": owner}]
+        repeated = [{**owners[0], "unknown": "dropped"}] * 2
         server = WebhookServer(
-            self, own=lambda r: patch({"op": "add", "path": "/metadata/ownerReferences", "value": owners * 2}))
+            self, own=lambda r: patch({"op": "add", "path": "/metadata/ownerReferences", "value": repeated}))
         path = self.register("Mutating", server.webhook("own", ["secrets"], ["CREATE", "UPDATE"]))
         self.addCleanup(self.cluster.call, "DELETE", path)
         secrets = "/api/v1/namespaces/default/secrets"

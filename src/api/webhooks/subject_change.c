@@ -46,6 +46,17 @@ static void put_connect_options(struct mp next, struct buf *out)
                              FIELD_COPY("ports", next), FIELD_COPY("path", next)));
 }
 
+/* Defaulting drops repeated owner references, but the API server must find them to warn its client. */
+static void restore_repeated_owners(struct mp given, struct buf *decoded)
+{
+    buf_auto struct buf unique = BUF_INIT;
+    struct mp owners = mp_path(given, "metadata.ownerReferences");
+    if (!owner_references_deduplicate(owners, &unique, NULL)) return;
+    buf_auto struct buf without = *decoded;
+    *decoded = BUF_INIT;
+    edit_put(decoded, mp_read_buf(&without), "metadata.ownerReferences", owners.raw);
+}
+
 /* Appends the stored form of a mutated object, with unknown fields pruned and defaults applied. */
 static int put_decoded(const struct subject *s, const struct kind_version *v, struct mp next,
                        struct buf *out, struct error *err)
@@ -65,18 +76,8 @@ static int put_decoded(const struct subject *s, const struct kind_version *v, st
         defaults_apply_legacy(s->kind, stored, mp_read_buf(&s->old), out);
     else
         defaults_apply(s->kind, stored, out);
+    if (!s->review->is_of_command) restore_repeated_owners(stored, out);
     return 0;
-}
-
-/* Defaulting drops repeated owner references, but the API server must find them to warn its client. */
-static void restore_repeated_owners(struct mp given, struct buf *decoded)
-{
-    buf_auto struct buf unique = BUF_INIT;
-    struct mp owners = mp_path(given, "metadata.ownerReferences");
-    if (!owner_references_deduplicate(owners, &unique, NULL)) return;
-    buf_auto struct buf without = *decoded;
-    *decoded = BUF_INIT;
-    edit_put(decoded, mp_read_buf(&without), "metadata.ownerReferences", owners.raw);
 }
 
 /* Compares `other` with the current object. It ignores apiVersion and kind, which a webhook always sees but the stored
@@ -108,7 +109,6 @@ int subject_replace(struct subject *s, const struct kind_version *v, struct mp n
     int rc = put_decoded(s, v, next, &whole, err);
     if (rc) return rc;
     if (subject_is_fixed(s)) return subject_equals(s, mp_read_buf(&whole)) ? 0 : refuse_change(err);
-    if (!s->review->is_of_command) restore_repeated_owners(next, &whole);
     if (!subject_set(s, mp_read_buf(&whole))) return 0;
     return s->converts ? subject_keep_latest(s, v, err) : 0;
 }
