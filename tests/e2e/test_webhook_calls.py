@@ -63,8 +63,8 @@ class Calls(ClusterTest):
     nodes = 0
     alternates = False
 
-    def register(self, kind, webhook):
-        self.cluster.create(configuration(kind, "calls", webhook), namespace=None)
+    def register(self, kind, *webhooks):
+        self.cluster.create(configuration(kind, "calls", *webhooks), namespace=None)
         return f"/apis/admissionregistration.k8s.io/v1/{kind.lower()}webhookconfigurations/calls"
 
     def test_the_timeout_of_a_request_limits_its_webhooks(self):
@@ -82,6 +82,23 @@ class Calls(ClusterTest):
             self.assertEqual(status, 504, answer)
             self.assertIn('waiting for webhook "slow.example.com"', answer["message"])
             self.assertEqual(self.cluster.call("GET", f"{maps}/m")[0], 404)
+
+    def test_a_webhook_is_not_blamed_for_the_short_timeout_of_a_request(self):
+        ended = threading.Event()
+        server = WebhookServer(self, slow=lambda r: ended.wait() and {"allowed": True}, broken=lambda r: b"")
+        self.addCleanup(ended.set)
+        path = self.register("Validating", server.webhook("slow"), server.webhook("broken", ["secrets"]))
+        self.addCleanup(self.cluster.call, "DELETE", path)
+        for target, code in ("configmaps?timeout=1ms", 504), ("secrets", 500):
+            status, answer = self.cluster.call("POST", f"/api/v1/namespaces/default/{target}",
+                                               {"metadata": {"name": "hurried"}})
+            self.assertEqual(status, code, answer)
+
+        def report():
+            text = str(self.cluster.status(int(self.cluster.leader()[1:])))
+            return "webhook broken.example.com fails" in text and text
+
+        self.assertNotIn("slow.example.com", eventually(report))
 
     def test_a_denial_with_the_code_of_a_lost_leader_is_final(self):
         server = WebhookServer(self, busy=lambda r: {"allowed": False, "status": {"code": 503, "message": "later"}})

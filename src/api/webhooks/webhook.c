@@ -203,13 +203,21 @@ static void apply_response_patch(struct webhook *h, const struct buf *patch)
     v->subject.changed |= was;
 }
 
+/* Returns whether the request's time ended before the webhook's. */
+static bool was_cut_short(const struct webhook *h, const struct error *err)
+{
+    return err->code == E_TIMEOUT && h->is_hurried;
+}
+
 static void count_call(const struct webhook *h, const struct error *failure)
 {
     bool failed = failure->code != 0;
-    webhook_failures_note(h->of->w->webhook_clients.failures,
-                          &(struct webhook_call_outcome){h->configuration_kind, h->configuration,
-                                                         h->name, h->doc, failure,
-                                                         h->call.status != 0});
+    /* Any client can ask for a timeout that no webhook meets, so such a call says nothing about the webhook. */
+    if (!was_cut_short(h, failure))
+        webhook_failures_note(h->of->w->webhook_clients.failures,
+                              &(struct webhook_call_outcome){h->configuration_kind,
+                                                             h->configuration, h->name, h->doc,
+                                                             failure, h->call.status != 0});
     const struct webhook_outcome o = {
         .name = h->name,
         .type = is_check(h) ? "validating" : "admit",
@@ -228,9 +236,8 @@ void webhook_apply_response(struct webhook *h, const struct error *err)
     bool may_patch = !is_check(h);
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
     unsigned changes = h->of->changes;
-    if (err->code == E_TIMEOUT && h->is_hurried) {
-        /* The request's time ended before the webhook's. The failurePolicy is not applied, because that could admit the
-         * request unchecked. */
+    if (was_cut_short(h, err)) {
+        /* The failurePolicy is not applied, because that could admit the request unchecked. */
         result_refuse(&h->result, 504, "Timeout",
                       "the server was unable to return a response in the time allotted, because it "
                       "was waiting for webhook \"%.*s\"",
