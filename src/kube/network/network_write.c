@@ -9,6 +9,7 @@
 #include "proto/object/condition.h"
 #include "proto/object/namespace_labels.h"
 #include "proto/object/pod.h"
+#include "proto/object/service_annotations.h"
 #include "proto/record/layout.h"
 
 #include <netinet/in.h>

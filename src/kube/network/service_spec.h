@@ -5,8 +5,6 @@
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
 
-#define SOURCE_RANGES_ANNOTATION "service.beta.kubernetes.io/load-balancer-source-ranges"
-
 struct spec_ips {
     struct ip *at;
     unsigned count;

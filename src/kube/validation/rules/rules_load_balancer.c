@@ -3,10 +3,10 @@
 
 #include "base/mem.h"
 #include "base/text_file.h"
+#include "proto/object/service_annotations.h"
 #include "proto/scalar/address.h"
 
-#define ONLY_BALANCERS    "may only be used when `type` is 'LoadBalancer'"
-#define RANGES_ANNOTATION "service.beta.kubernetes.io/load-balancer-source-ranges"
+#define ONLY_BALANCERS "may only be used when `type` is 'LoadBalancer'"
 
 static bool is_balancer(struct mp spec)
 {
@@ -33,7 +33,7 @@ static void balancer_ranges(struct checker *c, struct mp spec, struct mp ranges)
 /* Checks the legacy annotation for source ranges, which applies only if spec.loadBalancerSourceRanges is empty. */
 static void balancer_annotated_ranges(struct checker *c, struct mp spec, struct mp annotation)
 {
-    static const char sub[] = "metadata.annotations[" RANGES_ANNOTATION "]";
+    static const char sub[] = "metadata.annotations[" SOURCE_RANGES_ANNOTATION "]";
     if (annotation.type != MP_STR) return;
     struct str rest = text_trim(annotation.s), range;
     if (!is_balancer(spec)) check_forbidden(c, sub, ONLY_BALANCERS);
@@ -65,7 +65,7 @@ void check_load_balancer(struct checker *c, const struct check_scope *at)
     if (ranges.count)
         balancer_ranges(c, spec, ranges);
     else
-        balancer_annotated_ranges(c, spec, mp_get(annotations, RANGES_ANNOTATION));
+        balancer_annotated_ranges(c, spec, mp_get(annotations, SOURCE_RANGES_ANNOTATION));
     if (!is_balancer(spec) && mp_get(spec, "allocateLoadBalancerNodePorts").type != MP_END)
         check_forbidden(c, "spec.allocateLoadBalancerNodePorts", ONLY_BALANCERS);
     balancer_class(c, spec, mp_get(at->old, "spec"));
