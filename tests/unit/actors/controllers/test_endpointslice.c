@@ -404,6 +404,25 @@ static void a_deleted_service_follows_its_pods_but_gets_no_new_slices(void **sta
     fixture_close(s);
 }
 
+/* The garbage collector removes the owner references that the controller writes. */
+static void a_service_that_orphans_its_slices_is_removed(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_create_node(s, "n1");
+    for (int i = 1; i <= 5; i++) serve(s, i, 8080 + i, true);
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 500);
+    assert_int_equal(slices_of(s).count, 5);
+    struct command *c = fixture_command_on(COMMAND_DELETE, kind_service, "web");
+    c->propagation = PROPAGATION_ORPHAN;
+    fixture_send(s, c);
+    fixture_advance(s, 2000);
+    assert_false(fixture_has(s, kind_service, "web"));
+    assert_false(system_has_work(s->system));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -420,6 +439,7 @@ int main(void)
         cmocka_unit_test(a_changed_or_deleted_slice_is_restored),
         cmocka_unit_test(slices_are_deleted_with_their_service),
         cmocka_unit_test(a_deleted_service_follows_its_pods_but_gets_no_new_slices),
+        cmocka_unit_test(a_service_that_orphans_its_slices_is_removed),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
