@@ -115,6 +115,7 @@ struct job_view {
     /* The Job's spec.backoffLimitPerIndex, or -1 if failures are counted for the Job as a whole. */
     int64_t backoff_per_index;
     bool indexed, suspended;
+    bool is_legacy;  /* The cluster's legacy behavior is enabled. */
     bool is_decided; /* The stored status already says that the Job fails or succeeds. */
     /* A pod that is being deleted is not replaced until it has terminated. */
     bool replaces_ended;

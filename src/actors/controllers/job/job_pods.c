@@ -79,9 +79,11 @@ static void read_pod(const struct job_view *v, struct job_pod *p)
     p->tracked = pod_is_tracked(o);
     bool finished = p->succeeded || str_is(phase, "Failed");
     p->active = !finished && !o->deleted_s;
-    /* Only the phase shows that the containers have stopped, even if the pod was deleted without a grace period. */
-    p->stopping = o->deleted_s && !finished;
-    p->failed = !p->succeeded && (finished || (o->deleted_s && !v->replaces_ended));
+    /* Only the phase shows that the containers have stopped, even if the pod was deleted without a grace period. With
+     * legacy behavior, a pod that never had a node does not wait for podgc, which may be disabled. */
+    bool ended = finished || (o->deleted_s && !o->node && v->is_legacy);
+    p->stopping = o->deleted_s && !ended;
+    p->failed = !p->succeeded && (ended || (o->deleted_s && !v->replaces_ended));
     p->action =
         p->failed ? job_failure_action(mp_get(v->spec, "podFailurePolicy"), o) : FAILURE_COUNT;
     bool ready = p->active && pod_is_ready(o);

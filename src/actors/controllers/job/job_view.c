@@ -1,4 +1,5 @@
 #include "actors/controllers/job/job_internal.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 
 bool job_is_finished(const struct object *job)
@@ -137,6 +138,7 @@ struct job_view job_view_read(const struct object *job, struct job_pods *all, st
     v.failed = mp_i64(mp_get(v.status, "failed"), 0);
     v.is_decided = status_condition_is_true(job->status, "FailureTarget") ||
                    status_condition_is_true(job->status, "SuccessCriteriaMet");
+    v.is_legacy = legacy_behavior_is_enabled(legacy_holder(system_world(s)));
     v.counts_restarts = mp_is(mp_path(spec, "template.spec.restartPolicy"), "OnFailure");
     if (v.indexed) read_stored_indexes(&v);
     return v;

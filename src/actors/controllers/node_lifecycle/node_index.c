@@ -105,6 +105,7 @@ void node_pod_changed(struct node_lifecycle *l, const struct object *before, str
             n->since_ms = lifecycle_clock(l, controller_now_ms(l->reconciler.system));
         bool is_deleted = after->deleted_s && before && !before->deleted_s;
         bool may_be_due = n->since_ms && (is_new || (before && before->body != after->body));
+        may_be_due |= !n->ready && pod_is_forced(after) && !pod_is_forced(before);
         if (may_be_due || ((is_new || is_deleted) && is_abandoned(n))) node_enqueue(n, revision);
     } else if (!after && before->node) {
         struct watched_node *n = node_find_or_make(l, before->node);

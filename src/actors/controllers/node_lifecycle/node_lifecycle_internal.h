@@ -166,7 +166,13 @@ void node_lease_end(const struct watched_node *n);
 void node_mark_pods_not_ready(struct watched_node *n);
 void node_evict_pods(struct watched_node *n);
 /* Force-deletes the pods of a node that is not ready and has the out-of-service taint. Pods that tolerate the taint are
- * kept unless they are already being deleted. */
+ * kept unless they are already being deleted. Without the taint, it may mark force-deleted pods of Jobs as failed. */
 void node_abandon_pods(struct watched_node *n);
+
+/* Returns whether the pod was deleted without a grace period, so that only its finalizers keep it. */
+static inline bool pod_is_forced(const struct object *pod)
+{
+    return pod && pod->deleted_s && !pod->grace_s;
+}
 /* Force-deletes the pods of a node that does not exist, once it has been missing for gone_node_ms. */
 void node_delete_pods(struct watched_node *n);

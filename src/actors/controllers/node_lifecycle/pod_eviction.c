@@ -4,6 +4,7 @@
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "actors/objects/volumes/drivers.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "kube/selector/taints.h"
 #include "proto/object/condition.h"
@@ -105,7 +106,7 @@ void node_evict_pods(struct watched_node *n)
 /* Force-deletes the pod. If its finalizers keep it, the next call marks it as failed. */
 static void abandon_one(struct watched_node *n, const struct object *pod, const char *message)
 {
-    if (pod->deleted_s && !pod->grace_s) {
+    if (pod_is_forced(pod)) {
         pod_mark_failed(n->item, pod);
         return;
     }
@@ -118,13 +119,29 @@ static void abandon_one(struct watched_node *n, const struct object *pod, const 
     work_item_send(n->item, c);
 }
 
+/* A Job would otherwise wait for the lost node to report the pod's end. With legacy behavior, a forced deletion is
+ * enough to get the pod replaced. */
+static void fail_forced_pods_of_jobs(struct watched_node *n)
+{
+    if (!mp_is(mp_get(status_condition(n->object->status, "Ready"), "status"), "Unknown") ||
+        !legacy_behavior_is_enabled(legacy_holder(n->controller->reconciler.world)))
+        return;
+    size_t count;
+    mem_auto struct object **pods = node_pods(n, &count);
+    for (size_t i = 0; i < count && !batch_is_full(n); i++)
+        if (pod_is_forced(pods[i]) && pod_is_tracked(pods[i])) pod_mark_failed(n->item, pods[i]);
+}
+
 /* The pods are deleted without a grace period, because no agent will confirm their termination and their volumes are
  * needed elsewhere. */
 void node_abandon_pods(struct watched_node *n)
 {
     if (status_condition_is_true(n->object->status, "Ready")) return;
     struct mp taint = node_out_of_service(n->object);
-    if (taint.type != MP_MAP) return;
+    if (taint.type != MP_MAP) {
+        fail_forced_pods_of_jobs(n);
+        return;
+    }
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
     for (size_t i = 0; i < count && !batch_is_full(n); i++) {

@@ -232,6 +232,54 @@ static void a_deletion_without_grace_is_not_an_end(void **state)
     fixture_close(s);
 }
 
+static struct fixture *open_with_legacy(bool is_enabled, const struct controller_times *times)
+{
+    struct fixture *s = fixture_open(times);
+    if (!is_enabled)
+        fixture_edit(s, kind_namespace, "kube-system", "metadata.labels",
+                     "{'logship.io/legacy-behavior':'disabled'}");
+    return s;
+}
+
+static void a_forced_deletion_ends_a_pod_of_a_lost_node_with_legacy_behavior(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        bool is_legacy = i & 1, is_noticed = i & 2;
+        struct fixture *s = open_with_legacy(is_legacy, &fixture_times);
+        fixture_create_node(s, "n1");
+        job_create(s, "j", "'podReplacementPolicy':'Failed',");
+        fixture_run(s, 500);
+        fixture_create_node(s, "n2");
+        s->dead[0] = "n1";
+        if (is_noticed) fixture_run(s, 70000);
+        struct command *c = fixture_command_on(COMMAND_DELETE, kind_pod, job_pod(s, 0)->id->name);
+        c->grace_s = 0;
+        assert_int_equal(fixture_send(s, c).http, 200);
+        fixture_run(s, 70000);
+        assert_int_equal(fixture_count_pods(s, "n2", true), is_legacy);
+        assert_int_equal(job_count(s, "terminating"), !is_legacy);
+        fixture_close(s);
+    }
+}
+
+/* Only podgc sets the phase of such a pod, and that controller may be disabled. */
+static void a_deleted_pod_without_a_node_has_ended_with_legacy_behavior(void **state)
+{
+    (void)state;
+    for (int is_legacy = 0; is_legacy <= 1; is_legacy++) {
+        struct fixture *s = open_with_legacy(is_legacy, NULL);
+        job_create(s, "j", "'podReplacementPolicy':'Failed',");
+        fixture_run(s, 500);
+        assert_int_equal(fixture_delete(s, kind_pod, job_pod(s, 0)->id->name).http, 200);
+        fixture_advance(s, 2000);
+        assert_int_equal(job_count(s, "failed"), is_legacy);
+        fixture_advance(s, 15000);
+        assert_int_equal(job_count(s, "failed"), 1);
+        fixture_close(s);
+    }
+}
+
 static void a_job_has_failed_only_when_its_pods_have_ended(void **state)
 {
     (void)state;
@@ -289,6 +337,8 @@ int main(void)
         cmocka_unit_test(a_pod_is_replaced_when_it_has_ended),
         cmocka_unit_test(the_backoff_can_be_shortened),
         cmocka_unit_test(a_deletion_without_grace_is_not_an_end),
+        cmocka_unit_test(a_forced_deletion_ends_a_pod_of_a_lost_node_with_legacy_behavior),
+        cmocka_unit_test(a_deleted_pod_without_a_node_has_ended_with_legacy_behavior),
         cmocka_unit_test(a_job_has_failed_only_when_its_pods_have_ended),
         cmocka_unit_test(a_pod_that_is_listed_as_failed_stays_so),
     };
