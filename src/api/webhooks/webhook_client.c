@@ -202,8 +202,9 @@ static int call_problem(const struct webhook_request *c, const struct error *rea
         return error_set(err, E_INVALID, "the server answered with %d; redirects are not followed",
                          c->status);
     if (c->status < 200 || c->status > 206)
-        return error_set(err, E_INVALID, "the server answered with %d: %.*s", c->status,
-                         (int)(c->answer.len < 200 ? c->answer.len : 200),
+        return error_set(err, E_INVALID, "the server %s with %d: %.*s",
+                         c->status == 400 || c->status == 422 ? "rejected our request" : "answered",
+                         c->status, (int)(c->answer.len < 200 ? c->answer.len : 200),
                          c->answer.len ? c->answer.data : "");
     return 0;
 }
