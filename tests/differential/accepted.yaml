@@ -98,6 +98,26 @@
   kubernetes: Rejects unknown fields
   logship: Drops them, as other writes do
 
+- what: A CRD whose schema works but breaks one of Kubernetes' rules, such as a `set` of objects that are not atomic
+  group: kept from 1.20
+  kubernetes: Rejected
+  logship: Accepted
+
+- what: A new CRD whose conversion `caBundle` has no certificate
+  group: kept from 1.20
+  kubernetes: Not established
+  logship: Established
+
+- what: DELETE of a custom resource that cannot be converted to the requested version
+  group: kept from 1.20
+  kubernetes: Fails
+  logship: Succeeds
+
+- what: Discovery and OpenAPI v2
+  group: kept from 1.20
+  kubernetes: A built-in `v1` lists no custom resources; built-in types list their enums
+  logship: Lists them; no enums; the singular names in `metrics.k8s.io` are `node` and `pod`
+
 - what: A mutating policy's `ApplyConfiguration` on an atomic value, such as `nodeSelector`
   group: kept from 1.20
   kubernetes: Fails; use a `JSONPatch`
@@ -140,9 +160,9 @@
   logship: Not recognized
   reason: Matches a cluster that has them disabled
 
-- what: Errors in a CRD's schema, columns and subresources
+- what: Errors in a CRD's validation rules and conversion webhook
   group: deliberate
-  logship: Name the version instead of `spec.validation`, and show only a rule's expression
+  logship: Show only a rule's expression, and name fields as `apiextensions.k8s.io/v1` does
   reason: Matches what the user wrote
 
 - what: Deprecated seccomp annotations on a pod
