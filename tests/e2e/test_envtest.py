@@ -229,6 +229,7 @@ class Envtest(unittest.TestCase):
         self.start_apiserver("--disable-admission-plugins=NamespaceLifecycle", "--node-grace-ms=1000",
                              LOGSHIP_ENVTEST_CONTROLLERS="nodelifecycle,cleanup")
         self.create("/api/v1/namespaces/absent/configmaps", "kept")
+        self.create("/api/v1/namespaces/absent/configmaps", "Not a name", expected=422)
         self.create("/api/v1/nodes", "silent", status={"conditions": [{"type": "Ready", "status": "True"}]})
         eventually(lambda: "node.kubernetes.io/unreachable" in str(self.call("GET", "/api/v1/nodes/silent")[1]["spec"]))
         self.assertEqual(self.names("/api/v1/nodes"), ["silent"])

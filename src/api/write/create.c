@@ -177,7 +177,7 @@ static bool create_check(struct request *r, const struct pipeline_created *creat
     }
     /* As in Kubernetes, a node learns first what it may not do. */
     if (!node_restriction_check(r, NULL, created->doc)) return false;
-    if (r->route.ns.p)
+    if (r->route.ns.p && !r->api->options.needs_no_namespace)
         fetch_start(r, kind_namespace, (struct str){0}, r->route.ns, FRESH_LINEARIZABLE,
                     create_refuse);
     else

@@ -298,6 +298,7 @@ int envtest_apiserver_run(const struct envtest_controllers *controllers, struct 
     /* A suite may delete a namespace after each test, and must not wait seconds for it. 0 would mean the default. */
     o.core.times.namespace_terminating_ms = 1;
     o.core.times.job_backoff_ms = apiserver.job_backoff_ms;
+    o.api.needs_no_namespace = o.core.disabled_plugins & ADMIT_NAMESPACE_LIFECYCLE;
     o.api.healthz_is_readiness = true;
     envtest_controllers_attach(controllers->nodes, apiserver.features.disabled_plugins, &o.api);
     /* Most of a master's warnings advise an administrator, such as to renew envtest's short-lived certificate. */
