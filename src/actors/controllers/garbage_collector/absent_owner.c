@@ -66,9 +66,10 @@ bool owner_made_up_counts(const struct collector *c, const struct object *depend
     bool is_new = dependent->id->created_revision > c->watching_since ||
                   system_get_options(c->system)->leader_actors == LEADER_ACTORS_API_SERVER;
     if (is_new && !legacy_behavior_is_enabled(legacy_holder(c->world))) return true;
-    recorder_event(c->recorder, dependent, "Warning", "OwnerRefInvalidUID",
-                   "an owner reference has a uid that no object can have; this object is kept, but "
-                   "Kubernetes would delete it, so correct or remove the reference");
+    recorder_event(
+        c->recorder, dependent, "Warning", "OwnerRefInvalidUID",
+        "an owner reference has a uid that no object can have; it keeps this object, but "
+        "Kubernetes would count that owner as deleted, so correct or remove the reference");
     return false;
 }
 
