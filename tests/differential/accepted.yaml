@@ -130,9 +130,14 @@
   kubernetes: Rejected
   logship: Served
 
+- what: A Job's pod that is deleted by force on a lost node, or before it has a node
+  group: kept from 1.20
+  kubernetes: Terminating until it has a final phase
+  logship: Counts as failed at once
+
 - what: A request's `timeout`
   group: kept from 1.20
-  kubernetes: Limits its webhook calls
+  kubernetes: Limits its webhook calls, and then gives 504, also with `failurePolicy` Ignore
   logship: Does not limit them
 
 - what: Impersonation of a node by a user who has the verb `impersonate`
