@@ -29,7 +29,8 @@ bool label_keys_narrow(struct mp rule, struct mp labels, struct buf *out)
     if (given.type != MP_MAP || (!match.count && !mismatch.count)) return false;
     for (struct mp_iter it = mp_items(mp_get(given, "matchExpressions")); mp_iter_next(&it);) {
         struct str key = mp_str(mp_get(it.value, "key"));
-        if (key.n && mp_is(mp_get(it.value, "operator"), "In"))
+        if (key.n && mp_is(mp_get(it.value, "operator"), "In") &&
+            mp_get(it.value, "values").count == 1)
             map_put(&applied, key.p, key.n, &applied);
         record_list_add(&all, FIELD_VALUE(NULL, it.value));
     }

@@ -95,6 +95,10 @@ static const struct rule_case cases[] = {
      APART("{" BY("host") ",'matchLabelKeys':['rev']," ABOUT("'app':'a'") "}"), "a2 b1 x"},
     {"another revision", "'app':'a','rev':'1'", "", "'rev':'2'",
      APART("{" BY("host") ",'matchLabelKeys':['rev']," ABOUT("'app':'a'") "}"), "a1 a2 b1 x"},
+    {"another of several selected revisions", "'app':'a','rev':'1'", "", "'rev':'2'",
+     APART("{" BY("host") ",'matchLabelKeys':['rev'],'labelSelector':{'matchExpressions':[{'key':"
+                          "'rev','operator':'In','values':['1','2']}]}}"),
+     "a1 a2 b1 x"},
     {"apart from other revisions", "'app':'a','rev':'1'", "", "'rev':'2'",
      APART("{" BY("host") ",'mismatchLabelKeys':['rev']," ABOUT("'app':'a'") "}"), "a2 b1 x"},
     {"not from its own", "'app':'a','rev':'1'", "", "'rev':'1'",
