@@ -196,6 +196,21 @@ static void another_name_is_found_if_one_is_taken(void **state)
     fixture_close(s);
 }
 
+/* A template that was stored before a default existed gets it with the next update, which must not start a rollout. */
+static void a_later_default_does_not_change_a_template(void **state)
+{
+    (void)state;
+    schema_init();
+#define FROM_FILE(more)                                                                            \
+    "{'spec':{'containers':[{'name':'c','env':[{'name':'A','valueFrom':{'fileKeyRef':{'key':'"     \
+    "A'" more "}}}]}]}}"
+    doc_auto struct doc *stored = fixture_doc(FROM_FILE(""));
+    doc_auto struct doc *updated = fixture_doc(FROM_FILE(",'optional':false"));
+    doc_auto struct doc *changed = fixture_doc(FROM_FILE(",'optional':true"));
+    assert_true(pod_template_same(doc_root(stored), doc_root(updated)));
+    assert_false(pod_template_same(doc_root(stored), doc_root(changed)));
+}
+
 static void templates_are_compared_by_what_they_mean(void **state)
 {
     (void)state;
@@ -282,6 +297,7 @@ int main(void)
         cmocka_unit_test(a_deleted_revision_is_made_again),
         cmocka_unit_test(another_name_is_found_if_one_is_taken),
         cmocka_unit_test(templates_are_compared_by_what_they_mean),
+        cmocka_unit_test(a_later_default_does_not_change_a_template),
         cmocka_unit_test(legacy_behavior_changes_only_the_form_of_new_revisions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
