@@ -13,6 +13,8 @@ import schemagen  # noqa: E402
 
 # The last release is the one that the upgrade tests start from. Release 0.3.0 is the oldest that levels.tsv covers.
 RELEASES = ("13d5d5c1", re.search(r"release=\$\{2:-(\w+)\}", (TOP / "scripts/build-earlier").read_text())[1])
+# Clients can send these fields, but every write drops them (tests/unit/api/write/test_data_sources.c).
+NEVER_STORED = {("core.v1.TypedObjectReference", "namespace")}
 
 
 def file_of(release, path):
@@ -50,7 +52,7 @@ def unguarded(schema, release):
         for field, row in schema.types[name].items():
             if (name, field) in known:
                 todo += {row["target"]} - seen - {None}
-            elif (name, field) not in guarded:
+            elif (name, field) not in guarded | NEVER_STORED:
                 found.add(f"{name}.{field}")
     return found
 

@@ -6,6 +6,7 @@
 #include "api/write/pipeline.h"
 #include "base/mem.h"
 #include "kube/crd/served.h"
+#include "kube/defaults/data_source.h"
 #include "kube/defaults/defaults.h"
 #include "kube/defaults/owner_references.h"
 #include "kube/patch/patch.h"
@@ -206,6 +207,8 @@ static int store_parts(const struct subject *s, struct review *r, struct error *
     struct causes errors = {0};
     struct object_parts parts = {0};
     int rc = put_stored(s, r, &whole, err);
+    if (!rc && !s->own_kind)
+        data_source_drop_namespaces(s->kind, &whole, mp_read_buf(&s->old), NULL);
     if (!rc && !s->own_kind) find_errors(s, mp_read_buf(&whole), &errors);
     if (!rc) rc = refuse_invalid(s, &errors, r, err);
     if (!rc) rc = object_split(s->kind, mp_read_buf(&whole), &parts, err);

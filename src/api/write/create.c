@@ -170,7 +170,7 @@ static bool create_check(struct request *r, const struct pipeline_created *creat
 {
     struct creation *c = r->state;
     c->may_keep_spec &= created->is_spec_reusable;
-    write_warn_definition(r, &created->warnings);
+    write_warn_pipeline(r, &created->warnings);
     if (!c->errors.count) {
         write_warn(r, created->doc, (struct mp){0});
         return true;

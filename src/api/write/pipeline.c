@@ -4,6 +4,7 @@
 #include "api/write/prepare.h"
 #include "kube/crd/definition.h"
 #include "kube/defaults/adjust.h"
+#include "kube/defaults/data_source.h"
 #include "kube/defaults/defaults.h"
 #include "kube/structural/structural.h"
 #include "kube/validation/validate.h"
@@ -58,11 +59,14 @@ void pipeline_create(const struct pipeline *p, const struct pipeline_creation *c
         pipeline_default(p, pipeline_read(&named), none, &out->requested);
     prepare_new(p->kind, pipeline_read(&named), c->user, c->now_s, &initial);
     pipeline_default_new(p, pipeline_read(&initial), c->known_spec, &out->defaulted);
+    /* The result depends on the namespace, so such a spec must not be reused in another one. */
+    bool is_localized = data_source_drop_namespaces(p->kind, &out->defaulted, none, &out->warnings);
     bool is_adjusted = adjust_write(p->kind, pipeline_read(&out->defaulted), none, &out->adjusted);
     out->doc = pipeline_read(is_adjusted ? &out->adjusted : &out->defaulted);
     out->sent = pipeline_read(out->requested.len ? &out->requested : &out->defaulted);
     if (p->kind == kind_pod)
-        out->is_spec_reusable = validate_new_pod(out->doc, c->known_spec.n > 0, errors);
+        out->is_spec_reusable =
+            validate_new_pod(out->doc, c->known_spec.n > 0, errors) && !is_localized;
     else
         pipeline_validate(p, out->doc, none, errors, &out->warnings);
 }
@@ -96,6 +100,7 @@ void pipeline_finish_update(const struct pipeline *p, struct buf *doc, struct mp
                             struct causes *errors, struct causes *warnings)
 {
     buf_auto struct buf adjusted = BUF_INIT;
+    data_source_drop_namespaces(p->kind, doc, old, warnings);
     if (adjust_write(p->kind, pipeline_read(doc), old, &adjusted)) {
         struct buf given = *doc;
         *doc = adjusted;

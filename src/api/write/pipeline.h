@@ -52,6 +52,7 @@ void pipeline_created_free(struct pipeline_created *c);
  * must be empty. */
 void pipeline_begin_update(const struct pipeline *p, struct mp doc, struct mp old, struct str ns,
                            struct str name, struct buf *out);
-/* Adjusts the requested document in place (kube/defaults/adjust.h), and validates it as pipeline_validate does. */
+/* Adjusts the requested document in place (adjust.h and data_source.h in kube/defaults), and validates it as
+ * pipeline_validate does. */
 void pipeline_finish_update(const struct pipeline *p, struct buf *doc, struct mp old,
                             struct causes *errors, struct causes *warnings);

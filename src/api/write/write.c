@@ -29,8 +29,13 @@ struct pipeline write_pipeline(struct request *r)
             r->route.kind->custom && !gate_has_feature(r->api->options.gate, FEATURE_ENFORCEMENT)};
 }
 
-void write_warn_definition(struct request *r, const struct causes *warnings)
+void write_warn_pipeline(struct request *r, const struct causes *warnings)
 {
+    for (size_t i = 0; i < warnings->count; i++) {
+        const struct cause *w = &warnings->items[i];
+        mem_auto char *text = mem_printf("%s%s%s", w->field, w->field[0] ? ": " : "", w->message);
+        reply_warn(r, str_of(text));
+    }
     if (!r->route.kind->custom) return;
     const struct definition_version *v = definition_of(r->route.kind);
     if (v->definition->webhook.type == MP_MAP && !request_converts(r))
@@ -41,11 +46,6 @@ void write_warn_definition(struct request *r, const struct causes *warnings)
             reply_warn(r, STR("the rules of its CRD (x-kubernetes-validations) are not checked "
                               "until all masters have been upgraded"));
         return;
-    }
-    for (size_t i = 0; i < warnings->count; i++) {
-        const struct cause *w = &warnings->items[i];
-        mem_auto char *text = mem_printf("%s%s%s", w->field, w->field[0] ? ": " : "", w->message);
-        reply_warn(r, str_of(text));
     }
     if (!v->bad_rules) return;
     mem_auto char *text =
@@ -154,7 +154,7 @@ bool write_report(struct request *r, struct mp doc, struct mp old, struct causes
                   struct causes *warnings)
 {
     bool good = errors->count == 0;
-    write_warn_definition(r, warnings);
+    write_warn_pipeline(r, warnings);
     if (good)
         write_warn(r, doc, old);
     else

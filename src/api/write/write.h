@@ -8,9 +8,9 @@
 
 /* Returns the pipeline for the request's route and this cluster's settings. */
 struct pipeline write_pipeline(struct request *r);
-/* For a custom resource, adds a Warning header for each of the pipeline's `warnings`, and for each part of its CRD that
- * has no effect. */
-void write_warn_definition(struct request *r, const struct causes *warnings);
+/* Adds a Warning header for each of the pipeline's `warnings`, and for each part of a custom resource's CRD that has no
+ * effect. */
+void write_warn_pipeline(struct request *r, const struct causes *warnings);
 /* Adds a Warning header for each problem in a valid document, such as a field that is stored but has no effect. It also
  * adds the audit annotations of Pod Security admission. It does nothing for subresources other than
  * ephemeralcontainers. */
