@@ -17,9 +17,10 @@ typedef bool find_fn(struct mp doc, struct buf *shown);
 
 static find_fn find_built_in_api, find_volume_type, find_foreign_annotations, find_class_parameters,
     find_selinux_mount, find_managed_address, find_service_cidr, find_windows_options,
-    find_negative_limit, find_hidden_variable, find_double_constraint;
+    find_negative_limit, find_hidden_variable, find_double_constraint, find_unready_annotation;
 
-#define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
+#define TOLERATE_UNREADY "service.alpha.kubernetes.io/tolerate-unready-endpoints"
+#define FIXED_LEVEL      "the masters have priority levels of their own, for administrators, users, "
 
 #define HIDDEN_VARIABLE                                                                            \
     "the variable {} is declared more than once: only its last expression is used"
@@ -76,6 +77,9 @@ static const struct part {
      .object = "spec",
      .field = "topologyKeys",
      .message = "topologyKeys are kept, but have no effect: use spec.trafficDistribution"},
+    {.kind = "services",
+     .find = find_unready_annotation,
+     .message = TOLERATE_UNREADY " is kept, but has no effect: use spec.publishNotReadyAddresses"},
     {.kind = "ingresses.networking.k8s.io",
      .object = "spec.rules.http.paths.backend",
      .field = "resource",
@@ -151,6 +155,14 @@ static bool find_service_cidr(struct mp doc, struct buf *shown)
     (void)shown;
     return mp_is(mp_path(doc, "metadata.name"), DEFAULT_SERVICE_CIDR) &&
            mp_path(doc, "spec.cidrs").count > 0;
+}
+
+/* Many charts set the annotation together with the field that replaces it, and so get what they ask for. */
+static bool find_unready_annotation(struct mp doc, struct buf *shown)
+{
+    (void)shown;
+    return mp_is(mp_get(mp_path(doc, "metadata.annotations"), TOLERATE_UNREADY), "true") &&
+           !mp_bool(mp_path(doc, "spec.publishNotReadyAddresses"), false);
 }
 
 static bool find_selinux_mount(struct mp doc, struct buf *shown)

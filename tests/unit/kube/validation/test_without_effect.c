@@ -129,6 +129,15 @@ static void each_warned_key_is_found_unless_its_value_is_harmless(void **state)
     }
 }
 
+static void an_annotation_next_to_its_replacement_has_no_warning(void **state)
+{
+    (void)state;
+    assert_told("services",
+                "{'metadata':{'annotations':{'service.alpha.kubernetes.io/"
+                "tolerate-unready-endpoints':'true'}},'spec':{'publishNotReadyAddresses':true}}",
+                "");
+}
+
 static void fields_of_devices_that_are_honored_have_no_warning(void **state)
 {
     (void)state;
@@ -170,6 +179,7 @@ int main(void)
         cmocka_unit_test(volumes_that_nodes_cannot_mount_are_named),
         cmocka_unit_test(every_other_part_without_effect_is_found),
         cmocka_unit_test(each_warned_key_is_found_unless_its_value_is_harmless),
+        cmocka_unit_test(an_annotation_next_to_its_replacement_has_no_warning),
         cmocka_unit_test(fields_of_devices_that_are_honored_have_no_warning),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
