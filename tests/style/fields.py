@@ -11,9 +11,10 @@ from collections.abc import Iterator
 from pages import TOP, schema_table, tracked
 
 ACTING = [f"src/{module}/*.[ch]" for module in ("actors", "api", "kube", "master", "node", "proto")]
-# These folders check, convert, print or imitate objects, which gives a field no effect.
+# This code checks, converts, prints or imitates objects, or authorizes by them, which gives a field no effect.
 PASSIVE = re.compile(r"src/(kube/(validation|defaults|conversion|table|openapi|apply|protobuf|patch|references|manifest"
-                     r"|recreate|admission/pod_security)|node/sim|proto/(schema|log|codec))/")
+                     r"|recreate|admission/pod_security)|node/sim|proto/(schema|log|codec))/"
+                     r"|src/api/auth/nodes/")
 TOKEN = re.compile(r'/\*.*?\*/|\'(?:\\.|[^\'])\'|"((?:[^"\\\n]|\\.)*)"', re.DOTALL)
 Field = tuple[str, str]  # The type's name and the field's.
 
