@@ -78,3 +78,14 @@ bool previous_is_same(const struct structural *schema, struct mp value, struct m
     previous_end(&before);
     return is_matched ? same : mp_same(value, old);
 }
+
+bool previous_has_same_content(const struct structural *s, struct mp object, struct mp old)
+{
+    if (object.type != MP_MAP || old.type != MP_MAP) return mp_same(object, old);
+    struct lookup lookup_auto before = lookup_map(old);
+    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);)
+        if (!str_is(it.key, "metadata") &&
+            !previous_is_same(structural_field(s, it.key), it.value, lookup_value(&before, it.key)))
+            return false;
+    return object.count == old.count;
+}

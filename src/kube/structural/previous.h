@@ -24,3 +24,6 @@ void previous_end(struct previous *p);
 /* Returns whether an update leaves a value unchanged. The order of a list of type map does not count. `schema` may be
  * NULL. */
 bool previous_is_same(const struct structural *schema, struct mp value, struct mp old);
+/* Compares two objects while ignoring their metadata. An object that already violates a rule at its root is excused if
+ * this holds, so that it can still get labels and lose its finalizers. */
+bool previous_has_same_content(const struct structural *s, struct mp object, struct mp old);

@@ -210,7 +210,7 @@ bool structural_validate_write(const struct structural *s, struct mp doc, struct
     for (size_t i = 0; old.type != MP_END && i < COUNT_OF(identity); i++) {
         const struct structural_property *p = structural_property(s, str_of(identity[i]));
         struct mp value = p && p->schema->rules ? mp_get(doc, identity[i]) : (struct mp){0};
-        if (value.type != MP_END)
+        if (value.type != MP_END && !previous_has_same_content(s, doc, old))
             validate_document_at(p->schema, value, (struct mp){0}, identity[i], 0, causes);
     }
     return validate_document_at(s, doc, old, "", 0, causes);

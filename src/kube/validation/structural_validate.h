@@ -12,8 +12,8 @@
  * enum. It is also the case if the work limit or the limit on causes has been reached. */
 bool structural_validate(const struct structural *s, struct mp doc, struct mp old, const char *path,
                          struct causes *causes);
-/* Works like structural_validate for a write of a whole object. Errors in apiVersion and kind are not excused by the
- * old object, which always has the same values. A write of the status changes nothing else, so the constraints of the
- * root, such as its required fields, do not apply to it. */
+/* Works like structural_validate for a write of a whole object. Errors in apiVersion and kind are excused only if
+ * nothing but the metadata changes, because the old object always has the same values. A write of the status changes
+ * nothing else, so the constraints of the root, such as its required fields, do not apply to it. */
 bool structural_validate_write(const struct structural *s, struct mp doc, struct mp old,
                                bool is_status, struct causes *causes);

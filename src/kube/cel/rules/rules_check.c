@@ -25,24 +25,11 @@ struct checker {
 
 static void check_level(struct checker *c, const struct cel_rules *r, struct level *at);
 
-/* Compares two objects while ignoring their metadata, of which rules see only the immutable name. An object that
- * already violates a rule at its root can therefore still get labels and lose its finalizers. */
-static bool same_but_for_metadata(const struct structural *s, struct mp object, struct mp old)
-{
-    if (object.type != MP_MAP || old.type != MP_MAP) return mp_same(object, old);
-    struct lookup lookup_auto before = lookup_map(old);
-    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);)
-        if (!str_is(it.key, "metadata") &&
-            !previous_is_same(structural_field(s, it.key), it.value, lookup_value(&before, it.key)))
-            return false;
-    return object.count == old.count;
-}
-
 static bool is_same(const struct level *at)
 {
     if (at->old.type == MP_END) return false;
     return at->above ? previous_is_same(at->schema, at->value, at->old)
-                     : same_but_for_metadata(at->schema, at->value, at->old);
+                     : previous_has_same_content(at->schema, at->value, at->old);
 }
 
 /* Returns whether the update left this value, or any value that encloses it, unchanged. */

@@ -503,6 +503,13 @@ static void the_root_restricts_the_version_of_a_write_but_not_a_status(void **st
     validate_document(&d->versions[0].kind, doc_mp(&next), doc_mp(&old), NULL, &causes);
     assert_int_equal(causes.count, 2);
     assert_string_equal(causes.items[0].field, "apiVersion");
+    causes_cut(&causes, 0);
+    buf_auto struct buf held =
+                            doc_of("{'apiVersion':'v1','spec':{},'metadata':{'name':'a','namespace'"
+                                   ":'n','resourceVersion':'1','finalizers':['a.b/c']}}"),
+                        released = doc_of("{" OLD ",'spec':{}}");
+    validate_document(&d->versions[0].kind, doc_mp(&released), doc_mp(&held), NULL, &causes);
+    assert_int_equal(causes.count, 0);
     causes_free(&causes);
     definition_unref(d);
 }
