@@ -2,6 +2,7 @@
 
 #include "base/arena.h"
 #include "base/map.h"
+#include "base/mem.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"

@@ -71,7 +71,7 @@ void disruption_pod_changed(struct disruption *c, const struct object *before, s
     pod_finder_changed(&c->finder, before, after);
     selector_index_each_changed(&c->index, before, after, on_pod_match, &change);
     /* The existing pods that a new leader receives have been reported before. */
-    if (change.has_several && !c->reconciler.subscriber.behind &&
+    if (after && change.has_several && !c->reconciler.subscriber.behind &&
         (!before || before->body != after->body))
         recorder_event(
             c->recorder, after, "Warning", "MultiplePodDisruptionBudgets",

@@ -276,8 +276,8 @@ static void versions_merge_causes(struct causes *causes, size_t first, const cha
         put_renamed(one->message, place, end ? name : place, &message);
         bool is_new = true;
         for (size_t k = 0; k < kept.count; k++)
-            is_new &= strcmp(kept.items[k].field, path.data) ||
-                      strcmp(kept.items[k].message, message.data);
+            is_new &= strcmp(kept.items[k].field, path.data) != 0 ||
+                      strcmp(kept.items[k].message, message.data) != 0;
         if (is_new) causes_add(&kept, one->reason, path.data, "%s", message.data);
     }
     causes_cut(causes, first);
