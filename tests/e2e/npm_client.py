@@ -26,7 +26,7 @@ def install():
             shutil.copy(file, home / ".fresh")
             os.replace(home / ".fresh", home / file.name)
         if not done.exists() or done.read_text() != wanted:
-            npm = subprocess.run(["timeout", "300", "npm", "ci", "--ignore-scripts", "--no-audit",
+            npm = subprocess.run(["timeout", "900", "npm", "ci", "--ignore-scripts", "--no-audit",
                                   "--no-fund", "--prefer-offline"], cwd=home, capture_output=True, text=True)
             if npm.returncode:
                 raise unittest.SkipTest(f"npm could not install the client: {npm.stderr[-500:]}")
