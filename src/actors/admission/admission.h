@@ -49,8 +49,8 @@ void admission_forget(struct admission *a);
 /* Drops only the cached results for pods, which affects no decision. */
 void admission_forget_pods(struct admission *a);
 
-/* Replaces the set of enum admission_switch. Once admission runs, only the rules that rely on a controller may change,
- * because the results of the others are cached. */
+/* Sets which parts of admission are disabled, as bits of enum admission_switch. Once admission runs, only the rules
+ * that rely on a controller may change, because the results of the others are cached. */
 void admission_set_disabled(struct admission *a, unsigned parts);
 bool admission_is_disabled(const struct admission *a, enum admission_switch part);
 /* Returns a new reference to the body of a new Node, after the plugin TaintNodesByCondition. `status` may be NULL. */

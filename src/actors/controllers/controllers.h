@@ -81,7 +81,7 @@ struct controllers;
  * unless "-NAME" explicitly disables them (see struct controller). */
 struct controllers *controllers_new(struct system *s, const struct controller_times *times,
                                     const char *selection);
-/* Replaces the selection. The controllers must be stopped. */
+/* Replaces the list of controllers that controllers_start runs. Call it only while the controllers are stopped. */
 void controllers_select(struct controllers *c, const char *selection);
 void controllers_start(struct controllers *c);
 /* Stops the controllers. Call it only when all their commands have completed, that is, when system_is_idle is true or

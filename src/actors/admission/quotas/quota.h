@@ -88,7 +88,7 @@ void quotas_restored(struct quotas *q);
 void quotas_count(struct quotas *q, size_t objects);
 /* Returns whether the usage of a quota that limits this command is incomplete, so that it cannot be decided yet. */
 bool quotas_are_counting(const struct quotas *q, const struct command *c);
-/* Makes a deleted pod count as finished from now on. Only the leader does this, because it depends on the time. */
+/* Stops counting a deleted pod against quotas. Only the leader calls this, because its clock decides when. */
 void quotas_write_off(struct quotas *q, const struct object *pod);
 /* Drops the references to the most recently measured pod bodies. */
 void quotas_forget(struct quotas *q);
