@@ -154,15 +154,40 @@ class PodVolumes(unittest.TestCase):
             **common, "volumeName": name, "resources": {"requests": {"storage": "1Mi"}}}})
         return [{"name": "disk", "persistentVolumeClaim": {"claimName": name}}]
 
-    def test_block_devices(self):
-        file = self.cluster.dir / "disk"
-        file.write_bytes(bytes(2 << 20))
-        subprocess.run(["mkfs.ext4", "-q", file], check=True)
+    def loop_device(self, file):
         loop = subprocess.run(["losetup", "-f", "--show", file], capture_output=True, text=True, check=False)
         if loop.returncode:
             self.skipTest("no loop devices: " + loop.stderr)
         device = loop.stdout.strip()
         self.addCleanup(lambda: subprocess.run(["losetup", "-d", device], check=False))
+        return device
+
+    def test_only_a_blank_and_writable_device_is_formatted(self):
+        blank = bytes(2 << 20)
+        partition = bytes([0, 0, 0, 0, 0x83, 0, 0, 0, 1, 0, 0, 0, 64, 0, 0, 0])
+        partitioned = blank[:446] + partition + blank[:48] + b"\x55\xaa" + blank[512:]
+        cases = {"blank": (blank, {}), "partitioned": (partitioned, {}), "read-only": (blank, {}),
+                 "ro-option": (blank, {"mountOptions": ["ro"]}), "held": (blank, {})}
+        for name, (content, spec) in cases.items():
+            (self.cluster.dir / name).write_bytes(content)
+            device = self.loop_device(self.cluster.dir / name)
+            if name == "held":
+                self.addCleanup(os.close, os.open(device, os.O_RDONLY | os.O_EXCL))
+            volumes = self.claim_of(name, volumeMode="Filesystem", local={"path": device}, **spec)
+            volumes[0]["persistentVolumeClaim"]["readOnly"] = name == "read-only"
+            self.apply(pod(name, "grep ' /disk ' /proc/mounts; sleep 1000", [mount("disk", "/disk")], volumes))
+        self.assertEqual(self.lines("blank", 1)[0].split()[2], "ext4")
+        for name in [*cases][1:]:
+            events = f"/api/v1/namespaces/default/events?fieldSelector=reason=FailedMount,involvedObject.name={name}"
+            eventually(lambda: any("mount failed" in event["message"] for event in self.cluster.get(events)["items"]))
+            self.assertTrue((self.cluster.dir / name).read_bytes() == cases[name][0], name)
+        self.k("delete", "pod", *cases)
+
+    def test_block_devices(self):
+        file = self.cluster.dir / "disk"
+        file.write_bytes(bytes(2 << 20))
+        subprocess.run(["mkfs.ext4", "-q", file], check=True)
+        device = self.loop_device(file)
         local = {"path": device, "fsType": "ext4"}
         raw = pod("raw", "dd if=/dev/disk bs=1 skip=1080 count=2 2>/dev/null | od -An -tx1; sleep 1000", [],
                   self.claim_of("raw", volumeMode="Block", local={"path": device}))

@@ -12,6 +12,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -148,12 +149,30 @@ static int find_local(const struct volumes *v, struct mp pv, char **out, struct 
     return path_exists(*out) ? 0 : error_set(err, E_NOTFOUND, "path \"%s\" does not exist", *out);
 }
 
+/* A device that mounts needs no probe, so formatted devices work without the programs for formatting. */
+static int mount_device(const struct volumes *v, const struct volume *vol, struct mp pv,
+                        const char *device, struct error *err)
+{
+    mem_auto char *dir = place_of(v, vol->name);
+    struct str given = mp_str(mp_path(pv, "spec.local.fsType"));
+    struct str type = given.n ? given : STR("auto");
+    struct buf buf_auto flags = BUF_INIT;
+    struct error why = {0};
+    put_options(mount_options_of(pv), volume_is_readonly(vol), &flags);
+    int rc = mount_from(device, type, &flags, dir, err);
+    mem_auto char *options = mem_printf(",%s,", flags.data);
+    /* A pod that uses the device as a raw one may have written data without a signature. */
+    if (rc == 0 || strstr(options, ",ro,") || is_used_elsewhere(v, device)) return rc;
+    if (volume_format_if_blank(device, given, &why) < 0)
+        return error_wrap(err, rc, "the device was not formatted (%s)", why.text);
+    return mount_from(device, type, &flags, dir, err);
+}
+
 static int make_local(const struct volumes *v, const struct volume *vol, struct mp pv,
                       struct error *err)
 {
     mem_auto char *path = NULL, *dir = place_of(v, vol->name);
     struct mp spec = mp_get(pv, "spec");
-    struct str type = mp_str(mp_path(spec, "local.fsType"));
     struct stat st;
     int rc = find_local(v, pv, &path, err);
     if (rc < 0) return rc;
@@ -164,9 +183,7 @@ static int make_local(const struct volumes *v, const struct volume *vol, struct 
                          raw ? "a block device" : "a directory");
     }
     if (S_ISBLK(st.st_mode) && !raw) {
-        struct buf buf_auto flags = BUF_INIT;
-        put_options(mount_options_of(pv), readonly, &flags);
-        rc = mount_from(path, type.n ? type : STR("auto"), &flags, dir, err);
+        rc = mount_device(v, vol, pv, path, err);
         return rc < 0 || readonly ? rc : volume_apply_fs_group(v->pod->body, dir, err);
     }
     if (!readonly && !raw) rc = volume_apply_fs_group(v->pod->body, path, err);

@@ -80,6 +80,8 @@ int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp
                     struct error *err);
 int volume_make_nfs(const struct volumes *v, struct str name, struct mp source, struct mp options,
                     bool readonly, struct error *err);
+/* Creates a file system on the device, unless it has a signature of any kind. The default `type` is ext4. */
+int volume_format_if_blank(const char *device, struct str type, struct error *err);
 
 /* --- volumes with files --- */
 
