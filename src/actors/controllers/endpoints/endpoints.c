@@ -1,6 +1,7 @@
 /* The endpoints controller publishes the addresses of the pods that a Service selects, both as an Endpoints object and
  * as EndpointSlices. */
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/recorder.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "actors/controllers/endpoints/orphaned_endpoints.h"
 
@@ -77,6 +78,7 @@ static void endpoints_clear(struct reconciler *r)
 static void endpoints_free(struct reconciler *r)
 {
     endpoints_clear(r);
+    recorder_free(controller_of(r)->recorder);
     orphaned_endpoints_unref(controller_of(r)->orphans);
 }
 
@@ -98,9 +100,11 @@ static void endpoints_init(struct reconciler *r, const struct controller_times *
     struct endpoints_controller *c = controller_of(r);
     r->queue.pause_ms = times->endpoints_every_ms;
     list_init(&c->retired);
+    list_init(&c->auto_services);
     c->orphans = orphaned_endpoints_ref(r->world);
     pod_finder_init(&c->finder, r->world, &r->subscriber);
     c->slices_user = istr_of("system:serviceaccount:kube-system:endpointslice-controller");
+    c->recorder = recorder_new(r->system, "endpoint-slice-controller", c->slices_user);
 }
 
 static const struct reconciler_type endpoints_type = {

@@ -11,6 +11,7 @@
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/selector_index.h"
 #include "actors/controllers/endpoints/address_list.h"
+#include "actors/controllers/endpoints/zone_hints.h"
 
 enum { SERVICE_ENDPOINTS_PER_SLICE = 100 };
 
@@ -21,6 +22,7 @@ struct service_pod {
     struct list link, changed_link, node_link;
     struct slice_endpoint *endpoints[2]; /* The endpoint in each family of the Service, or NULL. */
     struct address *address;             /* The address for the Endpoints object, or NULL. */
+    struct zone_hint hint;
 };
 
 struct service_pass {
@@ -28,6 +30,7 @@ struct service_pass {
     size_t pods_left;         /* The number of changed pods that the pass has yet to read. */
     int64_t since_ms;         /* The log time of the first change that the pass publishes, or 0. */
     uint64_t paused_until_ms; /* The end of the pause that follows the commands sent so far. */
+    bool has_balanced_hints;
 };
 
 /* The index entry of a Service. It exists while the Service has a selector, pods or slices. */
@@ -41,7 +44,11 @@ struct service {
      * selector, and the entry is then in the controller's `retired` list until it has no pods. */
     struct object *object;
     struct list retired_link;
-    bool ignores_distribution; /* An annotation overrides spec.trafficDistribution. */
+    /* The entry is in the controller's `auto_services` if the topology mode Auto applies. */
+    struct list auto_link;
+    struct zone_hints hints;
+    bool gives_zone_hints;
+    const char *no_hints_reason; /* The reason that the last Event gave, or NULL. */
     struct selector *selector;
     struct selector_index_entry entry;
     struct pod_search *search; /* The unfinished search for the pods of a new selector, or NULL. */
@@ -78,7 +85,9 @@ struct endpoints_controller {
     /* EndpointSlices are written as a separate user, because Kubernetes has a separate controller for them. */
     istr slices_user;
     struct map services; /* Maps a struct service_key to its struct service. */
-    struct list retired;
+    struct list retired, auto_services;
+    struct zone_cpus zone_cpus;
+    struct recorder *recorder;
     struct selector_index index;
     struct list_index pods_by_node; /* Every struct service_pod, by the name of its node. */
     struct pod_finder finder;
@@ -86,6 +95,11 @@ struct endpoints_controller {
     /* The log time of the change that is being handled, or 0 outside of a change. */
     int64_t change_ms;
 };
+
+static inline bool service_has_auto_topology(const struct service *s)
+{
+    return !list_empty(&s->auto_link);
+}
 
 /* --- service_index.c --- */
 void services_pod_changed(struct endpoints_controller *c, const struct change *change);
@@ -110,8 +124,6 @@ bool service_is_headless(const struct object *service);
 /* Returns whether the Service has type ExternalName. Such a Service gets no endpoints even if it has a selector, but
  * endpoints that users write for it are kept. */
 bool service_is_external(const struct object *service);
-/* Returns the zone of a node, or an empty string if the node is NULL or has none. */
-struct str endpoint_zone(const struct object *node);
 
 /* Holds what the endpoints of a Service have in common. It must not be kept beyond the current turn. */
 struct endpoint_reader {

@@ -2,6 +2,7 @@
  * collector deletes its slices. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
+#include "actors/controllers/common/recorder.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "actors/objects/world/legacy.h"
 #include "base/mem.h"
@@ -90,6 +91,7 @@ static void service_pod_free(struct service_pod *p)
     struct service *s = p->service;
     service_pod_drop_endpoints(p);
     service_pod_untouch(p);
+    zone_hints_remove(&s->hints, &p->hint);
     if (s->reread == &p->link) s->reread = p->link.prev;
     list_remove(&p->link);
     list_index_remove(&s->controller->pods_by_node, &p->node_link);
@@ -119,6 +121,12 @@ void services_pod_changed(struct endpoints_controller *c, const struct change *c
 void services_node_changed(struct endpoints_controller *c, const struct change *change)
 {
     const struct object *before = change->before, *after = change->after;
+    /* A Service that has not used the numbers yet is queued already. */
+    if (c->zone_cpus.is_current && zone_cpus_differ(before, after)) {
+        c->zone_cpus.is_current = false;
+        list_each(it, &c->auto_services)
+            service_enqueue(container_of(it, struct service, auto_link), change->revision);
+    }
     if (before && after && before->body == after->body) return;
     struct str name = object_name(change_object(change));
     struct list *pods = list_index_find(&c->pods_by_node, name.p, name.n);
@@ -154,11 +162,37 @@ static struct service_pod *next_pod_to_read(struct service *s)
     return container_of(s->changed_pods.next, struct service_pod, changed_link);
 }
 
+static void on_hint_moved(struct zone_hint *hint)
+{
+    service_pod_touch(container_of(hint, struct service_pod, hint));
+}
+
+/* Balances the hints once a pass has read its pods, and has the pass read those pods whose hint changes. */
+static struct service_pod *next_pod_for_hints(struct service *s)
+{
+    struct endpoints_controller *c = s->controller;
+    if (!service_has_auto_topology(s) || s->pass.has_balanced_hints) return NULL;
+    s->pass.has_balanced_hints = true;
+    zone_cpus_update(&c->zone_cpus, c->reconciler.world);
+    const char *why = zone_hints_balance(&s->hints, &c->zone_cpus, on_hint_moved);
+    if (why && why != s->no_hints_reason)
+        recorder_event(c->recorder, s->object, "Warning", "TopologyAwareHintsDisabled",
+                       "Endpoints get no hints, because %s", why);
+    if (!why && !s->gives_zone_hints)
+        recorder_event(c->recorder, s->object, "Normal", "TopologyAwareHintsEnabled",
+                       "Endpoints get hints for zones");
+    if (s->gives_zone_hints != !why) s->reread = &s->pods;
+    s->gives_zone_hints = !why;
+    s->no_hints_reason = why;
+    s->pass.pods_left = s->changed_count;
+    return next_pod_to_read(s);
+}
+
 bool service_read_pods(struct service *s, struct work_item *item)
 {
     struct endpoint_reader reader = endpoint_reader_of(s);
     struct service_pod *p;
-    for (unsigned n = 1; (p = next_pod_to_read(s)); n++) {
+    for (unsigned n = 1; (p = next_pod_to_read(s)) || (p = next_pod_for_hints(s)); n++) {
         const struct object *pod = world_get(s->controller->reconciler.world, kind_pod, s->key.ns,
                                              (struct str){p->id->name, p->id->name_len});
         service_pod_untouch(p);
@@ -194,6 +228,8 @@ static struct service *service_get(struct endpoints_controller *c, struct servic
     s->controller = c;
     s->key = key;
     list_init(&s->retired_link);
+    list_init(&s->auto_link);
+    zone_hints_init(&s->hints);
     list_init(&s->pods);
     list_init(&s->changed_pods);
     slice_set_init(&s->slices, SERVICE_ENDPOINTS_PER_SLICE);
@@ -234,6 +270,8 @@ static void service_free(struct service *s)
     list_each_safe(it, &s->pods) service_pod_free(container_of(it, struct service_pod, link));
     release_endpoints(s, s->placeholders);
     slice_set_free(&s->slices);
+    zone_hints_free(&s->hints);
+    list_remove(&s->auto_link);
     map_free(&s->pod_by_uid);
     doc_unref(s->endpoints_sent);
     list_remove(&s->retired_link);
@@ -253,24 +291,26 @@ static bool service_is_managed(const struct object *service)
     return selector.type == MP_MAP && selector.count;
 }
 
-/* The topology mode Auto takes precedence over spec.trafficDistribution. Kubernetes may or may not give hints in that
- * mode, and Logship never does. With legacy behavior, a Service that has both keeps the hints of the field. */
-static bool service_ignores_distribution(struct world *w, const struct object *service)
+/* The topology mode Auto takes precedence over spec.trafficDistribution. With legacy behavior, a Service that has both
+ * keeps the hints of the field. */
+static bool wants_auto_topology(struct world *w, const struct object *service)
 {
     struct mp annotations = doc_path(service->body, "metadata.annotations");
     struct mp mode = mp_get(annotations, "service.kubernetes.io/topology-aware-hints");
     if (mode.type != MP_STR) mode = mp_get(annotations, "service.kubernetes.io/topology-mode");
     return (mp_is(mode, "Auto") || mp_is(mode, "auto")) &&
-           !legacy_behavior_is_enabled(legacy_holder(w));
+           !(mp_str(doc_path(service->body, "spec.trafficDistribution")).n &&
+             legacy_behavior_is_enabled(legacy_holder(w)));
 }
 
 static void service_update(struct service *s, struct object *after)
 {
     const struct doc *old = s->object ? s->object->body : NULL;
-    bool ignores = service_ignores_distribution(s->controller->reconciler.world, after);
+    bool is_auto = wants_auto_topology(s->controller->reconciler.world, after);
     bool has_new_spec =
-        !old || !doc_same_at(old, after->body, "spec") || ignores != s->ignores_distribution;
-    s->ignores_distribution = ignores;
+        !old || !doc_same_at(old, after->body, "spec") || is_auto != service_has_auto_topology(s);
+    list_remove(&s->auto_link);
+    if (is_auto) list_push(&s->controller->auto_services, &s->auto_link);
     s->object = after;
     list_remove(&s->retired_link);
     if (!old || !doc_same_at(old, after->body, "spec.selector") ||
@@ -307,8 +347,7 @@ void services_legacy_changed(struct endpoints_controller *c, const struct change
     if (!legacy_is_changed_by(change)) return;
     for (struct actor *a = world_first(w, kind_service, NULL); a; a = world_next(a, NULL)) {
         struct service *s = service_find(c, a->object);
-        if (!s || !s->object ||
-            s->ignores_distribution == service_ignores_distribution(w, s->object))
+        if (!s || !s->object || service_has_auto_topology(s) == wants_auto_topology(w, s->object))
             continue;
         service_update(s, s->object);
         service_enqueue(s, change->revision);
@@ -336,6 +375,7 @@ void services_clear(struct endpoints_controller *c)
     struct service *s;
     for (size_t i = 0; (s = map_next(&c->services, &i));) service_free(s);
     map_free(&c->services);
+    zone_cpus_free(&c->zone_cpus);
     pod_finder_clear(&c->finder);
 }
 

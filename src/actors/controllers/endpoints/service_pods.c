@@ -22,12 +22,6 @@ bool service_is_external(const struct object *service)
     return mp_is(doc_path(service->body, "spec.type"), "ExternalName");
 }
 
-struct str endpoint_zone(const struct object *node)
-{
-    if (!node) return (struct str){0};
-    return mp_str(mp_get(object_labels(node), "topology.kubernetes.io/zone"));
-}
-
 static int64_t port_named(struct mp container, struct str name, struct str protocol)
 {
     for (struct mp_iter p = mp_items(mp_get(container, "ports")); mp_iter_next(&p);) {
@@ -107,7 +101,7 @@ struct endpoint_reader endpoint_reader_of(struct service *s)
                                 .publishes_unready =
                                     mp_bool(mp_get(spec, "publishNotReadyAddresses"), false),
                                 .distribution = mp_str(mp_get(spec, "trafficDistribution"))};
-    if (s->ignores_distribution) r.distribution = (struct str){0};
+    if (service_has_auto_topology(s)) r.distribution = (struct str){0};
     for (struct mp_iter it = mp_items(mp_get(spec, "ipFamilies"));
          r.family_count < 2 && mp_iter_next(&it);)
         r.families[r.family_count++] = mp_is(it.value, "IPv6") ? FAMILY_6 : FAMILY_4;
@@ -137,18 +131,31 @@ static void read_spec(struct endpoint_reader *r, const struct object *pod)
     put_ports(&r->ports, r->service->object, pod);
 }
 
+/* Returns the zone whose clients should use the endpoint, or an empty string. */
+static struct str zone_to_serve(struct endpoint_reader *r, struct service_pod *p, struct str zone,
+                                bool ready)
+{
+    struct service *s = r->service;
+    if (ready && service_has_auto_topology(s)) {
+        struct str served = zone_hints_put(&s->hints, &p->hint, zone);
+        return s->gives_zone_hints ? served : (struct str){0};
+    }
+    zone_hints_remove(&s->hints, &p->hint);
+    return ready && r->distribution.n ? zone : (struct str){0};
+}
+
 /* All three conditions are written, because the API defines a missing `serving` as true. */
-static struct str encode_endpoint(struct endpoint_reader *r, const struct object *pod,
-                                  struct str ip, bool ready)
+static struct str encode_endpoint(struct endpoint_reader *r, struct service_pod *p,
+                                  const struct object *pod, struct str ip, bool ready)
 {
     struct world *w = r->service->controller->reconciler.world;
     struct str zone = endpoint_zone(world_get(w, kind_node, NULL, istr_str(pod->node)));
+    struct str served = zone_to_serve(r, p, zone, ready);
     bool same_node = ready && str_is(r->distribution, "PreferSameNode");
-    bool same_zone = ready && r->distribution.n && zone.n;
     struct record_field hints = FIELD_MAP(
         "hints",
         FIELD_IF(same_node, FIELD_ARRAY("forNodes", RECORD(FIELD_TEXT("name", pod->node)))),
-        FIELD_IF(same_zone, FIELD_ARRAY("forZones", RECORD(FIELD_TEXT("name", zone)))));
+        FIELD_IF(served.n, FIELD_ARRAY("forZones", RECORD(FIELD_TEXT("name", served)))));
     buf_clear(&r->encoded);
     record_write(&r->encoded,
                  RECORD(FIELD_ARRAY("addresses", FIELD_TEXT(NULL, ip)),
@@ -183,9 +190,10 @@ void endpoint_reader_read(struct endpoint_reader *r, struct service_pod *p,
         struct str ip = pod_address(pod, r->families[i], r->accepts_any_family);
         enum slice_type type = slice_type_of(ip);
         if (type == SLICE_NO_TYPE) continue;
-        struct str encoded = encode_endpoint(r, pod, ip, ready);
+        struct str encoded = encode_endpoint(r, p, pod, ip, ready);
         next[i] = slice_set_put(&s->slices, type, buf_str(&r->ports), encoded);
     }
+    if (!next[0] && !next[1]) zone_hints_remove(&s->hints, &p->hint);
     /* Only slices list a terminating pod, so that it can keep serving until other pods are available. */
     bool has_address = !pod->deleted_s || r->publishes_unready;
     p->address =

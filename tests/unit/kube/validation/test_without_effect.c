@@ -88,9 +88,6 @@ static void every_other_part_without_effect_is_found(void **state)
         {"flowschemas.flowcontrol.apiserver.k8s.io", "{'spec':{'matchingPrecedence':1}}"},
         {"prioritylevelconfigurations.flowcontrol.apiserver.k8s.io", "{'spec':{'type':'Exempt'}}"},
         {"services", "{'spec':{'topologyKeys':['*']}}"},
-        {"services", "{'metadata':{'annotations':{'service.kubernetes.io/topology-mode':'Auto'}}}"},
-        {"services", "{'metadata':{'annotations':{"
-                     "'service.kubernetes.io/topology-aware-hints':'auto'}}}"},
         {"services", "{'metadata':{'annotations':{"
                      "'service.alpha.kubernetes.io/tolerate-unready-endpoints':'true'}}}"},
         {"ingresses.networking.k8s.io", "{'spec':{'defaultBackend':{'resource':{'kind':'B'}}}}"},
