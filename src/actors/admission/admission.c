@@ -452,6 +452,9 @@ struct admission *admission_new(const struct admission_options *options)
     quotas_init(&a->quotas, w);
     service_allocations_init(&a->service_allocations, w, options->service_ranges,
                              options->service_range_count);
+    a->service_allocations.pod_range_count = options->pod_range_count;
+    for (unsigned i = 0; i < options->pod_range_count; i++)
+        a->service_allocations.pod_ranges[i] = options->pod_ranges[i];
     node_ranges_init(&a->node_ranges, w, options->pod_ranges, options->pod_range_count);
     rule_index_init(&a->rules, w, options->rule_filter);
     admission_set_disabled(a, options->disabled_plugins);

@@ -2,7 +2,6 @@
  * of every ServiceCIDR. An added ServiceCIDR gets a finalizer once a Service has one of its addresses. After its
  * deletion, it stays until no Service has an address that only this ServiceCIDR offers. A Service that outlives its
  * range nevertheless keeps its address, because neither admission nor the nodes need a range for that. */
-#include "actors/admission/addresses/node_ranges.h"
 #include "actors/admission/addresses/service_cidr.h"
 #include "actors/admission/addresses/service_families.h"
 #include "actors/admission/addresses/service_range.h"
@@ -148,14 +147,7 @@ static bool is_in_use(struct reconciler *r, const struct object *o)
 static bool overlaps_pod_range(struct reconciler *r, const struct object *o)
 {
     const struct system_options *options = system_get_options(r->system);
-    struct ip_range ranges[2];
-    const struct ip_range *pods =
-        options->pod_range_count ? options->pod_ranges : &node_ranges_default;
-    unsigned pod_count = options->pod_range_count ? options->pod_range_count : 1;
-    for (unsigned i = service_cidr_ranges(o, ranges); i--;)
-        for (unsigned k = 0; k < pod_count; k++)
-            if (ip_ranges_overlap(ranges[i], pods[k])) return true;
-    return false;
+    return service_cidr_overlaps_pods(o, options->pod_ranges, options->pod_range_count);
 }
 
 /* --- reconciling --- */

@@ -103,6 +103,14 @@ static void keep_ranges(struct service_allocations *a, unsigned count)
     while (a->range_count > count) number_pool_free(&a->ranges[--a->range_count].taken);
 }
 
+/* An overlap with pods is checked here too, because the controller takes a moment to write the Ready condition. */
+static bool gives_addresses(const struct service_allocations *a, const struct object *cidr)
+{
+    return service_cidr_is_open(cidr) &&
+           (status_condition_is_true(cidr->status, "Ready") ||
+            !service_cidr_overlaps_pods(cidr, a->pod_ranges, a->pod_range_count));
+}
+
 void service_allocations_read_ranges(struct service_allocations *a)
 {
     if (!a->ranges_are_stale) return;
@@ -111,8 +119,7 @@ void service_allocations_read_ranges(struct service_allocations *a)
     for (struct actor *s = world_first(a->world, kind_servicecidr, NULL); s;
          s = world_next(s, NULL)) {
         struct ip_range ranges[2];
-        unsigned count =
-            service_cidr_is_open(s->object) ? service_cidr_ranges(s->object, ranges) : 0;
+        unsigned count = gives_addresses(a, s->object) ? service_cidr_ranges(s->object, ranges) : 0;
         for (unsigned i = 0; i < count; i++) add_range(a, ranges[i]);
     }
 }

@@ -21,6 +21,9 @@ struct service_allocations {
     struct service_addresses *ranges;
     unsigned range_count, family_count;
     bool ranges_are_stale;
+    /* The cluster's pod ranges, which the owner sets. If there are none, the default is used. */
+    struct ip_range pod_ranges[2];
+    unsigned pod_range_count;
     struct map addresses; /* The taken addresses, whether or not a range contains them. */
     struct number_pool ports;
     struct list holds;

@@ -2,6 +2,7 @@
  * I/O. */
 #pragma once
 
+#include "actors/admission/addresses/node_ranges.h"
 #include "proto/object/condition.h"
 #include "proto/object/ip_address.h"
 #include "proto/object/object.h"
@@ -30,4 +31,16 @@ static inline unsigned service_cidr_ranges(const struct object *o, struct ip_ran
          count < 2 && mp_iter_next(&it);)
         count += ip_range_parse(mp_str(it.value), &out[count]);
     return count;
+}
+
+/* `pods` holds the cluster's pod ranges. If `count` is 0, the default is used. */
+static inline bool service_cidr_overlaps_pods(const struct object *o, const struct ip_range *pods,
+                                              unsigned count)
+{
+    struct ip_range ranges[2];
+    if (!count) pods = &node_ranges_default, count = 1;
+    for (unsigned i = service_cidr_ranges(o, ranges); i--;)
+        for (unsigned k = 0; k < count; k++)
+            if (ip_ranges_overlap(ranges[i], pods[k])) return true;
+    return false;
 }

@@ -115,7 +115,11 @@ static void a_range_that_overlaps_pods_is_not_used(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(NULL);
-    add_range(s, "more", "10.244.3.0/24");
+    fixture_create(s, kind_servicecidr,
+                   "{'metadata':{'name':'more'},'spec':{'cidrs':['10.244.3.0/24']}}");
+    assert_false(is_ready(s, "more", "False"));
+    assert_int_equal(create_service(s, "a", "10.244.3.7").http, 422);
+    fixture_advance(s, 100);
     assert_true(is_ready(s, "more", "False"));
     assert_int_equal(create_service(s, "a", "10.244.3.7").http, 422);
     fixture_close(s);
