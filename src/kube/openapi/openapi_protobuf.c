@@ -4,13 +4,14 @@
 #include "kube/openapi/openapi_gnostic.h"
 #include "kube/protobuf/protobuf_wire.h"
 #include "proto/codec/json.h"
+#include "proto/codec/yaml_write.h"
 
 static void message_put(const struct message_type *t, struct mp value, struct buf *out);
 
 static void any_put(unsigned number, struct mp value, struct buf *out)
 {
     buf_auto struct buf yaml = BUF_INIT;
-    json_write(value, &yaml);
+    if (yaml_write(value, &yaml)) json_write(value, &yaml);
     size_t mark = wire_begin(out, number);
     wire_put_text(out, 2, buf_str(&yaml));
     wire_end(out, mark);

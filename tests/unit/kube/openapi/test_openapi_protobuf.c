@@ -1,6 +1,7 @@
 /* The protobuf form has the same content as the JSON form. A separate decoder reads the messages
  * back, by gnostic's field numbers; it shares no table with the program. */
 #include "kube/openapi/openapi_helper.h"
+#include "proto/codec/yaml.h"
 
 #include "kube/crd/definition.h"
 #include "kube/protobuf/protobuf_wire.h"
@@ -116,7 +117,9 @@ static unsigned pair_of(struct pairs *p, const char *key, bool list)
 static void put_yaml(struct str any, struct buf *out)
 {
     struct str yaml = wire_text(any, 2);
-    assert_int_equal(json_parse(yaml.p, yaml.n, out, NULL), 0);
+    /* Kubernetes writes block style, which ends with a newline. */
+    assert_true(str_ends(yaml, "\n"));
+    assert_int_equal(yaml_parse(yaml.p, yaml.n, out, NULL), 0);
 }
 
 static void put_message(char message, struct str bytes, struct buf *out);
