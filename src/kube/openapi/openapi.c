@@ -1,6 +1,8 @@
 /* Assembles whole OpenAPI documents from paths, definitions and the fixed parts. */
 #include "kube/openapi/openapi.h"
 
+#include "base/map.h"
+#include "kube/openapi/openapi_discovery.h"
 #include "kube/openapi/openapi_foreign.h"
 #include "kube/openapi/openapi_paths.h"
 #include "kube/openapi/openapi_protobuf.h"
@@ -64,12 +66,21 @@ static void openapi_add_bindings(bool v3, struct openapi_part *paths)
     part_write(paths, v3, openapi_put_paths, &(struct openapi_kind){.version = &version});
 }
 
+/* Returns whether the name is not in the set yet, and adds it. */
+static bool openapi_is_first(struct map *seen, const char *name)
+{
+    return !map_put(seen, name, strlen(name), seen);
+}
+
 /* Adds the built-in kinds of a group and version. A group or version with a NULL pointer matches all. */
 static void openapi_add_builtin(struct str group, struct str version, bool v3, bool with_removed,
                                 struct openapi_part *paths, struct openapi_part *definitions,
                                 struct openapi_types *types)
 {
+    struct map seen = {0};
+    struct spec discovery = {.v3 = v3, .out = &paths->pairs};
     openapi_types_add_common(types);
+    if (!group.p) openapi_put_root_paths(&discovery, types);
     for (unsigned i = 0; i < kind_builtin_count(); i++) {
         const struct kind *k = kind_at(i);
         for (unsigned v = 0; v < k->version_count; v++) {
@@ -77,12 +88,18 @@ static void openapi_add_builtin(struct str group, struct str version, bool v3, b
             if (version.p && !str_is(version, k->versions[v].version)) continue;
             if (!with_removed && legacy_behavior_needed_for(&k->versions[v])) continue;
             struct openapi_kind kind = {.version = &k->versions[v]};
+            if (!group.p && kind.version->group[0] && openapi_is_first(&seen, kind.version->group))
+                openapi_put_group_path(&discovery, kind.version->group, types);
+            if (openapi_is_first(&seen, kind.version->api_version))
+                openapi_put_version_path(&discovery, kind.version, types);
             openapi_add(&kind, v3, paths, definitions);
             openapi_types_add(types, k->versions[v].type);
             for (unsigned n = 0; n < k->subresource_count; n++)
                 openapi_types_add(types, k->subresources[n].type);
         }
     }
+    paths->count += discovery.entries;
+    map_free(&seen);
     if (!group.p || !group.n) openapi_add_bindings(v3, paths);
 }
 

@@ -27,6 +27,7 @@ struct operation {
     const char *action, *id, *description;
     enum operation_body body;
     enum operation_response response;
+    const char *response_type; /* For an operation without a kind, this replaces `response`. */
     unsigned query;
     /* Whether the operation can respond with 201 Created and with 202 Accepted. */
     bool created, accepted;
@@ -44,6 +45,14 @@ bool openapi_has_operations(enum operation_place place, uint32_t verbs);
  * subresource, or NULL for the main resource. */
 void openapi_put_operations(struct spec *s, const struct openapi_kind *k,
                             enum operation_place place, const struct subresource *sub);
+
+/* Appends an API group in camel case. With `capital` set, "rbac.authorization.k8s.io" becomes RbacAuthorization, and
+ * the core group becomes Core. */
+void openapi_put_group_name(const char *group, bool capital, struct buf *out);
+/* Appends the group and version as in an operationId, such as AppsV1. */
+void openapi_put_version_name(const struct kind_version *v, struct buf *out);
+/* Appends the group and version as a tag, such as apps_v1. */
+void openapi_put_version_tag(const struct kind_version *v, struct buf *out);
 
 /* These three functions write the parts of one operation as pairs of the open map. */
 void openapi_put_operation_name(struct spec *s, const struct kind_operation *o);

@@ -53,6 +53,8 @@ static void operation_put_response_type(struct spec *s, const struct kind_operat
     spec_map(s);
     if (operation_is_text(o))
         spec_put(s, "type", "string");
+    else if (o->op->response_type)
+        operation_put_named_type(s, o->op->response_type);
     else if (o->op->response == RESPONSE_STATUS && !operation_returns_deleted(o))
         operation_put_named_type(s, "apis.meta.v1.Status");
     else if (o->op->response == RESPONSE_EVENTS)

@@ -3,9 +3,7 @@
 
 #include <ctype.h>
 
-/* Appends an API group in camel case. With `capital` set, "rbac.authorization.k8s.io" becomes RbacAuthorization, and
- * the core group becomes Core. */
-static void operation_put_group(const char *group, bool capital, struct buf *out)
+void openapi_put_group_name(const char *group, bool capital, struct buf *out)
 {
     struct str rest = str_of(group[0] ? group : "core");
     if (str_ends(rest, ".k8s.io")) rest.n -= strlen(".k8s.io");
@@ -22,14 +20,25 @@ static void operation_put_capital(const char *word, struct buf *out)
     buf_puts(out, word + 1);
 }
 
+void openapi_put_version_name(const struct kind_version *v, struct buf *out)
+{
+    openapi_put_group_name(v->group, true, out);
+    operation_put_capital(v->version, out);
+}
+
+void openapi_put_version_tag(const struct kind_version *v, struct buf *out)
+{
+    openapi_put_group_name(v->group, false, out);
+    buf_printf(out, "_%s", v->version);
+}
+
 static void operation_put_id(struct spec *s, const struct kind_operation *o)
 {
     const struct kind_version *v = o->k->version;
     buf_auto struct buf id = BUF_INIT;
     for (const char *p = o->op->id; *p; p++) {
         if (*p == '%') {
-            operation_put_group(v->group, true, &id);
-            operation_put_capital(v->version, &id);
+            openapi_put_version_name(v, &id);
         } else if (*p == '+' || *p == '-') {
             if (*p == '+' && v->kind->namespaced) buf_puts(&id, "Namespaced");
             buf_puts(&id, v->kind->kind);
@@ -48,8 +57,7 @@ void openapi_put_operation_name(struct spec *s, const struct kind_operation *o)
     buf_printf(&description, "%s %s%s%s objects.", o->op->description, o->sub ? o->sub->name : "",
                o->sub ? " of " : "", v->kind->kind);
     spec_put(s, "description", description.data);
-    operation_put_group(v->group, false, &tag);
-    buf_printf(&tag, "_%s", v->version);
+    openapi_put_version_tag(v, &tag);
     spec_put_texts(s, "tags", (const char *const[]){tag.data, NULL});
     operation_put_id(s, o);
 }

@@ -175,16 +175,19 @@ static bool schema_version_seen(const struct kind_version *v)
     return false;
 }
 
-/* Writes x-kubernetes-group-version-kind for the types in apis.meta.v1 that have it. Status is a kind of the core
- * group. DeleteOptions and WatchEvent are used with every API group, so they are listed as a kind of each group and
- * version. Returns true for every type in apis.meta.v1, and false for all others. */
+/* Writes x-kubernetes-group-version-kind for the types in apis.meta.v1 that have it. Status and the discovery documents
+ * are kinds of the core group. DeleteOptions and WatchEvent are used with every API group, so they are listed as a kind
+ * of each group and version. Returns true for every type in apis.meta.v1, and false for all others. */
 static bool schema_put_common_gvk(struct spec *s, const struct type *t)
 {
     static const char *const in_each_group[] = {"DeleteOptions", "WatchEvent"};
+    static const char *const in_core[] = {"APIGroup", "APIGroupList", "APIResourceList",
+                                          "APIVersions", "Status"};
     struct str name = str_of(t->name);
     if (!str_starts(name, "apis.meta.v1.")) return false;
     name = str_of(t->name + strlen("apis.meta.v1."));
-    if (str_is(name, "Status")) openapi_put_gvk(s, true, "", "v1", "Status");
+    for (size_t e = 0; e < COUNT_OF(in_core); e++)
+        if (str_is(name, in_core[e])) openapi_put_gvk(s, true, "", "v1", in_core[e]);
     for (size_t e = 0; e < COUNT_OF(in_each_group); e++) {
         if (!str_is(name, in_each_group[e])) continue;
         spec_key(s, "x-kubernetes-group-version-kind");

@@ -89,6 +89,31 @@ static void paths_have_the_verbs_of_their_kind(void **state)
     assert_json(mp_path(role, "put.tags"), "[\"rbacAuthorization_v1\"]");
 }
 
+static void discovery_has_paths_and_kinds(void **state)
+{
+    (void)state;
+    static const char *const rows[][3] = {
+        {"/api/", "getCoreAPIVersions", "APIVersions"},
+        {"/api/v1/", "getCoreV1APIResources", "APIResourceList"},
+        {"/apis/", "getAPIVersions", "APIGroupList"},
+        {"/apis/rbac.authorization.k8s.io/", "getRbacAuthorizationAPIGroup", "APIGroup"},
+        {"/apis/apps/v1/", "getAppsV1APIResources", "APIResourceList"},
+    };
+    buf_auto struct buf doc = BUF_INIT, doc3 = BUF_INIT;
+    struct mp root = v2(NULL, 0, &doc), apps = v3("apps", "v1", NULL, 0, &doc3);
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        mem_auto char *name = mem_printf("io.k8s.apimachinery.pkg.apis.meta.v1.%s", rows[i][2]);
+        struct mp get = mp_get(get2(root, "paths", rows[i][0]), "get");
+        struct mp kinds =
+            mp_get(get2(root, "definitions", name), "x-kubernetes-group-version-kind");
+        assert_true(mp_is(mp_get(get, "operationId"), rows[i][1]));
+        assert_true(str_ends(mp_str(mp_path(get, "responses.200.schema.$ref")), name));
+        assert_true(mp_is(mp_get(mp_at(kinds, 0), "kind"), rows[i][2]));
+    }
+    assert_json(mp_path(get2(apps, "paths", "/apis/apps/v1/"), "get.tags"), "[\"apps_v1\"]");
+    assert_int_equal(get2(apps, "paths", "/apis/apps/").type, MP_END);
+}
+
 static void subresources_have_the_kind_of_their_body(void **state)
 {
     (void)state;
@@ -242,6 +267,7 @@ int main(void)
         cmocka_unit_test(every_reference_of_version_2_leads_to_something),
         cmocka_unit_test(every_reference_of_version_3_leads_to_something),
         cmocka_unit_test(paths_have_the_verbs_of_their_kind),
+        cmocka_unit_test(discovery_has_paths_and_kinds),
         cmocka_unit_test(subresources_have_the_kind_of_their_body),
         cmocka_unit_test(dry_run_and_field_validation_are_inlined),
         cmocka_unit_test(definitions_have_types_formats_and_merge_keys),
