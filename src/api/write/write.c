@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "kube/admission/webhook/exemptions.h"
 #include "kube/crd/definition.h"
+#include "kube/crd/formats.h"
 #include "kube/defaults/owner_references.h"
 #include "kube/validation/validate.h"
 #include "kube/validation/without_effect.h"
@@ -118,6 +119,12 @@ static void write_warn_finalizers(struct request *r, struct mp doc, struct mp ol
     }
 }
 
+static void write_warn_format(void *request, struct str format)
+{
+    mem_auto char *text = mem_printf("unrecognized format \"%.*s\"", STR_ARGS(format));
+    reply_warn(request, str_of(text));
+}
+
 void write_warn(struct request *r, struct mp doc, struct mp old)
 {
     struct causes causes = {0};
@@ -127,6 +134,8 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     if (r->route.kind == kind_secret) write_warn_key_pair(r, doc);
     if (r->route.kind == kind_serviceaccount) write_warn_account(r, doc, old);
     if (r->route.kind->custom) write_warn_finalizers(r, doc, old);
+    if (r->route.kind == kind_crd && !legacy_setting_is_enabled(r->api))
+        crd_formats_each_unrecognized(doc, old, write_warn_format, r);
     if (validate_supports_everything) return;
     const char *unenforced = r->route.kind == kind_networkpolicy ? policy_warning_get() : NULL;
     if (unenforced) reply_warn(r, str_of(unenforced));
