@@ -206,6 +206,28 @@ static void upgrade_default_role(struct work_item *item, const struct object *o)
     work_item_send(item, update);
 }
 
+/* As in Kubernetes, an administrator who has taken over the binding system:discovery also decides who may read the
+ * health and version, which were once part of that role. */
+static struct doc *missing_default_body(struct world *w, const struct work_item *item)
+{
+    struct doc *body = default_role_body(item->kind, item->ns, work_item_name(item));
+    if (item->kind != kind_clusterbinding ||
+        !str_is(work_item_name(item), "system:public-info-viewer"))
+        return body;
+    const struct object *source = world_get(w, kind_clusterbinding, NULL, STR("system:discovery"));
+    if (!source || !str_is(object_annotation(source, ROLE_AUTOUPDATE_ANNOTATION), "false"))
+        return body;
+    static const char *const inherited[] = {"subjects", "metadata.labels", "metadata.annotations"};
+    for (size_t i = 0; i < COUNT_OF(inherited); i++) {
+        struct mp value = doc_path(source->body, inherited[i]);
+        struct doc *next =
+            edit_doc(body, inherited[i], value.type == MP_END ? (struct str){0} : value.raw);
+        doc_unref(body);
+        body = next;
+    }
+    return body;
+}
+
 static void reconcile_default_role(struct reconciler *r, struct work_item *item)
 {
     struct str name = work_item_name(item);
@@ -223,7 +245,7 @@ static void reconcile_default_role(struct reconciler *r, struct work_item *item)
         return;
     }
     work_item_send(item, work_item_create(item, item->kind, item->ns, name,
-                                          default_role_body(item->kind, item->ns, name)));
+                                          missing_default_body(r->world, item)));
 }
 
 static void add_default_role(void *ctx, const struct kind *kind, istr ns, struct str name)

@@ -115,6 +115,26 @@ static void a_client_may_replace_a_default_or_take_it_over(void **state)
     fixture_close(s);
 }
 
+static void the_public_binding_returns_like_a_protected_discovery_binding(void **state)
+{
+    (void)state;
+    const char *name = "system:public-info-viewer";
+    struct fixture *s = fixture_open(NULL);
+    fixture_advance(s, 2000);
+    for (unsigned is_protected = 0; is_protected < 2; is_protected++) {
+        if (is_protected)
+            fixture_edit(s, kind_clusterbinding, "system:discovery", "metadata.annotations",
+                         "{'a':'b','rbac.authorization.kubernetes.io/autoupdate':'false'}");
+        fixture_delete(s, kind_clusterbinding, name);
+        fixture_advance(s, 5000);
+        const struct object *o = fixture_get(s, kind_clusterbinding, name);
+        assert_int_equal(doc_path(o->body, "subjects").count, is_protected ? 1 : 2);
+        assert_int_equal(object_annotation(o, "a").n, is_protected);
+        assert_true(mp_is(doc_path(o->body, "roleRef.name"), name));
+    }
+    fixture_close(s);
+}
+
 static bool grants(struct mp all, struct str verb, struct str group, struct str resource)
 {
     bool paths = str_is(group, "-");
@@ -252,6 +272,7 @@ int main(void)
         cmocka_unit_test(an_aggregated_role_has_the_rules_of_others),
         cmocka_unit_test(every_built_in_object_comes_back_under_the_same_leader),
         cmocka_unit_test(a_client_may_replace_a_default_or_take_it_over),
+        cmocka_unit_test(the_public_binding_returns_like_a_protected_discovery_binding),
         cmocka_unit_test(a_role_of_an_earlier_release_gains_the_new_permissions_once),
         cmocka_unit_test(a_role_that_is_protected_or_empty_gains_nothing),
         cmocka_unit_test(only_a_role_that_was_never_edited_gains_the_second_edition),
