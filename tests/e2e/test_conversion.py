@@ -200,6 +200,23 @@ class Conversion(ClusterTest):
         with refused.exception as got:
             self.assertIn(b"conversion webhooks are not called in a replay", got.read())
 
+    def test_an_object_rewritten_before_the_webhook_leaves_its_first_version(self):
+        same = [{**versions("v1")[0], "name": name, "storage": name == "v0"} for name in ("v0", "v1")]
+        self.define(same, {"strategy": "None"})
+        for name in "owned", "unowned":
+            self.assertEqual(self.post("v0", name, address="a:80", size=1)[0], 201)
+        retired = {**same[0], "served": False, "storage": False}
+        self.change(self.definition, {"spec": {"versions": [retired, *versions("v1")]}})
+        eventually(lambda: self.cluster.call("GET", self.path("v0"))[0], equals=404)
+        moved = self.change(self.path("v1", "/owned"), {})
+        self.assertEqual(self.change(self.path("v1", "/owned"), {}), moved)
+        self.change(self.path("v1", "/unowned"), {"metadata": {"managedFields": [{}]}})
+        self.change(self.definition, {"spec": {"conversion": self.conversion}})
+        eventually(lambda: [site["spec"]["host"] for site in self.cluster.get(self.path("v2"))["items"]],
+                   equals=["a", "a"])
+        self.assertEqual({site["apiVersion"] for r in self.server.requests("convert") for site in r["objects"]},
+                         {f"{GROUP}/v1"})
+
     def test_a_migration_lets_the_old_version_be_removed(self):
         def conditions():
             return {each["type"]: each for each in self.cluster.get(migration)["status"]["conditions"]}

@@ -215,6 +215,8 @@ static void mutate_store(struct request *r, struct mp admitted)
         parts.status = doc_empty();
     if (m->stored)
         parts.body = conversion_set_api_version(parts.body, definition_of(r->route.kind));
+    else
+        parts.body = write_note_storage(r, parts.body);
     /* Rewriting an unchanged object migrates it to the storage version. */
     bool moves = m->stored && m->target == TARGET_OBJECT &&
                  conversion_is_needed(r->definition->storage, m->stored);

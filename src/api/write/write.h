@@ -28,6 +28,9 @@ const char *write_api_version(const struct request *r);
 /* Creates a command for the named object of the route's kind, on behalf of the request's user. */
 struct command *write_command(struct request *r, enum command_op op, struct str name,
                               const struct write_options *o);
+/* Applies conversion_note_storage to the body of a custom resource that has no conversion webhook. Any other body is
+ * returned as it is. */
+struct doc *write_note_storage(struct request *r, struct doc *body);
 /* Sends a create, update or status command like request_command, after converting it to the stored version if the kind
  * has a conversion webhook. `shown` is the old object in the client's version, and `stored` is the old object as it is
  * stored. Both are NULL for a new object, and `stored` is also NULL if there is no conversion webhook. */

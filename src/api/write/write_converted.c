@@ -40,10 +40,18 @@ static struct object *write_outcome(struct request *r, const struct command *c,
                  : object_new(ident_new(c->kind, c->ns, str_of(c->name)), body, status);
 }
 
+struct doc *write_note_storage(struct request *r, struct doc *body)
+{
+    bool may_note = r->definition && r->definition->webhook.type != MP_MAP &&
+                    gate_has_feature(r->api->options.gate, FEATURE_EXTENSIONS);
+    return may_note ? conversion_note_storage(body, r->definition) : body;
+}
+
 void write_send(struct request *r, struct command *c, const struct object *shown,
                 const struct object *stored,
                 void (*then)(struct request *r, const struct result *result))
 {
+    if (!shown) c->body = write_note_storage(r, c->body);
     if (shown ? !stored : !request_converts(r)) {
         request_command(r, c, then);
         return;

@@ -17,22 +17,40 @@ static const struct definition_version *version_named(const struct definition *d
     return NULL;
 }
 
-struct str conversion_source(const struct definition *d, const struct object *o)
+/* Returns the version that the body's last writer used, or NULL if managedFields name no version of the CRD. */
+static const struct definition_version *version_last_written(const struct definition *d,
+                                                             const struct doc *body)
 {
-    struct str named = mp_str(doc_path(o->body, "apiVersion")), latest = {0};
-    if (named.n) return named;
-    named = str_of(d->first_stored->served.api_version);
-    for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.managedFields"));
+    const struct definition_version *last = NULL;
+    struct str latest = {0};
+    for (struct mp_iter it = mp_items(doc_path(body, "metadata.managedFields"));
          mp_iter_next(&it);) {
-        struct str used = mp_str(mp_get(it.value, "apiVersion")),
-                   at = mp_str(mp_get(it.value, "time"));
-        if (mp_str(mp_get(it.value, "subresource")).n || str_cmp(at, latest) < 0 ||
-            !version_named(d, used))
-            continue;
-        named = used;
+        struct str at = mp_str(mp_get(it.value, "time"));
+        if (mp_str(mp_get(it.value, "subresource")).n || str_cmp(at, latest) < 0) continue;
+        const struct definition_version *used =
+            version_named(d, mp_str(mp_get(it.value, "apiVersion")));
+        if (!used) continue;
+        last = used;
         latest = at;
     }
-    return named;
+    return last;
+}
+
+struct str conversion_source(const struct definition *d, const struct object *o)
+{
+    struct str named = mp_str(doc_path(o->body, "apiVersion"));
+    if (named.n) return named;
+    const struct definition_version *last = version_last_written(d, o->body);
+    return str_of((last ? last : d->first_stored)->served.api_version);
+}
+
+struct doc *conversion_note_storage(struct doc *body, const struct definition *d)
+{
+    if (d->version_count == 1) return body;
+    const struct definition_version *last = version_last_written(d, body);
+    bool is_assumed_well =
+        last ? last->is_served || last == d->storage : d->first_stored == d->storage;
+    return is_assumed_well ? body : conversion_set_api_version(body, d->storage);
 }
 
 const struct definition_version *conversion_version_of(const struct definition *d,

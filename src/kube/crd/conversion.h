@@ -2,7 +2,7 @@
  * an object is in, writes the ConversionReview (apiextensions.k8s.io) that requests another version, and reads the
  * response. It does no I/O.
  *
- * The body of such an object records its version in the field apiVersion, which other bodies do not have. A converted
+ * The body of such an object records its version in the field apiVersion, which most other bodies lack. A converted
  * object is a copy with the same revision, whose body and status are in the new version. */
 #pragma once
 
@@ -22,6 +22,10 @@ static inline bool conversion_is_needed(const struct definition_version *to, con
 /* Returns a new reference to a copy of `body` whose apiVersion names the version `v`. It consumes the caller's
  * reference to `body`. */
 struct doc *conversion_set_api_version(struct doc *body, const struct definition_version *v);
+/* Prepares a body that is written without a webhook for a later one. It records the storage version if
+ * conversion_source would otherwise assume a former storage version or one that is no longer served, which the webhook
+ * need not know. It consumes the caller's reference to `body`, and returns a new one. */
+struct doc *conversion_note_storage(struct doc *body, const struct definition *d);
 
 /* Returns a copy of the object with the given body and status. It takes over the caller's references to both. */
 struct object *object_with_documents(const struct object *o, struct doc *body, struct doc *status);
