@@ -3,6 +3,7 @@ envtest."""
 import base64
 import contextlib
 import http.client
+import json
 import os
 import pathlib
 import ssl
@@ -78,11 +79,14 @@ class Envtest(unittest.TestCase):
         self.start_etcd()
         return self.start_apiserver(**variables)
 
-    def call(self, method: str, path: str, body: Any = None, user: str = "admin", token: str = "") -> tuple[int, Any]:
+    def connect(self, user: str = "admin") -> contextlib.closing[http.client.HTTPSConnection]:
         tls = ssl.create_default_context(cafile=self.dir / "apiserver.crt")
-        if user and not token:
+        if user:
             tls.load_cert_chain(self.dir / f"{user}.crt", self.dir / f"{user}.key")
-        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.port, context=tls, timeout=60)) as link:
+        return contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.port, context=tls, timeout=60))
+
+    def call(self, method: str, path: str, body: Any = None, user: str = "admin", token: str = "") -> tuple[int, Any]:
+        with self.connect("" if token else user) as link:
             return exchange(link, method, path, body, {"Authorization": f"Bearer {token}"} if token else None)
 
     def create(self, path: str, name: str, expected: int = 201, **fields: Any) -> Any:
@@ -109,6 +113,9 @@ class Envtest(unittest.TestCase):
         self.start()
         self.assertIn("cluster-admin", self.names("/apis/rbac.authorization.k8s.io/v1/clusterroles"))
         self.assertEqual(self.call("GET", f"{DEFAULT}/services/kubernetes")[1]["spec"]["clusterIP"], "10.0.0.1")
+        self.assertNotIn("metrics.k8s.io", str(self.call("GET", "/apis")[1]))
+        self.assertEqual(self.call("GET", "/apis/metrics.k8s.io/v1beta1")[0], 200)
+        self.assertEqual(self.names("/apis/metrics.k8s.io/v1beta1/pods"), [])
         node = self.create("/api/v1/nodes", "n", status={"conditions": [{"type": "Ready", "status": "True"}]})
         self.assertEqual(len(node["spec"]["taints"]), 1)
         self.create(f"{DEFAULT}/replicationcontrollers", "rc", spec={"template": TEMPLATE})
@@ -172,6 +179,7 @@ class Envtest(unittest.TestCase):
         apps, jobs = "/apis/apps/v1/namespaces/default", "/apis/batch/v1/namespaces/default/jobs"
         server = self.start(LOGSHIP_ENVTEST_CONTROLLERS="*")
         self.assertEqual(self.names("/api/v1/nodes"), ["node-1", "node-2", "node-3"])
+        self.assertIn("metrics.k8s.io", str(self.call("GET", "/apis")[1]))
         self.assertEqual(pathlib.Path(f"/proc/{server.pid}/task/{server.pid}/children").read_text(), "")
         spec = {"replicas": 2, "selector": {"matchLabels": {"a": "b"}}, "template": TEMPLATE}
         self.create(f"{apps}/deployments", "web", spec=spec)
@@ -247,6 +255,53 @@ class Envtest(unittest.TestCase):
                                      "usages": ["digital signature", "client auth"]})
         eventually(lambda: [c["type"] for c in self.call("GET", f"{path}/n")[1]["status"].get("conditions", [])],
                    equals=["Approved"])
+
+    def test_a_given_ca_signs_certificates(self) -> None:
+        signer = f"--cluster-signing-cert-file={self.dir}/ca.crt", f"--cluster-signing-key-file={self.dir}/ca.key"
+        wrong = signer[0], f"--cluster-signing-key-file={self.dir}/bob.key"
+        for options, words in (signer[:1], "give both"), (wrong, "not the key"):
+            done = run(*self.apiserver, *options)
+            self.assertEqual((done.returncode, words in done.stderr), (2, True), done.stderr)
+        self.start_etcd()
+        self.start_apiserver(*signer, LOGSHIP_ENVTEST_CONTROLLERS="csrsigning")
+        request = run("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                      "-keyout", "eve.key", "-subj", "/CN=eve", cwd=self.dir, check=True).stdout
+        path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+        made = self.create(path, "eve", spec={"request": base64.b64encode(request.encode()).decode(), "usages": [
+            "client auth"], "signerName": "kubernetes.io/kube-apiserver-client"})
+        self.call("PUT", f"{path}/eve/approval",
+                  {**made, "status": {"conditions": [{"type": "Approved", "status": "True"}]}})
+        certificate = eventually(lambda: self.call("GET", f"{path}/eve")[1]["status"]["certificate"])
+        (self.dir / "eve.crt").write_bytes(base64.b64decode(certificate))
+        self.assertIn('User "eve" cannot', self.call("GET", f"{DEFAULT}/secrets", user="eve")[1]["message"])
+
+    def test_an_object_that_etcd_would_refuse_gets_a_warning(self) -> None:
+        self.start()
+        crd = {"metadata": {"name": "things.a.test"}, "spec": {
+            "group": "a.test", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {
+                "type": "object", "format": "odd", "description": "x" * 1600000}}}]}}
+        with self.connect() as link:
+            link.request("POST", DEFINITIONS, json.dumps(crd), {"Content-Type": "application/json"})
+            response = link.getresponse()
+            self.assertEqual(response.status, 201)
+            self.assertRegex(response.getheader("Warning", ""), "unrecognized format ..odd.*request is too large")
+
+    def test_etcd_can_limit_the_size_of_objects(self) -> None:
+        self.etcd.append("--max-request-bytes=30000")
+        self.start()
+        refusal = self.create(f"{DEFAULT}/secrets", "large", 500, stringData={"a": "x" * 30000})
+        self.assertIn("etcdserver: request is too large", refusal["message"])
+        self.create(f"{DEFAULT}/secrets?dryRun=All", "large", stringData={"a": "x" * 30000})
+        fitting = self.create(f"{DEFAULT}/secrets", "s", stringData={"a": "x" * 29000})
+        self.assertIn("managedFields", fitting["metadata"])
+        made = self.create(f"{DEFAULT}/configmaps", "c", data={f"{number:0100}": "" for number in range(200)})
+        self.assertNotIn("managedFields", made["metadata"])
+        self.assertEqual(self.call("PUT", f"{DEFAULT}/configmaps/c", {**made, "data": {"a": "x" * 30000}})[0], 500)
+        with self.connect() as link:
+            self.assertEqual(exchange(link, "PATCH", f"{DEFAULT}/configmaps/c?fieldManager=m",
+                                      {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "c"}},
+                                      {"Content-Type": "application/apply-patch+yaml"})[0], 500)
 
     def test_a_disabled_plugin_does_not_act_on_an_update_either(self) -> None:
         self.start_etcd()

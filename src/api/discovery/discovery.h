@@ -26,6 +26,11 @@ struct discovery {
     const struct api_services *services;
     bool has_legacy_behavior;
 };
+
+/* Leaves the built-in metrics.k8s.io out of the list of all groups. A client that names the group is still served. It
+ * is set before the server starts. */
+extern bool discovery_omits_metrics;
+
 void discovery_gather(const struct api *a, struct discovery *out);
 /* Gathers only the versions and kinds of one group. */
 void discovery_gather_group(const struct api *a, struct str group, struct discovery *out);

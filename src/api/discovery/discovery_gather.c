@@ -9,6 +9,8 @@
 
 #include <stdlib.h>
 
+bool discovery_omits_metrics;
+
 /* One served version of a kind, or one aggregated API. */
 struct offer {
     const char *group, *version;
@@ -46,6 +48,9 @@ static void offers_add_kind(struct offers *o, const struct kind_version *v)
     struct str group = str_of(v->group), version = str_of(v->version);
     if (!offers_want(o, v->group) || api_services_find(o->services, group, version)) return;
     if (!o->has_legacy_behavior && legacy_behavior_needed_for(v)) return;
+    if (discovery_omits_metrics && !o->only_group.p && !v->kind->custom &&
+        str_is(group, kind_podmetrics->group))
+        return;
     /* Newer clients prefer v1, and would bypass a server that has replaced only v1beta1 of the metrics API. */
     if (str_is(group, kind_podmetrics->group) &&
         api_services_find(o->services, group, STR("v1beta1")))

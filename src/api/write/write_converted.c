@@ -3,6 +3,7 @@
 #include "api/write/write.h"
 
 #include "api/server/conversion.h"
+#include "api/write/etcd_limit.h"
 #include "base/mem.h"
 
 struct converted_write {
@@ -52,6 +53,10 @@ void write_send(struct request *r, struct command *c, const struct object *shown
                 void (*then)(struct request *r, const struct result *result))
 {
     if (!shown) c->body = write_note_storage(r, c->body);
+    if (!etcd_limit_check(r, c, shown)) {
+        command_free(c);
+        return;
+    }
     if (shown ? !stored : !request_converts(r)) {
         request_command(r, c, then);
         return;

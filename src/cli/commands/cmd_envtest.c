@@ -11,11 +11,12 @@
 #define ENVTEST_IGNORE      "LOGSHIP_ENVTEST_IGNORE"
 #define ENVTEST_CONTROLLERS "LOGSHIP_ENVTEST_CONTROLLERS"
 
-static int envtest_read_controllers(struct invocation *c, struct envtest_controllers *out)
+static int envtest_read_controllers(struct invocation *c, bool can_sign,
+                                    struct envtest_controllers *out)
 {
     buf_auto struct buf problem = BUF_INIT;
     const char *text = getenv(ENVTEST_CONTROLLERS);
-    if (envtest_controllers_parse(text ? text : "", out, &problem)) return 0;
+    if (envtest_controllers_parse(text ? text : "", can_sign, out, &problem)) return 0;
     return cli_usage(c, ENVTEST_CONTROLLERS ": %s", problem.data);
 }
 
@@ -32,7 +33,7 @@ int cmd_envtest(struct invocation *c, struct error *err)
     mem_auto char *dir = NULL;
     int rc = cli_parse(c, purpose, NULL, 0);
     /* envtest hides the server's output, so this is where the user sees a mistake in the variable. */
-    if (!rc) rc = envtest_read_controllers(c, &controllers);
+    if (!rc) rc = envtest_read_controllers(c, true, &controllers);
     if (!rc) rc = envtest_assets_make(c->operand_count ? c->operands[0] : NULL, &dir, err);
     if (!rc) puts(dir);
     return rc;
@@ -77,7 +78,7 @@ int cmd_envtest_apiserver(struct invocation *c, struct error *err)
     buf_auto struct buf rows = BUF_INIT;
     envtest_apiserver_put_options(&rows);
     int rc = envtest_parse(c, purpose, options_of(&rows));
-    if (!rc) rc = envtest_read_controllers(c, &controllers);
+    if (!rc) rc = envtest_read_controllers(c, envtest_apiserver_can_sign(), &controllers);
     if (rc) return rc;
     if (envtest_apiserver_check(err)) return envtest_advise(cli_usage(c, "%s", err->text));
     return envtest_apiserver_run(&controllers, err);
@@ -101,6 +102,9 @@ int cmd_envtest_etcd(struct invocation *c, struct error *err)
         {.name = "unsafe-no-fsync",
          OPTION_IN(storage.no_sync),
          .help = "do not flush writes to the disk"},
+        {.name = "max-request-bytes",
+         OPTION_IN(storage.max_request_bytes),
+         .help = "N  refuse larger objects; etcd's own default is 1572864"},
         {.name = "advertise-client-urls",
          OPTION_IN(unused),
          .help = "URL  unused, because there are no peers"},

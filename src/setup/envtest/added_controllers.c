@@ -37,15 +37,11 @@ static bool added_check_name(struct str word, struct buf *problem)
 {
     buf_auto struct buf known = BUF_INIT;
     mem_auto char *text = mem_strndup(word.p, word.n);
-    if (controllers_find_unknown(text, &known).p)
-        buf_printf(problem,
-                   "there is no controller '%s'; give a comma-separated list of: *, " CLEANUP
-                   ", nodes, nodes=N, " SELECTION_NODE_LIFECYCLE ", %s",
-                   text, known.data);
-    else if (selection_names(word, "csrsigning"))
-        buf_printf(problem, "%s cannot sign, because envtest passes no CA key; remove it", text);
-    else
-        return true;
+    if (!controllers_find_unknown(text, &known).p) return true;
+    buf_printf(problem,
+               "there is no controller '%s'; give a comma-separated list of: *, " CLEANUP
+               ", nodes, nodes=N, " SELECTION_NODE_LIFECYCLE ", %s",
+               text, known.data);
     return false;
 }
 
@@ -72,7 +68,7 @@ static bool added_parse_word(struct str word, struct buf *selection, unsigned *n
     return true;
 }
 
-bool envtest_controllers_parse(const char *text, struct envtest_controllers *out,
+bool envtest_controllers_parse(const char *text, bool can_sign, struct envtest_controllers *out,
                                struct buf *problem)
 {
     buf_auto struct buf selection = BUF_INIT;
@@ -80,6 +76,11 @@ bool envtest_controllers_parse(const char *text, struct envtest_controllers *out
     for (struct str rest = str_of(text), word; str_split(&rest, ',', &word);)
         if (word.n && !added_parse_word(word, &selection, &out->nodes, problem)) return false;
     out->selection = selection.len ? istr_get((struct str){selection.data, selection.len - 1}) : "";
+    if (!can_sign && selection_lists(out->selection, "csrsigning")) {
+        buf_puts(problem, "csrsigning has no CA key; remove it, or give the API server "
+                          "--cluster-signing-cert-file and --cluster-signing-key-file");
+        return false;
+    }
     if (!selection_adds(out->selection, SELECTION_NODES)) out->nodes = 0;
     for (size_t i = 0; i < COUNT_OF(relying_rules); i++)
         if (!selection_adds(out->selection, relying_rules[i].controller))

@@ -14,6 +14,6 @@ struct envtest_controllers {
 };
 
 /* Returns false if the list is invalid, and appends the cause and the fix to `problem`. The names of all controllers
- * would not fit into a struct error. */
-MUST_CHECK bool envtest_controllers_parse(const char *text, struct envtest_controllers *out,
-                                          struct buf *problem);
+ * would not fit into a struct error. `can_sign` says that the server has a CA key. */
+MUST_CHECK bool envtest_controllers_parse(const char *text, bool can_sign,
+                                          struct envtest_controllers *out, struct buf *problem);

@@ -2,8 +2,10 @@
 
 #include "actors/admission/plugins/switches.h"
 #include "actors/controllers/common/selection.h"
+#include "api/discovery/discovery.h"
 #include "api/encoding/seal.h"
 #include "api/server/health.h"
+#include "api/write/etcd_limit.h"
 #include "base/files.h"
 #include "base/intern.h"
 #include "base/mem.h"
@@ -11,6 +13,7 @@
 #include "kube/defaults/tolerations.h"
 #include "kube/validation/validate.h"
 #include "master/master.h"
+#include "net/tls/csr.h"
 #include "net/tls/key_list.h"
 #include "net/tls/signature.h"
 #include "proto/node/join_token.h"
@@ -31,6 +34,7 @@ enum { DEBUG_VERBOSITY = 4 };
 
 static struct {
     const char *etcd, *cert_dir, *cert, *key, *client_ca, *signing_key, *tokens, *host, *advertised;
+    const char *signer_cert, *signer_key;
     unsigned port, verbosity, job_backoff_ms;
     bool allows_privileged;
     struct option_list public_keys;
@@ -95,6 +99,12 @@ static const struct option_row apiserver_rows[] = {
     {.name = "allow-privileged",
      OPTION_IN(apiserver.allows_privileged),
      .help = "allow privileged containers, which is always so"},
+    {.name = "cluster-signing-cert-file",
+     OPTION_IN(apiserver.signer_cert),
+     .help = "FILE  CA with which the controller csrsigning signs"},
+    {.name = "cluster-signing-key-file",
+     OPTION_IN(apiserver.signer_key),
+     .help = "FILE  key of that CA"},
     {.name = "job-backoff-ms",
      OPTION_IN(apiserver.job_backoff_ms),
      .help = "MS  delay after the first failure of a Job's pod (default: 10000)"},
@@ -160,6 +170,23 @@ static int apiserver_make_seal_key(const char *path, struct error *err)
     return files_replace(path, bytes, sizeof bytes, 0600, false, err);
 }
 
+bool envtest_apiserver_can_sign(void)
+{
+    return apiserver.signer_key != NULL;
+}
+
+static int apiserver_check_signer(struct error *err)
+{
+    struct csr_ca *ca = NULL;
+    if (!apiserver.signer_cert != !apiserver.signer_key)
+        return error_set(err, E_INVALID,
+                         "give both --cluster-signing-cert-file and --cluster-signing-key-file");
+    if (!apiserver.signer_key) return 0;
+    int rc = csr_ca_load(&ca, apiserver.signer_cert, apiserver.signer_key, err);
+    csr_ca_free(ca);
+    return rc;
+}
+
 int envtest_apiserver_check(struct error *err)
 {
     if (!apiserver.allows_privileged)
@@ -167,6 +194,7 @@ int envtest_apiserver_check(struct error *err)
             err, E_INVALID,
             "--allow-privileged=false: Logship restricts containers only by Pod Security");
     int rc = envtest_features_read(&apiserver.switches, &apiserver.features, err);
+    if (!rc) rc = apiserver_check_signer(err);
     for (size_t i = 0; !rc && i < apiserver.public_keys.count; i++)
         rc = public_key_check(apiserver.public_keys.items[i], err);
     return rc;
@@ -186,16 +214,18 @@ static bool apiserver_adds(const char *controller)
 }
 
 /* The master publishes its CA file to verify both its clients and itself, but envtest signs the server's certificate
- * with a CA that it does not pass. The certificate itself is therefore added to the clients' CA. */
+ * with a CA that it does not pass. The certificate itself is therefore added to the clients' CA. The master also looks
+ * for the certificate of its signing key in that file. */
 static int apiserver_bundle_authorities(const char *path, struct error *err)
 {
     buf_auto struct buf bundle = BUF_INIT;
-    key_list_auto struct key_list clients = {0}, server = {0};
-    int rc = key_list_load(&clients, apiserver.client_ca, err);
-    if (!rc) rc = key_list_load(&server, apiserver.cert, err);
-    if (rc) return rc;
-    key_list_put_certificates(&clients, &bundle);
-    key_list_put_certificates(&server, &bundle);
+    const char *const files[] = {apiserver.client_ca, apiserver.cert, apiserver.signer_cert};
+    for (size_t i = 0; i < COUNT_OF(files) && files[i]; i++) {
+        key_list_auto struct key_list list = {0};
+        int rc = key_list_load(&list, files[i], err);
+        if (rc) return rc;
+        key_list_put_certificates(&list, &bundle);
+    }
     return files_replace(path, bundle.data, bundle.len, 0644, false, err);
 }
 
@@ -240,6 +270,7 @@ static bool apiserver_parse_as_master(const char *dir, const char *seal_key, con
         {"--cert", apiserver.cert},
         {"--key", apiserver.key},
         {"--ca", ca},
+        {"--ca-key", apiserver.signer_key},
         {"--seal-key", seal_key},
         {"--account-key", apiserver.signing_key},
         {"--tokens", apiserver.tokens},
@@ -264,7 +295,8 @@ static int apiserver_prepare(const char *dir, struct error *err)
     if (!apiserver.client_ca) apiserver.client_ca = apiserver.cert;
     const char *ca = apiserver.client_ca, *seal_key = istr_printf("%s/seal.key", dir);
     int rc = apiserver_make_seal_key(seal_key, err);
-    if (!rc && ca != apiserver.cert && apiserver_adds("root-ca-cert-publisher")) {
+    bool publishes_more = ca != apiserver.cert && apiserver_adds("root-ca-cert-publisher");
+    if (!rc && (publishes_more || apiserver.signer_key)) {
         ca = istr_printf("%s/authorities.crt", dir);
         rc = apiserver_bundle_authorities(ca, err);
     }
@@ -300,10 +332,16 @@ int envtest_apiserver_run(const struct envtest_controllers *controllers, struct 
     o.core.times.job_backoff_ms = apiserver.job_backoff_ms;
     o.api.needs_no_namespace = o.core.disabled_plugins & ADMIT_NAMESPACE_LIFECYCLE;
     o.api.healthz_is_readiness = true;
-    envtest_controllers_attach(controllers->nodes, apiserver.features.disabled_plugins, &o.api);
+    envtest_controllers_attach(controllers->nodes, apiserver.features.disabled_plugins,
+                               envtest_apiserver_can_sign(), &o.api);
     /* Most of a master's warnings advise an administrator, such as to renew envtest's short-lived certificate. */
     if (!apiserver.verbosity) trace_level = TRACE_ERROR;
     validate_supports_everything = true;
+    /* kube-apiserver has no such group, and only nodes could supply its data. */
+    discovery_omits_metrics = !controllers->nodes;
+    etcd_limit = storage.max_request_bytes
+                     ? (struct etcd_limit){.bytes = storage.max_request_bytes, .is_enforced = true}
+                     : (struct etcd_limit){.bytes = ETCD_DEFAULT_BYTES};
     tolerations_are_disabled = o.core.disabled_plugins & ADMIT_TOLERATIONS;
     health_is_bootstrapped = apiserver_is_bootstrapped;
     return master_run(&o, err);

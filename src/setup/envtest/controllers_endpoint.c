@@ -12,6 +12,7 @@ enum { LIST_BYTES_MAX = 8192 };
 
 static struct {
     unsigned nodes, disabled_plugins;
+    bool can_sign;
 } started_with;
 
 struct controllers_request {
@@ -54,7 +55,7 @@ static bool controllers_read_list(struct str body, struct envtest_controllers *o
     }
     if (str_ends(body, "\n")) body.n--;
     mem_auto char *text = mem_strndup(str_not_null(body.p), body.n);
-    if (!envtest_controllers_parse(text, out, problem)) return false;
+    if (!envtest_controllers_parse(text, started_with.can_sign, out, problem)) return false;
     if (out->nodes == started_with.nodes) return true;
     buf_puts(problem, "the simulated nodes cannot change while the server runs; add ");
     if (started_with.nodes)
@@ -92,8 +93,10 @@ static void controllers_serve(struct request *r)
     api_query(r->api, &c->query, FRESH_LINEARIZABLE);
 }
 
-void envtest_controllers_attach(unsigned nodes, unsigned disabled_plugins, struct api_options *api)
+void envtest_controllers_attach(unsigned nodes, unsigned disabled_plugins, bool can_sign,
+                                struct api_options *api)
 {
+    started_with.can_sign = can_sign;
     started_with.nodes = nodes;
     started_with.disabled_plugins = disabled_plugins;
     api->master_handlers[MASTER_ENVTEST_CONTROLLERS] = controllers_serve;

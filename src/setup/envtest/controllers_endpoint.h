@@ -6,4 +6,5 @@
 
 /* Registers the handler. `nodes` is the number of simulated nodes, which cannot change, and `disabled_plugins` is the
  * set of enum admission_switch that the server's options disable. */
-void envtest_controllers_attach(unsigned nodes, unsigned disabled_plugins, struct api_options *api);
+void envtest_controllers_attach(unsigned nodes, unsigned disabled_plugins, bool can_sign,
+                                struct api_options *api);

@@ -26,8 +26,9 @@ static void etcd_handle(void *ctx, struct http_exchange *x)
     if (str_is(http_path(x), "/health")) {
         record_write_json(&json, RECORD(FIELD_TEXT("health", "true")));
     } else if (str_is(http_path(x), STORAGE_PATH)) {
-        record_write_json(
-            &json, RECORD(FIELD_TEXT("dir", storage->dir), FIELD_BOOL("noSync", storage->no_sync)));
+        record_write_json(&json, RECORD(FIELD_TEXT("dir", storage->dir),
+                                        FIELD_BOOL("noSync", storage->no_sync),
+                                        FIELD_INT("maxRequestBytes", storage->max_request_bytes)));
     } else {
         status = 501;
         record_write_json(
@@ -72,6 +73,8 @@ int envtest_etcd_ask(const char *url, struct envtest_storage *out, struct error 
     struct str dir = mp_str(mp_get(storage, "dir"));
     if (!str_starts(dir, "/")) return error_set(err, E_INVALID, "%s is not etcd", url);
     *out = (struct envtest_storage){.dir = istr_get(dir),
-                                    .no_sync = mp_bool(mp_get(storage, "noSync"), false)};
+                                    .no_sync = mp_bool(mp_get(storage, "noSync"), false),
+                                    .max_request_bytes =
+                                        (unsigned)mp_i64(mp_get(storage, "maxRequestBytes"), 0)};
     return 0;
 }

@@ -8,6 +8,7 @@
 struct envtest_storage {
     const char *dir;
     bool no_sync;
+    unsigned max_request_bytes; /* The value of --max-request-bytes, or 0 without that option. */
 };
 
 /* Serves at the URL until a signal ends the process. It returns only an error. */

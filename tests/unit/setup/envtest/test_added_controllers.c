@@ -30,7 +30,7 @@ static void a_list_adds_only_what_it_names(void **state)
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         buf_auto struct buf problem = BUF_INIT;
         struct envtest_controllers c;
-        assert_true(envtest_controllers_parse(rows[i].text, &c, &problem));
+        assert_true(envtest_controllers_parse(rows[i].text, false, &c, &problem));
         for (size_t k = 0; k < COUNT_OF(names); k++)
             if (selection_adds(c.selection, names[k]) != (rows[i].added[k] == 'x'))
                 fail_msg("%s: %s", rows[i].text, names[k]);
@@ -56,7 +56,7 @@ static void a_mistake_is_named_with_its_fix(void **state)
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         buf_auto struct buf problem = BUF_INIT;
         struct envtest_controllers c;
-        assert_false(envtest_controllers_parse(rows[i][0], &c, &problem));
+        assert_false(envtest_controllers_parse(rows[i][0], false, &c, &problem));
         if (!strstr(problem.data, rows[i][1]) || !strstr(problem.data, rows[i][2]))
             fail_msg("%s: %s", rows[i][0], problem.data);
     }
