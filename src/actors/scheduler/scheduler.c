@@ -3,6 +3,7 @@
 
 #include "actors/admission/admission.h"
 #include "actors/controllers/common/controller.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/pod.h"
@@ -128,6 +129,17 @@ static void pod_changed(struct scheduler *s, const struct object *before, struct
     s->helped |= did;
 }
 
+/* Images and Services affect placements only without legacy behavior, so that an upgrade changes none. */
+static void scheduler_follow_legacy(struct scheduler *s, const struct object *holder)
+{
+    s->is_legacy = legacy_behavior_is_enabled(holder);
+    placer_score_images(&s->placer, !s->is_legacy);
+    service_spread_clear(&s->placer.services);
+    for (struct actor *a = world_first(system_world(s->system), kind_service, NULL);
+         a && !s->is_legacy; a = world_next(a, NULL))
+        service_spread_put(&s->placer.services, NULL, a->object);
+}
+
 static void scheduler_changed(struct subscriber *sub, const struct change *c)
 {
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
@@ -148,6 +160,9 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
     } else if (kind == kind_namespace) {
         placer_put_namespace(&s->placer, istr_get(object_name(c->after ? c->after : c->before)),
                              c->after);
+        if (legacy_is_changed_by(c)) scheduler_follow_legacy(s, c->after);
+    } else if (kind == kind_service) {
+        if (!s->is_legacy) service_spread_put(&s->placer.services, c->before, c->after);
     } else if (kind == kind_pvc || kind == kind_pv || kind == kind_storageclass) {
         volume_index_changed(&s->volumes, c);
         if (kind == kind_pvc) claiming_wake(s, change_object(c));
@@ -179,6 +194,7 @@ static void scheduler_forget(struct scheduler *s)
     pod_finder_clear(&s->finder);
     preemption_clear(&s->preemption);
     placer_clear(&s->placer);
+    s->is_legacy = true;
 }
 
 static void scheduler_restored(struct subscriber *sub)

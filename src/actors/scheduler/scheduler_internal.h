@@ -90,6 +90,7 @@ struct scheduler {
     struct volume_index volumes;
     struct driver_index drivers;
     struct scheduler_devices devices;
+    bool is_legacy;   /* Legacy behavior is enabled, or the setting has not been delivered yet. */
     bool claim_freed; /* A pod with claims was preempted and has left its node. */
     struct recorder *recorder;
     istr who; /* The user name under which the scheduler sends commands. */

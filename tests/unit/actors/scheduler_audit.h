@@ -113,7 +113,9 @@ static inline void audit_spread(const struct placer *kept, const struct placer *
         const struct spread_slot *slot = &sums[i];
         assert_int_equal(spread_count(&kept->spread, slot->owner, slot->where), slot->count);
     }
-    mem_free(audit_spread_slots(&kept->spread, &live));
+    /* Services are counted on demand, so only audit_choices checks their counts. */
+    mem_auto struct spread_slot *all = audit_spread_slots(&kept->spread, &live);
+    for (size_t i = 0; i < live; i++) wanted += all[i].owner <= kept->services.last_owner;
     assert_int_equal(live, wanted);
     spread_free(&again);
 }
@@ -287,6 +289,10 @@ static inline void audit(struct scheduler *s, struct world *w)
     struct placer *fresh = mem_new(struct placer);
     coverage_turn(s); /* Between turns, this finishes the work that changed budgets have queued. */
     audit_fill(fresh, s, w);
+    placer_score_images(fresh, !s->is_legacy);
+    for (struct actor *a = world_first(w, kind_service, NULL); a && !s->is_legacy;
+         a = world_next(a, NULL))
+        service_spread_put(&fresh->services, NULL, a->object);
     audit_nodes(&s->placer.nodes, &fresh->nodes);
     audit_spread(&s->placer, fresh);
     audit_queue(s, w);

@@ -73,3 +73,9 @@ int32_t load_of_accelerators(const struct node_size *size)
     if (!size->free_accelerators) return 0;
     return 2 * share_used(size->free_accelerators, size->accelerators) << LOAD_SHARE_SHIFT;
 }
+
+/* kube-scheduler gives 100 for the difference between no CPU and memory in use, and all of both. */
+int32_t load_of_score(int64_t score)
+{
+    return (int32_t)(score * 2 * SHARE_WHOLE / 100) << LOAD_SHARE_SHIFT;
+}

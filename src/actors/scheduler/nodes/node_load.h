@@ -26,6 +26,8 @@ struct node_size node_size_of(const struct node_row *row);
 int32_t load_of_node(const struct node_row *row);
 /* Returns the part of the load that the pod's requests add to a node of this size. */
 int32_t load_of_requests(const struct node_size *size, const struct pod_view *pod);
+/* Returns the load that is worth as much as this score, from 0 to 100, is to kube-scheduler. */
+int32_t load_of_score(int64_t score);
 /* Returns the shares of CPU and memory that belong to the free accelerators, which are below 1 << LOAD_BITS too. They
  * count against a node under every scoring strategy, so that pods first use what the accelerators cannot. */
 int32_t load_of_accelerators(const struct node_size *size);

@@ -64,12 +64,12 @@ uint32_t spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t 
     return slot->count;
 }
 
-uint32_t spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign)
+uint32_t spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int by)
 {
     if (!owner) return 0;
-    spread_alter(s, owner, SPREAD_ZONE + zone, sign);
-    spread_alter(s, owner, SPREAD_ALL, sign);
-    return spread_alter(s, owner, index, sign);
+    spread_alter(s, owner, SPREAD_ZONE + zone, by);
+    spread_alter(s, owner, SPREAD_ALL, by);
+    return spread_alter(s, owner, index, by);
 }
 
 void spread_free(struct spread *s)

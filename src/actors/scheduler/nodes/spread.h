@@ -37,7 +37,7 @@ static inline uint32_t spread_in_zone(const struct spread *s, uint64_t owner, ui
 }
 /* Adds `by` to the single count for (owner, where), and returns the new count. */
 uint32_t spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by);
-/* Adds a pod to its owner's node, zone and total counts if `sign` is 1, or subtracts it if `sign` is -1. Pods whose
- * owner is 0 are not counted. Returns the new count for the node. */
-uint32_t spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign);
+/* Adds `by` pods, which may be negative, to their owner's node, zone and total counts. Pods whose owner is 0 are not
+ * counted. Returns the new count for the node. */
+uint32_t spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int by);
 void spread_free(struct spread *s);

@@ -98,7 +98,8 @@ struct pod_source pod_source_of(istr ns, const struct doc *body)
 
 /* --- the relevant fields of a spec --- */
 
-static const char *const container_fields[] = {"resources", "ports", "restartPolicy", NULL};
+static const char *const container_fields[] = {"resources", "ports", "restartPolicy", "image",
+                                               NULL};
 static const char *const spec_fields[] = {"affinity",
                                           "topologySpreadConstraints",
                                           "nodeSelector",

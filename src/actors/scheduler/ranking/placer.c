@@ -1,5 +1,6 @@
 #include "actors/scheduler/ranking/placer.h"
 
+#include "actors/scheduler/nodes/packing.h"
 #include "actors/scheduler/ranking/shared_search.h"
 #include "base/mem.h"
 
@@ -38,7 +39,7 @@ static struct ranking *placer_ranking(struct placer *p, const struct ranking_id 
 
 void placer_init(struct placer *p)
 {
-    *p = (struct placer){.slice = 4096};
+    *p = (struct placer){.slice = 4096, .services = {.nodes = &p->nodes, .spread = &p->spread}};
     node_table_init(&p->nodes);
     pod_views_init(&p->views);
     shared_rankings_init(&p->shared);
@@ -53,8 +54,10 @@ void placer_clear(struct placer *p)
     shared_rankings_clear(&p->shared);
     memset(p->spent_without, 0, sizeof p->spent_without);
     topology_clear(&p->topology);
+    placer_score_images(p, false);
     spread_free(&p->spread);
     node_table_clear(&p->nodes);
+    service_spread_clear(&p->services); /* Without nodes, this reads no views, which may be gone. */
 }
 
 void placer_free(struct placer *p)
@@ -91,9 +94,10 @@ static int64_t placer_only(struct placer *p, const struct pod_view *pod, const s
 /* Returns the owner whose pods are spread over nodes and zones by default, or 0 for no default spreading.
  * MOST_ALLOCATED packs many pods of one owner onto a node, so with that strategy only the pod's own constraints spread
  * them. */
-static uint64_t placer_spread_owner(const struct placer *p, const struct pod_view *pod)
+static uint64_t placer_spread_owner(struct placer *p, const struct pod_view *pod)
 {
-    return pod->spreads || p->strategy == MOST_ALLOCATED ? 0 : pod->owner;
+    if (pod->spreads || p->strategy == MOST_ALLOCATED) return 0;
+    return pod->owner ? pod->owner : service_spread_owner(&p->services, pod);
 }
 
 /* --- rankings of one shape --- */
@@ -193,6 +197,74 @@ static bool placer_search_shared(struct placer *p, const struct pod_view *pod,
     return found;
 }
 
+/* --- images --- */
+
+/* Rankings know nothing about images, because pods with different images could not share them. Instead, this many of
+ * the nodes that have an image compete with the best node of the ranking. */
+enum { IMAGE_SAMPLE = 16 };
+
+struct image_search {
+    struct node_search search;
+    const struct pod_view *pod;
+    struct pod_images images;
+};
+
+static void image_search_offer(void *ctx, uint32_t node)
+{
+    struct image_search *x = ctx;
+    struct node_search *s = &x->search;
+    const struct node_row *row = &s->world->nodes->rows[node];
+    uint32_t penalty = fit_room(row, x->pod) ? fit_rank(row, x->pod) : UINT16_MAX;
+    s->steps++;
+    if (penalty == UINT16_MAX || (s->demands && demands_obstacle(s->demands, node))) return;
+    struct node_size size = node_size_of(row);
+    int64_t load = load_of_node(row) + load_of_requests(&size, x->pod);
+    const struct worth worth = {
+        .index = node,
+        .taints = penalty / FIT_PENALTY_TAINT,
+        .cost = penalty % FIT_PENALTY_TAINT + (s->demands ? demands_cost(s->demands, node) : 0),
+        .same = packing_rank(row, &size, x->pod) + spread_count(s->world->spread, s->owner, node),
+        .same_in_zone = spread_in_zone(s->world->spread, s->owner, row->zone),
+        .load = (s->world->strategy == MOST_ALLOCATED ? -load : load) +
+                load_of_accelerators(&size) -
+                load_of_score(pod_images_score(&x->images, s->world->nodes, node))};
+    if (search_is_improved_by(s, &worth)) s->best = worth;
+}
+
+/* Returns `best`, or a node that its images make better. Pods with ResourceClaims are left out, because checking a
+ * node's devices is expensive. */
+static int64_t placer_prefer_images(struct placer *p, const struct pod_view *pod,
+                                    struct node_search s, int64_t best)
+{
+    if (best < 0 || !p->images.images.count || pod->devices) return best;
+    struct image_search x = {.search = s, .pod = pod, .images = pod_images_find(&p->images, pod)};
+    if (!x.images.count) return best;
+    pod_images_sample(&x.images, &p->nodes, (uint32_t)best, IMAGE_SAMPLE, image_search_offer, &x);
+    if (x.search.best.index < 0) return best;
+    image_search_offer(&x, (uint32_t)best);
+    p->work += x.search.steps;
+    return x.search.best.index;
+}
+
+void placer_score_images(struct placer *p, bool scores)
+{
+    image_index_free(&p->images);
+    p->scores_images = scores;
+    for (uint32_t i = 0; scores && i < p->nodes.count; i++)
+        image_index_put(&p->images, &p->nodes, i, p->nodes.rows[i].object);
+}
+
+static bool placer_has_new_images(const struct placer *p, int64_t index, const struct object *node)
+{
+    if (!p->scores_images) return false;
+    const struct object *before = index < 0 ? NULL : p->nodes.rows[index].object;
+    return !before || (!status_is(before->status, node->status) &&
+                       !str_eq(status_path(before->status, "images").raw,
+                               status_path(node->status, "images").raw));
+}
+
+/* --- placing pods --- */
+
 int64_t placer_try_best(struct placer *p, const struct pod_view *pod)
 {
     if (devices_problem(pod)) return -1;
@@ -207,7 +279,8 @@ int64_t placer_try_best(struct placer *p, const struct pod_view *pod)
                                   .best = {.index = -1}};
     struct ranking_id id = first_ranking_id(p, pod, &s);
     int64_t best;
-    return placer_search_shared(p, pod, &id, s, &best) ? best : placer_search_shape(p, pod, &id, s);
+    if (!placer_search_shared(p, pod, &id, s, &best)) best = placer_search_shape(p, pod, &id, s);
+    return placer_prefer_images(p, pod, s, best);
 }
 
 int64_t placer_best(struct placer *p, const struct pod_view *pod)
@@ -256,6 +329,7 @@ uint32_t placer_use(struct placer *p, istr node, const struct pod_view *pod, int
     uint32_t index = node_table_make(&p->nodes, node);
     bool has_siblings =
         spread_add(&p->spread, pod->owner, index, p->nodes.rows[index].zone, sign) > 1;
+    service_spread_add(&p->services, pod, index, p->nodes.rows[index].zone, sign);
     /* Removing the last pod may free the node's row, so everything else is updated while the row exists. */
     if (sign > 0) node_table_add_pod(&p->nodes, index, pod, pod->owner && !has_siblings);
     p->helped |= topology_count(&p->topology, index, pod, sign, 0);
@@ -288,6 +362,8 @@ static void placer_rezone(struct placer *p, istr node, uint32_t before)
     const struct node_row *row = &p->nodes.rows[index];
     for (uint32_t i = 0; i < row->same_count; i++) {
         const struct same_pods *same = &row->same[i];
+        service_spread_add(&p->services, same->view, (uint32_t)index, before, -(int)same->count);
+        service_spread_add(&p->services, same->view, (uint32_t)index, row->zone, (int)same->count);
         if (!same->view->owner) continue;
         spread_alter(&p->spread, same->view->owner, SPREAD_ZONE + before, -(int64_t)same->count);
         spread_alter(&p->spread, same->view->owner, SPREAD_ZONE + row->zone, same->count);
@@ -309,9 +385,13 @@ bool placer_put_node(struct placer *p, struct object *node)
 {
     istr name = istr_get(object_name(node));
     uint32_t zone = placer_zone(p, name);
-    bool moves = placer_displace(p, node_table_index(&p->nodes, name), node);
+    int64_t known = node_table_index(&p->nodes, name);
+    bool moves = placer_displace(p, known, node);
+    bool has_new_images = placer_has_new_images(p, known, node);
     bool changed = node_table_put(&p->nodes, node);
-    if (moves) topology_node_joins(&p->topology, (uint32_t)node_table_index(&p->nodes, name));
+    uint32_t index = (uint32_t)(known < 0 ? node_table_index(&p->nodes, name) : known);
+    if (moves) topology_node_joins(&p->topology, index);
+    if (has_new_images) image_index_put(&p->images, &p->nodes, index, node);
     placer_rezone(p, name, zone);
     return changed;
 }
@@ -321,6 +401,7 @@ void placer_drop_node(struct placer *p, istr name)
     uint32_t zone = placer_zone(p, name);
     int64_t index = node_table_index(&p->nodes, name);
     bool moves = index >= 0 && placer_displace(p, index, NULL);
+    if (index >= 0) image_index_put(&p->images, &p->nodes, (uint32_t)index, NULL);
     node_table_drop(&p->nodes, name);
     if (moves) topology_node_joins(&p->topology, (uint32_t)index);
     placer_rezone(p, name, zone);

@@ -11,6 +11,8 @@
  * master, regardless of earlier events. It does no I/O and runs on the core thread. */
 #pragma once
 
+#include "actors/scheduler/nodes/image_locality.h"
+#include "actors/scheduler/nodes/service_spread.h"
 #include "actors/scheduler/pods/pod_views.h"
 #include "actors/scheduler/ranking/node_ranking.h"
 #include "actors/scheduler/ranking/shared_rankings.h"
@@ -27,6 +29,9 @@ struct placer {
     struct pod_views views;
     struct spread spread;
     struct topology topology;
+    struct service_spread services; /* It is empty unless the placer's owner fills it. */
+    struct image_index images;
+    bool scores_images;
     struct map rankings; /* Maps a ranking_id to its struct ranking. */
     struct list recent;  /* The rankings, most recently used first. */
     uint32_t ranking_count;
@@ -73,5 +78,7 @@ void placer_leave(struct placer *p, istr node, const struct pod_view *pod, int m
 /* Adds or updates a node. Returns false if nothing that matters for scheduling has changed. */
 bool placer_put_node(struct placer *p, struct object *node);
 void placer_drop_node(struct placer *p, istr name);
+/* Sets whether pods prefer the nodes that have their images. They do not at first, nor after placer_clear. */
+void placer_score_images(struct placer *p, bool scores);
 /* Adds or updates a namespace, or removes it if `after` is NULL. */
 void placer_put_namespace(struct placer *p, istr name, struct object *after);
