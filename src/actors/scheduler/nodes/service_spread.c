@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/work.h"
 
+#include <assert.h>
 #include <string.h>
 
 struct spread_service {
@@ -50,8 +51,10 @@ void service_spread_clear(struct service_spread *s)
 void service_spread_put(struct service_spread *s, const struct object *before,
                         const struct object *after)
 {
+    const struct object *any = after ? after : before;
+    assert(any);
     if (before && after && doc_same_at(before->body, after->body, "spec.selector")) return;
-    const struct uid *uid = &(after ? after : before)->id->uid;
+    const struct uid *uid = &any->id->uid;
     struct spread_service *service = map_del(&s->by_uid, uid, sizeof *uid);
     if (service && service->owner) service_count_pods(s, service, -1);
     if (service) service_free(s, service);
@@ -85,7 +88,7 @@ static void choose_service(void *ctx, struct selector_index_entry *entry)
 uint64_t service_spread_owner(struct service_spread *s, const struct pod_view *pod)
 {
     struct service_choice c = {.pod = pod};
-    if (s->by_uid.count) selector_index_each(&s->all, pod->ns, pod->labels, choose_service, &c);
+    selector_index_each(&s->all, pod->ns, pod->labels, choose_service, &c);
     if (!c.best) return 0;
     if (!c.best->owner) {
         /* Real owners are hashes of 64 bits, so these small numbers do not collide with them. */

@@ -16,7 +16,7 @@ struct service_spread {
 };
 /* Forgets all Services, and removes their counts. */
 void service_spread_clear(struct service_spread *s);
-/* Follows a change of a Service. Either version may be NULL. */
+/* Follows a change of a Service. One of the versions may be NULL. */
 void service_spread_put(struct service_spread *s, const struct object *before,
                         const struct object *after);
 /* Returns the owner under which the pod's peers are counted, or 0 if no Service selects the pod. */

@@ -97,7 +97,8 @@ static int64_t placer_only(struct placer *p, const struct pod_view *pod, const s
 static uint64_t placer_spread_owner(struct placer *p, const struct pod_view *pod)
 {
     if (pod->spreads || p->strategy == MOST_ALLOCATED) return 0;
-    return pod->owner ? pod->owner : service_spread_owner(&p->services, pod);
+    if (pod->owner || !p->services.by_uid.count) return pod->owner;
+    return service_spread_owner(&p->services, pod);
 }
 
 /* --- rankings of one shape --- */
@@ -236,7 +237,7 @@ static void image_search_offer(void *ctx, uint32_t node)
 static int64_t placer_prefer_images(struct placer *p, const struct pod_view *pod,
                                     struct node_search s, int64_t best)
 {
-    if (best < 0 || !p->images.images.count || pod->devices) return best;
+    if (best < 0 || pod->devices) return best;
     struct image_search x = {.search = s, .pod = pod, .images = pod_images_find(&p->images, pod)};
     if (!x.images.count) return best;
     pod_images_sample(&x.images, &p->nodes, (uint32_t)best, IMAGE_SAMPLE, image_search_offer, &x);
@@ -280,7 +281,7 @@ int64_t placer_try_best(struct placer *p, const struct pod_view *pod)
     struct ranking_id id = first_ranking_id(p, pod, &s);
     int64_t best;
     if (!placer_search_shared(p, pod, &id, s, &best)) best = placer_search_shape(p, pod, &id, s);
-    return placer_prefer_images(p, pod, s, best);
+    return p->images.images.count ? placer_prefer_images(p, pod, s, best) : best;
 }
 
 int64_t placer_best(struct placer *p, const struct pod_view *pod)
@@ -329,7 +330,7 @@ uint32_t placer_use(struct placer *p, istr node, const struct pod_view *pod, int
     uint32_t index = node_table_make(&p->nodes, node);
     bool has_siblings =
         spread_add(&p->spread, pod->owner, index, p->nodes.rows[index].zone, sign) > 1;
-    service_spread_add(&p->services, pod, index, p->nodes.rows[index].zone, sign);
+    if (!pod->owner) service_spread_add(&p->services, pod, index, p->nodes.rows[index].zone, sign);
     /* Removing the last pod may free the node's row, so everything else is updated while the row exists. */
     if (sign > 0) node_table_add_pod(&p->nodes, index, pod, pod->owner && !has_siblings);
     p->helped |= topology_count(&p->topology, index, pod, sign, 0);
