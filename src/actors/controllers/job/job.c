@@ -10,7 +10,6 @@ enum {
     /* The rate limit and burst for syncs of one Job. A small Job finishes within a few syncs, and a large one handles
      * many pods in each. */
     LOOKS_PER_S = 20,
-    CREATOR_MS = 50,
     LOOKS_AT_ONCE = 20,
     BACKOFF_FIRST_MS = 10 * 1000,
     RETRY_MS = 500, /* The initial delay after the creation of a pod was rejected. */
@@ -34,7 +33,6 @@ static struct job_state *state_of(struct jobs *j, const struct object *job)
     if (s) return s;
     s = mem_new(struct job_state);
     s->uid = job->id->uid;
-    s->first_seen_ms = controller_now_ms(j->reconciler.system);
     s->looks = rate_limit_full(LOOKS_PER_S, LOOKS_AT_ONCE);
     map_put(&j->states, &s->uid, sizeof s->uid, s);
     return s;
@@ -201,16 +199,6 @@ static bool is_managed_elsewhere(const struct object *job)
     return manager.type == MP_STR && !mp_is(manager, "kubernetes.io/job-controller");
 }
 
-/* A queueing system creates a Job suspended and at once updates it, with the resourceVersion of the creation. Such a
- * Job has no pods to start, so its first status can wait instead of causing a conflict. */
-static bool waits_for_creator(const struct object *job, const struct job_state *state,
-                              uint64_t now_ms)
-{
-    return now_ms < state->first_seen_ms + CREATOR_MS &&
-           mp_bool(doc_path(job->body, "spec.suspend"), false) &&
-           status_path(job->status, "startTime").type != MP_STR;
-}
-
 static void reconcile_job(struct jobs *j, struct work_item *item)
 {
     struct work_queue *q = &j->reconciler.queue;
@@ -223,10 +211,6 @@ static void reconcile_job(struct jobs *j, struct work_item *item)
         return;
     }
     struct job_state *state = state_of(j, job);
-    if (waits_for_creator(job, state, q->now_ms)) {
-        work_item_requeue_at(item, state->first_seen_ms + CREATOR_MS);
-        return;
-    }
     if (!state->has_more && !rate_limit_take(&state->looks, q->now_ms)) {
         work_item_requeue_at(item, q->now_ms + 1000 / LOOKS_PER_S);
         return;

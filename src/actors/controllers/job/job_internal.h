@@ -234,7 +234,6 @@ struct job_state {
     struct uid uid;
     struct job_pods pods;
     struct rate_limit looks;
-    uint64_t first_seen_ms;
     bool has_more; /* The last sync left work undone, so the next one is not rate limited. */
     /* next_backoff replaces backoff once the status has been written. */
     struct job_backoff backoff, next_backoff;

@@ -73,21 +73,6 @@ static void a_job_of_nothing_is_complete(void **state)
     fixture_close(s);
 }
 
-static void the_creator_of_a_suspended_job_can_update_it_at_once(void **state)
-{
-    (void)state;
-    struct fixture *s = fixture_open(NULL);
-    fixture_create(s, kind_job,
-                   "{'metadata':{'name':'j'},'spec':{'suspend':true,'template':{'spec':{"
-                   "'restartPolicy':'Never','containers':[{'name':'c'}]}}}}");
-    uint64_t created = job_get(s)->revision;
-    fixture_advance(s, 30);
-    assert_int_equal(job_get(s)->revision, created);
-    fixture_advance(s, 100);
-    assert_string_equal(job_condition(s, "Suspended"), "JobSuspended: Job suspended");
-    fixture_close(s);
-}
-
 static void a_suspended_job_has_no_pods(void **state)
 {
     (void)state;
@@ -227,7 +212,6 @@ int main(void)
         cmocka_unit_test(a_work_queue_ends_with_its_pods),
         cmocka_unit_test(parallelism_may_change),
         cmocka_unit_test(a_job_of_nothing_is_complete),
-        cmocka_unit_test(the_creator_of_a_suspended_job_can_update_it_at_once),
         cmocka_unit_test(a_suspended_job_has_no_pods),
         cmocka_unit_test(a_job_fails_after_its_deadline),
         cmocka_unit_test(a_job_that_somebody_else_manages_is_left_alone),
