@@ -403,9 +403,8 @@ class Containers(unittest.TestCase):
         create("large", box(FOREVER, resources={"requests": {"cpu": "10k"}}), nodeName="n1")
         create("elsewhere", box(FOREVER), nodeName="n1", nodeSelector={"there": "none"})
         create("sysctl", box(FOREVER), securityContext={"sysctls": [{"name": "kernel.msgmax", "value": "1"}]})
-        create("windows", box(FOREVER), nodeName="n1", os={"name": "windows"})
         for name, reason in (("port-again", "NodePorts"), ("large", "OutOfcpu"), ("elsewhere", "NodeAffinity"),
-                             ("sysctl", "SysctlForbidden"), ("windows", "PodOSNotSupported")):
+                             ("sysctl", "SysctlForbidden")):
             self.assertEqual(wait_for_phase(name, "Failed")["reason"], reason)
 
     def test_collectors_ask_the_node_itself(self):

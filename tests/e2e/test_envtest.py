@@ -120,10 +120,8 @@ class Envtest(unittest.TestCase):
         self.assertEqual(len(node["spec"]["taints"]), 1)
         self.create(f"{DEFAULT}/replicationcontrollers", "rc", spec={"template": TEMPLATE})
         quota = self.create(f"{DEFAULT}/resourcequotas", "q", spec={"hard": {"pods": "0"}})
-        pod = self.create(f"{DEFAULT}/pods", "p",
-                          spec={**POD_SPEC, "volumes": [{"name": "a", "gitRepo": {"repository": "a"}}]})
-        self.assertFalse({"serviceAccountName", "nodeName"} & {*pod["spec"]})
-        self.assertEqual([volume["name"] for volume in pod["spec"]["volumes"]], ["a"])
+        pod = self.create(f"{DEFAULT}/pods", "p", spec={**POD_SPEC, "os": {"name": "windows"}})
+        self.assertFalse({"serviceAccountName", "volumes", "nodeName"} & {*pod["spec"]})
         self.call("PUT", f"{DEFAULT}/resourcequotas/q/status", {**quota, "status": quota["spec"]})
         self.create(f"{DEFAULT}/pods", "second", 403, spec=POD_SPEC)
 

@@ -15,13 +15,9 @@ static void rejection_decided(struct command *c, const struct result *result)
 bool remotes_reject_pod(struct remotes *r, struct remote *remote, const struct object *pod)
 {
     /* An agent starts neither a finished nor a deleted pod, and it has to confirm the deletion. */
-    if (pod->deleted_s) return false;
-    struct mp spec = doc_path(pod->body, "spec");
-    /* Agents up to 0.4.0 would run a pod for Windows, which Pod Security exempts from some checks. */
-    uint32_t needed = mp_is(mp_path(spec, "os.name"), "windows") ? NODE_WINDOWS
-                      : remote->ignores_features                 ? node_features_needed(spec)
-                                                                 : 0;
-    if (!needed || pod_is_finished(pod)) return false;
+    if (!remote->ignores_features || pod->deleted_s || pod_is_finished(pod)) return false;
+    uint32_t needed = node_features_needed(doc_path(pod->body, "spec"));
+    if (!needed) return false;
     mem_auto char *why = node_features_explain(needed);
     mem_auto char *message = mem_printf("Pod was rejected: %s", why);
     struct command *c =
@@ -29,7 +25,7 @@ bool remotes_reject_pod(struct remotes *r, struct remote *remote, const struct o
     c->status =
         RECORD_DOC(FIELD_TEXT("message", message), FIELD_TEXT("phase", "Failed"),
                    OMIT_EMPTY(FIELD_VALUE("qosClass", status_path(pod->status, "qosClass"))),
-                   FIELD_TEXT("reason", node_features_reason(needed)));
+                   FIELD_TEXT("reason", POD_FEATURE_UNSUPPORTED));
     c->has_uid = true;
     c->uid = pod->id->uid;
     c->node = remote->name;

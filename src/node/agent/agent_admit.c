@@ -165,7 +165,7 @@ static bool features_refuse(const struct agent *a, struct mp spec, struct pod_re
     uint32_t missing = needed & node_features_lacking(mp_read_buf(&status));
     if (!missing) return false;
     mem_auto char *text = node_features_explain(missing);
-    return refuse(why, node_features_reason(missing), "Pod was rejected: %s", text);
+    return refuse(why, POD_FEATURE_UNSUPPORTED, "Pod was rejected: %s", text);
 }
 
 /* Only a claim can provide the resource that is named after a DeviceClass, and only a scheduler creates that claim. */

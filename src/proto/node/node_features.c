@@ -46,10 +46,8 @@ static const struct node_feature_row node_feature_rows[] = {
      .needs = "Linux 6.3, runc 1.2, and containerd 2.0 or CRI-O 1.30",
      .of_handler = "userNamespaces",
      .masters = FEATURE_NODE_FEATURES},
-    /* Kubernetes has no such gate. Its scheduler would bind the pod, and the pod's owner would replace it endlessly. */
-    {.name = "Windows", .field = "os: windows", .masters = FEATURE_NODE_FEATURES},
 };
-_Static_assert(1 << (COUNT_OF(node_feature_rows) - 1) == NODE_WINDOWS, "a row per bit");
+_Static_assert(1 << (COUNT_OF(node_feature_rows) - 1) == NODE_USER_NAMESPACES, "a row per bit");
 
 static uint32_t in_both_groups(uint32_t set)
 {
@@ -134,8 +132,6 @@ uint32_t node_features_needed(struct mp spec)
         } else if (str_is(it.key, "securityContext")) {
             if (mp_is(mp_get(it.value, "supplementalGroupsPolicy"), "Strict"))
                 set |= NODE_STRICT_GROUPS;
-        } else if (str_is(it.key, "os")) {
-            if (mp_is(mp_get(it.value, "name"), "windows")) set |= NODE_WINDOWS;
         } else if (str_is(it.key, "hostUsers")) {
             if (!mp_bool(it.value, true)) set |= NODE_USER_NAMESPACES;
         } else if (str_is(it.key, "resourceClaims") && mp_items(it.value).left) {
@@ -192,7 +188,6 @@ bool node_features_are_unknown_to(struct mp status)
 
 void node_features_declare(uint32_t set, struct record_list *names)
 {
-    set &= ~(uint32_t)NODE_WINDOWS;
     for (unsigned i = 0; i < COUNT_OF(node_feature_rows); i++) {
         const struct node_feature_row *row = &node_feature_rows[i];
         if (set & 1U << i && !row->of_runtime && !row->of_handler)
@@ -200,15 +195,8 @@ void node_features_declare(uint32_t set, struct record_list *names)
     }
 }
 
-const char *node_features_reason(uint32_t missing)
-{
-    return missing & in_both_groups(NODE_WINDOWS) ? POD_OS_UNSUPPORTED : POD_FEATURE_UNSUPPORTED;
-}
-
 char *node_features_explain(uint32_t missing)
 {
-    if (missing & in_both_groups(NODE_WINDOWS))
-        return mem_printf("the node runs Linux; use an image for Linux, and remove spec.os");
     const struct node_feature_row *row = node_features_first(missing);
     return mem_printf("the node lacks the feature %s, which the pod needs for %s; use a node with "
                       "a current agent%s%s",

@@ -27,12 +27,10 @@ enum node_feature {
     NODE_RESTART_ALL = 1 << 11,
     NODE_STRICT_GROUPS = 1 << 12,
     NODE_USER_NAMESPACES = 1 << 13,
-    NODE_WINDOWS = 1 << 14, /* No agent has this one. */
 };
 
-/* The reasons in the status of a pod that was rejected because its node lacks a feature. */
+/* The reason in the status of a pod that was rejected because its node lacks a feature. */
 #define POD_FEATURE_UNSUPPORTED "PodFeatureUnsupported"
-#define POD_OS_UNSUPPORTED      "PodOSNotSupported"
 
 struct node_feature_row {
     const char *name;  /* The name of the feature gate in Kubernetes. */
@@ -59,7 +57,5 @@ bool node_features_are_unknown_to(struct mp status);
 uint32_t node_features_above_level(uint32_t set, uint64_t level);
 /* Adds the entries of status.declaredFeatures for a set. */
 void node_features_declare(uint32_t set, struct record_list *names);
-/* Returns the reason for rejecting a pod on a node that lacks the features in `missing`. */
-const char *node_features_reason(uint32_t missing);
 /* Returns a new string with the cause and the fix, for a node that lacks the features in `missing`. */
 char *node_features_explain(uint32_t missing);

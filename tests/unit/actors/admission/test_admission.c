@@ -359,15 +359,15 @@ static void what_no_node_can_do_is_refused(void **state)
     struct fixture *s = fixture_open(NULL);
     assert_string_equal(
         refusal(s, kind_pod,
-                "{'metadata':{'name':'p'},'spec':{'containers':[],'volumes':[{'name':'a',"
-                "'gitRepo':{'repository':'a'}}]}}"),
-        "422 Invalid: Pod \"p\" is invalid: spec.volumes[0].gitRepo: Forbidden: nodes do not clone "
-        "repositories; clone it into an emptyDir in an init container");
+                "{'metadata':{'name':'p'},'spec':{'containers':[],'os':{'name':'windows'}}}"),
+        "422 Invalid: Pod \"p\" is invalid: spec.os.name: Forbidden: nodes run Linux only; use an "
+        "image for Linux");
     assert_non_null(strstr(
-        refusal(s, kind_pod,
-                "{'metadata':{'name':'p'},'spec':{'containers':[],'volumes':[{"
-                "'name':'a','rbd':{'image':'d'}},{'name':'b','rbd':{'image':'d'}},{'name':'c',"
-                "'rbd':{'image':'d'}}]}}"),
+        refusal(
+            s, kind_pod,
+            "{'metadata':{'name':'p'},'spec':{'containers':[],'os':{'name':'windows'},'volumes':[{"
+            "'name':'a','rbd':{'image':'d'}},{'name':'b','rbd':{'image':'d'}},{'name':'c',"
+            "'rbd':{'image':'d'}}]}}"),
         " more"));
     fixture_create(s, kind_pod, POD("q", ""));
     assert_int_equal(fixture_edit(s, kind_pod, "q", "spec.ephemeralContainers",

@@ -34,31 +34,6 @@ static void an_older_agent_never_gets_such_a_pod(void **state)
     remotes_fixture_close(&p);
 }
 
-static void no_agent_gets_a_pod_for_windows(void **state)
-{
-    (void)state;
-    struct remotes_fixture p;
-    remotes_fixture_open(&p);
-    struct remote_report hello = report(NODE_MESSAGE_HELLO, 1, "n1");
-    hello.body = fixture_doc("{'metadata':{},'spec':{}}");
-    hello.status = fixture_doc("{'declaredFeatures':['ContainerRestartRules'],"
-                               "'nodeInfo':{'kubeletVersion':'v1.36.0+logship.0.4.0'}}");
-    doc_auto struct doc *spec = fixture_doc("{'os':{'name':'windows'}}");
-    assert_true(node_features_needed(doc_root(spec)) &
-                node_features_lacking(doc_root(hello.status)));
-    says(&p, hello);
-    fixture_create(p.s, kind_pod,
-                   "{'metadata':{'name':'w'},'spec':{'nodeName':'n1','os':{'name':'windows'},"
-                   "'containers':[{'name':'c'}]}}");
-    fixture_advance(p.s, 50);
-    expect(&p.e, 1, 1, NODE_MESSAGE_SYNCED);
-    assert_null(heard(&p.e, 1, 2));
-    const struct object *pod = fixture_get(p.s, kind_pod, "w");
-    assert_true(mp_is(status_path(pod->status, "phase"), "Failed"));
-    assert_true(mp_is(status_path(pod->status, "reason"), "PodOSNotSupported"));
-    remotes_fixture_close(&p);
-}
-
 static void such_a_pod_is_refused_until_all_masters_are_upgraded(void **state)
 {
     (void)state;
@@ -81,7 +56,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_older_agent_never_gets_such_a_pod),
-        cmocka_unit_test(no_agent_gets_a_pod_for_windows),
         cmocka_unit_test(such_a_pod_is_refused_until_all_masters_are_upgraded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

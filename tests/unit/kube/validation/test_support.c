@@ -29,6 +29,7 @@ static void each_refusal_names_the_field(void **state)
     static const struct {
         const char *pod, *want;
     } rows[] = {
+        {POD(GOOD ",'os':{'name':'windows'}"), "spec.os.name|"},
         {POD(GOOD ",'schedulingGroup':{'podGroupName':'a'}"), "spec.schedulingGroup|"},
         {POD_C("'lifecycle':{'stopSignal':'SIGINT'}"), "spec.containers[0].lifecycle.stopSignal|"},
         {POD_V("'gitRepo':{'repository':'a'}"), "spec.volumes[0].gitRepo|"},
@@ -44,7 +45,6 @@ static void what_means_as_usual_is_accepted(void **state)
     (void)state;
     static const char *const pods[] = {
         POD(GOOD),
-        POD(GOOD ",'os':{'name':'windows'}"),
         POD(GOOD ",'hostUsers':true,'os':{'name':'linux'},'resourceClaims':[],'securityContext':{"
                  "'windowsOptions':{'runAsUserName':'a'},'supplementalGroupsPolicy':'Merge'}"),
         POD_C("'restartPolicy':'Always','securityContext':{'procMount':'Default','windowsOptions':"
@@ -63,13 +63,11 @@ static void what_means_as_usual_is_accepted(void **state)
 static void templates_are_looked_at_too(void **state)
 {
     (void)state;
-#define TEMPLATE "'template':{'spec':{" GOOD ",'schedulingGroup':{'podGroupName':'a'}}}"
-    assert_support("deployments.apps", "{'spec':{" TEMPLATE "}}",
-                   "spec.template.spec.schedulingGroup|");
-    assert_support("statefulsets.apps", "{'spec':{" TEMPLATE "}}",
-                   "spec.template.spec.schedulingGroup|");
+#define TEMPLATE "'template':{'spec':{" GOOD ",'os':{'name':'windows'}}}"
+    assert_support("deployments.apps", "{'spec':{" TEMPLATE "}}", "spec.template.spec.os.name|");
+    assert_support("statefulsets.apps", "{'spec':{" TEMPLATE "}}", "spec.template.spec.os.name|");
     assert_support("cronjobs.batch", "{'spec':{'jobTemplate':{'spec':{" TEMPLATE "}}}}",
-                   "spec.jobTemplate.spec.template.spec.schedulingGroup|");
+                   "spec.jobTemplate.spec.template.spec.os.name|");
     assert_support("configmaps", "{'data':{'hostUsers':'false'}}", "");
 }
 
