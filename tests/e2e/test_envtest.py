@@ -254,8 +254,14 @@ class Envtest(unittest.TestCase):
         eventually(lambda: [c["type"] for c in self.call("GET", f"{path}/n")[1]["status"].get("conditions", [])],
                    equals=["Approved"])
 
-    def test_a_given_ca_signs_certificates(self) -> None:
-        signer = f"--cluster-signing-cert-file={self.dir}/ca.crt", f"--cluster-signing-key-file={self.dir}/ca.key"
+    def test_a_given_ca_signs_certificates_even_without_a_key_identifier(self) -> None:
+        run("openssl", "req", "-x509", "-key", "sa-signer.key", "-subj", "/CN=plain", "-out", "plain.crt", "-addext",
+            "subjectKeyIdentifier=none", "-addext", "authorityKeyIdentifier=none", cwd=self.dir, check=True)
+        (self.dir / "both.crt").write_text((self.dir / "ca.crt").read_text() + (self.dir / "plain.crt").read_text())
+        self.apiserver[self.apiserver.index(f"--client-ca-file={self.dir}/ca.crt")] = \
+            f"--client-ca-file={self.dir}/both.crt"
+        signer = (f"--cluster-signing-cert-file={self.dir}/plain.crt",
+                  f"--cluster-signing-key-file={self.dir}/sa-signer.key")
         wrong = signer[0], f"--cluster-signing-key-file={self.dir}/bob.key"
         for options, words in (signer[:1], "give both"), (wrong, "not the key"):
             done = run(*self.apiserver, *options)

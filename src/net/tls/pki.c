@@ -124,6 +124,10 @@ bool pki_add_extensions(X509 *cert, X509 *issuer, const struct pki_extension *ta
     X509V3_CTX context;
     X509V3_set_ctx(&context, issuer, cert, NULL, NULL, 0);
     for (size_t i = 0; i < n; i++) {
+        /* A CA that another tool has made may have no key identifier. Verifiers then find it by its name. */
+        if (table[i].nid == NID_authority_key_identifier &&
+            X509_get_ext_by_NID(issuer, NID_subject_key_identifier, -1) < 0)
+            continue;
         X509_EXTENSION *e = X509V3_EXT_nconf_nid(NULL, &context, table[i].nid, table[i].value);
         bool good = e && X509_add_ext(cert, e, -1) == 1;
         X509_EXTENSION_free(e);
