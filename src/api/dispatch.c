@@ -402,14 +402,13 @@ static bool dispatch_is_open(struct request *r)
            authorize_anonymous(r, 0);
 }
 
-/* Returns whether the request is served as the user system:anonymous. A client whose credentials were rejected is not,
- * and neither is a request that no role allows, so that both still get 401. Logship's own paths are never open. */
-static bool dispatch_is_anonymous(struct request *r)
+/* Returns whether the client is the user system:anonymous. One whose credentials were rejected is not, and gets 401. As
+ * in Kubernetes, an empty token is no credential. Logship's own paths are never open. */
+static bool dispatch_is_anonymous(struct request *r, struct str token)
 {
-    if (r->user || !oidc_grants_anonymous(r->api->oidc)) return false;
+    if (r->user || token.n || !authorize_knows_anonymous(r->api)) return false;
     const struct tls_peer *peer = http_peer(r->x);
-    return !peer->fingerprint[0] && !peer->rejection && !http_header(r->x, "Authorization").p &&
-           !str_starts(str_of(r->path), "/logship") && authorize_anonymous(r, dispatch_verb(r));
+    return !peer->fingerprint[0] && !peer->rejection && !str_starts(str_of(r->path), "/logship");
 }
 
 static void dispatch(struct request *r)
@@ -421,7 +420,15 @@ static void dispatch(struct request *r)
     }
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
     r->step = dispatch;
-    if (dispatch_is_anonymous(r)) r->user = istr_of("system:anonymous");
+    if (dispatch_is_anonymous(r, token)) {
+        /* A stranger whom no role allows the request reaches neither a queue nor a handler. */
+        if (!authorize_anonymous(r, dispatch_verb(r))) {
+            dispatch_audit(r, NULL, true);
+            authorize_refuse_anonymous(r, dispatch_verb(r));
+            return;
+        }
+        r->user = istr_of("system:anonymous");
+    }
     if (!r->user && delegation_is_enabled(r->api))
         delegation_identify(r, token, dispatch_authenticated);
     else if (r->user || !bearer_identify(r, token, (struct mp){0}, dispatch_authenticated))
@@ -433,7 +440,7 @@ static bool dispatch_takes_any_body(const struct api *a, struct http_exchange *x
     enum { OPEN_BODY_MAX = 16 * 1024 };
     const struct plain_path *plain = plain_path_find(a, http_path(x));
     uint64_t length;
-    return ((plain && plain->takes_body) || oidc_grants_anonymous(a->oidc)) &&
+    return ((plain && plain->takes_body) || authorize_knows_anonymous(a)) &&
            str_to_u64(http_header(x, "Content-Length"), &length) && length <= OPEN_BODY_MAX;
 }
 

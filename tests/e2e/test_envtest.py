@@ -231,6 +231,7 @@ class Envtest(unittest.TestCase):
             status, answer = self.call("PUT", switch, body)
             self.assertEqual((status, words in answer["message"]), (400, True), answer)
         self.assertEqual(self.call("PUT", switch, "job", user="bob")[0], 403)
+        self.assertEqual([self.call("GET", path, user="")[0] for path in (switch, "/api/v1/nodes")], [401, 403])
 
     def test_a_test_can_have_node_taints_and_do_without_namespaces(self) -> None:
         self.start_etcd()

@@ -206,7 +206,9 @@ class Logins(WithProvider):
         self.assertEqual(self.send(None, "POST", maps, {"metadata": {"name": "by-a-stranger"}})[0], 201)
         self.assertEqual([self.send("wrong", "GET", maps)[0], self.send(None, "GET", "/logship/log")[0]], [401, 401])
         self.cluster.call("DELETE", f"/apis/{RBAC}/v1/clusterrolebindings/strangers")
-        eventually(lambda: self.send(None, "GET", maps)[0], equals=401)
+        eventually(lambda: self.send(None, "GET", maps)[0], equals=403)
+        self.assertIn('User "system:anonymous" cannot list resource "configmaps"', str(self.send(None, "GET", maps)))
+        self.assertEqual(self.send("wrong", "GET", maps)[0], 401)
 
     def make_kubeconfig(self, *args, check=True):
         return self.cluster.logship("kubeconfig", "--kubeconfig", self.cluster.kubeconfig, *args, check=check)

@@ -4,6 +4,7 @@
 #include "api/auth/access_events.h"
 #include "api/auth/delegation.h"
 #include "api/auth/nodes/node_permissions.h"
+#include "api/auth/oidc/oidc.h"
 #include "api/auth/user_info.h"
 #include "api/routing/verbs.h"
 #include "api/server/reply.h"
@@ -313,6 +314,22 @@ bool authorize_anonymous(struct request *r, uint32_t verb)
                                         .groups = mp_read_buf(&groups)};
     return request_authorizer(r) && !r->api->recording &&
            authorizer_decide(request_authorizer(r), &anonymous, &a, NULL) == ACCESS_ALLOWED;
+}
+
+bool authorize_knows_anonymous(const struct api *a)
+{
+    return oidc_grants_anonymous(a->oidc) ||
+           (a->options.grants_anonymous && oidc_allows_anonymous(a->oidc, STR("/api")));
+}
+
+void authorize_refuse_anonymous(struct request *r, uint32_t verb)
+{
+    char word[METHOD_TEXT];
+    buf_auto struct buf text = BUF_INIT;
+    const struct rbac_access a = access_of_request(r, verb, word);
+    request_audit_decided(r, false, (struct str){0});
+    put_refusal(&a, STR("system:anonymous"), &text);
+    refuse(r, &a, text.data);
 }
 
 static struct str unknown_verb(struct request *r, bool named)

@@ -39,6 +39,10 @@ bool authorize_path_is_denied(struct request *r);
 /* Returns whether a role gives unauthenticated clients the access that the request needs. `verb` is
  * as in access_of_request. It never sends a response. */
 bool authorize_anonymous(struct request *r, uint32_t verb);
+/* Returns whether anonymous authentication is enabled for all paths. */
+bool authorize_knows_anonymous(const struct api *a);
+/* Replies with 403 for the user system:anonymous. Unlike other denials, this one is never recorded as an Event. */
+void authorize_refuse_anonymous(struct request *r, uint32_t verb);
 /* Authorizes a request for a resource that is not served, so that only clients that could use the resource learn that
  * it does not exist. */
 bool authorize_unknown(struct request *r);

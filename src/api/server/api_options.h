@@ -61,6 +61,8 @@ struct api_options {
     bool reuse_port;
     bool open_access;        /* RBAC is off, so every authenticated client is allowed everything. */
     bool needs_no_namespace; /* The admission plugin NamespaceLifecycle is disabled. */
+    /* Clients without credentials are system:anonymous, unless the authentication file says otherwise. */
+    bool grants_anonymous;
     bool healthz_is_readiness; /* /healthz fails until the master is ready, like /readyz. */
     unsigned reported_minor; /* The minor version of Kubernetes to report, or 0 for the default. */
     /* The kinds of access that the log records in addition to changes (api/auth/access_events.h). */

@@ -36,14 +36,14 @@ static struct {
     const char *etcd, *cert_dir, *cert, *key, *client_ca, *signing_key, *tokens, *host, *advertised;
     const char *signer_cert, *signer_key;
     unsigned port, verbosity, job_backoff_ms;
-    bool allows_privileged;
+    bool allows_privileged, grants_anonymous;
     struct option_list public_keys;
     struct envtest_feature_options switches;
     struct envtest_features features;
     const struct envtest_controllers *controllers;
     struct envtest_nodes nodes;
     struct arg_list master_words;
-} apiserver = {.host = "127.0.0.1", .allows_privileged = true};
+} apiserver = {.host = "127.0.0.1", .allows_privileged = true, .grants_anonymous = true};
 
 static const struct option_row apiserver_rows[] = {
     {.name = "etcd-servers",
@@ -81,6 +81,9 @@ static const struct option_row apiserver_rows[] = {
     {.name = "service-account-key-file",
      OPTION_IN(apiserver.public_keys),
      .help = "FILE  public key or certificate of that key"},
+    {.name = "anonymous-auth",
+     OPTION_IN(apiserver.grants_anonymous),
+     .help = "with RBAC, treat clients without credentials as system:anonymous (the default)"},
     {.name = "authorization-mode",
      OPTION_IN(apiserver.switches.authorization_modes),
      .help = "LIST  RBAC, Node or AlwaysAllow (the default)"},
@@ -331,6 +334,7 @@ int envtest_apiserver_run(const struct envtest_controllers *controllers, struct 
     o.core.times.namespace_terminating_ms = 1;
     o.core.times.job_backoff_ms = apiserver.job_backoff_ms;
     o.api.needs_no_namespace = o.core.disabled_plugins & ADMIT_NAMESPACE_LIFECYCLE;
+    o.api.grants_anonymous = apiserver.grants_anonymous && !apiserver.features.allows_all;
     o.api.healthz_is_readiness = true;
     envtest_controllers_attach(controllers->nodes, apiserver.features.disabled_plugins,
                                envtest_apiserver_can_sign(), &o.api);
