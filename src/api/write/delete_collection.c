@@ -7,6 +7,7 @@
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
 #include "base/budget.h"
+#include "base/map.h"
 #include "base/mem.h"
 
 enum { BULK_IN_FLIGHT = 256 };
@@ -22,6 +23,9 @@ struct bulk_delete {
     size_t candidate_count, filtered;
     uint64_t revision;
     struct result worst; /* The first failure for an object that still exists. */
+    /* The UIDs whose deletion has conflicted, and the first such result. */
+    struct buf conflicted;
+    struct result conflict;
 };
 
 static void bulk_free(void *state)
@@ -29,6 +33,7 @@ static void bulk_free(void *state)
     struct bulk_delete *s = state;
     filter_free(&s->filter);
     doc_unref(s->worst.notes);
+    buf_free(&s->conflicted);
     objects_free(s->objects, s->count);
     objects_free(s->candidates, s->candidate_count);
     mem_free(s);
@@ -47,15 +52,28 @@ static void bulk_reply(struct request *r)
     list_reply(r, s->revision, objects, s->count);
 }
 
+/* A conflict means success only if the listed object is gone. A leader of an older version also reports one for an
+ * object that kept changing during admission. */
+static void bulk_check_conflicts(struct request *r, struct fetch *f)
+{
+    struct bulk_delete *s = r->state;
+    struct map uids = {0};
+    for (size_t at = 0; at < s->conflicted.len; at += sizeof(struct uid))
+        map_put(&uids, s->conflicted.data + at, sizeof(struct uid), s);
+    for (size_t i = 0; i < f->count && !s->worst.http; i++)
+        if (map_get(&uids, &f->objects[i]->id->uid, sizeof(struct uid))) s->worst = s->conflict;
+    map_free(&uids);
+    bulk_reply(r);
+}
+
 static void bulk_continue(struct request *r);
 
-/* Returns whether another client has removed the listed object. It may also have created a new one with that name,
- * which then fails the precondition that bulk_continue has added. */
-static bool bulk_is_gone(const struct bulk_delete *s, const struct result *result)
+/* Returns whether another client may have replaced the listed object with a new one of that name, which then fails the
+ * precondition that bulk_continue has added. */
+static bool bulk_may_be_replaced(const struct bulk_delete *s, const struct result *result)
 {
-    return result->http == 404 ||
-           (str_is(str_of(result->reason), "Conflict") && !result_is_denial(result) &&
-            !s->options.has_uid && !s->options.revision);
+    return str_is(str_of(result->reason), "Conflict") && !result_is_denial(result) &&
+           !s->options.has_uid && !s->options.revision;
 }
 
 static void bulk_answer(struct command *c, const struct result *result)
@@ -64,7 +82,11 @@ static void bulk_answer(struct command *c, const struct result *result)
     struct bulk_delete *s = r->state;
     s->in_flight--;
     if (r->x) request_pass_notes(r, result->notes, str_of(c->name), c->dry_run);
-    if (result->http >= 400 && !bulk_is_gone(s, result) && !s->worst.http) {
+    if (result->http >= 400 && bulk_may_be_replaced(s, result)) {
+        if (!s->conflicted.len)
+            result_refuse(&s->conflict, result->http, result->reason, "%s", result->message);
+        buf_append(&s->conflicted, &c->uid, sizeof c->uid);
+    } else if (result->http >= 400 && result->http != 404 && !s->worst.http) {
         s->worst = *result;
         s->worst.object = NULL;
         s->worst.notes = doc_ref(result->notes);
@@ -87,7 +109,12 @@ static void bulk_continue(struct request *r)
         s->in_flight++;
         request_send_command(r, c, bulk_answer);
     }
-    if (s->in_flight == 0 && r->x) bulk_reply(r);
+    if (s->in_flight || !r->x) return;
+    if (s->conflicted.len && !s->worst.http)
+        fetch_start(r, r->route.kind, r->route.ns, (struct str){0}, FRESH_LINEARIZABLE,
+                    bulk_check_conflicts);
+    else
+        bulk_reply(r);
 }
 
 static void bulk_filter(struct task *t)

@@ -162,6 +162,24 @@ static void deleting_a_collection_leaves_a_replaced_object_without_a_conflict(vo
     assert_int_equal(item_count(request(c, "GET", CONFIGMAPS, NULL)), 1);
 }
 
+/* Makes the next command conflict although its object stays, as a leader of an older version may. */
+static void conflict_once(struct gate *g, struct command *command, struct inbox *home)
+{
+    g->command = local_command;
+    command->revision = INT64_MAX;
+    local_command(g, command, home);
+}
+
+static void deleting_a_collection_fails_if_a_conflict_leaves_an_object(void **state)
+{
+    struct local_cluster *c = *state;
+    create_configmaps(c, 2);
+    c->gate.command = conflict_once;
+    request(c, "DELETE", CONFIGMAPS, NULL);
+    assert_int_equal(last_response->status, 409);
+    assert_int_equal(item_count(request(c, "GET", CONFIGMAPS, NULL)), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
 int main(void)
@@ -170,6 +188,7 @@ int main(void)
         TEST(every_kind_of_unconditional_write_succeeds),
         TEST(concurrent_evictions_share_one_budget),
         TEST(deleting_a_collection_leaves_a_replaced_object_without_a_conflict),
+        TEST(deleting_a_collection_fails_if_a_conflict_leaves_an_object),
         TEST(neither_a_stalled_write_nor_a_departed_client_blocks_the_line),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
