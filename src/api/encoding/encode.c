@@ -140,14 +140,9 @@ int encode_object(const struct encoder *e, struct object *o, bool columns, struc
     return 0;
 }
 
-void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_end, struct buf *json)
+static void encode_bookmark_object(const struct encoder *e, bool whole, uint64_t revision,
+                                   bool initial_end, struct buf *json)
 {
-    if (e->form.kind == FORM_TABLE) {
-        encode_table_head(e, &(struct list_head){revision, NULL, -1}, false, json);
-        encode_list_tail(json);
-        return;
-    }
-    bool whole = e->form.kind == FORM_OBJECT;
     record_write_json(
         json,
         RECORD(FIELD_TEXT("kind", whole ? e->version->kind->kind : "PartialObjectMetadata"),
@@ -156,6 +151,34 @@ void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_en
                          FIELD_IF(initial_end,
                                   FIELD_MAP("annotations",
                                             FIELD_TEXT("k8s.io/initial-events-end", "true"))))));
+}
+
+/* In a Table, only the object of a row can carry the annotation that ends the initial events. Its cells are empty. */
+static void encode_bookmark_row(const struct encoder *e, uint64_t revision, struct buf *json)
+{
+    buf_auto struct buf definitions = BUF_INIT, columns = BUF_INIT;
+    table_put_columns(e->version->kind, e->form.without_legacy, &definitions);
+    int rc = json_parse(definitions.data, definitions.len, &columns, NULL);
+    buf_puts(json, "{\"cells\":[");
+    unsigned written = 0;
+    for (struct mp_iter it = mp_items(mp_read_buf(&columns)); !rc && mp_iter_next(&it);) {
+        if (written++) buf_putc(json, ',');
+        buf_puts(json, mp_is(mp_get(it.value, "type"), "string") ? "\"\"" : "null");
+    }
+    buf_puts(json, "],\"object\":");
+    encode_bookmark_object(e, e->form.include == INCLUDE_OBJECT, revision, true, json);
+    buf_putc(json, '}');
+}
+
+void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_end, struct buf *json)
+{
+    if (e->form.kind != FORM_TABLE) {
+        encode_bookmark_object(e, e->form.kind == FORM_OBJECT, revision, initial_end, json);
+        return;
+    }
+    encode_table_head(e, &(struct list_head){revision, NULL, -1}, false, json);
+    if (initial_end) encode_bookmark_row(e, revision, json);
+    encode_list_tail(json);
 }
 
 #define LIST_METADATA(e, head)                                                                     \

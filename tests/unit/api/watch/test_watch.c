@@ -286,6 +286,25 @@ static void initial_events_end_with_a_bookmark_on_request(void **state)
     response_free(c, w);
 }
 
+static void a_table_marks_the_end_of_the_initial_events_in_a_row(void **state)
+{
+    struct local_cluster *c = *state;
+    put(c, "a", "1");
+    struct response *w =
+        request_begin(c, "GET",
+                      CONFIGMAPS "?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&"
+                                 "resourceVersionMatch=NotOlderThan&includeObject=None",
+                      "Accept: application/json;as=Table;v=v1;g=meta.k8s.io\r\n", (struct str){0});
+    watch_wait(c, w, 2);
+    uint32_t columns = mp_path(watch_event(w, 0), "object.columnDefinitions").count;
+    struct mp rows = mp_path(watch_event(w, 1), "object.rows");
+    assert_int_equal(rows.count, 1);
+    assert_int_equal(mp_get(mp_at(rows, 0), "cells").count, columns);
+    struct mp notes = mp_path(mp_at(rows, 0), "object.metadata.annotations");
+    assert_true(mp_is(mp_get(notes, "k8s.io/initial-events-end"), "true"));
+    response_free(c, w);
+}
+
 static void all_watches_get_the_same_events(void **state)
 {
     enum { WATCHERS = 50 };
@@ -344,6 +363,7 @@ int main(void)
         TEST(a_watch_ends_after_its_timeout),
         TEST(only_the_first_table_has_column_definitions),
         TEST(initial_events_end_with_a_bookmark_on_request),
+        TEST(a_table_marks_the_end_of_the_initial_events_in_a_row),
         TEST(a_stopping_master_sends_a_last_bookmark),
         TEST(all_watches_get_the_same_events),
         TEST(a_reset_of_the_feed_ends_watches),
